@@ -28,6 +28,7 @@
 /* A loop iteration that takes this long counts as slow, and run_core() then spends extra time applying the Raft log. */
 #define SLOW_ITERATION_MS 5
 #define EXTRA_TURNS_MS 20 /* limit on that extra time, per loop iteration */
+#define GRACE_POLL_MS 10
 
 typedef enum serve_state { SERVE_RUN, SERVE_GRACE, SERVE_FINISH } serve_state;
 
@@ -46,8 +47,13 @@ typedef struct serve {
     mesh_huge_pages heap;
 } serve;
 
-static atomic_bool lacks_space, is_open;
+static atomic_bool lacks_space, is_open, is_held;
 static atomic_uint cluster_level;
+
+void store_serve_hold(bool holds)
+{
+    atomic_store(&is_held, holds);
+}
 
 bool store_serve_lacks_space(void)
 {
@@ -168,7 +174,7 @@ static void check_stop(serve *s, mesh_time now)
             store_core_leave(core);
         }
     }
-    if (s->state == SERVE_GRACE && (s->routers_up == 0 || now.mono >= s->grace_until)) {
+    if (s->state == SERVE_GRACE && !atomic_load(&is_held) && (s->routers_up == 0 || now.mono >= s->grace_until)) {
         s->state = SERVE_FINISH;
     }
 }
@@ -227,7 +233,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     mesh_ms next = mesh_link_tick(s->link, now);
     next = mesh_earlier(next, run_core(s, now));
     if (s->state == SERVE_GRACE) {
-        next = mesh_earlier(next, s->grace_until);
+        next = mesh_earlier(next, now.mono + GRACE_POLL_MS); /* store_serve_hold does not wake the loop */
     } else if (s->state == SERVE_FINISH) {
         next = mesh_earlier(next, s->stop_at);
         if (is_quiet(s) || now.mono >= s->stop_at) {

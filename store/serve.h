@@ -19,6 +19,10 @@
  *   2  the data was rejected; nothing was changed, and the log names the file and the remedy */
 int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
 
+/* While this is set, the store of `parley serve` keeps serving after its routers have stopped, so that the archiver can
+ * read the end of its log. Any thread may call it. */
+void store_serve_hold(bool holds);
+
 /* Returns true while the store of this process rejects writes for lack of disk space. Any thread may call it. */
 bool store_serve_lacks_space(void);
 /* Returns true while this process's store has its database open, and can therefore read. Any thread may call it. */

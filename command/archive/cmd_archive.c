@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "command/archive/adopt.h"
 #include "command/archive/archiver.h"
 #include "command/archive/catalog.h"
 #include "command/archive/inspect.h"
@@ -35,17 +36,32 @@ static bool failed(const char *path)
     return false;
 }
 
-/* Reads, writes and deletes, so that a missing permission shows now. Marks an empty location as an archive. */
+/* Writes, reads and deletes, so that a missing permission shows now. */
+static mesh_err test_access(cmd_storage *storage)
+{
+    mesh_slice plain;
+    mesh_err err = cmd_storage_put_message(storage, TEST_OBJECT, NULL, (mesh_slice){ 0 });
+    if (err == MESH_OK) {
+        err = cmd_storage_get(storage, TEST_OBJECT, &plain);
+    }
+    if (err == MESH_OK) {
+        err = cmd_storage_delete(storage, TEST_OBJECT);
+    }
+    return err;
+}
+
+/* Also marks an empty location as an archive. */
 static bool test_archive(const mesh_conf *conf)
 {
     cmd_catalog catalog = { 0 };
-    mesh_slice plain;
     cmd_storage *storage = cmd_storage_new(conf, NULL);
     mesh_err err = cmd_storage_read_key(storage);
-    err = err == MESH_OK ? cmd_catalog_open(&catalog, storage) : err;
-    err = err == MESH_OK ? cmd_storage_put_message(storage, TEST_OBJECT, NULL, (mesh_slice){ 0 }) : err;
-    err = err == MESH_OK ? cmd_storage_get(storage, TEST_OBJECT, &plain) : err;
-    err = err == MESH_OK ? cmd_storage_delete(storage, TEST_OBJECT) : err;
+    if (err == MESH_OK) {
+        err = cmd_catalog_open(&catalog, storage);
+    }
+    if (err == MESH_OK) {
+        err = test_access(storage);
+    }
     if (err == MESH_OK && catalog.owner == NULL && catalog.n_runs == 0) {
         const Store__ArchiveOwner nobody = STORE__ARCHIVE_OWNER__INIT;
         err = cmd_storage_put_message(storage, CMD_CATALOG_OWNER, &nobody, (mesh_slice){ 0 });
@@ -152,7 +168,9 @@ static bool create_archive(const mesh_conf *conf, const char *data)
         return failed(key_file);
     }
     if (!test_archive(conf)) {
-        creates ? (void)unlink(key_file) : (void)0;
+        if (creates) {
+            (void)unlink(key_file);
+        }
         return false;
     }
     return true;
@@ -197,11 +215,13 @@ static int init(const char *data, const cmd_location *location, const char *keep
         ok = cmd_args_fail("%s is a trial copy, which archives nothing", data) == 0;
     }
     if (ok && cmd_audit(data, "archive-init", location->archive, "asked")) {
-        ok = cmd_audit_end(data, "archive-init", location->archive, !set_up(conf, &text, data, location, keep_days)) ==
-             0;
-        ok ? print_next_steps(conf, data) : (void)0;
+        const int code = set_up(conf, &text, data, location, keep_days) ? 0 : 1;
+        ok = cmd_audit_end(data, "archive-init", location->archive, code) == 0;
     } else {
         ok = false;
+    }
+    if (ok) {
+        print_next_steps(conf, data);
     }
     mesh_buf_fini(&text);
     mesh_conf_destroy(&conf);
@@ -225,7 +245,8 @@ static int inspect(const char *data, const cmd_location *location, bool checks, 
 
 int cmd_archive_run(int argc, char **argv)
 {
-    const char *data = "data", *to = NULL, *keep_days = NULL, *temp = NULL, *force = NULL, *word = "run";
+    const char *data = "data", *to = NULL, *keep_days = NULL, *temp = NULL, *force = NULL, *supervised = NULL;
+    const char *word = "run";
     cmd_location location = { 0 };
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &data },
@@ -233,7 +254,8 @@ int cmd_archive_run(int argc, char **argv)
         { "keep-days", "N", "init: days for which any point in time can be restored (default: 14)", &keep_days },
         CMD_LOCATION_OPTIONS(location),
         { "temp", "DIR", "check: where to rebuild a shard (default: $TMPDIR, or else /var/tmp)", &temp },
-        { "force", NULL, "adopt: take the archive from an archiver that is still running", &force },
+        { "force", NULL, "adopt: also from a running archiver, or over another cluster's history", &force },
+        { "supervised", NULL, "used by `parley serve`, which stops its archiver through standard input", &supervised },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
@@ -271,5 +293,5 @@ int cmd_archive_run(int argc, char **argv)
     if (cmd_location_is_given(&location)) {
         return cmd_args_fail("this command uses the archive of the config; set that with `parley archive init`");
     }
-    return strcmp(word, "run") == 0 ? cmd_archiver_run(data) : cmd_archiver_adopt(data, force != NULL);
+    return strcmp(word, "run") == 0 ? cmd_archiver_run(data, supervised != NULL) : cmd_adopt_run(data, force != NULL);
 }

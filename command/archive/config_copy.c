@@ -24,6 +24,7 @@
 #define DIR_NAME "config/"
 #define MISSING "missing"
 #define FILE_MAX (1024u * 1024)
+#define READ_AGAIN_MS (3600 * 1000)
 #define KIND_AT (sizeof DIR_NAME - 1 + 13) /* where -SHARDS-CLUSTER starts in a name */
 
 static mesh_slice slice_of(const char *text)
@@ -76,7 +77,9 @@ static void add_file(void *arg, const cmd_conf_file *file)
         return; /* a restore is given that key */
     }
     mesh_err err = mesh_file_read(file->path, FILE_MAX, &bytes);
-    err = err == MESH_OK && rows->size + bytes.size > STORE_ARCHIVE_OBJECT_MAX - FILE_MAX ? MESH_TOO_BIG : err;
+    if (err == MESH_OK && rows->size + bytes.size > STORE_ARCHIVE_OBJECT_MAX - FILE_MAX) {
+        err = MESH_TOO_BIG;
+    }
     if (err == MESH_OK) {
         store_kv_rows_put(rows, slice_of(cmd_contents_path(name, "%s/%s", file->dir, file->name)),
                           mesh_buf_slice(&bytes));
@@ -137,6 +140,7 @@ static mesh_err read_newest(cmd_config_copy *copy, cmd_storage *storage)
         err = cmd_storage_get_message(storage, newest->name, NULL, NULL, NULL, &rows);
         copy->time_ms = err != MESH_IO ? time_of(newest) : 0;
         if (err == MESH_OK) {
+            mesh_utf8_format(copy->name.s, sizeof copy->name.s, "%s", newest->name);
             mesh_buf_put(&copy->rows, rows.data, rows.size);
         }
     }
@@ -168,31 +172,107 @@ static mesh_buf collect(const cmd_config_copy_source *source, mesh_slice previou
     return b.rows;
 }
 
-mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage, const cmd_config_copy_source *source,
-                                uint64_t now_ms)
+static mesh_err repair(cmd_config_copy *copy, cmd_storage *storage, uint64_t now_ms)
+{
+    mesh_slice plain;
+    const bool reads = llabs((mesh_ms)(now_ms - copy->read_ms)) >= READ_AGAIN_MS;
+    mesh_err err = reads ? cmd_storage_get(storage, copy->name.s, &plain) : cmd_storage_probe(storage, copy->name.s);
+    if (cmd_storage_is_damage(err)) {
+        mesh_log(MESH_WARN, "archive_damaged", "what=%s next=%s", cmd_storage_why(storage),
+                 "the archiver writes it again; check that no lifecycle rule expires the archive's objects");
+        err = cmd_storage_put_message(storage, copy->name.s, NULL, mesh_buf_slice(&copy->rows));
+    }
+    if (err == MESH_OK && reads) {
+        copy->read_ms = now_ms;
+    }
+    return err;
+}
+
+/* Makes `rows` the newest copy, and leaves the previous rows there. Its time is at least `time_ms`. */
+static mesh_err put(cmd_config_copy *copy, cmd_storage *storage, const mesh_conf *conf, uint64_t time_ms,
+                    mesh_buf *rows)
+{
+    store_archive_name name = { "" };
+    time_ms = mesh_max(copy->time_ms + 1, time_ms);
+    mesh_utf8_format(name.s, sizeof name.s, DIR_NAME "%013" PRIu64 "-%04zu-%08" PRIx32, time_ms, mesh_conf_shards(conf),
+                     mesh_owner_cluster(mesh_conf_hash_key(conf)));
+    const mesh_err err = cmd_storage_put_message(storage, name.s, NULL, mesh_buf_slice(rows));
+    if (err == MESH_OK) {
+        const mesh_buf previous = copy->rows;
+        copy->rows = *rows;
+        *rows = previous;
+        copy->time_ms = time_ms;
+        copy->name = name;
+        log_missing(mesh_buf_slice(&copy->rows));
+    }
+    return err;
+}
+
+static mesh_err put_if_due(cmd_config_copy *copy, cmd_storage *storage, const cmd_config_copy_source *source,
+                           uint64_t now_ms)
 {
     const mesh_conf *conf = source->conf;
-    mesh_err err = copy->time_ms == 0 ? read_newest(copy, storage) : MESH_OK;
-    if (err != MESH_OK || (copy->rows.size > 0 && !source->has_all_bases)) {
-        return err;
-    }
-    cmd_config_copy next = { mesh_max(copy->time_ms + 1, now_ms), collect(source, mesh_buf_slice(&copy->rows)) };
+    cmd_config_copy next = { .rows = collect(source, mesh_buf_slice(&copy->rows)) };
+    mesh_err err = MESH_OK;
     if (access(mesh_conf_path(conf), R_OK) != 0) { /* the optional files may have vanished with it */
         err = cmd_storage_fail(storage, MESH_CLOSED, "%s: %s", mesh_conf_path(conf),
                                mesh_permission_strerror(mesh_conf_path(conf)));
     } else if (next.rows.size != copy->rows.size || memcmp(next.rows.data, copy->rows.data, next.rows.size) != 0) {
-        store_archive_name name;
-        mesh_utf8_format(name.s, sizeof name.s, DIR_NAME "%013" PRIu64 "-%04zu-%08" PRIx32, next.time_ms,
-                         mesh_conf_shards(conf), mesh_owner_cluster(mesh_conf_hash_key(conf)));
-        err = cmd_storage_put_message(storage, name.s, NULL, mesh_buf_slice(&next.rows));
-        if (err == MESH_OK) {
-            const cmd_config_copy previous = *copy;
-            *copy = next;
-            next = previous;
-            log_missing(mesh_buf_slice(&copy->rows));
-        }
+        err = put(copy, storage, conf, now_ms, &next.rows);
+    } else if (copy->bases != 0 && source->bases != copy->bases) {
+        /* It is dated just after its twin. A clock that jumps ahead causes a base, and must not date all later copies.
+         */
+        err = put(copy, storage, conf, 0, &next.rows);
+    }
+    if (err == MESH_OK) {
+        copy->bases = source->bases;
     }
     cmd_config_copy_fini(&next);
+    return err;
+}
+
+mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage, const cmd_config_copy_source *source,
+                                uint64_t now_ms)
+{
+    mesh_err err = MESH_OK;
+    if (copy->time_ms == 0) {
+        err = read_newest(copy, storage);
+    } else if (copy->rows.size > 0) {
+        err = repair(copy, storage, now_ms);
+    }
+    if (err != MESH_OK || (copy->rows.size > 0 && source->bases == 0)) {
+        return err;
+    }
+    return put_if_due(copy, storage, source, now_ms);
+}
+
+void cmd_config_copy_distrust(cmd_config_copy *copy)
+{
+    copy->read_ms = 0;
+}
+
+mesh_err cmd_config_copy_review(cmd_storage *storage, void (*damaged)(void *arg, const char *what), void *arg)
+{
+    cmd_storage_listing listing;
+    mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
+    for (size_t i = 0; err != MESH_IO && i + 1 < listing.n; i++) {
+        mesh_slice plain;
+        err = cmd_storage_get(storage, listing.objects[i].name, &plain);
+        if (cmd_storage_is_damage(err)) {
+            damaged(arg, cmd_storage_why(storage));
+        }
+    }
+    free(listing.objects);
+    return err == MESH_IO ? err : MESH_OK;
+}
+
+mesh_err cmd_config_copy_is_of_cluster(cmd_storage *storage, const mesh_conf *conf, bool *is_same_p)
+{
+    cmd_storage_listing listing;
+    const mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
+    const char *cluster = listing.n > 0 ? strrchr(listing.objects[listing.n - 1].name, '-') : NULL;
+    *is_same_p = cluster != NULL && strtoul(cluster + 1, NULL, 16) == mesh_owner_cluster(mesh_conf_hash_key(conf));
+    free(listing.objects);
     return err;
 }
 
@@ -200,7 +280,7 @@ mesh_err cmd_config_copy_expire(cmd_storage *storage, uint64_t before_ms)
 {
     cmd_storage_listing listing;
     mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
-    for (size_t i = 0; err == MESH_OK && i + 1 < listing.n && time_of(&listing.objects[i + 1]) < before_ms; i++) {
+    for (size_t i = 0; err == MESH_OK && i + 2 < listing.n && time_of(&listing.objects[i + 1]) < before_ms; i++) {
         err = cmd_storage_delete(storage, listing.objects[i].name);
     }
     free(listing.objects);

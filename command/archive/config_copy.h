@@ -16,22 +16,33 @@
 typedef struct cmd_config_copy { /* the newest copy; all zeros before the first update */
     uint64_t time_ms;
     mesh_buf rows;
+    store_archive_name name;
+    uint64_t read_ms; /* when its object was last known to be intact */
+    uint64_t bases;   /* of the source, at the last update */
 } cmd_config_copy;
 
 typedef struct cmd_config_copy_source {
     const mesh_conf *conf;
     mesh_slice text; /* from which `conf` was loaded */
     const char *data;
-    /* Every shard has a base. Until then the previous copy stays the newest, because a restore needs all its shards. */
-    bool has_all_bases;
+    /* Changes with every new base. It is 0 while a shard has none. The previous copy then stays the newest, because a
+     * restore needs all its shards. */
+    uint64_t bases;
 } cmd_config_copy_source;
 
 void cmd_config_copy_fini(cmd_config_copy *copy);
-/* Reads the config's files, and archives them unless the newest copy has the same. A required file that has become
- * unreadable is taken from that copy. Errors: MESH_IO; MESH_CLOSED if the config's own file is gone. */
+/* Writes the newest copy again if its object is missing, or has proved damaged in an hourly read. Then reads the
+ * config's files, and archives them if they have changed or there is a new base. A required file that has become
+ * unreadable is taken from the newest copy. Errors: MESH_IO; MESH_CLOSED if the config's own file is gone. */
 MESH_MUST mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage,
                                           const cmd_config_copy_source *source, uint64_t now_ms);
-/* Deletes the copies that were replaced before this time. */
+void cmd_config_copy_distrust(cmd_config_copy *copy); /* makes the next update read the object */
+/* Reads all copies but the newest, and reports the damaged ones. Errors: MESH_IO. */
+MESH_MUST mesh_err cmd_config_copy_review(cmd_storage *storage, void (*damaged)(void *arg, const char *what),
+                                          void *arg);
+/* Finds out whether the newest copy has the cluster.hash_key of `conf`. Errors: MESH_IO. */
+MESH_MUST mesh_err cmd_config_copy_is_of_cluster(cmd_storage *storage, const mesh_conf *conf, bool *is_same_p);
+/* Deletes the copies that were replaced before this time, but never the newest two. */
 MESH_MUST mesh_err cmd_config_copy_expire(cmd_storage *storage, uint64_t before_ms);
 
 /* ---- restoring ---- */

@@ -20,6 +20,7 @@
 #define FILES_POLL_MS 1000
 #define LOG_AGAIN_MS (10 * 60 * 1000)
 #define BASE_UPLOADERS (CMD_SESSION_UPLOADERS / 2) /* the others stay free for the log */
+#define PROBLEM(name) MESH__ARCHIVE_PROBLEM__ARCHIVE_##name
 
 /* ---- shared state ---- */
 
@@ -43,9 +44,27 @@ uint64_t cmd_session_files_ms(const cmd_session *s)
 {
     uint64_t files_ms = UINT64_MAX;
     for (size_t kind = 0; kind < CMD_MIRROR_KINDS; kind++) {
-        files_ms = s->roots[kind][0] != '\0' ? mesh_min(files_ms, s->mirrored_ms[kind]) : files_ms;
+        if (s->roots[kind][0] != '\0') {
+            files_ms = mesh_min(files_ms, s->mirrored_ms[kind]);
+        }
     }
     return files_ms;
+}
+
+Mesh__ArchiveProblem cmd_session_problem(const cmd_session *s)
+{
+    Mesh__ArchiveProblem problem = PROBLEM(FINE);
+    if (s->damage_ms != 0) {
+        problem = PROBLEM(DAMAGED);
+    } else if (cmd_session_files_ms(s) == 0) {
+        problem = PROBLEM(NO_BASE);
+    }
+    for (size_t i = 0; i < CMD_SESSION_THREADS && problem != PROBLEM(UNWRITABLE); i++) {
+        if (s->workers[i].problem != PROBLEM(FINE)) {
+            problem = s->workers[i].problem;
+        }
+    }
+    return problem;
 }
 
 bool cmd_session_wait(cmd_session *s, mesh_ms ms)
@@ -72,7 +91,7 @@ bool cmd_session_sleep(cmd_session *s, mesh_ms ms)
 static bool await_lease(cmd_session *s, const mesh_ms *until)
 {
     pthread_mutex_lock(&s->lock);
-    while ((s->is_lost || mesh_clock_now().mono >= *until) && cmd_session_wait(s, RETRY_MAX_MS)) {
+    while ((s->phase == CMD_SESSION_ENDED || mesh_clock_now().mono >= *until) && cmd_session_wait(s, RETRY_MAX_MS)) {
     }
     pthread_mutex_unlock(&s->lock);
     return !atomic_load(&s->stop);
@@ -101,10 +120,43 @@ void cmd_session_note(cmd_session_worker *w, mesh_err err)
     }
     mesh_utf8_format(w->logged, sizeof w->logged, "%s", err != MESH_OK ? why : "");
     pthread_mutex_lock(&w->session->lock);
-    w->problem = err == MESH_OK       ? MESH__ARCHIVE_PROBLEM__ARCHIVE_FINE
-                 : err == MESH_CLOSED ? MESH__ARCHIVE_PROBLEM__ARCHIVE_SOURCE
-                                      : MESH__ARCHIVE_PROBLEM__ARCHIVE_UNWRITABLE;
+    if (err == MESH_OK) {
+        w->problem = PROBLEM(FINE);
+    } else {
+        w->problem = err == MESH_CLOSED ? PROBLEM(SOURCE) : PROBLEM(UNWRITABLE);
+    }
     pthread_mutex_unlock(&w->session->lock);
+}
+
+/* ---- the last pass ---- */
+
+void cmd_session_begin_last_pass(cmd_session *s)
+{
+    pthread_mutex_lock(&s->lock);
+    s->workers[CMD_SESSION_KEEPER].owes_last_pass = s->workers[CMD_SESSION_FILES].owes_last_pass = true;
+    pthread_cond_broadcast(&s->changed);
+    pthread_mutex_unlock(&s->lock);
+}
+
+void cmd_session_end_last_pass(cmd_session_worker *w)
+{
+    pthread_mutex_lock(&w->session->lock);
+    w->owes_last_pass = false;
+    pthread_mutex_unlock(&w->session->lock);
+}
+
+mesh_err cmd_session_last_pass(cmd_session *s)
+{
+    const cmd_session_worker *keeper = &s->workers[CMD_SESSION_KEEPER], *files = &s->workers[CMD_SESSION_FILES];
+    mesh_err err = MESH_OK;
+    pthread_mutex_lock(&s->lock);
+    if (keeper->owes_last_pass || files->owes_last_pass) {
+        err = MESH_AGAIN;
+    } else if (keeper->problem == PROBLEM(SOURCE) || files->problem == PROBLEM(SOURCE)) {
+        err = MESH_CLOSED;
+    }
+    pthread_mutex_unlock(&s->lock);
+    return err;
 }
 
 /* ---- uploaders ---- */
@@ -169,10 +221,41 @@ static mesh_err update(cmd_session_worker *w, cmd_mirror *mirror, cmd_mirror_kin
     cmd_session *s = w->session;
     const mesh_ms began = mesh_clock_now().wall;
     const mesh_err err = cmd_mirror_update(mirror, w->storage, &s->stop);
-    pthread_mutex_lock(&s->lock);
-    s->mirrored_ms[kind] = err == MESH_OK ? (uint64_t)began : s->mirrored_ms[kind];
-    pthread_mutex_unlock(&s->lock);
+    if (err == MESH_OK) {
+        pthread_mutex_lock(&s->lock);
+        s->mirrored_ms[kind] = (uint64_t)began;
+        pthread_mutex_unlock(&s->lock);
+    }
     return err;
+}
+
+/* Either mirror may be NULL. That of cold.dir is destroyed once its first copy is complete. */
+static mesh_err update_both(cmd_session_worker *w, cmd_mirror *media, cmd_mirror **cold_p)
+{
+    const mesh_err media_err = media != NULL ? update(w, media, CMD_MIRROR_MEDIA) : MESH_OK;
+    if (media_err == MESH_IO || *cold_p == NULL) {
+        return media_err;
+    }
+    const mesh_err cold_err = update(w, *cold_p, CMD_MIRROR_COLD);
+    if (cold_err != MESH_OK) {
+        return cold_err;
+    }
+    cmd_mirror_destroy(cold_p);
+    return media_err;
+}
+
+/* Waits until the next pass is due. Returns true if that is the last one. */
+static bool await_pass(const cmd_session_worker *w)
+{
+    cmd_session *s = w->session;
+    const mesh_ms end = mesh_clock_now().mono + FILES_POLL_MS;
+    pthread_mutex_lock(&s->lock);
+    for (mesh_ms left = FILES_POLL_MS; left > 0 && !w->owes_last_pass && cmd_session_wait(s, left);) {
+        left = end - mesh_clock_now().mono;
+    }
+    const bool is_last = w->owes_last_pass;
+    pthread_mutex_unlock(&s->lock);
+    return is_last;
 }
 
 /* Also makes the first copy of cold.dir, which would keep the keeper from admitting the log for too long. */
@@ -186,14 +269,14 @@ static void *run_files(void *arg)
     cmd_mirror *media = media_dir[0] != '\0' ? cmd_mirror_new(CMD_MIRROR_MEDIA, media_dir, since) : NULL;
     cmd_mirror *cold = cold_dir[0] != '\0' && since == 0 ? cmd_mirror_new(CMD_MIRROR_COLD, cold_dir, 0) : NULL;
     mesh_log_node_set("archive");
-    while ((media != NULL || cold != NULL) && cmd_session_await_owner(s)) {
-        const mesh_err err = media != NULL ? update(w, media, CMD_MIRROR_MEDIA) : MESH_OK;
-        const mesh_err cold_err = cold != NULL && err != MESH_IO ? update(w, cold, CMD_MIRROR_COLD) : err;
-        if (cold_err == MESH_OK) {
-            cmd_mirror_destroy(&cold);
+    for (bool is_last = false; cmd_session_await_owner(s); is_last = await_pass(w)) {
+        const mesh_err err = update_both(w, media, &cold);
+        cmd_session_note(w, err);
+        if (err == MESH_IO) {
+            (void)cmd_session_sleep(s, RETRY_MS);
+        } else if (is_last) {
+            cmd_session_end_last_pass(w);
         }
-        cmd_session_note(w, cold_err != MESH_OK ? cold_err : err);
-        (void)cmd_session_sleep(s, FILES_POLL_MS);
     }
     cmd_mirror_destroy(&media);
     cmd_mirror_destroy(&cold);
@@ -203,7 +286,7 @@ static void *run_files(void *arg)
 /* ---- lifecycle ---- */
 
 cmd_session *cmd_session_new(const mesh_conf *conf, mesh_slice conf_text, const char *data,
-                             const Store__ArchiveOwner *owner)
+                             const Store__ArchiveOwner *owner, const store_shipper_state *ends)
 {
     char fallback[MESH_FILE_PATH];
     cmd_session *s = mesh_alloc(sizeof *s);
@@ -212,6 +295,9 @@ cmd_session *cmd_session_new(const mesh_conf *conf, mesh_slice conf_text, const 
     s->data = data;
     s->n_shards = mesh_conf_shards(conf);
     s->shards = mesh_alloc(s->n_shards * sizeof *s->shards);
+    for (size_t i = 0; i < s->n_shards; i++) {
+        s->shards[i].head = ends[i];
+    }
     s->interval_ms = mesh_conf_int(conf, "backup.interval_s") * 1000;
     cmd_contents_path(s->roots[CMD_MIRROR_MEDIA], "%s", cmd_media_path(conf, data, fallback));
     cmd_contents_path(s->roots[CMD_MIRROR_COLD], "%s", mesh_conf_str(conf, "cold.dir"));
@@ -240,6 +326,7 @@ void cmd_session_start(cmd_session *s)
                                              [CMD_SESSION_UPLOADER] = run_uploader };
     const cmd_backup_space space = cmd_backup_space_find(s->conf, s->data);
     bool ok = true;
+    s->phase = CMD_SESSION_RUNNING;
     for (size_t i = 0; i < CMD_SESSION_THREADS && ok; i++) {
         cmd_session_worker *w = &s->workers[i];
         *w = (cmd_session_worker){ .session = s, .storage = cmd_storage_new(s->conf, &s->stop) };
@@ -248,9 +335,27 @@ void cmd_session_start(cmd_session *s)
              pthread_create(&w->thread, NULL, runs[mesh_min(i, CMD_SESSION_UPLOADER)], w) == 0;
         s->n_threads += ok;
     }
+    if (!ok) {
+        pthread_mutex_lock(&s->lock);
+        s->phase = CMD_SESSION_ENDED;
+        pthread_mutex_unlock(&s->lock);
+    }
+}
+
+void cmd_session_leave(cmd_session *s)
+{
     pthread_mutex_lock(&s->lock);
-    s->is_lost = s->is_lost || !ok;
+    s->phase = s->phase == CMD_SESSION_RUNNING ? CMD_SESSION_LEAVING : CMD_SESSION_ENDED;
+    pthread_cond_broadcast(&s->changed);
     pthread_mutex_unlock(&s->lock);
+}
+
+bool cmd_session_has_ended(cmd_session *s)
+{
+    pthread_mutex_lock(&s->lock);
+    const bool has_ended = s->phase == CMD_SESSION_ENDED;
+    pthread_mutex_unlock(&s->lock);
+    return has_ended;
 }
 
 void cmd_session_destroy(cmd_session **session_p)

@@ -1,9 +1,9 @@
-/* One spell of archiving, from reading where the archive ends until the archiver stops or loses the archive. Private to
- * the archiver.
+/* The threads that do the I/O of one attempt, and their shared state. Private to the archiver; archiver.c defines the
+ * terms.
  *
- * The main thread (archiver.c) runs the links and the shippers, and never waits for the archive. The other threads
+ * The main thread (attempt.c) runs the links and the shippers, and never waits for the archive. The other threads
  * each have a storage handle:
- *   - The keeper (session_owner.c) holds the owner object, and copies the config and new segments. It admits a log
+ *   - The keeper (session_owner.c) holds the lease, and copies the config and new segments. It admits a log
  *     object only after it has copied the segments that existed when the object was cut.
  *   - The uploaders (session.c) store the shippers' objects, and retry until that works.
  *   - One thread (session.c) copies new uploaded files.
@@ -17,8 +17,6 @@
 #include "command/archive/mirror.h"
 #include "mesh/file.h"
 
-#define CMD_SESSION_DAY_MS ((uint64_t)24 * 3600 * 1000)
-#define CMD_SESSION_BASE_DAYS 7
 #define CMD_SESSION_OWNER_RENEW_MS 60000
 #define CMD_SESSION_OWNER_LAPSE_MS 150000 /* after this time without a renewal, another archiver takes over */
 #define CMD_SESSION_UPLOADERS 4
@@ -30,6 +28,14 @@ typedef enum cmd_session_thread {
     CMD_SESSION_UPLOADER,
     CMD_SESSION_THREADS = CMD_SESSION_UPLOADER + CMD_SESSION_UPLOADERS
 } cmd_session_thread;
+
+typedef enum cmd_session_phase { /* only moves forward */
+                                 CMD_SESSION_NEW,
+                                 CMD_SESSION_RUNNING,
+                                 CMD_SESSION_LEAVING, /* the keeper is to release the lease */
+                                 CMD_SESSION_ENDED /* it has done so, or the archive has another owner object or none;
+                                                      nothing more is written */
+} cmd_session_phase;
 
 typedef struct cmd_session_upload {
     store_archive_object *object; /* NULL if the lane is empty */
@@ -49,6 +55,7 @@ typedef struct cmd_session_worker {
     cmd_storage *storage;
     pthread_t thread;
     Mesh__ArchiveProblem problem; /* guarded by the session's lock */
+    bool owes_last_pass;          /* likewise */
     char logged[128];             /* the start of the last error that was logged */
     mesh_ms logged_at;
 } cmd_session_worker;
@@ -72,28 +79,34 @@ struct cmd_session {
     pthread_mutex_t lock;
     pthread_cond_t changed;
     /* The lock guards the rest. */
+    cmd_session_phase phase;
     cmd_session_shard *shards;
     uint64_t tickets, admitted;
     bool heads_changed;
-    mesh_ms owned_until;       /* the other threads may write until this time, unless the keeper extends it */
-    mesh_ms unrivalled_until;  /* they may delete until then, also from an archive that is too full for any write */
-    bool is_lost;              /* the archive has another owner object, or none */
-    bool is_leaving, has_left; /* the keeper is to give up the archive, and has done so */
+    mesh_ms owned_until;      /* the other threads may write until this time, unless the keeper extends it */
+    mesh_ms unrivalled_until; /* they may delete until then, also from an archive that is too full for any write */
     uint64_t mirrored_ms[CMD_MIRROR_KINDS]; /* the files that existed then are archived; 0 during the first copy */
     bool owns[CMD_MIRROR_KINDS];            /* the cluster owns that directory */
     uint64_t damage_ms;                     /* when the recorded damage was found; 0 if there is none */
 };
 
-/* `owner` may be NULL. The session borrows the other arguments. */
+/* `owner` may be NULL. `ends` has each shard's state. The session borrows the first three arguments. */
 cmd_session *cmd_session_new(const mesh_conf *conf, mesh_slice conf_text, const char *data,
-                             const Store__ArchiveOwner *owner);
+                             const Store__ArchiveOwner *owner, const store_shipper_state *ends);
 void cmd_session_start(cmd_session *session);
+/* Has the config and the files copied once more, without waiting for their intervals. */
+void cmd_session_begin_last_pass(cmd_session *session);
+/* Returns its result: MESH_AGAIN until it has ended; MESH_CLOSED if a local file could not be read. */
+mesh_err cmd_session_last_pass(cmd_session *session);
+void cmd_session_leave(cmd_session *session);
+bool cmd_session_has_ended(cmd_session *session);
 void cmd_session_destroy(cmd_session **session_p); /* stops the threads, and waits for them */
 uint64_t cmd_session_holder(const char *data);
 /* Returns true if an archiver with another holder is writing to the archive. `owner` may be NULL. */
 bool cmd_session_is_held(const Store__ArchiveOwner *owner, uint64_t holder);
 
 /* These need the lock. */
+Mesh__ArchiveProblem cmd_session_problem(const cmd_session *session);
 uint64_t cmd_session_files_ms(const cmd_session *session); /* see ArchiveOwner; UINT64_MAX without any directory */
 bool cmd_session_wait(cmd_session *session, mesh_ms ms);   /* until a change or a timeout; false if the session stops */
 
@@ -102,6 +115,7 @@ bool cmd_session_sleep(cmd_session *session, mesh_ms ms);        /* returns fals
 bool cmd_session_await_owner(cmd_session *session);              /* likewise */
 bool cmd_session_await_unrivalled(cmd_session *session);         /* likewise */
 void cmd_session_note(cmd_session_worker *worker, mesh_err err); /* reports and logs a result of the worker's storage */
+void cmd_session_end_last_pass(cmd_session_worker *worker);
 void *cmd_session_run_keeper(void *worker);
 void *cmd_session_run_upkeep(void *worker);
 

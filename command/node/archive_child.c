@@ -1,7 +1,7 @@
 /* Starts, restarts and stops the archiver of `parley serve`. */
 #include "command/node/archive_child.h"
 
-#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -14,6 +14,7 @@
 #include "mesh/log.h"
 
 #define POLL_MS 1000
+#define STOP_POLL_US 5000
 #define RESTART_MS 1000
 #define RESTART_MAX_MS 60000
 
@@ -26,11 +27,12 @@ static bool has_archive(const char *path)
     return has;
 }
 
-static pid_t start(const char *data)
+/* Returns 0 on failure. */
+static pid_t spawn(const char *data, int input)
 {
     char program[PATH_MAX] = "parley";
     (void)cmd_paths_program(program);
-    char *const argv[] = { program, "archive", "--data", (char *)(uintptr_t)data, NULL };
+    char *const argv[] = { program, "archive", "--data", (char *)(uintptr_t)data, "--supervised", NULL };
     /* Until execv, the child has the server's handler, which would consume a SIGTERM that is meant to end it. */
     sigset_t term, mask;
     sigemptyset(&term);
@@ -42,8 +44,8 @@ static pid_t start(const char *data)
     }
     pthread_sigmask(SIG_SETMASK, &mask, NULL);
     if (pid == 0) {
-        /* With SIGTERM, the archiver still stores what it has read. It must not keep the server's sockets or locks. */
-        if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent) {
+        /* The archiver must not keep the server's sockets or locks. */
+        if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent && dup2(input, STDIN_FILENO) >= 0) {
             closefrom(STDERR_FILENO + 1);
             execv(program, argv);
             execv("/proc/self/exe", argv); /* the program was replaced or deleted */
@@ -53,15 +55,46 @@ static pid_t start(const char *data)
     return pid > 0 ? pid : 0;
 }
 
-mesh_ms cmd_archive_child_turn(cmd_archive_child *c, mesh_time now)
+/* The server keeps the reading end too, so that writing to a child that has just ended is no error. */
+static void start(cmd_archive_child *c)
 {
-    int status = 0;
-    const bool has_ended = c->pid != 0 && waitpid(c->pid, &status, WNOHANG) != 0;
+    if (pipe2(c->pipe, O_CLOEXEC) != 0) {
+        return;
+    }
+    c->pid = spawn(c->data, c->pipe[0]);
+    if (c->pid == 0) {
+        (void)close(c->pipe[0]);
+        (void)close(c->pipe[1]);
+    }
+}
+
+/* Returns true if the child has just ended. */
+static bool reap(cmd_archive_child *c, int *status_p)
+{
+    if (c->pid == 0 || waitpid(c->pid, status_p, WNOHANG) == 0) {
+        return false;
+    }
+    c->pid = 0;
+    (void)close(c->pipe[0]);
+    if (c->pipe[1] >= 0) {
+        (void)close(c->pipe[1]);
+    }
+    return true;
+}
+
+static void check_conf(cmd_archive_child *c)
+{
     if (mesh_file_changed(c->conf_path, &c->stamp)) {
         c->is_wanted = has_archive(c->conf_path);
     }
+}
+
+mesh_ms cmd_archive_child_turn(cmd_archive_child *c, mesh_time now)
+{
+    int status = 0;
+    const bool has_ended = reap(c, &status);
+    check_conf(c);
     if (has_ended) {
-        c->pid = 0;
         c->backoff_ms = mesh_backoff_next(RESTART_MS, RESTART_MAX_MS,
                                           now.mono - c->started_at < RESTART_MAX_MS ? c->backoff_ms : 0);
         c->start_at = now.mono + c->backoff_ms;
@@ -71,17 +104,45 @@ mesh_ms cmd_archive_child_turn(cmd_archive_child *c, mesh_time now)
                  "the server starts it again");
     }
     if (c->pid == 0 && c->is_wanted && now.mono >= c->start_at) {
-        c->pid = start(c->data);
+        start(c);
         c->started_at = now.mono;
     }
     return now.mono + POLL_MS;
 }
 
-void cmd_archive_child_stop(cmd_archive_child *c)
+/* Returns true if the child has exited normally, in which case it has logged what remains itself. */
+static bool await_exit(cmd_archive_child *c)
 {
-    if (c->pid != 0 && kill(c->pid, SIGTERM) == 0) {
-        while (waitpid(c->pid, NULL, 0) < 0 && errno == EINTR) {
+    int status = 0;
+    const mesh_ms end = mesh_clock_now().mono + CMD_ARCHIVE_CHILD_STOP_MS;
+    while (!reap(c, &status)) {
+        if (mesh_clock_now().mono >= end) {
+            (void)kill(c->pid, SIGKILL); /* it may hang in the kernel, so the server does not wait for that */
+            return false;
         }
+        (void)usleep(STOP_POLL_US);
     }
-    c->pid = 0;
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0;
+}
+
+void cmd_archive_child_stop(cmd_archive_child *c, bool finishes)
+{
+    int status;
+    (void)reap(c, &status);
+    check_conf(c);
+    if (c->pid == 0 && c->is_wanted && finishes) {
+        start(c);
+    }
+    if (c->pid == 0) {
+        return;
+    }
+    const bool is_asked = finishes && write(c->pipe[1], "", 1) == 1;
+    (void)close(c->pipe[1]);
+    c->pipe[1] = -1;
+    if (!await_exit(c) || !is_asked) {
+        mesh_log(MESH_WARN, "archive_incomplete", "what=%s next=%s",
+                 finishes ? "possibly all recent changes, because the archiver has failed or hangs"
+                          : "possibly the last seconds, because the store has stopped first",
+                 CMD_ARCHIVE_CHILD_ADVICE);
+    }
 }

@@ -40,6 +40,7 @@ typedef struct role_thread {
     mesh_admin *admin;
     pthread_t thread;
     int code;
+    atomic_bool has_ended;
 } role_thread;
 
 static void *run(void *arg)
@@ -49,6 +50,7 @@ static void *run(void *arg)
     mesh_thread_name(mesh_role_name(node->role));
     mesh_log_setup(node->name, mesh_log_level_of(mesh_conf_str(t->conf, "log.level")));
     t->code = cmd_roles_run(node->role, t->conf, t->self, t->admin);
+    atomic_store(&t->has_ended, true);
     mesh_loop_stop_all(); /* Stop all other roles too, because they cannot work without this one. */
     return NULL;
 }
@@ -190,7 +192,7 @@ static bool await_roles(const mesh_conf *conf)
 
 typedef struct supervisor {
     mesh_loop *loop;
-    cmd_archive_child archiver;
+    cmd_archive_child *archiver;
 } supervisor;
 
 static mesh_ms supervise(void *arg, mesh_time now)
@@ -200,16 +202,42 @@ static mesh_ms supervise(void *arg, mesh_time now)
         mesh_loop_stop(s->loop);
         return MESH_NEVER;
     }
-    return cmd_archive_child_turn(&s->archiver, now);
+    return cmd_archive_child_turn(s->archiver, now);
 }
 
-static void await_stop(const char *dir, const mesh_conf *conf)
+static void await_stop(cmd_archive_child *archiver)
 {
-    supervisor s = { .archiver = { .data = dir, .conf_path = mesh_conf_path(conf) } };
+    supervisor s = { .archiver = archiver };
     s.loop = mesh_loop_new(supervise, &s);
     mesh_loop_run(s.loop);
     mesh_loop_destroy(&s.loop);
-    cmd_archive_child_stop(&s.archiver);
+}
+
+static bool is_store(const role_thread *t)
+{
+    return mesh_conf_node(t->conf, t->self)->role == MESH_STORE;
+}
+
+/* The archiver finishes after the last acknowledgement, and before the store closes. */
+static void stop_in_order(role_thread *threads, size_t n, cmd_archive_child *archiver)
+{
+    bool has_store = false;
+    mesh_loop_stop_all();
+    for (size_t i = 0; i < n; i++) {
+        if (!is_store(&threads[i])) {
+            pthread_join(threads[i].thread, NULL);
+        }
+    }
+    for (size_t i = 0; i < n; i++) {
+        has_store |= is_store(&threads[i]) && !atomic_load(&threads[i].has_ended);
+    }
+    cmd_archive_child_stop(archiver, has_store && store_serve_is_open());
+    store_serve_hold(false);
+    for (size_t i = 0; i < n; i++) {
+        if (is_store(&threads[i])) {
+            pthread_join(threads[i].thread, NULL);
+        }
+    }
 }
 
 static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
@@ -217,7 +245,9 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
     /* Run every node except the last, which is the operator and has no role to run. */
     size_t n = mesh_conf_nodes(conf) - 1;
     role_thread threads[MESH_NODES_MAX];
+    cmd_archive_child archiver = { .data = dir, .conf_path = mesh_conf_path(conf) };
     size_t started = 0;
+    store_serve_hold(true);
     for (size_t i = 0; i < n; i++) {
         threads[i] = (role_thread){ .conf = conf, .self = (mesh_peer)i, .admin = admin };
         if (pthread_create(&threads[i].thread, NULL, run, &threads[i]) != 0) {
@@ -229,14 +259,15 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
     bool up = started == n && (can_sign(conf) ? await_message(dir, conf) : await_roles(conf));
     if (up) {
         print_banner(dir, conf);
-        await_stop(dir, conf);
+        await_stop(&archiver);
     }
     /* Exit with status 0 if the cluster came up. A stop signal during the startup self-check also counts as success. */
     int code = up || (started == n && mesh_loop_stopping()) ? 0 : 1;
-    mesh_loop_stop_all();
+    stop_in_order(threads, started, &archiver);
     for (size_t i = 0; i < started; i++) {
-        pthread_join(threads[i].thread, NULL);
-        code = threads[i].code ? threads[i].code : code;
+        if (threads[i].code != 0) {
+            code = threads[i].code;
+        }
     }
     return code;
 }

@@ -40,7 +40,7 @@ struct cmd_operator {
     mesh_ms serviced_at;     /* when the links were last serviced */
     mesh_ms reconnect_until; /* polls wait for missing links until this time */
     uint64_t round;          /* incremented for each poll and each command */
-    bool polling, is_idle;
+    bool polling, is_idle, ignores_stop;
     bool *up;       /* whether the link to each node is connected */
     char **texts;   /* metrics text of each node */
     size_t *relays; /* for each edge, the number of routers that may still relay its response in this poll */
@@ -183,7 +183,7 @@ static void drive(cmd_operator *op, mesh_ms end, is_done *done)
         op->serviced_at = now.mono;
         bool more = mesh_link_receive(op->link, now);
         (void)mesh_link_tick(op->link, now);
-        bool over = now.mono >= end || mesh_loop_stopping() || (done != NULL && done(op));
+        bool over = now.mono >= end || (mesh_loop_stopping() && !op->ignores_stop) || (done != NULL && done(op));
         mesh_link_send(op->link, op->out, now);
         if (over) {
             return;
@@ -336,6 +336,11 @@ void cmd_operator_run(cmd_operator *op, const cmd_operator_task *task)
 void cmd_operator_set_idle(cmd_operator *op, bool is_idle)
 {
     op->is_idle = is_idle;
+}
+
+void cmd_operator_ignore_stop(cmd_operator *op)
+{
+    op->ignores_stop = true;
 }
 
 /* ---- lifecycle ---- */

@@ -60,5 +60,6 @@ typedef struct cmd_operator_task {
 void cmd_operator_run(cmd_operator *op, const cmd_operator_task *task);
 /* While a task that runs for long is idle, `turn` is called only every CMD_OPERATOR_IDLE_MS, which saves CPU time. */
 void cmd_operator_set_idle(cmd_operator *op, bool is_idle);
+void cmd_operator_ignore_stop(cmd_operator *op); /* from now on, mesh_loop_stopping ends no call */
 
 #endif

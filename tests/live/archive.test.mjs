@@ -139,10 +139,17 @@ test('a second archiver, a clone and an empty server neither write to the archiv
     await other.logged('event=archive_foreign');
     await other.restart(); // its log is now longer than the archived one
     await other.logged('event=archive_foreign');
+    if (other === empty) await other.says(['archive', 'adopt'], 1, /has the history of another cluster.*--force/);
     await other.kill('SIGTERM');
+    assert.match(other.log, /event=archive_incomplete .*another history/);
   }
   assert.deepEqual(contents(), before);
   assert.deepEqual(await site.restoredTexts(t), ['common', 'only in the original']);
+
+  await empty.start();
+  await command(empty, 'archive', 'adopt', '--force');
+  await empty.kill('SIGTERM');
+  assert.match(empty.log, /event=archive_finished/);
 });
 
 test('the archive keeps its window, and then forgets deleted text and files', async (t) => {
@@ -182,9 +189,41 @@ test('the archive keeps its window, and then forgets deleted text and files', as
   await runOn(32, () => named(site, /^media-/).length === 0);
   await command(site, 'archive', 'check');
 
+  const kept = named(site, /^bases/);
+  const configMs = () => Number(/\d+/.exec(named(site, /^config/).at(-1))[0]);
+  const before = configMs();
   await runOn(80); // a wrong clock
   await runOn(33);
+  for (const name of kept) assert.ok(existsSync(join(site.dir, name)), name);
+  assert.equal((await site.restoredTexts(t, '--at', iso(times[2]))).at(-1), 'day 16');
   assert.equal((await site.restoredTexts(t, '--at', iso(times[4]))).at(-1), 'day 32');
+  assert.equal(configMs(), before + 2, 'each base adds a config, which the wrong clock does not date');
+  assert.ok(named(site, /^config/).length >= 2);
+});
+
+test('a clean stop archives the last messages, files and secrets', async (t) => {
+  const site = await Site.archiving(t);
+  const file = randomBytes(1000);
+  await site.restart({ BACKUP_INTERVAL_S: 60 });
+  await site.say('right after the start');
+  await site.restart({ BACKUP_INTERVAL_S: 60 });
+  await site.logged('event=archive_started');
+
+  // Like systemd or a terminal, signal the archiver too. The server acknowledges requests until it has drained.
+  const { pid } = site.child;
+  process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGTERM');
+  writeFileSync(join(site.data, 'api.keys'), '# the last change\n');
+  await site.sendFile(file);
+  await site.kill('SIGTERM');
+  assert.match(site.log, /event=archive_finished/);
+  assert.doesNotMatch(site.log, /archive_incomplete|archiver_ended/);
+
+  const { copy, code, text } = await site.restore(t);
+  assert.equal(code, 0, text);
+  assert.equal(readFileSync(join(copy.data, 'api.keys'), 'utf8'), '# the last change\n');
+  await copy.start();
+  assert.deepEqual(await copy.texts(), ['right after the start', 'a file']);
+  assert.deepEqual(await download(copy, (await copy.messages()).at(-1)), file);
 });
 
 test('a broken config, a vanished secret and an empty mount point replace nothing in the archive', async (t) => {

@@ -1,6 +1,15 @@
 // Tests that every kind of damage to an archive is named, and that a restore offers the last good time.
 import assert from 'node:assert/strict';
-import { copyFileSync, cpSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { cli, objectsOf, Site } from '../lib/archive_site.mjs';
@@ -133,4 +142,31 @@ test('a damaged archive', async (t) => {
     alter(join(original, victim)); // intact again
     assert.deepEqual(await site.restoredTexts(t), ['a file', 'before', 'after', 'much later']);
   });
+});
+
+test('the archiver replaces a lost config, and doctor reports a lost key and a damaged older config', async (t) => {
+  const site = await Site.archiving(t);
+  const configs = () => objectsOf(site.dir).filter((name) => name.startsWith('config/'));
+  const [first] = configs();
+  rmSync(join(site.dir, first));
+  await site.until('the config is back', () => existsSync(join(site.dir, first)));
+
+  const key = join(site.data, 'backup.key');
+  writeFileSync(key, `${'ab'.repeat(32)}\n`);
+  await site.says(['doctor'], 1, /^problem +archive .*its key/m);
+  await site.logged(/event=archive_failed .*backup\.key has changed/);
+  rmSync(key);
+  await site.logged(/event=archive_failed .*backup\.key cannot be read/);
+  await site.say('without the key file');
+  await site.archived();
+  cpSync(site.key, key);
+  await site.says(['doctor'], 0, /^ok +archive/m);
+  assert.deepEqual(await site.restoredTexts(t), ['without the key file']);
+
+  await site.kill('SIGTERM');
+  writeFileSync(join(site.dir, first), 'damaged');
+  await site.start();
+  await site.until('the config has a new copy', () => configs().length > 1);
+  await site.restart(); // each start has a review
+  await site.says(['doctor'], 1, /^problem +archive .*damaged/m);
 });

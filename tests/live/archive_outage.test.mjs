@@ -48,6 +48,7 @@ test('the stores keep their log during an outage, and the archiver continues wit
   bucket.hangs = true;
   await site.say('while the bucket hangs');
   assert.equal((await site.kill('SIGTERM')).code, 0);
+  assert.match(site.log, /event=archive_incomplete .*shard=0 archived_ms=\d+ entries=[1-9]/);
   bucket.hangs = false;
   await site.start();
   await site.archived();
@@ -146,4 +147,5 @@ test('an archive that rejects every write still expires, and one that hangs does
   const isLocked = () => spawnSync('flock', ['--nonblock', '--shared', site.data, 'true']).status === 1;
   await site.until('the archiver has started', isLocked);
   assert.equal((await site.kill('SIGTERM')).code, 0);
+  assert.match(site.log, /event=archive_incomplete .*hangs/);
 });

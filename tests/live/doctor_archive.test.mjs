@@ -71,4 +71,5 @@ test('cluster.sh runs the archiver if the config has an archive', async (t) => {
 
   script(0, 'down');
   assert.ok(!existsSync(`/proc/${first}`));
+  assert.match(readFileSync(join(site.data, 'log/archiver.log'), 'utf8'), /event=archive_finished shards=2/);
 });

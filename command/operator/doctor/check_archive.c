@@ -26,10 +26,12 @@ static const struct {
     [PROBLEM(DAMAGED)] = { CMD_PROBLEM, "The archive is damaged. `parley archive check` names the objects." },
     [PROBLEM(STANDBY)] = { CMD_WARNING, "The archiver stands by, because another one holds the archive. If that one "
                                         "has crashed, this ends within 3 minutes. Otherwise stop it." },
-    [PROBLEM(FOREIGN)] = { CMD_PROBLEM,
-                           "Nothing is archived, because the archive has the history of another cluster, or of this "
-                           "one before a recovery. If this cluster is meant to replace the archived one, run `parley "
-                           "archive adopt`. Otherwise configure another archive." },
+    [PROBLEM(
+        FOREIGN)] = { CMD_PROBLEM,
+                      "Nothing is archived, because the archive has the history of another cluster, or of this "
+                      "one before a recovery. If this cluster was restored or salvaged, run `parley archive adopt`. "
+                      "If it has started empty by mistake, restore it from the archive. Otherwise configure "
+                      "another archive." },
 };
 #define PROBLEMS (sizeof problems / sizeof *problems)
 
@@ -59,7 +61,9 @@ static void add_leader(const cmd_diagnosis *d, const cmd_view *view, mesh_peer l
     a->lag = mesh_max(a->lag, lag);
     a->behind |=
         lag > (is_first_base ? FIRST_BASE_S : LAG_S + (uint64_t)mesh_conf_int(d->in->conf, "backup.interval_s"));
-    a->gap = gap + GAP_S > now ? mesh_max(a->gap, gap) : a->gap;
+    if (gap + GAP_S > now) {
+        a->gap = mesh_max(a->gap, gap);
+    }
     a->stopped |=
         cmd_metrics_sum(metrics, METRIC("running"), NULL) == 0 && cmd_view_node(view, leader)->uptime_s >= START_S;
     if (problem < PROBLEMS) {

@@ -1,0 +1,147 @@
+/* Checks that an adoption replaces nothing by mistake, and writes it. */
+#include "command/archive/adopt.h"
+
+#include <stdio.h>
+
+#include "command/archive/config_copy.h"
+#include "command/archive/session.h"
+#include "command/archive/source.h"
+#include "command/node/args.h"
+#include "mesh/rand.h"
+
+#define LEADERS_MS 30000
+
+typedef struct adoption {
+    cmd_source source;
+    cmd_storage *storage;
+    cmd_catalog catalog;
+    mesh_ms give_up_at;
+} adoption;
+
+static bool lacks_leader(void *arg, mesh_time now, mesh_out *out)
+{
+    const adoption *a = arg;
+    bool lacks = false;
+    for (size_t i = 0; i < a->source.n_shards; i++) {
+        store_shipper *shipper = a->source.shippers[i];
+        store_shipper_report(shipper, MESH__ARCHIVE_PROBLEM__ARCHIVE_STANDBY, 0);
+        (void)store_shipper_turn(shipper, now, out);
+        lacks |= store_shipper_source(shipper) == NULL;
+    }
+    return lacks && now.mono < a->give_up_at;
+}
+
+static mesh_err await_leaders(adoption *a)
+{
+    a->give_up_at = mesh_clock_now().mono + LEADERS_MS;
+    cmd_source_run(&a->source, lacks_leader, a);
+    for (size_t i = 0; i < a->source.n_shards; i++) {
+        if (store_shipper_source(a->source.shippers[i]) == NULL) {
+            return cmd_storage_fail(a->storage, MESH_IO, "shard %zu has no leader of this release", i);
+        }
+    }
+    return MESH_OK;
+}
+
+bool cmd_adopt_is_related(const store_shipper_state *archived, const Mesh__TailSource *leader, bool has_same_key)
+{
+    const mesh_generation own = mesh_generation_of(leader->generation);
+    if (leader->era == archived->era || (own.id != 0 && own.id == archived->generation.id)) {
+        return true;
+    }
+    /* A shard from before level 12 has no ID, or gets a random one after each restore of its older data. */
+    return !mesh_generation_is_dated(own.id) && !mesh_generation_is_dated(archived->generation.id) &&
+           own.number > MESH_GENERATION_FIRST && has_same_key;
+}
+
+/* One related shard is enough, because the operator may have bootstrapped the others. */
+static mesh_err check_history(adoption *a)
+{
+    bool has_same_key = false;
+    mesh_err err = cmd_config_copy_is_of_cluster(a->storage, a->source.conf, &has_same_key);
+    for (uint32_t shard = 0; shard < a->source.n_shards && err == MESH_OK; shard++) {
+        store_shipper_state end;
+        err = cmd_catalog_find_end(&a->catalog, shard, &end);
+        if (err == MESH_OK && end.run != 0 &&
+            cmd_adopt_is_related(&end, store_shipper_source(a->source.shippers[shard]), has_same_key)) {
+            return MESH_OK;
+        }
+    }
+    if (err != MESH_OK) {
+        return err;
+    }
+    return cmd_storage_fail(a->storage, MESH_CONFLICT,
+                            "%s has the history of another cluster. If this server has started empty by mistake, "
+                            "restore it with `parley restore --archive`. To replace that history, add --force; it "
+                            "then expires after backup.keep_days",
+                            cmd_storage_location(a->storage));
+}
+
+/* Opens a run for each shard that continues nothing. An archiver then finds its cluster's history at the end of the
+ * archive, and the previous owner finds another one. */
+static mesh_err write_adoption(const adoption *a, bool force)
+{
+    for (uint32_t shard = 0; shard < a->source.n_shards; shard++) {
+        size_t n;
+        const cmd_catalog_run *runs = cmd_catalog_runs_of(&a->catalog, shard, &n);
+        store_archive_object *marker = store_shipper_adopt(a->source.shippers[shard], n > 0 ? runs[n - 1].id.id : 0);
+        const mesh_err err = cmd_storage_put(a->storage, marker->name.s, mesh_buf_slice(&marker->bytes));
+        store_archive_object_destroy(&marker);
+        if (err != MESH_OK) {
+            return err;
+        }
+    }
+    Store__ArchiveOwner owner = STORE__ARCHIVE_OWNER__INIT;
+    owner.process = mesh_rand_seed();
+    owner.last_holder = cmd_session_holder(a->source.data);
+    owner.holder = force ? owner.last_holder : 0; /* a running clone would pass for this cluster at first */
+    owner.written_ms = (uint64_t)mesh_clock_now().wall;
+    if (a->catalog.owner != NULL) {
+        owner.has_media = a->catalog.owner->has_media;
+        owner.has_cold = a->catalog.owner->has_cold;
+    }
+    return cmd_storage_put_message(a->storage, CMD_CATALOG_OWNER, &owner, (mesh_slice){ 0 });
+}
+
+static mesh_err adopt(adoption *a, bool force)
+{
+    mesh_err err = cmd_source_open_archive(&a->source, true, a->storage, &a->catalog);
+    if (err == MESH_OK && !force && cmd_session_is_held(a->catalog.owner, cmd_session_holder(a->source.data))) {
+        return cmd_storage_fail(a->storage, MESH_CONFLICT,
+                                "another archiver has written to %s in the last %d s; stop that cluster and wait, or "
+                                "add --force",
+                                cmd_storage_location(a->storage), CMD_SESSION_OWNER_LAPSE_MS / 1000);
+    }
+    if (err == MESH_OK) {
+        err = await_leaders(a);
+    }
+    if (err == MESH_OK && !force && a->catalog.n_runs > 0) {
+        err = check_history(a);
+    }
+    if (err == MESH_OK) {
+        err = write_adoption(a, force);
+    }
+    return err;
+}
+
+int cmd_adopt_run(const char *data, bool force)
+{
+    adoption a = { 0 };
+    if (!cmd_source_open(&a.source, data)) {
+        return 1;
+    }
+    a.storage = cmd_storage_new(a.source.conf, NULL);
+    cmd_source_start_shippers(&a.source, NULL);
+    const mesh_err err = adopt(&a, force);
+    if (err == MESH_OK) {
+        printf("this cluster now continues the archive %s; its archiver starts with new bases\n",
+               cmd_storage_location(a.storage));
+    } else {
+        cmd_args_fail("%s", cmd_storage_why(a.storage));
+    }
+    cmd_source_stop_shippers(&a.source);
+    cmd_catalog_close(&a.catalog);
+    cmd_storage_destroy(&a.storage);
+    cmd_source_close(&a.source);
+    return err != MESH_OK;
+}
