@@ -54,6 +54,8 @@ client_session *client_session_new(const client_session_conf *conf, const client
     s->ack_in_turn = conf->ack_in_turn;
     s->ack_max = UINT64_MAX;
     s->rand.state = conf->seed;
+    s->clock = conf->clock;
+    s->new_ulid = conf->new_ulid;
     s->cursor = conf->cursor;
     s->attempt_base = conf->attempt;
     s->attempt_from = now;

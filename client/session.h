@@ -130,7 +130,11 @@ typedef struct client_session_conf {
     /* Initial value of `hello.attempt`; the session adds the elapsed milliseconds for each hello. If a device has two
      * connections, the server keeps the one with the higher number. 0 omits the field. */
     uint64_t attempt;
-    uint64_t seed; /* seeds jitter and client_msg_ids; must differ between a user's sessions */
+    uint64_t seed; /* seeds jitter; must differ between a user's sessions */
+    /* The clock and the generator for client_msg_ids; client/socket.c sets both. If they are NULL, an ID has the time
+     * of the last welcome, and its random bits come from `seed`. */
+    mesh_time (*clock)(void);
+    void (*new_ulid)(uint64_t wall_ms, char *out);
     bool in_order; /* send the requests that modify a chat one at a time (client/lane.h) */
     /* If true, acks are sent only from client_session_turn, never from client_session_input. The application can
      * therefore delay acks: it waits to call client_session_turn until it has processed every message. */
@@ -181,12 +185,12 @@ void client_session_watch(client_session *s, const char *const *users, size_t n)
 /* Reports the user's activity, now and in each later hello. If the application never calls this function, the server
  * treats the session as active but does not suppress the user's push notifications. */
 void client_session_activity(client_session *s, Client__Activity activity);
-/* Generates a unique client_msg_id. */
+/* Generates a unique client_msg_id: a ULID (mesh/ulid.h), on the server's clock after the first welcome. */
 void client_session_msg_id(client_session *s, char out[33]);
 /* Makes subsequent client_msg_ids deterministic. They are derived from `about`, the device ID and a counter. `about`
  * is any string that identifies the current task, such as the message being replied to. A program that repeats the
  * task after a crash then generates the same IDs, so the server executes each request once. Pass "" to return to
- * random IDs. */
+ * ULIDs. */
 void client_session_about(client_session *s, const char *about);
 /* Replaces the token. If the session is connected, it sends the new token without reconnecting. If it is stopped, it
  * reconnects. */

@@ -72,6 +72,7 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
 
 static void on_welcome(client_session *s, const Client__Welcome *welcome)
 {
+    client_session_set_server_time(s, welcome->server_time_ms);
     /* A second welcome means that the server started a new session, so resend the pending requests. */
     if (s->state == CLIENT_READY) {
         s->counts.repeats += client_requests_rewind(&s->requests);

@@ -1,11 +1,11 @@
 /* Builds the frames that a session sends. They are buffered in `out` until the transport collects them. */
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "client/session_priv.h"
 #include "client/target.h"
 #include "mesh/alloc.h"
+#include "mesh/ulid.h"
 
 static void put_frame(client_session *s, Client__Request *request, mesh_ms now)
 {
@@ -131,6 +131,18 @@ void client_session_about(client_session *s, const char *about)
     s->n_about = 0;
 }
 
+static uint64_t local_wall_ms(const client_session *s)
+{
+    return s->clock ? (uint64_t)s->clock().wall : 0;
+}
+
+void client_session_set_server_time(client_session *s, uint64_t wall_ms)
+{
+    if (wall_ms != 0) {
+        s->skew_ms = wall_ms - local_wall_ms(s);
+    }
+}
+
 void client_session_msg_id(client_session *s, char out[33])
 {
     if (s->about) {
@@ -142,9 +154,13 @@ void client_session_msg_id(client_session *s, char out[33])
         sodium_bin2hex(out, 33, hash, sizeof hash);
         return;
     }
-    uint64_t a = mesh_rand_next(&s->rand);
-    uint64_t b = mesh_rand_next(&s->rand);
-    snprintf(out, 33, "%016llx%016llx", (unsigned long long)a, (unsigned long long)b);
+    uint64_t wall_ms = local_wall_ms(s) + s->skew_ms;
+    if (s->new_ulid) {
+        s->new_ulid(wall_ms, out);
+    } else {
+        uint64_t high = mesh_rand_next(&s->rand);
+        mesh_ulid_format(wall_ms, high, mesh_rand_next(&s->rand), out);
+    }
 }
 
 mesh_err client_session_send(client_session *s, const char *chat, const char *to, const char *content_type,

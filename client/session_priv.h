@@ -34,8 +34,11 @@ struct client_session {
     char *token;
     bool new_token; /* the token has not been sent on this connection yet */
     char *device;
-    char *about; /* string from which client_msg_ids are derived; NULL if they are random */
+    char *about; /* string from which client_msg_ids are derived; NULL if they are ULIDs */
     unsigned n_about;
+    mesh_time (*clock)(void);
+    void (*new_ulid)(uint64_t wall_ms, char *out);
+    uint64_t skew_ms; /* the server's time minus this device's, modulo 2^64 */
     char *software;
     const char *const *features;
     bool in_order;
@@ -98,6 +101,7 @@ mesh_ms client_session_draw(client_session *s, mesh_ms limit);              /* r
 mesh_ms client_session_backoff(client_session *s);
 
 /* session_out.c */
+void client_session_set_server_time(client_session *s, uint64_t wall_ms); /* ignores 0 */
 void client_session_put_hello(client_session *s, mesh_ms now);
 void client_session_put_refresh(client_session *s, mesh_ms now); /* sends the new token */
 void client_session_put_ping(client_session *s, mesh_ms now);

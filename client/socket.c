@@ -12,6 +12,7 @@
 #include "client/transport.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/ulid.h"
 
 struct client_conn {
     client_socket *cs;
@@ -226,7 +227,10 @@ client_conn *client_socket_open(client_socket *cs, const client_url *url, const 
     client_conn *conn = mesh_alloc(sizeof *conn);
     conn->cs = cs;
     conn->armed = MESH_NEVER;
-    conn->session = client_session_new(conf, handler, arg, now_ms());
+    client_session_conf with_system = *conf;
+    with_system.clock = mesh_clock_now;
+    with_system.new_ulid = mesh_ulid_new;
+    conn->session = client_session_new(&with_system, handler, arg, now_ms());
     client_session_on_work(conn->session, on_work, conn);
     const client_transport_conf how = { .wires = cs->wires,
                                         .session = conn->session,

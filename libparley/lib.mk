@@ -6,7 +6,7 @@ LIBPARLEY_ABI := 0
 LIBPARLEY_SO := libparley.so.$(LIBPARLEY_ABI)
 LIBPARLEY_PKGS := libwebsockets libuv libprotobuf-c libsodium openssl
 LIBPARLEY_C := $(wildcard libparley/*.c) $(filter-out client/probe.c,$(wildcard client/*.c)) \
-    $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand system table utf8 wire wire_pack wire_unpack)
+    $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand system table ulid utf8 wire wire_pack wire_unpack)
 LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pack.o $(B)/pic/proto/mesh.pack.o
 # The HTTP parser is either linked as a library or compiled in (see LLHTTP in the Makefile).
 LIBPARLEY_O += $(LLHTTP:/usr/share/llhttp/%.c=$(B)/pic/llhttp/%.o)

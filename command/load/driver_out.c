@@ -4,6 +4,7 @@
 #include "command/load/driver_state.h"
 #include "edge/codec/codec.h"
 #include "mesh/clock.h"
+#include "mesh/ulid.h"
 
 #define OUTPUT_MAX (64u * 1024 * 1024) /* unsent bytes per client */
 
@@ -122,8 +123,8 @@ static uint64_t put_send(driver *d, driver_conn *c, const char *id, const char *
 
 uint64_t driver_send(driver *d, driver_conn *c, const char *chat, const char *to, const char *body)
 {
-    char id[40];
-    (void)snprintf(id, sizeof id, "%016llx%016llx", (unsigned long long)c->era, (unsigned long long)c->next_id);
+    char id[MESH_ULID_SIZE];
+    mesh_ulid_new((uint64_t)mesh_clock_now().wall, id);
     return put_send(d, c, id, chat, to, body);
 }
 

@@ -6,8 +6,9 @@
 #include <string.h>
 
 #include "command/operator/reports.h"
+#include "mesh/clock.h"
 #include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/ulid.h"
 #include "mesh/wire.h"
 
 #define ADMIN_USER "parley-operator"
@@ -135,13 +136,13 @@ static bool ban_sender(cmd_user *u, open_report *report)
 static bool delete_message(cmd_user *u, const open_report *report)
 {
     const cmd_report_ref *ref = report->ref;
-    char request_id[MESH_ID_MAX + 1];
+    char request_id[MESH_ULID_SIZE];
     cmd_report_admin admin = { 0 };
     Mesh__EntryId target = MESH__ENTRY_ID__INIT, *targets = &target;
     Mesh__Change change = MESH__CHANGE__INIT;
     MESH_MSG(msg, CHANGE, change, &change);
     /* Random, because a user can have the ID ADMIN_USER, and could otherwise use this request ID first. */
-    (void)snprintf(request_id, sizeof request_id, "report-%" PRIx64, mesh_rand_seed());
+    mesh_ulid_new((uint64_t)mesh_clock_now().wall, request_id);
     change.user = cmd_report_review_as_admin(&admin, ref->chat, &msg);
     change.client_msg_id = request_id;
     change.op = MESH__CHANGE_OP__CHANGE_DELETE;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/clock.h"
+#include "mesh/ulid.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/web.h"
 
@@ -22,9 +23,10 @@ static void write_to(writers *w, unsigned i)
     driver_conn *from = driver_get(w->d, 2 * i), *to = driver_get(w->d, 2 * i + 1);
     w->waiting++;
     if (w->by_http) {
-        char body[256];
-        int n = snprintf(body, sizeof body, "{\"to\":\"%s\",\"client_msg_id\":\"%016llx%016llx\",\"body\":\"%s\"}",
-                         to->user, (unsigned long long)from->era, (unsigned long long)from->next_id++, text);
+        char body[256], id[MESH_ULID_SIZE];
+        mesh_ulid_new((uint64_t)mesh_clock_now().wall, id);
+        int n =
+            snprintf(body, sizeof body, "{\"to\":\"%s\",\"client_msg_id\":\"%s\",\"body\":\"%s\"}", to->user, id, text);
         web_post(w->w, i, "/v1/send", from->token, "application/json",
                  (mesh_slice){ (const uint8_t *)body, (size_t)n });
     } else {

@@ -1,5 +1,6 @@
 
 /* Tests the client's session state machine, with server events that come from the test. */
+#include "mesh/ulid.h"
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 
@@ -59,6 +60,52 @@ TEST_WITH(message_changes_are_sent_as_ordinary_requests, client_steps_setup, cli
     assert_int_equal(f->requests[3]->message_pin->seq, 7);
     assert_int_equal(f->requests[4]->send->reply_to, 8);
     assert_string_not_equal(f->requests[4]->send->client_msg_id, f->requests[0]->message_edit->client_msg_id);
+}
+
+static mesh_ms device_wall;
+
+static mesh_time device_clock(void)
+{
+    return (mesh_time){ .wall = device_wall };
+}
+
+static void assert_next_id_starts_with(fixture *f, const char *time)
+{
+    char id[33], other[33];
+    client_session_msg_id(f->s, id);
+    client_session_msg_id(f->s, other);
+    assert_int_equal(strlen(id), 26);
+    assert_int_equal(strspn(id, "0123456789ABCDEFGHJKMNPQRSTVWXYZ"), 26);
+    assert_memory_equal(id, time, 10);
+    assert_memory_not_equal(id + 10, other + 10, 8);
+    assert_memory_not_equal(id + 18, other + 18, 8);
+}
+
+TEST_WITH(generated_ids_are_ulids_on_the_clock_of_the_server, client_steps_setup, client_teardown)
+{
+    fixture *f = *state;
+    client_session_destroy(&f->s);
+    client_session_conf conf = { .token = "t", .device = "d", .clock = device_clock, .new_ulid = mesh_ulid_new };
+    f->s = client_session_new(&conf, &client_steps_handler, f, f->now);
+    device_wall = 1800000000000;
+    assert_next_id_starts_with(f, "01MCC5RM00");
+
+    dial(f);
+    Client__Welcome body = CLIENT__WELCOME__INIT;
+    body.server_time_ms = 1469918176385;
+    Client__Event e = CLIENT__EVENT__INIT;
+    e.id = f->requests[0]->id;
+    e.body_case = CLIENT__EVENT__BODY_WELCOME;
+    e.welcome = &body;
+    input(f, &e);
+    assert_next_id_starts_with(f, "01ARYZ6S41");
+    device_wall += 32;
+    assert_next_id_starts_with(f, "01ARYZ6S51");
+
+    char derived[33];
+    client_session_about(f->s, "task");
+    client_session_msg_id(f->s, derived);
+    assert_string_equal(derived, "436fe441a4e8e2cf8dcf747e9fb74a56");
 }
 
 TEST_WITH(a_request_that_names_a_seq_carries_the_era_of_the_cursor, client_steps_setup, client_teardown)
