@@ -8,7 +8,7 @@
 // The client stores no messages. For offline storage, use @parley/client (client/), whose connection code this file
 // shares.
 import { toWireNames } from './client/codec.js';
-import { newId } from './client/id.js';
+import { newId, newMessageId } from './client/id.js';
 import { ConnectionDriver } from './client/connection.js';
 import { Session } from './client/session.js';
 import { quoteBody } from './client/text.js';
@@ -145,6 +145,7 @@ export class Parley extends EventTarget {
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #watchTimer;
   #textMax = 100000; // maximum message length in code points, until `welcome` reports the actual limit
+  #skewMs = 0; // the server's time minus the device's time
 
   /**
    * `storage` saves the `hello.attempt` number across reloads; the server uses it to pick a device's newest
@@ -200,7 +201,7 @@ export class Parley extends EventTarget {
    * forward instead of a body.
    * @param {Omit<import('./client/index.js').NewMessage, 'contentType' | 'attachments'>} message
    */
-  send({ chat, to, body, clientMsgId = newId(), replyTo, mentions, mentionAll, forward }) {
+  send({ chat, to, body, clientMsgId = this.#newMessageId(), replyTo, mentions, mentionAll, forward }) {
     this.#typed.delete(chat);
     return this.#requestWithBody(body, {
       type: 'send',
@@ -224,7 +225,7 @@ export class Parley extends EventTarget {
       type: 'message.edit',
       chat,
       seq,
-      client_msg_id: newId(),
+      client_msg_id: this.#newMessageId(),
       mentions,
       mention_all: mentionAll,
     });
@@ -266,11 +267,11 @@ export class Parley extends EventTarget {
   }
   /** @param {string} name @param {string[]} members */
   createGroup(name, members) {
-    return this.#request({ type: 'chat.create', name, members, client_msg_id: newId() });
+    return this.#request({ type: 'chat.create', name, members, client_msg_id: this.#newMessageId() });
   }
   /** @param {string} user */
   createDirect(user) {
-    return this.#request({ type: 'chat.create', kind: 'direct', members: [user], client_msg_id: newId() });
+    return this.#request({ type: 'chat.create', kind: 'direct', members: [user], client_msg_id: this.#newMessageId() });
   }
   /**
    * Fetches a page of history. With `thread`, returns only the message with that seq and its replies.
@@ -493,7 +494,7 @@ export class Parley extends EventTarget {
 
   /** @param {string} type @param {WireObject} fields */
   #change(type, fields) {
-    return this.#request({ type, ...fields, client_msg_id: newId() });
+    return this.#request({ type, ...fields, client_msg_id: this.#newMessageId() });
   }
 
   /** @param {string | undefined} body @param {Frame} frame */
@@ -567,8 +568,13 @@ export class Parley extends EventTarget {
     if (state === 'closed' && error) this.#emit('fatal', this.#reason);
   }
 
+  #newMessageId() {
+    return newMessageId(Date.now() + this.#skewMs);
+  }
+
   /** @param {WireObject} frame */
   #welcome(frame) {
+    if (frame.server_time_ms) this.#skewMs = frame.server_time_ms - Date.now();
     this.#textMax = frame.limits?.text_code_points ?? this.#textMax;
     this.#emit('welcome', frame);
     this.#emit('state', 'online');

@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { toCamel } from '../../web/client/codec.js';
 import { Client } from '../../web/client/node.js';
 import { Cluster, parley, tempDir, until } from '../lib/cluster.mjs';
+import { assertPunctual } from '../lib/ulid.mjs';
 import { deliver, receive, SETTINGS, Site } from './lib/encryption/site.mjs';
 
 // The string fields of requests about a chat that are IDs, or that the threat model lists as visible.
@@ -127,6 +128,9 @@ test('devices repeat a conversion that a restore has undone', async (t) => {
   await deliver(owner, group, 'secret text', bob);
   await deliver(await site.login('bob'), direct, 'secret text', owner);
   assert.doesNotMatch(JSON.stringify(site.requests), /secret text/);
+  const conversions = site.requests.filter(({ type }) => type === 'chat.rules');
+  assert.ok(conversions.length > chats.length);
+  for (const { client_msg_id } of conversions) assertPunctual(client_msg_id, Date.now());
 });
 
 test('searchPages pages through the results of an encrypted chat on the device, and obeys its signal', async (t) => {

@@ -11,6 +11,7 @@ import { generate } from '../../scripts/generate/sdk-types.mjs';
 import { Backend, ParleyError, signToken, verifyWebhook } from '../../web/client/server/index.js';
 import { until } from '../lib/cluster.mjs';
 import { assertLoginAfterRevocation } from '../lib/revocation.mjs';
+import { assertUlid } from '../lib/ulid.mjs';
 import { Real } from './lib/real.mjs';
 
 let real, key, backend;
@@ -87,6 +88,15 @@ test('a send whose response is lost is retried and stored once', async (t) => {
   const { dup, clientMsgId } = await backend.call('send', { to: 'ann', body: 'once' });
   assert.equal(dup, true);
   assert.deepEqual(bodies, Array(3).fill({ to: 'ann', body: 'once', client_msg_id: clientMsgId }));
+});
+
+test('a generated idempotency key is a ULID with the current time', async (t) => {
+  t.mock.method(Math, 'random', () => 0);
+  t.mock.method(Date, 'now', () => 1469918176385);
+  const send = async () => (await backend.call('send', { to: 'ann', body: 'timed' })).clientMsgId;
+  const ids = [await send(), await send()];
+  for (const id of ids) assertUlid(id, Date.now(), Date.now());
+  assert.notEqual(ids[0], ids[1]);
 });
 
 test('a retry waits for after_ms, and a longer delay than retryForMs rejects at once', async (t) => {

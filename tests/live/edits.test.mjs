@@ -8,6 +8,7 @@ import { WebSocket } from '../../examples/websocket.mjs';
 import '../lib/browser_globals.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
+import { assertPunctual } from '../lib/ulid.mjs';
 
 // text to search for in backups; it has no repeated letters, so compression leaves it intact
 const CANARY = 'kzqvxwjpfbymgcuhdnr';
@@ -76,6 +77,20 @@ test('a backup taken after a deletion does not contain the text', async () => {
   assert.equal(page.messages[0].deleted, true);
   assert.ok(!JSON.stringify(page).includes(CANARY));
   ann.close();
+});
+
+test("the browser client's message IDs are ULIDs on the server's clock", async (t) => {
+  globalThis.WebSocket ??= WebSocket;
+  const { Parley } = await import('../../web/parley.js');
+  const client = new Parley({ url: server.wsUrl, token: server.token('eve'), device: 'eve', storage: null });
+  t.after(() => client.close());
+  const { now } = Date;
+  t.mock.method(Date, 'now', () => now() - 86_400_000);
+  const live = new Promise((done) => client.addEventListener('live', done, { once: true }));
+  client.connect();
+  await live;
+  const { client_msg_id, ts_ms } = await client.send({ to: 'eve', body: 'now' });
+  assertPunctual(client_msg_id, ts_ms);
 });
 
 test('the browser client applies changes so that its chat matches the history', async () => {

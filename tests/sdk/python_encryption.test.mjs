@@ -18,6 +18,7 @@ import {
 } from '../client/lib/encryption/site.mjs';
 import { tempDir, until } from '../lib/cluster.mjs';
 import { revoke } from '../lib/revocation.mjs';
+import { assertPunctual } from '../lib/ulid.mjs';
 import { library } from './lib/crypto.mjs';
 
 const PYTHON = execFileSync('bash', ['-c', '. scripts/toolchains.sh && printf %s "$SDK_PYTHON"'], { encoding: 'utf8' });
@@ -136,6 +137,14 @@ test('a bot exchanges messages, edits and files with JavaScript, and sends no pl
   assert.ok(proxy.requests.some((request) => request.includes(sent.client_msg_id)));
   assertNoCanary(proxy.requests.join());
   assert.deepEqual(await bot.stop(), [0, null]);
+});
+
+test("a bot's message IDs are ULIDs on the server's clock", async (t) => {
+  const { proxy, start } = await setUp(t);
+  const serverMs = Date.now() - 3_600_000;
+  proxy.lie = (_, body) => body.replace(/"server_time_ms":\d+/g, `"server_time_ms":${serverMs}`);
+  const bot = await start();
+  assertPunctual((await bot.call('send', { to: 'ann', body: 'hi' })).client_msg_id, serverMs);
 });
 
 test('a lying server can neither obtain plaintext nor forge a message', async (t) => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { assertPunctual } from '../lib/ulid.mjs';
 import {
   warnsBeforeUnload,
   base,
@@ -35,6 +36,31 @@ function devicesOf(context) {
 // Duplicates a tab. Like "Duplicate tab", window.open() copies sessionStorage.
 const duplicate = async (context, page) =>
   (await Promise.all([context.waitForEvent('page'), page.evaluate(() => void window.open(location.href))]))[0];
+
+test("each tab's message IDs are ULIDs on the server's clock", async () => {
+  const ids = new Set();
+  const { context, page } = await login('tim', 'Tim', {}, (first) => {
+    first.on('websocket', (socket) =>
+      socket.on('framesent', ({ payload }) => {
+        for (const [, id] of String(payload).matchAll(/"client_msg_id":"([^"]+)"/g)) ids.add(id);
+      }),
+    );
+    return first.context().addInitScript(() => {
+      const { now } = Date;
+      Date.now = () => now() - 86_400_000;
+    });
+  });
+  await startChat(page, 'tim');
+  await say(page, 'from the leader');
+  const copy = await duplicate(context, page);
+  await online(copy);
+  await openChat(copy, 'Tim');
+  await say(copy, 'from the copy');
+  await bubble(page, 'from the copy').locator('.mark:not(.sending)').waitFor();
+  assert.ok(ids.size >= 2);
+  for (const id of ids) assertPunctual(id, Date.now());
+  await context.close();
+});
 
 test('a duplicated or reloaded tab stays connected and keeps the same device ID', async () => {
   let devices;

@@ -1,6 +1,5 @@
 // The message composer: per-chat drafts that sync across devices, replies, edits and the typing indicator. If the user
 // cannot post, a bar with the reason replaces it (see people.js).
-import { newId } from '../client/id.js';
 import { typeIn } from '../client/open_chats.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { timerNote } from './disappearing.js';
@@ -277,8 +276,8 @@ function submit(model, chat) {
   model.goToEnd();
   const message = { chat: chat.id, body: text, ...(replyTo && { replyTo }), ...mentionsIn(model, chat, text) };
   if (chat.pending) chat.pending.send(message);
-  else if (hasFiles) sendFiles(model, newId(), message);
-  else model.send(newId(), message);
+  else if (hasFiles) sendFiles(model, model.newMessageId(), message);
+  else model.send(model.newMessageId(), message);
 }
 
 /**

@@ -1,5 +1,4 @@
 // Context menus for messages and chats. They open from a button, by a right click or, on touch screens, by a long press.
-import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/open_search.js';
@@ -98,7 +97,7 @@ function forward(model, message, at) {
     // Open the target chat immediately. Waiting for the server's response could switch chats while the user is
     // already typing somewhere else.
     openChat(model, id);
-    model.send(newId(), { chat: id, forward: { chat, seq, messageId } });
+    model.send(model.newMessageId(), { chat: id, forward: { chat, seq, messageId } });
   };
   const whole = textOf(message);
   const text = whole.length > PREVIEW_MAX ? `${truncate(whole, PREVIEW_MAX)}…` : whole;

@@ -1,5 +1,4 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
-import { newId } from '../client/id.js';
 import { truncate } from '../client/text.js';
 import { arePhotos, attachments, attachmentDeps, thumbnail } from './media/attachments.js';
 import { restoreToComposer } from './composer.js';
@@ -299,7 +298,7 @@ async function editAndResend(model, item, shownIn) {
  */
 function retry(model, { id, fields }) {
   model.unsent.discard(id).catch((error) => showError(model, error));
-  model.send(newId(), /** @type {import('../client/index.js').NewMessage} */ (fields));
+  model.send(model.newMessageId(), /** @type {import('../client/index.js').NewMessage} */ (fields));
 }
 /** @param {Model} model @param {Pending} item */
 function drop(model, item) {

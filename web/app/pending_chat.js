@@ -1,7 +1,6 @@
 // A chat that the user's first message will create. The views show a placeholder for it, with the ordinary composer.
 // Its draft and its first messages are stored under the placeholder's ID, so the next page continues with them.
 import { DEFAULT_RULES } from '../client/chats.js';
-import { newId } from '../client/id.js';
 import { moveDraft } from './composer.js';
 import { FirstMessages } from './first_messages.js';
 import { asAttachments, chooseAgain, takeFiles, uploadAndSend } from './media/files.js';
@@ -81,7 +80,12 @@ export class PendingChat {
     const { peer } = this.#target;
     const files = takeFiles(this.#model, this.placeholder.id);
     const where = peer ? { chat: undefined, to: peer } : { chat: this.created || fields.chat };
-    const message = { id: newId(), fields: { ...fields, ...where }, atMs: Date.now(), page: thisPage() };
+    const message = {
+      id: this.#model.newMessageId(),
+      fields: { ...fields, ...where },
+      atMs: Date.now(),
+      page: thisPage(),
+    };
     const deliver = () => this.#deliver(message, files);
     // The client's own outbox stores a text to a user, and the web app has no next page.
     if (!this.#model.isEmbedded || (peer && files.length === 0)) deliver();

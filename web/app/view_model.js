@@ -1,6 +1,7 @@
 // UI state on top of the client: the open chat and its loaded messages, and the stores for names, drafts, members and
 // unsent messages. Views subscribe with onChange(). Each element has its own model, which every view receives as its first
 // argument.
+import { newMessageId } from '../client/id.js';
 import { openChat } from '../client/open_chats.js';
 import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
@@ -652,6 +653,12 @@ export class Model {
       ({ type, fields }) =>
         fields.seq === seq && fields.chat === this.openId && /^message\.(edit|delete|react)$/.test(type),
     );
+  }
+
+  /** Returns an ID for send(). A client of release 1.2.0 or earlier does not report the server's time. */
+  newMessageId() {
+    const { clockSkewMs = 0 } = /** @type {{clockSkewMs?: number}} */ (this.client);
+    return newMessageId(Date.now() + clockSkewMs);
   }
 
   /**

@@ -8,6 +8,7 @@ import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
 import { Files } from './files.js';
+import { newMessageId } from './id.js';
 import { Listeners } from './listeners.js';
 import { RequestMethods } from './request_methods.js';
 import { MemoryRows } from './storage/memory.js';
@@ -66,6 +67,7 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Thread[]} */
   threads = [];
   threadsAvailable = false;
+  clockSkewMs = 0; // the server's time minus the device's time; not public, but the elements read it
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
   encryption = new EncryptionMethods((method, ...args) => this.#call('encryption', method, ...args));
@@ -261,6 +263,7 @@ export class BaseClient extends RequestMethods {
       clock: CLOCK,
       random: Math.random,
       newId: this.#platform.newId,
+      randomBytes: this.#platform.randomBytes,
       idle: this.#platform.idle,
       broken: async (error) => {
         if (error.name !== 'replaced') {
@@ -319,12 +322,17 @@ export class BaseClient extends RequestMethods {
   static callEngine(client, method, ...args) {
     return client.#call(method, ...args);
   }
+  /** Also for subclasses. @param {BaseClient} client */
+  static newMessageId(client) {
+    return newMessageId(Date.now() + client.clockSkewMs, client.#platform.randomBytes);
+  }
 
   /**
    * Replaces the local state with a snapshot of the engine.
    * @param {import('./internal.js').Snapshot} snapshot
    */
-  #onSnapshot({ connection, chats, pending, me, presence, encryption, threads }) {
+  #onSnapshot({ connection, chats, pending, me, presence, encryption, threads, skewMs }) {
+    this.clockSkewMs = skewMs ?? this.clockSkewMs;
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
     this.#sendScreen();
@@ -340,6 +348,10 @@ export class BaseClient extends RequestMethods {
   #onEvent(event, detail) {
     const value = /** @type {any} */ (detail);
     if (event === 'erased') return void this.#stop(true);
+    if (event === 'skew') {
+      this.clockSkewMs = value;
+      return;
+    }
     if (event === 'held') return this.#listeners.warnUnless('pending', `a message is waiting: ${value.message}`);
     if (event === 'keysDropped') this.#listeners.warnUnless(event, `the key backup drops ${value.count} keys`);
     // Skip the event if an engine snapshot has already reported this connection state.
@@ -460,7 +472,7 @@ export class BaseClient extends RequestMethods {
   // ---- mutations: kept in the outbox until the server confirms them ----
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
-  #write(type, fields, id = this.#platform.newId()) {
+  #write(type, fields, id = BaseClient.newMessageId(this)) {
     // Calling a mutation before connect() is a programming error. This rejection deliberately skips markHandled(), so
     // that it is reported as an unhandled rejection if the caller ignores the promise.
     if (!this.#wasConnected)
@@ -523,7 +535,7 @@ export class BaseClient extends RequestMethods {
       canEncrypt: this.encryption.enabled,
       metadata: message.metadata,
       send: (content, id) => this.#write('send', { ...message, ...content }, id),
-      remove: (place) => this.#call('ask', 'message.delete', { ...place, clientMsgId: this.#platform.newId() }),
+      remove: (place) => this.#call('ask', 'message.delete', { ...place, clientMsgId: BaseClient.newMessageId(this) }),
       ask: (type, fields) => this.#call('ask', type, fields),
     };
     return writeStream(transport, pieces, { ...options, clientMsgId });

@@ -18,6 +18,7 @@ import { restrictionEnd } from './restrictions.js';
 import { deadlineOf, ExpiryTimer } from './expiry.js';
 import { History } from './history.js';
 import { Hints } from './hints.js';
+import { newMessageId } from './id.js';
 import { ConnectionDriver } from './connection.js';
 import { Listing } from './listing.js';
 import { Messages } from './messages.js';
@@ -121,6 +122,7 @@ export class Engine {
       cache: this.#cache,
       messages: this.#messages,
       expiry: this.#expiry,
+      newMessageId: () => newMessageId(this.#expiry.now, this.#options.randomBytes),
       cipher: new NoCipher(this.#cache, this.ask.bind(this), this.#isCurrent.bind(this)),
       isOnline: this.#isOnline.bind(this),
       sendMode: () => this.#driver?.session.sendMode ?? 'none',
@@ -234,6 +236,7 @@ export class Engine {
       presence: [...this.#hints.presence.values()],
       encryption: this.context.cipher.status,
       threads: this.context.threads?.list,
+      skewMs: this.#expiry.skewMs,
     };
   }
 
@@ -422,6 +425,7 @@ export class Engine {
     if (Math.abs(server.serverTimeMs - this.#expiry.now) > SKEW_MS) {
       this.#expiry.skewMs = server.serverTimeMs - this.#options.clock.wall();
       this.#persist({ put: [['k/skew', this.#expiry.skewMs]] });
+      this.#emit('skew', this.#expiry.skewMs);
     }
     this.#connection = { ...this.#connection, server: /** @type {any} */ (server) };
     this.context.threads?.welcomed(server.features);

@@ -203,6 +203,8 @@ export interface Snapshot {
   presence: Events['presence'];
   encryption: Events['encryption'];
   threads?: Events['threads'];
+  /** Absent if the leader tab runs release 1.2.0 or earlier. */
+  skewMs?: number;
 }
 /** What one tab displays. */
 export interface Screen {
@@ -217,6 +219,8 @@ export interface InnerEvents extends Omit<Events, 'reset' | 'threads'> {
   erased: undefined;
   /** A mutation has begun to wait for a user's action. */
   held: ErrorData;
+  /** The server's time minus the device's time has changed to this value. */
+  skew: number;
   reset: Chat[] | undefined;
 }
 export type Emit = <E extends keyof InnerEvents>(event: E, detail: InnerEvents[E]) => unknown;
@@ -280,8 +284,10 @@ export interface EngineOwner {
 /** The functions that differ between browsers and Node. */
 export interface Platform {
   createEngine?: (options: EngineOptions) => Engine;
-  /** Creates IDs for requests, devices and tabs. */
+  /** Creates IDs for queries, files, devices and tabs. */
   newId: () => string;
+  /** For message IDs. The default is the global `crypto`, which Node 18 lacks. */
+  randomBytes?: (length: number) => Uint8Array;
   /** Resolves when the page is idle. */
   idle?: () => Promise<void>;
   open: OpenTransport;
@@ -305,6 +311,7 @@ export interface Services extends Omit<EngineOptions, 'threads'> {
   messages: Messages;
   /** Has the server's time. */
   expiry: ExpiryTimer;
+  newMessageId: () => string;
   /** With the option `encryption`, start() replaces it before it connects. */
   cipher: Cipher;
 
@@ -442,6 +449,7 @@ export interface EngineOptions {
   clock: Clock;
   random: () => number;
   newId: () => string;
+  randomBytes?: Platform['randomBytes'];
   emit: Emit;
   /** Called when the storage fails. */
   broken: OnError;

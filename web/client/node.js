@@ -38,6 +38,7 @@ const inflate = (bytes, size) => inflateRawSync(bytes, { maxOutputLength: Math.m
 /** @type {import('./client.js').Platform} */
 const node = {
   newId: () => randomBytes(12).toString('hex'),
+  randomBytes,
   put,
   open: withFallback((url, events) => openSocket(url, events, socketClass(url), inflate), openPoll),
   rows: async (_, { file, storage, user }) =>

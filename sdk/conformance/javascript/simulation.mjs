@@ -1,5 +1,5 @@
 // Runs @parley/client with a fake socket, storage and clock. Each public method is a command of the driver protocol.
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { BaseClient } from '../../../web/client/client.js';
 import { OfflineClient } from '../../../web/client/offline/client.js';
@@ -66,6 +66,7 @@ export class Simulation {
       });
     const platform = {
       newId: randomUUID,
+      randomBytes,
       open: (_, events) => this.#openSocket(events),
       rows: () => OwnRows.open(() => this.#openStorage(), user),
       put: (url, bytes, options) => this.#put(url, bytes, options),

@@ -11,7 +11,9 @@ import { START_MS, USER } from './world.mjs';
 
 const SETTLE_MS = 500; // how long an SDK may delay a request or an update, for example to batch it
 const RECONNECT_MS = 15000;
+const ID_TOLERANCE_MS = 5000; // the steps before a call also advance the clock
 const FEATURES = ['state', 'edits', 'channels', 'streams'];
+const BASE32 = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const WELCOME = {
   type: 'welcome',
   user: USER,
@@ -275,6 +277,17 @@ export class Steps {
   async not_sent(pattern, { within_ms = SETTLE_MS }) {
     if (await this.#world.advance(within_ms, () => this.#find(pattern) >= 0))
       assert.fail(`the SDK has sent ${JSON.stringify(this.#world.sent[this.#find(pattern)].frame)}`);
+  }
+
+  /** @param {number} ms */
+  id_time(ms) {
+    const id = this.#matched.frame.client_msg_id;
+    assert.match(id, new RegExp(`^[${BASE32}]{26}$`));
+    const idMs = [...id.slice(0, 10)].reduce((sum, digit) => sum * 32 + BASE32.indexOf(digit), 0);
+    assert.ok(
+      Math.abs(idMs - START_MS - ms) <= ID_TOLERANCE_MS,
+      `the ID's time is ${idMs - START_MS} ms after the start`,
+    );
   }
 
   /** @param {number[]} window */

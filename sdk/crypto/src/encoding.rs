@@ -40,6 +40,13 @@ pub fn random_text<const N: usize>() -> String {
     to_base64url(random::<N>())
 }
 
+/// Returns a ULID for `client_msg_id`. The server needs no deduplication hash for a cold entry whose ID has its time.
+pub fn new_message_id(server_time_ms: u64) -> String {
+    const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+    let time = (0..10).rev().map(|place| server_time_ms >> (5 * place));
+    time.chain(random::<16>().map(u64::from)).map(|digit| char::from(DIGITS[(digit & 31) as usize])).collect()
+}
+
 pub struct Cipher(Aes256Gcm);
 
 impl Cipher {

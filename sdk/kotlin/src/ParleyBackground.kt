@@ -68,7 +68,7 @@ internal constructor(
      */
     suspend fun reply(payload: Json, body: String, clientMsgId: String? = null): Sent? {
         val api = api()
-        val id = clientMsgId.orEmpty().ifEmpty(::newId)
+        val id = clientMsgId.orEmpty().ifEmpty { newMessageId(api) }
         val action = actionOn(api, payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
         return deliver(api, action, keepsRejected = true) { file ->
             if (api.account.secretChats.any { action.subject.names(it, api::hashOf) }) throw cannotEncrypt()
@@ -99,8 +99,8 @@ internal constructor(
     suspend fun reply(chat: String, body: String, replyTo: Long?, replyToId: String?): Sent? {
         val api = api()
         if (chat in api.account.encrypted && !api.account.encrypts) throw cannotEncrypt()
-        val message =
-            SendRequest(chat = chat, body = body, replyTo = replyTo, replyToId = replyToId, clientMsgId = newId())
+        val id = newMessageId(api)
+        val message = SendRequest(chat = chat, body = body, replyTo = replyTo, replyToId = replyToId, clientMsgId = id)
         return deliver(api, message) { send(api, message, it) }
     }
 
@@ -116,6 +116,8 @@ internal constructor(
 
     private suspend fun api() =
         Api(usingFiles(io) { spool.readAccount() } ?: throw ClientException(ErrorKind.CLOSED, "no user is logged in"))
+
+    private fun newMessageId(api: Api): String = newMessageId(clock.wallMs + api.account.skewMs)
 
     private fun actionOn(api: Api, payload: Json, type: String, atMs: Long, vararg fields: Field): PushAction {
         val subject = Subject(payload, api.account.hasThreads)

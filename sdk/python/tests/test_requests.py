@@ -1,5 +1,6 @@
 import asyncio
 import pickle
+import re
 import socket
 import time
 import uuid
@@ -31,6 +32,13 @@ def test_a_send_whose_response_is_lost_is_stored_once(connect, chat):
     client = connect(Proxy(lose_response, status(502, text="<html>"), forward))
     assert client.send(chat=chat, body="once", as_="ann", reply_to=None)["dup"]
     assert [(one["sender"], one["body"]) for one in client.iter_history(chat=chat, after=1)] == [("ann", "once")]
+
+
+def test_a_generated_id_is_a_ulid_with_the_current_time(connect, chat, monkeypatch):
+    client = connect()
+    monkeypatch.setattr(time, "time_ns", lambda: 1_469_918_176_385_000_000)
+    ids = {client.send(chat=chat, body="timed")["client_msg_id"] for _ in range(2)}
+    assert [bool(re.fullmatch("01ARYZ6S41[0-9A-HJKMNP-TV-Z]{16}", id)) for id in ids] == [True, True]
 
 
 def test_a_retry_waits_for_the_delay_unless_it_is_too_long(connect):

@@ -1,6 +1,5 @@
 // The composer of the thread panel. Its drafts stay in this tab, because the server keeps only one draft per chat,
 // which belongs to the chat's main composer.
-import { newId } from '../../client/id.js';
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
 import { editLast, editOf, resizeTextarea, saveEdit } from '../composer.js';
@@ -152,8 +151,8 @@ function submit(model, chat, root, onSent) {
   // In a thread that no user follows, the server takes a reply that is also in the chat for a mere quote.
   if (model.hasThreads && !threadOnly && !model.followed(root))
     model.client.followThread(chat.id, root).catch(() => {});
-  if (hasFiles) sendFiles(model, newId(), message, key);
-  else model.send(newId(), message);
+  if (hasFiles) sendFiles(model, model.newMessageId(), message, key);
+  else model.send(model.newMessageId(), message);
   onSent();
 }
 

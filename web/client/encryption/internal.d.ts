@@ -51,6 +51,8 @@ export interface Cipher {
 export interface CipherContext
   extends Pick<Services, 'user' | 'rows' | 'clock' | 'emit' | 'newId' | 'copyFile' | 'cache' | 'messages'>,
     Pick<Services, 'isOnline' | 'isCurrent' | 'ask' | 'fetchPage' | 'find' | 'failed' | 'show' | 'emitChanged'> {
+  /** An engine of release 1.2.0 or earlier lacks it. */
+  newMessageId?: Services['newMessageId'];
   options: EncryptionOptions;
   /** Absent in release 1.0.0. */
   expiry?: Services['expiry'];

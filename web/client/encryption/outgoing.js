@@ -169,15 +169,15 @@ export class Outgoing {
    * @returns {Promise<string | undefined>}
    */
   async destination({ chat, to }) {
-    const { options, cache, ask, newId } = this.#context;
+    const { options, cache, ask, newId, newMessageId = newId } = this.#context;
     // A deleted direct chat has no keys to query until it has started again.
     if (to && cache.get(cache.directWith(to) ?? '')?.last?.chatDeleted)
-      await ask('chat.create', { kind: 'direct', members: [to], clientMsgId: newId() });
+      await ask('chat.create', { kind: 'direct', members: [to], clientMsgId: newMessageId() });
     const id = await this.#encryptedChat({ chat, to });
     if (id || !(options.required || cache.isEncrypted({ to }))) return id;
     const refusal = encryptionRequired('the chat is not encrypted; call encryptChat() first');
     if (chat) throw refusal;
-    const fields = { kind: 'direct', members: [to], encrypted: true, clientMsgId: newId() };
+    const fields = { kind: 'direct', members: [to], encrypted: true, clientMsgId: newMessageId() };
     const created = await ask('chat.create', fields).catch((error) => {
       throw error.name === 'conflict' ? refusal : error;
     });

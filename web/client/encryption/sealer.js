@@ -35,9 +35,9 @@ export class Sealer {
 
   /** @param {string} chat */
   async convertAgain(chat) {
-    const { ask, newId } = this.#context;
+    const { ask, newId, newMessageId = newId } = this.#context;
     if ((await ask('chat.get', { chat })).encrypted) return;
-    await ask('chat.rules', { chat, encrypted: 'on', clientMsgId: newId() }).catch((error) => {
+    await ask('chat.rules', { chat, encrypted: 'on', clientMsgId: newMessageId() }).catch((error) => {
       if (isOffline(error) || !error.code) throw error;
       throw encryptionRequired(
         "the server no longer has this chat as encrypted, and this user cannot convert it; the chat's owner or the " +

@@ -170,7 +170,7 @@ export class OfflineClient extends BaseClient {
   /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string}} [options] */
   async reply(data, body, { clientMsgId } = {}) {
     const subject = requireSubject(data, this.threadsEnabled, 'reply');
-    return BaseClient.callEngine(this, 'reply', subject, body, clientMsgId || this.#newId());
+    return BaseClient.callEngine(this, 'reply', subject, body, clientMsgId || BaseClient.newMessageId(this));
   }
   /** @param {Record<string, unknown>} data @param {{receivedMs?: number}} [options] */
   async markRead(data, { receivedMs } = {}) {

@@ -1,10 +1,11 @@
 // Calls the HTTP API with an API key (docs/guides/backend-api.md). It has no code for individual request types.
+import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressOf } from '../address.js';
 import { jitteredBackoff } from '../backoff.js';
 import { decode, encode } from '../codec.js';
 import { ParleyError } from '../errors.js';
-import { newId } from '../id.js';
+import { newMessageId } from '../id.js';
 import { writeStream } from '../streams/writer.js';
 import { withTimeout } from '../timeout.js';
 import { apiUrlOf, lacksActor, requestOf, warn, warnOfOptions } from './arguments.js';
@@ -77,7 +78,8 @@ export class Backend {
     this.#checkActor(type, fields);
     const request = requestOf(type, fields);
     warnOfOptions(type, unknown, request);
-    const clientMsgId = request.clientMsgId ?? (WITH_CLIENT_MSG_ID.has(type) ? newId() : undefined);
+    const clientMsgId =
+      request.clientMsgId ?? (WITH_CLIENT_MSG_ID.has(type) ? newMessageId(Date.now(), randomBytes) : undefined);
     const body = encode(/** @type {any} */ ({ ...request, clientMsgId }));
     const end = performance.now() + this.#retryForMs;
     for (let attempt = 0; ; attempt++) {

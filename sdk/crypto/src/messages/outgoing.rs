@@ -1,7 +1,7 @@
 //! Turns the fields of a `send` or `message.edit` request, which hold plaintext, into their encrypted form.
 use super::entry::{ENCRYPTED_TYPE, is_placeholder};
 use super::payload::{content_of, payload_of};
-use crate::encoding::random_text;
+use crate::encoding::new_message_id;
 use crate::error::{Error, Result};
 use crate::host::Host;
 use crate::json::{list, number, patch, text};
@@ -105,7 +105,7 @@ pub async fn convert_again(host: &Host, chat: &str) -> Result<()> {
     if host.ask::<Value>("chat.get", json!({ "chat": chat })).await?["encrypted"] == true {
         return Ok(());
     }
-    let fields = json!({ "chat": chat, "encrypted": "on", "client_msg_id": random_text::<16>() });
+    let fields = json!({ "chat": chat, "encrypted": "on", "client_msg_id": new_message_id(host.server_time_ms()) });
     match host.perform("chat.rules", fields).await {
         Err(error) if error.is_refusal() => Err(Error::encryption_required(format!(
             "the server no longer has this chat as encrypted, and this user cannot convert it; the chat's owner or the \

@@ -60,7 +60,7 @@ final class ParleyBackground {
   /// A rejected reply throws, and the client also shows it in `pending`. Calls with one [clientMsgId] are one message.
   /// With the client's option `threads`, the answer to a reply in a followed thread stays in that thread.
   Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) => _use((api) {
-    final id = clientMsgId == null || clientMsgId.isEmpty ? newId() : clientMsgId;
+    final id = clientMsgId == null || clientMsgId.isEmpty ? _newMessageId(api) : clientMsgId;
     final action = PushAction.reply(_subjectOf(api, payload), body, id, _clock.wallMs);
     return _deliver(action, keepsRejected: true, (file) async {
       final isKnown = api.secretChats.any((chat) => api.names(action.subject, chat));
@@ -91,7 +91,13 @@ final class ParleyBackground {
   /// encrypted chat. [replyToId] is the `messageId` of the message [replyTo], whose seq a restore may reuse.
   Future<Sent?> reply(String chat, String body, {int? replyTo, String? replyToId}) => _use((api) {
     if (api.account.encrypted.contains(chat) && !api.account.encrypts) throw cannotEncrypt;
-    final message = SendRequest(chat: chat, body: body, replyTo: replyTo, replyToId: replyToId, clientMsgId: newId());
+    final message = SendRequest(
+      chat: chat,
+      body: body,
+      replyTo: replyTo,
+      replyToId: replyToId,
+      clientMsgId: _newMessageId(api),
+    );
     return _deliver(message, (file) async {
       if (api.secretChats.contains(chat) || api.account.requiresEncryption) throw api.noPlaintext;
       return _send(api, await api.request(ChatGetRequest(chat: chat)), message, file);
@@ -104,6 +110,8 @@ final class ParleyBackground {
     final request = ReadRequest(chat: chat, seq: seq, messageId: messageId);
     return await _deliver(request, (_) => api.request(request)) != null;
   });
+
+  String _newMessageId(_Api api) => newMessageId(_clock.wallMs + api.account.skewMs);
 
   Future<T> _use<T>(Future<T> Function(_Api) work) async {
     final http = HttpClient();

@@ -74,3 +74,11 @@ final _secure = Random.secure();
 String newSecret() => List.generate(32, (_) => _secure.nextInt(16).toRadixString(16)).join();
 
 String newId() => base64Url.encode(List.generate(15, (_) => _secure.nextInt(256)));
+
+const _base32 = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+
+/// A ULID for `client_msg_id`. The server needs no deduplication hash for a cold message whose ID has its time.
+String newMessageId(int serverMs) => [
+  for (var shift = 45; shift >= 0; shift -= 5) _base32[(serverMs >> shift) & 31],
+  for (var i = 0; i < 16; i++) _base32[_secure.nextInt(32)],
+].join();

@@ -70,7 +70,7 @@ internal class Outbox(
     fun frameOf(request: Request<*>): Json {
         val frame = checkNotNull(decode(encodeFrame(request.frame))).withTargetIds(cache, session.era)
         if (!request.hasIdempotencyKey) return frame
-        return frame.patch("client_msg_id" to frame.string("client_msg_id").ifEmpty(context.newId))
+        return frame.patch("client_msg_id" to frame.string("client_msg_id").ifEmpty { newMessageId(context.serverMs) })
     }
 
     fun add(

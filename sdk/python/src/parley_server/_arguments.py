@@ -2,6 +2,8 @@
 
 import json
 import re
+import secrets
+import time
 import uuid
 from collections.abc import Mapping, Sequence, Set
 from datetime import date
@@ -14,6 +16,8 @@ from ._errors import warn
 from ._generated.tables import ITEMS, USER_FIELDS, WITH_CLIENT_MSG_ID
 
 Fields = dict[str, Any]
+
+_BASE32 = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 
 # The protocol treats 0 and false as absent. Where they have a meaning, a separate flag expresses it.
 _FLAGS = {
@@ -97,13 +101,23 @@ def fields_of(arguments: Mapping[str, Any]) -> Fields:
     return {name: _with_user_ids(name, value) for name, value in fields.items()}
 
 
-def request_of(type: str, arguments: Mapping[str, Any]) -> Fields:
-    """Returns the fields to send in every attempt."""
+def wall_ms() -> int:
+    return time.time_ns() // 1_000_000
+
+
+def _new_message_id(time_ms: int) -> str:
+    """Returns a ULID. The server needs no deduplication hash for a cold message whose ID has its time."""
+    bits = time_ms << 80 | secrets.randbits(80)
+    return "".join(_BASE32[bits >> shift & 31] for shift in range(125, -1, -5))
+
+
+def request_of(type: str, arguments: Mapping[str, Any], skew_ms: int = 0) -> Fields:
+    """Returns the fields to send in every attempt. `skew_ms` is the server's time minus this host's, if it is known."""
     if not re.fullmatch(r"[a-z][a-z0-9_.]*", type):
         raise ValueError(f"type: expected a request type such as chat.create, got {type!r}")
     request = fields_of(arguments)
     if type in WITH_CLIENT_MSG_ID:
-        request.setdefault("client_msg_id", uuid.uuid4().hex)
+        request.setdefault("client_msg_id", _new_message_id(wall_ms() + skew_ms))
     if "after" in request and ITEMS.get(type) in ("bans", "contacts", "members", "users"):
         request["after"] = user_id_of(request["after"])
     for field, flag in _FLAGS.get(type, {}).items():

@@ -109,7 +109,7 @@ extension ParleyClient {
   private func add<Request: ParleyRequest>(
     _ request: Request, keepsMentions: Bool = false, files: [OutgoingFile] = [], follow: ThreadFollowRequest? = nil
   ) async throws -> Request.Response {
-    let frame = request.identifiedFrame()
+    let frame = request.identifiedFrame(serverMs: shell.serverMs)
     let response: Promise<JSONObject> = try await shell.inOrder(suspends: !files.isEmpty) { [shell] in
       let copies = files.isEmpty || shell.stopReason != nil ? [] : try await shell.files.copy(files)
       if let follow, shell.engine.threads[follow.chat, follow.thread] == nil {

@@ -257,6 +257,7 @@ public final class ParleyClient {
   public func request<Request: ParleyRequest>(_ request: Request, timeout: TimeInterval = 30) async throws
     -> Request.Response
   {
-    Request.Response(json: try await shell.request(request.identifiedFrame(), timeoutMs: milliseconds(timeout)))
+    let frame = request.identifiedFrame(serverMs: shell.serverMs)
+    return Request.Response(json: try await shell.request(frame, timeoutMs: milliseconds(timeout)))
   }
 }

@@ -155,6 +155,9 @@ final class Shell {
     }
   }
 
+  /// The server's current time. The engine's own is that of its last step.
+  var serverMs: Int { options.clock.wallMs + engine.context.skewMs }
+
   private func setTime() {
     engine.context.now = options.clock.elapsedMs
     engine.context.wallMs = options.clock.wallMs

@@ -106,7 +106,9 @@ final class Outbox {
   /// A deep copy of the request's frame, which is known to be storable, with an idempotency key and its targets' IDs.
   Json frameOf(Request<Object?> request) {
     final frame = jsonDecode(jsonEncode(request.frame)) as Json;
-    if (request.hasIdempotencyKey && (frame['client_msg_id'] ?? '') == '') frame['client_msg_id'] = _context.newId();
+    if (request.hasIdempotencyKey && (frame['client_msg_id'] ?? '') == '') {
+      frame['client_msg_id'] = newMessageId(_context.serverMs);
+    }
     return withTargetIds(frame, _cache, _session.era);
   }
 

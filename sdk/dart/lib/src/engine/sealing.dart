@@ -108,7 +108,7 @@ final class Sealing {
       kind: ChatKind.direct,
       members: [to],
       encrypted: chat == null ? true : null,
-      clientMsgId: _context.newId(),
+      clientMsgId: newMessageId(_context.serverMs),
     );
     void created(Sent sent) {
       _cache.markEncrypted(sent.chat, to);

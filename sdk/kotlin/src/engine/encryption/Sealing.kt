@@ -100,7 +100,7 @@ internal class Sealing(
         // A deleted direct chat has no keys to query until it has started again.
         if (chat != null && cache[chat]?.last?.chatDeleted != true) return next(chat)
         val request = ChatCreateRequest(
-            clientMsgId = context.newId(),
+            clientMsgId = newMessageId(context.serverMs),
             kind = ChatKind.DIRECT,
             members = listOf(to),
             encrypted = true.takeIf { chat == null },

@@ -6,7 +6,7 @@ import contextlib
 import os
 import re
 import secrets
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Mapping
 from pathlib import Path
 from typing import Any, cast
 
@@ -149,18 +149,21 @@ class EncryptedBot:
 
     async def send(self, **fields: Unpack[SendArguments]) -> Sent:
         """Sends a message to an encrypted `chat`, or `to` a user, with whom it creates an encrypted chat if needed."""
-        request = request_of("send", known("send", SendArguments, fields))
+        request = self._request_of("send", known("send", SendArguments, fields))
         request["chat"] = await self._destination(request.get("chat"), request.pop("to", None))
         return await self._submit("send", request)
 
     async def message_edit(self, **fields: Unpack[MessageEditArguments]) -> Sent:
         """Replaces the text or the metadata of one of the bot's messages."""
-        request = request_of("message.edit", known("message_edit", MessageEditArguments, fields))
+        request = self._request_of("message.edit", known("message_edit", MessageEditArguments, fields))
         chat = await self._destination(request.get("chat"), None)
         edited = await self.get_message(chat=chat, seq=request.get("seq", 0))
         if edited.get("sender") != self._user:
             raise ParleyError("denied", "the bot can edit only its own messages")
         return await self._submit("message.edit", request, edited)
+
+    def _request_of(self, type: str, arguments: Mapping[str, Any]) -> Fields:
+        return request_of(type, arguments, self._inbox.skew_ms if self._resources else 0)
 
     async def _destination(self, chat: str | None, to: UserId | None) -> str:
         """Returns the ID of an encrypted chat. The library would convert any other chat."""
@@ -169,7 +172,7 @@ class EncryptedBot:
             raise ParleyError("invalid", "pass either chat or to")
         refusal = ParleyError("encryption_required", "the chat is not encrypted, and this bot sends no plaintext")
         if chat is None:
-            fields = {"kind": "direct", "members": [to], "encrypted": True}
+            fields = self._request_of("chat.create", {"kind": "direct", "members": [to], "encrypted": True})
             try:
                 chat = str((await self._retrying.request("chat.create", fields))["chat"])
             except ParleyError as error:

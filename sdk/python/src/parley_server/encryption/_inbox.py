@@ -5,7 +5,7 @@ import random
 import time
 from collections.abc import AsyncIterator, Callable
 
-from .._arguments import Fields
+from .._arguments import Fields, wall_ms
 from .._errors import ParleyError
 from ._library import Library, closed, error_from, failure_of
 from ._session import Poller
@@ -20,6 +20,7 @@ class Inbox:
     def __init__(
         self, user: str, poller: Poller, state: State, library: Library, emit: Callable[[str, Fields], None]
     ) -> None:
+        self.skew_ms = 0  # the server's time minus this host's
         self._user = user
         self._poller = poller
         self._state = state
@@ -123,6 +124,8 @@ class Inbox:
         if type == "welcome":
             if frame["user"] != self._user:
                 raise ParleyError("wrong_user", f"the token belongs to {frame['user']}, not to {self._user}")
+            if server_time_ms := frame.get("server_time_ms"):
+                self.skew_ms = server_time_ms - wall_ms()
             self._library.notify("connected", server_time_ms=frame.get("server_time_ms"))
         elif type == "state" and frame.get("keys"):
             self._library.notify("received", type=type, keys=True)

@@ -73,7 +73,8 @@ final class Sealing {
     if let known, user.isEmpty || cache[known]?.last?.chatDeleted != true { return next(known) }
     if user.isEmpty { return fail(notEncrypted) }
     let request = ChatCreateRequest(
-      clientMsgId: newId(), kind: .direct, members: [user], encrypted: known == nil ? true : nil)
+      clientMsgId: newMessageId(serverMs: parts.context.serverMs), kind: .direct, members: [user],
+      encrypted: known == nil ? true : nil)
     call = parts.session.requests.ask(request) { [self] in
       let result = $0.mapError { $0.kind == .conflict ? notEncrypted : $0 }
       proceed(result) {

@@ -173,7 +173,7 @@ extension ParleyClient {
       try Task.checkCancellation()
       // Another link for a single PUT would count towards the quota again.
       if case .failed(let status) = outcome, !link.continues { throw ParleyError.transfer(status: status) }
-      let hasExpired = link.untilMs <= shell.options.clock.wallMs + shell.engine.context.skewMs
+      let hasExpired = link.untilMs <= shell.serverMs
       switch retries.withLock({ $0.judge(outcome, hasLinkExpired: hasExpired) }) {
       case .done: return link.ref
       case .again(let ms): try await shell.options.clock.sleep(ms: ms)

@@ -42,8 +42,9 @@ extension ParleyRequest {
   package var frame: JSONObject { json.patched(["type": type]) }
 
   /// The frame, with a new idempotency key if it needs one.
-  func identifiedFrame() -> JSONObject {
-    hasIdempotencyKey && json.get("client_msg_id", or: "").isEmpty ? frame.patched(["client_msg_id": newId()]) : frame
+  func identifiedFrame(serverMs: Int) -> JSONObject {
+    guard hasIdempotencyKey, json.get("client_msg_id", or: "").isEmpty else { return frame }
+    return frame.patched(["client_msg_id": newMessageId(serverMs: serverMs)])
   }
 }
 
@@ -124,4 +125,12 @@ extension JSONConvertible where Self: RawRepresentable, RawValue == String {
 func newId() -> String {
   let text = Data((0..<15).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
   return text.replacingOccurrences(of: "+", with: "-").replacingOccurrences(of: "/", with: "_")
+}
+
+/// A ULID for `client_msg_id`. The server needs no deduplication hash for a cold message whose ID has its time.
+func newMessageId(serverMs: Int) -> String {
+  let digits = Array("0123456789ABCDEFGHJKMNPQRSTVWXYZ")
+  let time: [Character] = stride(from: 45, through: 0, by: -5).map { (shift: Int) in digits[(serverMs >> shift) & 31] }
+  let random: [Character] = (0..<16).map { _ in digits[Int.random(in: 0..<32)] }
+  return String(time + random)
 }

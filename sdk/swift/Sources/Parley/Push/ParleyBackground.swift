@@ -56,8 +56,8 @@ public struct ParleyBackground: Sendable {
   /// followed thread stays in that thread.
   @discardableResult
   public func reply(to payload: PushPayload, _ body: String, clientMsgId: String? = nil) async throws -> Sent? {
-    let id = clientMsgId.flatMap { $0.isEmpty ? nil : $0 } ?? newId()
-    return try await use { api in
+    try await use { api in
+      let id = clientMsgId.flatMap { $0.isEmpty ? nil : $0 } ?? newMessageId(serverMs: wallMs() + api.account.skewMs)
       let action = try self.action(on: payload, SendRequest(clientMsgId: id, body: body), atMs: nil, api)
       return try await deliver(action.json, keepsRejected: true) { file in
         let account = api.account
@@ -74,7 +74,8 @@ public struct ParleyBackground: Sendable {
   public func reply(_ body: String, in chat: String, replyTo: Int? = nil, replyToId: String?) async throws -> Sent? {
     try await use { api in
       if api.account.encrypted.contains(chat), !api.account.encrypts { throw ParleyError.cannotEncrypt }
-      let message = SendRequest(chat: chat, clientMsgId: newId(), body: body, replyTo: replyTo, replyToId: replyToId)
+      let id = newMessageId(serverMs: wallMs() + api.account.skewMs)
+      let message = SendRequest(chat: chat, clientMsgId: id, body: body, replyTo: replyTo, replyToId: replyToId)
       return try await deliver(message.frame) { file in
         try api.account.checkPlaintext(isEncrypted: api.account.secretChats.contains(chat))
         return try await send(message, to: api.request(ChatGetRequest(chat: chat)), spooledAs: file, api)
