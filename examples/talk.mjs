@@ -7,7 +7,9 @@ import { WebSocket } from './websocket.mjs'; // built into browsers and Node 22
 const [url, token, stateFile, to, text] = process.argv.slice(2);
 const state = existsSync(stateFile) ? JSON.parse(readFileSync(stateFile, 'utf8')) : { attempt: 0 };
 const save = () => writeFileSync(stateFile, JSON.stringify(state));
-const message = { type: 'send', id: 2, to, client_msg_id: randomUUID(), body: text };
+const time = Date.now().toString(16).padStart(12, '0');
+const uuid7 = `${time.slice(0, 8)}-${time.slice(8)}-7${randomUUID().slice(15)}`;
+const message = { type: 'send', id: 2, to, client_msg_id: uuid7, body: text };
 
 const socket = new WebSocket(url, ['parley.v1.json']);
 const send = (frame) => socket.send(JSON.stringify(frame));

@@ -37,7 +37,8 @@ state["attempt"] = max(int(time.time() * 1000), state["attempt"] + 1)  # must in
 save()
 send({"type": "hello", "id": 1, "token": token, "device": "example",
      "attempt": state["attempt"], "cursor": state.get("cursor")})
-message = {"type": "send", "id": 2, "to": to, "client_msg_id": str(uuid.uuid4()), "body": text}
+uuid7 = uuid.UUID(f"{int(time.time() * 1000):012x}7{uuid.uuid4().hex[13:]}")  # uuid.uuid7() from Python 3.14
+message = {"type": "send", "id": 2, "to": to, "client_msg_id": str(uuid7), "body": text}
 
 for event in events(socket):
     if event["type"] == "resync":
