@@ -49,11 +49,6 @@ static void next_chat(store_cold_visit *v, store_cold_finder *finder)
 
 /* ---- blocks ---- */
 
-static void note_use(store_cold_finder *finder, uint64_t seq)
-{
-    finder->used = (store_span){ finder->used.from != 0 ? finder->used.from : seq, seq };
-}
-
 /* Reads the run that starts at the next local entry, and advances finder->next. */
 static run read_run(store_cold_visit *v, store_cold_finder *finder)
 {
@@ -77,7 +72,6 @@ static run read_run(store_cold_visit *v, store_cold_finder *finder)
         } else if (store_cold_select_idle_since(entry) > v->task->idle_before_ms ||
                    scan.value.size > STORE_COLD_BLOCK_BYTES) {
             finder->next = seq + 1;
-            note_use(finder, seq);
         } else {
             r.first = r.n == 0 ? seq : r.first;
             r.stored_ms = r.n == 0 ? store_retention_rules_stored_ms(entry) : r.stored_ms;
@@ -233,8 +227,7 @@ static bool find_pack(store_cold_visit *v, store_cold_finder *finder)
     }
     uint64_t stored_ms = 0;
     const store_span seqs = read_filters(v, finder, chat, &stored_ms);
-    /* A change to an entry in use would drop the pack without a recall. */
-    if (seqs.to == 0 || (finder->used.from <= seqs.to && seqs.from <= finder->used.to)) {
+    if (seqs.to == 0) {
         return false;
     }
     store_cold_range *range = &finder->range;

@@ -33,7 +33,6 @@ typedef struct store_cold_finder {
     uint64_t next;        /* where the search for blocks continues in range.chat; 0 at its end */
     uint64_t next_filter; /* likewise for packs, which follow */
     uint64_t cold_seq;    /* of that chat, once the blocks that were found are offloaded */
-    store_span used;      /* contains its old entries that are in use; empty if `from` is 0 */
     store_cold_kept kept; /* of that chat; empty until needed */
     mesh_arena *arena;    /* holds `kept`; the caller creates and destroys it */
 } store_cold_finder;

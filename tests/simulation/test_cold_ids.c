@@ -1,6 +1,7 @@
 /* Retries of requests whose entries are cold, with any ID and any clock. */
 #include <inttypes.h>
 
+#include "mesh/ulid.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/core/core_state.h"
@@ -9,7 +10,7 @@
 #include "tests/simulator/impl.h"
 
 #define DAY_MS (24 * 3600 * 1000LL)
-#define SENDS_MAX 1024
+#define SENDS_MAX 8192
 
 typedef struct world {
     sim *s;
@@ -52,7 +53,8 @@ static void send_new(world *w, const char *id)
 
 static char *ulid(world *w, mesh_ms clock_error, char id[40])
 {
-    return sim_ulid((uint64_t)(sim_time(w->s).wall + clock_error), ++w->number, id);
+    mesh_ulid_format((uint64_t)(sim_time(w->s).wall + clock_error), 0, ++w->number, id);
+    return id;
 }
 
 static void send_punctual(world *w, unsigned n)
@@ -233,6 +235,25 @@ TEST(punctual_messages_leave_at_most_two_items_per_block_and_new_ones_need_no_co
     assert_int_equal(w->bucket->jobs[STORE_COLD_GET], gets);
     assert_retry(w, 200, true);
     assert_int_equal(w->bucket->jobs[STORE_COLD_GET], gets + 1);
+    sim_cold_recall_all(w->s);
+    assert_int_equal(state_of(w)->cold_ids, 0);
+    end(w);
+}
+
+TEST(ids_with_one_time_share_items_only_up_to_a_limit)
+{
+    char id[40];
+    world *w = start((sim_conf){ .seed = 11 });
+    const uint64_t ms = (uint64_t)sim_time(w->s).wall + STORE_COLD_IDS_PUNCTUAL_MS / 2;
+    while (w->n_sends < (STORE_COLD_IDS_PERIOD_BLOCKS + 2) * STORE_COLD_BLOCK_ENTRIES) {
+        mesh_ulid_format(ms, 0, ++w->number, id);
+        send_new(w, id);
+    }
+    offload(w);
+    assert_in_range(state_of(w)->cold_ids, STORE_COLD_BLOCK_ENTRIES + STORE_COLD_IDS_PERIOD_BLOCKS - 1,
+                    3 * STORE_COLD_BLOCK_ENTRIES);
+    assert_retry(w, w->n_sends - 10, true);
+    assert_retry(w, 20 * STORE_COLD_BLOCK_ENTRIES, true);
     sim_cold_recall_all(w->s);
     assert_int_equal(state_of(w)->cold_ids, 0);
     end(w);

@@ -1,4 +1,5 @@
 /* Filter packs in a whole cluster, and the fetches of a search of cold history. */
+#include "store/apply/cold/cold_cache.h"
 #include "store/apply/fsm.h"
 #include "store/cold/fetch.h"
 #include "store/cold/range.h"
@@ -92,9 +93,9 @@ TEST(edit_recalls_the_pack_and_rebuilds_one_filter)
     end(&w);
 }
 
-TEST(edit_of_a_local_message_destroys_the_key_of_its_pack)
+TEST(edit_of_a_local_message_drops_its_pack_even_during_an_outage)
 {
-    world w = start_indexed((sim_conf){ .seed = 3, .replicas = 3, .forget_s = 5 });
+    world w = start_indexed((sim_conf){ .seed = 3, .replicas = 3 });
     scenario_acked(w.s, sim_change_message(w.ann, SIM_PIN, w.chat, 266, ""), 5000);
     sim_cold_offload_all(w.s);
     const uint64_t changes = store_search_index_load(leader(&w)->fsm, state_of(&w), 257).changes;
@@ -161,6 +162,49 @@ TEST(recall_all_brings_the_filters_back)
     sim_cold_recall_all(w.s);
     assert_int_equal(local_filters(&w), FILTERS);
     assert_int_equal(metric(&w, STORE_M_SEARCH_FILTERS), 0);
+    end(&w);
+}
+
+TEST(pack_survives_a_slot_move_and_a_restore_and_is_deleted_with_its_chat)
+{
+    world w = start_packed((sim_conf){ .seed = 13, .shards = 2 });
+    const uint32_t shard = 1 - sim_shard(w.s, w.qid);
+    assert_true(sim_move_slot(w.s, sim_slot(w.s, w.qid), shard));
+    sim_settle(w.s);
+    assert_int_equal(sim_shard(w.s, w.qid), shard);
+    assert_true(sim_backup_make(w.s));
+    edit(&w, 266, "wombat");
+    assert_true(sim_restore(w.s));
+    sim_settle(w.s);
+    assert_non_null(pack_of(&w, 1));
+    assert_finds(&w, "quokka", "266 ");
+
+    Client__ChatDelete ask = CLIENT__CHAT_DELETE__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    ask.chat = (char *)w.chat;
+    ask.client_msg_id = (char *)"delete";
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_DELETE;
+    request.chat_delete = &ask;
+    scenario_acked(w.s, sim_ask(w.ann, &request, true), 5000);
+    sim_run(w.s, 5000);
+    assert_int_equal(sim_cold_blocks(w.s), 0);
+    end(&w);
+}
+
+TEST(search_passes_more_packs_than_the_smallest_cache_holds)
+{
+    world w = start((sim_conf){ .seed = 14 }, 0);
+    post(&w, w.ann, "quokka");
+    for (unsigned i = 1; i <= 2 * STORE_COLD_CACHE_MIN_BLOCKS; i++) {
+        while (w.head <= i * BLOCK) {
+            post(&w, w.ann, "hello");
+        }
+        wait_for_index(&w);
+        sim_cold_offload_all(w.s);
+    }
+    w.bucket->conf.cache_bytes = 1;
+    empty_cache(&w);
+    assert_finds(&w, "quokka", "2 ");
     end(&w);
 }
 

@@ -5,6 +5,7 @@
 
 #include "edge/codec/codec.h"
 #include "mesh/fault.h"
+#include "mesh/ulid.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -202,15 +203,6 @@ const char *sim_chat(const sim_op *op)
 
 /* ---- one function per request type ---- */
 
-char *sim_ulid(uint64_t ms, uint64_t number, char id[32])
-{
-    for (unsigned i = 0; i < 10; i++) {
-        id[i] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"[ms >> (45 - 5 * i) & 31];
-    }
-    snprintf(id + 10, 22, "%016" PRIX64, number);
-    return id;
-}
-
 char *sim_new_id(sim_client *c, char id[32])
 {
     /* Some of these are just inside and just outside of STORE_COLD_IDS_PUNCTUAL_MS. */
@@ -218,7 +210,8 @@ char *sim_new_id(sim_client *c, char id[32])
     const uint64_t number = ++c->s->n_msg_ids;
     if (c->s->conf.bucket != NULL && c->s->conf.bucket->timed_ids && number % 6 != 0) {
         const mesh_ms error = clock_errors[number % (sizeof clock_errors / sizeof *clock_errors)];
-        return sim_ulid((uint64_t)(sim_time(c->s).wall + error), number, id);
+        mesh_ulid_format((uint64_t)(sim_time(c->s).wall + error), 0, number, id);
+        return id;
     }
     snprintf(id, 32, "m%" PRIu64, number);
     return id;

@@ -409,7 +409,6 @@ const sim_shown *sim_shows(const sim_client *c, const char *user);         /* ne
 sim_op *sim_ask(sim_client *c, const Client__Request *request, bool keep); /* sends any request and assigns its ID */
 /* Writes a new client_msg_id to `id`, and returns it. See also sim_bucket.timed_ids. */
 char *sim_new_id(sim_client *c, char id[32]);
-char *sim_ulid(uint64_t ms, uint64_t number, char id[32]); /* `number` takes the place of the random bits */
 /* Sends the request of `op` again, with the same client_msg_id, and returns it as a new operation. */
 sim_op *sim_again(sim_client *c, const sim_op *op);
 sim_op *sim_ops(sim *s); /* the first of all clients' requests; iterate with ->next_all */

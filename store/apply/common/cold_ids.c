@@ -143,9 +143,14 @@ static uint64_t punctual_ms(const Mesh__Entry *entry)
     return entry->n_attachments == 0 && distance <= STORE_COLD_IDS_PUNCTUAL_MS ? ms : 0;
 }
 
-static unsigned scale_of(const Store__ColdBlockRow *row)
+/* Like punctual_ms, but also returns 0 in a block whose entries all have their own items. */
+static uint64_t shared_ms(const Store__ColdBlockRow *row, const Mesh__Entry *entry)
 {
-    const uint64_t from = row->timed_from_ms, to = from + row->timed_span_ms;
+    return row->timed_from_ms != 0 ? punctual_ms(entry) : 0;
+}
+
+static unsigned scale_of(uint64_t from, uint64_t to)
+{
     unsigned scale = 0;
     while (scale + 1 < PERIOD_SCALES && period_of(to, scale) - period_of(from, scale) > 1) {
         scale++;
@@ -157,14 +162,14 @@ static unsigned scale_of(const Store__ColdBlockRow *row)
 static void set_items(store_fsm *fsm, store_chat *chat, const Store__ColdBlockRow *row, const Store__ColdBlock *block,
                       Mesh__Entry *const *entries, bool present)
 {
-    const unsigned scale = scale_of(row);
+    const unsigned scale = scale_of(row->timed_from_ms, row->timed_from_ms + row->timed_span_ms);
     bool has_item[2] = { false, false }; /* the two periods are adjacent, so one of them is even */
     for (size_t i = 0; i < block->n_entries; i++) {
         if (block->hashes[i] == 0) {
             continue;
         }
         const Mesh__Entry *entry = entries[i];
-        const uint64_t ms = row->timed_from_ms != 0 ? punctual_ms(entry) : 0;
+        const uint64_t ms = shared_ms(row, entry);
         if (ms == 0) {
             set_item(fsm, chat, hash_of(fsm, entry->sender, entry->client_msg_id), entry, present);
         } else if (!has_item[period_of(ms, scale) % 2]) {
@@ -174,30 +179,53 @@ static void set_items(store_fsm *fsm, store_chat *chat, const Store__ColdBlockRo
     }
 }
 
-static void record_times(store_chat *chat, Store__ColdBlockRow *row, const Store__ColdBlock *block,
+static bool is_crowded(store_fsm *fsm, const store_chat *chat, uint64_t ms, unsigned scale)
+{
+    if (chat->cold_ids == 0) {
+        return false;
+    }
+    const uint64_t hash = hash_of_period(fsm, ms, scale);
+    const Store__ColdIdsRow row = load(fsm, chat, bucket_of(hash, chat->cold_buckets));
+    size_t items = 0;
+    for (size_t i = 0; i < row.n_seqs; i++) {
+        items += tag_at(&row, i) >> 1 == hash ? 1 : 0;
+    }
+    return items >= STORE_COLD_IDS_PERIOD_BLOCKS;
+}
+
+/* Sets the row's range to that of the punctual entries, unless there are none or one of their periods is crowded. */
+static void record_range(store_fsm *fsm, store_chat *chat, Store__ColdBlockRow *row, const Store__ColdBlock *block,
                          Mesh__Entry *const *entries)
 {
     uint64_t from = UINT64_MAX, to = 0;
-    if (chat->cold_hashed_ms == 0) { /* the items from before feature level 13 may have any time */
-        chat->cold_hashed_ms = chat->cold_ids > 0 ? UINT64_MAX : 1;
-    }
     for (size_t i = 0; i < block->n_entries; i++) {
-        if (block->hashes[i] == 0) {
-            continue;
-        }
-        const uint64_t ms = punctual_ms(entries[i]);
+        const uint64_t ms = block->hashes[i] != 0 ? punctual_ms(entries[i]) : 0;
         if (ms != 0) {
             from = mesh_min(from, ms);
             to = mesh_max(to, ms);
-        } else {
-            chat->cold_hashed_ms = mesh_max(chat->cold_hashed_ms, store_id_time_ms(entries[i]->client_msg_id));
         }
     }
-    if (to != 0) {
+    const unsigned scale = scale_of(from, to);
+    if (to != 0 && !is_crowded(fsm, chat, from, scale) && !is_crowded(fsm, chat, to, scale)) {
         row->timed_from_ms = from;
         row->timed_span_ms = to - from;
         chat->cold_timed_ms = mesh_max(chat->cold_timed_ms, to);
-        chat->cold_periods |= 1u << scale_of(row);
+        chat->cold_periods |= 1u << scale;
+    }
+}
+
+static void record_hashed(store_chat *chat, const Store__ColdBlockRow *row, const Store__ColdBlock *block,
+                          Mesh__Entry *const *entries)
+{
+    if (chat->cold_ids == 0) {
+        chat->cold_hashed_ms = 1;
+    } else if (chat->cold_hashed_ms == 0) {
+        chat->cold_hashed_ms = UINT64_MAX; /* the items from before feature level 13 may have any time */
+    }
+    for (size_t i = 0; i < block->n_entries; i++) {
+        if (block->hashes[i] != 0 && shared_ms(row, entries[i]) == 0) {
+            chat->cold_hashed_ms = mesh_max(chat->cold_hashed_ms, store_id_time_ms(entries[i]->client_msg_id));
+        }
     }
 }
 
@@ -207,7 +235,8 @@ void store_cold_ids_add(store_fsm *fsm, store_chat *chat, Store__ColdBlockRow *r
     /* A shard below the level can have a chat with times, of a slot that came from a shard that was finalized earlier.
      */
     if (fsm->level >= STORE_GROUP_LEVEL_V1_3 || chat->cold_hashed_ms != 0) {
-        record_times(chat, row, block, entries);
+        record_range(fsm, chat, row, block, entries);
+        record_hashed(chat, row, block, entries);
     }
     set_items(fsm, chat, row, block, entries, true);
 }

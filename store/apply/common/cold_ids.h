@@ -18,9 +18,11 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* The most by which the two times of a punctual entry differ. Danger: this value affects how log entries are applied.
- * To change it, follow rule 6 in proto/README.md. */
-#define STORE_COLD_IDS_PUNCTUAL_MS (10 * 60 * 1000)
+/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
+#define STORE_COLD_IDS_PUNCTUAL_MS (10 * 60 * 1000) /* the most by which the two times of a punctual entry differ */
+/* The items of a period share one row, and one ID can cause the recall of all their blocks. Beyond this many blocks,
+ * each entry gets its own item. */
+#define STORE_COLD_IDS_PERIOD_BLOCKS 32
 
 typedef struct store_cold_id {
     uint64_t seq; /* 0 if no cold entry has this ID's hash */

@@ -31,6 +31,7 @@
 #include "store/apply/read/search_text.h"
 
 #define STORE_EXPORT_BLOCKS 256 /* blocks that one page of an export may skip */
+#define STORE_EXPORT_PACKS 4    /* filter packs that it may need, all of which the smallest cache must hold */
 /* A message is always searched whole. Beyond STORE_SEARCH_BYTES, this many bytes or comparisons are one unit of work.
  */
 #define SEARCH_BYTES_PER_UNIT 16
@@ -47,6 +48,8 @@ typedef struct view { /* the part of a chat that one user may see */
     uint64_t tested_block; /* for exports: first seq of the last block that was looked up in the search index */
     unsigned skipped_blocks;
     store_cold_pack_reader packs;
+    uint64_t tested_pack; /* for exports: the last of n_packs packs that have held a tested block */
+    unsigned n_packs;
     uint64_t missing_pack; /* the filter pack that an export or a search needs before it can continue; or 0 */
     bool hides_subscribers;
     bool hides_quotes; /* for the export of a non-member, who must not see later edits of other users' messages */
@@ -167,16 +170,30 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
     return 0;
 }
 
+/* For exports: returns true if the block that contains seq may be tested. If its filter is in a pack that is not
+ * cached, sets v->missing_pack. */
+static bool has_summary(view *v, uint64_t seq)
+{
+    if (!store_search_index_covers(v->chat, store_search_index_block_of(seq)) ||
+        !store_cold_pack_enter(&v->packs, v->fsm, v->chat, seq)) {
+        return true;
+    }
+    v->n_packs += v->packs.first != v->tested_pack ? 1 : 0;
+    v->tested_pack = v->packs.first;
+    if (v->packs.cached == NULL && v->n_packs <= STORE_EXPORT_PACKS) {
+        v->missing_pack = v->packs.first;
+    }
+    return v->packs.cached != NULL && v->n_packs <= STORE_EXPORT_PACKS;
+}
+
 /* For exports: returns the first visible seq >= seq in a block that may concern the user, or 0 if there is none. After
  * STORE_EXPORT_BLOCKS it skips no more, so the page gets an entry from which the next page continues. */
 static uint64_t skip_unrelated(view *v, uint64_t seq)
 {
     while (seq != 0 && store_search_index_block_of(seq) != v->tested_block && v->skipped_blocks < STORE_EXPORT_BLOCKS) {
         v->tested_block = store_search_index_block_of(seq);
-        if (store_search_index_covers(v->chat, v->tested_block) &&
-            store_cold_pack_enter(&v->packs, v->fsm, v->chat, seq) && v->packs.cached == NULL) {
-            v->missing_pack = v->packs.first;
-        } else if (store_block_users_is_unrelated(v->fsm, v->chat, &v->packs, v->tested_block, v->user)) {
+        if (has_summary(v, seq) &&
+            store_block_users_is_unrelated(v->fsm, v->chat, &v->packs, v->tested_block, v->user)) {
             v->skipped_blocks++;
             seq = visible_from(v, v->tested_block + STORE_SEARCH_INDEX_ENTRIES);
         }
@@ -448,7 +465,8 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
     uint64_t misses = v->fsm->cold_misses;
     size_t n = 0;
     for (; err == MESH_OK && seq != 0 && page->n_entries < limit && has_budget(v, search, page, n); n++) {
-        v->on_cold = v->skips_cold ? STORE_ON_COLD_SKIP : n > 0 ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
+        const bool has_advanced = n > 0 || (page->skipped_blocks > 0 && f->skipper.pack.first != 0);
+        v->on_cold = v->skips_cold ? STORE_ON_COLD_SKIP : has_advanced ? STORE_ON_COLD_END_PAGE : STORE_ON_COLD_FAIL;
         if (v->missing_pack != 0) {
             store_cold_miss_record(v->fsm, v->chat->id, v->missing_pack, v->on_cold);
             break;

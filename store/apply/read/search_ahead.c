@@ -5,9 +5,9 @@
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/read/read.h"
 
-/* One read needs up to three packs, a block and the block of a quote. If the others displaced them from the smallest
+/* To advance, a read needs a pack, a block and the block of a quote. If the others displaced them from the smallest
  * cache, its retry would miss again. */
-_Static_assert(STORE_COLD_MISS_AHEAD + 5 <= STORE_COLD_CACHE_MIN_BLOCKS, "the cache holds all that a search fetches");
+_Static_assert(STORE_COLD_MISS_AHEAD + 3 <= STORE_COLD_CACHE_MIN_BLOCKS, "the cache holds all that a search fetches");
 
 typedef struct plan {
     store_fsm *fsm;

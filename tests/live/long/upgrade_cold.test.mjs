@@ -18,8 +18,8 @@ test('cold messages are found, deduplicated and erased across versions', { skip 
   appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
-  const [ann, bob] = ['ann', 'bob'].map((user) => new Api(cluster, cluster.token(user)));
-  const { chat } = await ann.call('chat.create', { client_msg_id: 'group', name: 'group', members: ['bob'] });
+  const [ann, bob, eve] = ['ann', 'bob', 'eve'].map((user) => new Api(cluster, cluster.token(user)));
+  const { chat } = await ann.call('chat.create', { client_msg_id: 'g', name: 'group', members: ['bob', 'eve'] });
   const rare = [];
 
   async function talkAndOffload(word) {
@@ -58,6 +58,8 @@ test('cold messages are found, deduplicated and erased across versions', { skip 
     }
   }
 
+  // Nothing recalls this message before the erasure, so it stays in a block that the previous version has written.
+  await eve.call('send', { chat, client_msg_id: newUlid(), body: 'bilby' });
   await talkAndOffload('quokka');
   await rollTo(parley);
   await talkAndOffload('wombat');
@@ -72,12 +74,14 @@ test('cold messages are found, deduplicated and erased across versions', { skip 
   await assertWhole();
 
   await offload(cluster);
+  assert.equal((await ann.search('bilby')).length, 1);
   const cold = await figure(cluster, 'entries');
-  await command(cluster, 'user', 'erase', '--user', 'bob');
+  for (const user of ['eve', 'bob']) await command(cluster, 'user', 'erase', '--user', user);
   await until('the erasure is complete', async () => (await ann.search('dingo')).length === 0);
   assert.ok((await figure(cluster, 'entries')) < cold);
-  for (const { request } of rare) assert.deepEqual(await ann.search(request.body), []);
+  for (const word of ['bilby', ...rare.map(({ request }) => request.body)])
+    assert.deepEqual(await ann.search(word), []);
   const texts = (await ann.history(chat)).map(({ body }) => body ?? '');
   assert.equal(texts.filter((body) => body.startsWith('message')).length, rare.length * (MESSAGES - 1));
-  assert.ok(rare.every(({ request }) => !texts.includes(request.body)));
+  assert.ok(!texts.includes('bilby') && rare.every(({ request }) => !texts.includes(request.body)));
 });
