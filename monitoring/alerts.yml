@@ -69,6 +69,13 @@ groups:
         annotations:
           summary: "{{ $labels.node }} keeps deleted text on disk for longer than store.forget_s"
           next: "Raise store.forget_mib_s or store.forget_s; see docs/operations/retention.md"
+      - alert: ParleyJobLate
+        expr: parley_job_round_seconds{task!="purge"} > parley_job_period_seconds
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} cannot complete the background job {{ $labels.task }} within its period"
+          next: "Run parley doctor, which names the setting; see docs/operations/background-jobs.md"
       - alert: ParleyColdStoreDown
         expr: parley_store_cold_down == 1
         for: 2m

@@ -249,6 +249,8 @@ const mesh_setting mesh_conf_settings[] = {
         "Maximum rate at which a replica sends snapshots, in MiB per second. 0 means unlimited."),
     INT("store.keep_days", STORE, 0, "0", 0, 36500,
         "Message retention period in days. Older messages are deleted. 0 keeps messages forever."),
+    INT("store.retention_scan_s", STORE, 0, "3600", 60, 604800,
+        "Interval at which a shard's leader scans all chats and inboxes for expired messages, in seconds."),
     INT("store.forget_s", STORE, 0, "21600", 0, 31536000,
         "Time within which deleted message text is purged from the Raft log and LevelDB's files, in seconds. With 0, "
         "it remains until enough new data has been written."),
@@ -470,6 +472,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "media.s3_part_mib", "1.1.0" },
     { "cold.pass_rate", "1.2.0" },
     { "store.read_threads", "1.2.0" },
+    { "store.retention_scan_s", "1.2.0" },
     { NULL, NULL },
 };
 

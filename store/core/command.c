@@ -9,6 +9,7 @@
 #include "store/apply/last_backup.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
+#include "store/core/jobs.h"
 
 static void refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code, const char *detail)
 {
@@ -189,6 +190,7 @@ void store_core_print_group(const store_core *core, mesh_buf *out)
 {
     print_backup(core, out);
     store_archiving_print(core, out);
+    store_jobs_print(core, out);
     print_members(core, out);
     print_slots(core, out);
     print_map(core, out);

@@ -85,6 +85,7 @@ mesh_ms store_purge_turn(store_core *core)
     f->log_clean_at = f->pending && log ? f->log_clean_at : now;
     f->tables_clean_at = f->pending && tables ? f->tables_clean_at : now;
     f->pending = log || tables;
+    mesh_job_note_age(&f->rounds, store_purge_lag(f, now));
     end_log_with_command(core);
     /* An open snapshot keeps the compaction from starting, so the archiver may delay it by one interval only. */
     store_transfer_admit_archiver(core->transfer, !f->merging || now - f->merge_began_at < step);
@@ -92,7 +93,8 @@ mesh_ms store_purge_turn(store_core *core)
         *f = (store_purge_state){ .pending = f->pending,
                                   .due = MESH_NEVER,
                                   .log_clean_at = f->log_clean_at,
-                                  .tables_clean_at = f->tables_clean_at };
+                                  .tables_clean_at = f->tables_clean_at,
+                                  .rounds = f->rounds };
         return MESH_NEVER;
     }
     f->due = f->due == MESH_NEVER ? now + step : f->due;

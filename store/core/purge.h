@@ -26,6 +26,7 @@
 #include <stdbool.h>
 
 #include "mesh/clock.h"
+#include "mesh/job.h"
 
 /* A purge must finish within the setting `store.forget_s`, which is divided into this many intervals. The worst case
  * takes five intervals: the text just misses one round, and a lagging replica delays the log compaction. */
@@ -47,6 +48,7 @@ typedef struct store_purge_state {
     /* When the current purges of the Raft log and of LevelDB began. Each purge covers the text deleted before it began,
      * so on completion these times become log_clean_at and tables_clean_at, respectively. */
     mesh_ms rewritten_at, merge_began_at;
+    mesh_job_rounds rounds; /* of store_purge_lag */
 } store_purge_state;
 
 /* Returns an upper bound on the age of the oldest deletion whose text is still in a file, or 0 if there is none. A

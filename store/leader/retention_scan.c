@@ -27,6 +27,7 @@ static const char tables[] = { STORE_TABLE_CHAT, STORE_TABLE_USER, STORE_TABLE_L
 struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days;     /* the setting store.keep_days */
+    mesh_ms period_ms;      /* the setting store.retention_scan_s */
     uint32_t level;         /* the shard's feature level when the last scan started */
     uint64_t cold_expiries; /* likewise, the number of cold blocks that had been recalled for expiry */
     size_t table;           /* index into `tables` of the table being scanned; past the end between scans */
@@ -42,6 +43,8 @@ struct store_retention_scan {
      * Raft log. If that entry is still the oldest, the Expire deleted nothing. */
     uint64_t first;
     unsigned tries; /* consecutive attempts without effect */
+    mesh_ms began;  /* time of the current scan's first step, or MESH_NEVER */
+    mesh_job_rounds rounds;
 };
 
 static void begin_table(store_retention_scan *e, size_t table)
@@ -59,6 +62,8 @@ store_retention_scan *store_retention_scan_new(store_fsm *fsm, mesh_time now)
     store_retention_scan *e = mesh_alloc(sizeof *e);
     e->fsm = fsm;
     e->keep_days = (uint32_t)mesh_conf_int(fsm->conf, "store.keep_days");
+    e->period_ms = mesh_conf_int(fsm->conf, "store.retention_scan_s") * 1000;
+    e->began = MESH_NEVER;
     e->look = now.mono + STORE_RETENTION_SCAN_FIRST_MS;
     e->ticked = now.mono;
     begin_table(e, 0);
@@ -74,6 +79,11 @@ void store_retention_scan_destroy(store_retention_scan **e_p)
 void store_retention_scan_applied(store_retention_scan *e)
 {
     e->logging = false;
+}
+
+mesh_job_timing store_retention_scan_timing(const store_retention_scan *e)
+{
+    return (mesh_job_timing){ mesh_job_round_ms(&e->rounds), e->period_ms };
 }
 
 /* ---- expiry checks ---- */
@@ -255,16 +265,28 @@ static void tick(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh
 /* Returns the time of the next scan step or tick. */
 static mesh_ms next_deadline(store_retention_scan *e, mesh_time now)
 {
-    /* Cap the deadlines at one scan interval from now, because the wall clock may have been set back. */
-    mesh_ms latest = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
-    e->tick_due = mesh_earlier(e->tick_due, latest);
+    /* Cap the deadlines at one interval from now, because the wall clock may have been set back. */
+    e->tick_due = mesh_earlier(e->tick_due, now.wall + STORE_RETENTION_SCAN_EVERY_MS);
     /* A new level may have chats to repair, and a recalled block has entries to delete. */
     if (tables[e->table] != '\0' || e->level != e->fsm->level || e->cold_expiries != e->fsm->cold_expiries) {
         return e->look;
     }
-    e->due = mesh_earlier(e->due, latest);
+    e->due = mesh_earlier(e->due, now.wall + e->period_ms);
     mesh_ms due = mesh_earlier(e->due, e->tick_due);
     return due > now.wall ? now.mono + due - now.wall : now.mono;
+}
+
+/* Call after each step. The period counts from the start of a scan, so a long scan is followed by the next at once. */
+static void time_scan(store_retention_scan *e, mesh_time now)
+{
+    e->began = mesh_earlier(e->began, now.mono);
+    const mesh_ms age = now.mono - e->began;
+    mesh_job_note_age(&e->rounds, age);
+    if (tables[e->table] == '\0') {
+        e->due = now.wall - age + e->period_ms;
+        e->began = MESH_NEVER;
+        mesh_job_note_age(&e->rounds, 0);
+    }
 }
 
 mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
@@ -295,8 +317,8 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
         e->logging = true;
     } else if (end) {
         begin_table(e, e->table + 1);
-        e->due = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
     }
+    time_scan(e, now);
     mesh_ms usual_ms = e->keep_days > 0 || e->again ? STORE_RETENTION_SCAN_STEP_MS : STORE_RETENTION_SCAN_SLOW_MS;
     e->look = now.mono + store_pace_pause_ms(&pace, usual_ms);
     return next_deadline(e, now);

@@ -1,7 +1,7 @@
 /* Enforces message retention. The shard leader scans for data that is past its retention period, and deletes it by
  * appending Expire messages to the Raft log (store/apply/chat/message_retention.h).
  *
- * Once per STORE_RETENTION_SCAN_EVERY_MS, the leader scans all chats, then all inboxes, then the local copies of
+ * Once per `store.retention_scan_s`, the leader scans all chats, then all inboxes, then the local copies of
  * other shards' entries. Each step inspects only a few rows, and only one Expire is in the log at a time, so the
  * scan does not delay messages. After an Expire is applied, the same chat is checked again until it has no expired
  * entries left.
@@ -18,6 +18,7 @@
 #ifndef STORE_RETENTION_SCAN_H
 #define STORE_RETENTION_SCAN_H
 
+#include "mesh/job.h"
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_RETENTION_SCAN_EVERY_MS (3600 * 1000)
@@ -38,5 +39,6 @@ void store_retention_scan_destroy(store_retention_scan **e_p);
 mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg);
 /* Call once the message from the last store_retention_scan_turn has been applied. */
 void store_retention_scan_applied(store_retention_scan *e);
+mesh_job_timing store_retention_scan_timing(const store_retention_scan *e);
 
 #endif

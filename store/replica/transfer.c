@@ -17,6 +17,8 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 
+#define BASE_PAUSE_MIN_MS (3600 * 1000) /* exceeds the archiver's backoff */
+
 typedef struct session {
     uint64_t id; /* 0 if this session is unused */
     mesh_peer peer;
@@ -50,6 +52,11 @@ struct store_transfer {
     uint64_t given; /* the lowest applied index of any such transfer's snapshot; STORE_TRANSFER_NONE if there is none */
     mesh_ms given_until;
     bool rejects_archiver;
+    bool owes_base; /* the archiver has requested a snapshot, and has not completed one since */
+    mesh_ms base_began_at, base_asked_at;
+    /* After a failure, the archiver tries each other replica until its purge is due. If it stays away for longer than
+     * this, one of them has served it. */
+    mesh_ms base_pause_ms;
     store_transfer_counts counts;
 };
 
@@ -111,6 +118,7 @@ store_transfer *store_transfer_new(const store_transfer_conf *conf, store_kv *kv
     transfer->conf = *conf;
     transfer->kv = kv;
     transfer->given = STORE_TRANSFER_NONE;
+    transfer->base_pause_ms = mesh_later(2 * mesh_conf_int(conf->conf, "store.forget_s") * 1000, BASE_PAUSE_MIN_MS);
     if (conf->rate > 0 && conf->rate < STORE_TRANSFER_RATE_MIN) {
         transfer->conf.rate = STORE_TRANSFER_RATE_MIN;
     }
@@ -144,6 +152,9 @@ static void session_end(store_transfer *transfer, session *s, mesh_time now)
     if (s->last && s->replica) {
         transfer->given = s->index < transfer->given ? s->index : transfer->given;
         transfer->given_until = now.mono + STORE_TRANSFER_GRACE_MS;
+    }
+    if (s->last && s->archiver) {
+        transfer->owes_base = false;
     }
     session_close(s);
 }
@@ -253,6 +264,25 @@ static void on_request(store_transfer *transfer, mesh_peer from, uint64_t corr, 
     s->used_at = now.mono;
 }
 
+static bool owes_base(const store_transfer *transfer, mesh_ms now)
+{
+    return transfer->owes_base && now - transfer->base_asked_at < transfer->base_pause_ms;
+}
+
+static void note_base_request(store_transfer *transfer, const Mesh__StateAsk *ask, mesh_ms now)
+{
+    if (ask->session == 0 && !owes_base(transfer, now)) {
+        transfer->owes_base = true;
+        transfer->base_began_at = now;
+    }
+    transfer->base_asked_at = now;
+}
+
+mesh_ms store_transfer_base_ms(const store_transfer *transfer, mesh_ms now)
+{
+    return owes_base(transfer, now) ? transfer->base_asked_at - transfer->base_began_at : 0;
+}
+
 bool store_transfer_handles(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_ASK || msg->body_case == MESH__MSG__BODY_STATE_DONE;
@@ -273,6 +303,9 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
         return;
     }
     const Mesh__StateAsk *ask = msg->state_ask;
+    if (known && ask->archive) {
+        note_base_request(transfer, ask, now.mono);
+    }
     if (msg->corr == 0 || ask->chunk == 0 || (ask->session == 0 && ask->chunk != 1)) {
         transfer->counts.bad++;
     } else if (!known || ask->shard != mesh_conf_node(conf, transfer->conf.self)->shard ||

@@ -72,6 +72,8 @@ mesh_ms store_transfer_turn(store_transfer *transfer, mesh_time now, mesh_out *o
 
 /* With false, ends the archiver's session and rejects new ones, until the next call with true. */
 void store_transfer_admit_archiver(store_transfer *transfer, bool admits);
+/* Returns for how long the archiver has been trying to fetch a complete snapshot from this store, or 0. */
+mesh_ms store_transfer_base_ms(const store_transfer *transfer, mesh_ms now);
 
 /* Returns the index after which the Raft log must be kept for replicas that fetch a snapshot from this store. This is
  * the lowest applied index of any snapshot that is being sent, or was completed in the last STORE_TRANSFER_GRACE_MS.

@@ -61,8 +61,8 @@ int cmd_doctor_run(int argc, char **argv)
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
-        { "strict", NULL, "also exit with status 1 after a warning, except about disk reads, paths or the web app",
-          &strict },
+        { "strict", NULL,
+          "also exit with status 1 after a warning, except about disk reads, jobs, paths or the web app", &strict },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
@@ -70,8 +70,8 @@ int cmd_doctor_run(int argc, char **argv)
         .about =
             "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
             "directory, damaged attachments, an overdue backup, a lagging or damaged archive, cold storage failures,\n"
-            "low file limits, slow disks, clock skew, expiring certificates and a web app of another version.\n"
-            "Exits with status 1 if it finds a problem.",
+            "late background jobs, low file limits, slow disks, clock skew, expiring certificates and a web app of\n"
+            "another version. Exits with status 1 if it finds a problem.",
         .options = options,
     };
     int code;

@@ -182,6 +182,7 @@ static const struct {
     { "archive", cmd_check_archive, NULL },
     { "cold storage", check_cold, NULL },
     { "ownership", check_ownership, NULL },
+    { "jobs", cmd_check_jobs, NULL },
     { "file limits", cmd_check_file_limits, "every node can open enough files" },
     { "fsync", cmd_check_fsync, NULL },
     { "disk reads", cmd_check_disk_reads, NULL },

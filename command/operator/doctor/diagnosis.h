@@ -67,6 +67,8 @@ bool cmd_check_archive_is_current(const cmd_diagnosis *d); /* every shard is arc
 /* check_data.c */
 void cmd_check_attachments(cmd_diagnosis *d);
 void cmd_check_backup(cmd_diagnosis *d);
+/* check_jobs.c */
+void cmd_check_jobs(cmd_diagnosis *d);
 /* check_recovery.c */
 void cmd_check_recovery(cmd_diagnosis *d);
 /* check_hosts.c */

@@ -1,0 +1,9 @@
+/* Exports the timing of a store's background jobs (mesh/job.h). */
+#ifndef STORE_JOBS_H
+#define STORE_JOBS_H
+
+#include "store/core/core.h"
+
+void store_jobs_print(const store_core *core, mesh_buf *out);
+
+#endif
