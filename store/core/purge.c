@@ -6,13 +6,14 @@
 #include "store/core/core_state.h"
 
 #define RETRY_MS 1000 /* retry delay for a step that is not possible yet */
+#define PAUSE_FACTOR 3
 
 static bool log_has_deleted_text(const store_core *core)
 {
     return core->fsm->purge_index >= store_consensus_first(core->cons);
 }
 
-/* Step 2 in store/core/purge.h. Starts the LevelDB compaction, and copies the last Raft log entry into a new file so
+/* Step 2 in store/core/purge.h. Requests a LevelDB compaction, and copies the last Raft log entry into a new file so
  * that all older log files can be deleted later. The copied entry stays in the log, so it must be newer than the
  * deletion. The leader first appends a no-op to give every replica such an entry. Returns the delay until the next
  * step. */
@@ -28,8 +29,7 @@ static mesh_ms renew(store_core *core, mesh_ms step)
     f->first = log ? store_consensus_rewrite_last(core->cons, core->fsm->purge_index) : 0;
     if (!log || f->first != 0) {
         f->rewritten_at = core->now.mono;
-        f->merge_began_at = f->merging ? f->merge_began_at : core->now.mono;
-        f->merging = true;
+        f->wants_merge = true;
         return step;
     }
     /* The new log file must start with a Raft log entry that is newer than the last deletion, and none is available
@@ -56,15 +56,44 @@ static mesh_ms cut(store_core *core, mesh_ms step)
     return step;
 }
 
-static mesh_ms merge(store_core *core)
+/* Returns the earliest start of the next LevelDB compaction, after one that ran from `began` to `ended`. */
+static mesh_ms next_merge(mesh_ms began, mesh_ms ended, mesh_ms forget_ms)
+{
+    /* The end is noticed up to one poll late. Without that time, a small store does not pause. */
+    const mesh_ms took = mesh_later(ended - began - RETRY_MS, 0);
+    /* Text that has just missed the last compaction must be gone by `began` + forget_ms, even if a snapshot makes the
+     * next one run twice. */
+    const mesh_ms latest = began + forget_ms - 2 * (ended - began) - forget_ms / STORE_PURGE_STEPS / 2;
+    return mesh_earlier(ended + PAUSE_FACTOR * took, latest);
+}
+
+/* Starts or polls the LevelDB compaction. Returns the next deadline. */
+static mesh_ms merge(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
-    if (f->merging && core->now.mono >= f->merge_at) {
-        f->merging = !store_kv_purge(core->kv, (uint64_t)core->forget_ms / 3);
-        f->tables_clean_at = f->merging ? f->tables_clean_at : f->merge_began_at;
-        f->merge_at = core->now.mono + RETRY_MS;
+    const mesh_ms now = core->now.mono;
+    if (!f->merging && f->wants_merge && now >= f->merge_at) {
+        f->wants_merge = false;
+        f->merging = true;
+        f->merge_began_at = now;
+        /* An open snapshot keeps the compaction from starting. After the longest pause, half an interval leaves the
+         * compaction a third of the period. */
+        f->base_until = now + (now - f->tables_clean_at > core->forget_ms / 2 ? step / 2 : step);
     }
-    return f->merging ? f->merge_at : MESH_NEVER;
+    if (f->merging && store_transfer_has_view(core->transfer)) {
+        f->merge_began_at = now;
+    }
+    if (f->merging && now >= f->merge_at) {
+        f->merge_at = now + RETRY_MS;
+        /* A compaction that a snapshot has delayed runs faster. */
+        const mesh_ms left = f->tables_clean_at + core->forget_ms - now;
+        if (store_kv_purge(core->kv, (uint64_t)mesh_later(mesh_earlier(step, left / 2), 1))) {
+            f->merging = false;
+            f->tables_clean_at = f->merge_began_at;
+            f->merge_at = mesh_later(next_merge(f->merge_began_at, now, core->forget_ms), f->merge_at);
+        }
+    }
+    return f->merging || f->wants_merge ? f->merge_at : MESH_NEVER;
 }
 
 /* A replica can cut its log only at an applied entry that follows the last membership change. Raft's own entries are
@@ -87,8 +116,7 @@ mesh_ms store_purge_turn(store_core *core)
     f->pending = log || tables;
     mesh_job_note_age(&f->rounds, store_purge_lag(f, now));
     end_log_with_command(core);
-    /* An open snapshot keeps the compaction from starting, so the archiver may delay it by one interval only. */
-    store_transfer_admit_archiver(core->transfer, !f->merging || now - f->merge_began_at < step);
+    store_transfer_admit_archiver(core->transfer, !f->merging || now < f->base_until);
     if (step == 0 || !f->pending) {
         *f = (store_purge_state){ .pending = f->pending,
                                   .due = MESH_NEVER,
@@ -101,7 +129,7 @@ mesh_ms store_purge_turn(store_core *core)
     if (now >= f->due) {
         f->due = now + (f->first == 0 ? renew(core, step) : cut(core, step));
     }
-    return mesh_earlier(f->due, merge(core));
+    return mesh_earlier(f->due, merge(core, step));
 }
 
 mesh_ms store_purge_lag(const store_purge_state *state, mesh_ms now)

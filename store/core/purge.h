@@ -13,6 +13,10 @@
  *   3. Wait another interval. Then compact the log so that it starts at the copied entry, and delete the older files.
  * Text deleted after step 2 is purged in the next round.
  *
+ * In a large store, every compaction rewrites nearly all files, however little was deleted. The next one therefore
+ * waits for up to three times as long as the last one took, even if step 2 has requested it. That pause saves writes,
+ * and leaves time for the archiver's base.
+ *
  * Running replicas receive the old entries long before step 3 deletes them. A replica that has been down since step 2
  * receives a snapshot when it returns, which replaces its old files. Step 3 is postponed by one interval if another
  * replica still needs the old entries, because it is fetching a snapshot or has just returned. If that replica has
@@ -29,7 +33,8 @@
 #include "mesh/job.h"
 
 /* A purge must finish within the setting `store.forget_s`, which is divided into this many intervals. The worst case
- * takes five intervals: the text just misses one round, and a lagging replica delays the log compaction. */
+ * for the log takes five intervals: the text just misses one round, and a lagging replica delays the log compaction.
+ * A LevelDB compaction is paced to take one interval. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {
@@ -40,14 +45,17 @@ typedef struct store_purge_state {
      * entries. */
     uint64_t first;
     mesh_ms due;      /* time of the next purge step; initially 0, which means at startup */
+    bool wants_merge; /* step 2 has requested a compaction that has not started */
     bool merging;     /* LevelDB is compacting its files to remove deleted text, and must be polled */
-    mesh_ms merge_at; /* time of the next store_kv_purge call */
+    mesh_ms merge_at; /* earliest time of the next store_kv_purge call */
     /* Text that was deleted before log_clean_at is no longer in the Raft log. Text that was deleted before
      * tables_clean_at is no longer in LevelDB's files. Both are valid while `pending` is set. */
     mesh_ms log_clean_at, tables_clean_at;
     /* When the current purges of the Raft log and of LevelDB began. Each purge covers the text deleted before it began,
-     * so on completion these times become log_clean_at and tables_clean_at, respectively. */
+     * so on completion these times become log_clean_at and tables_clean_at, respectively. A snapshot makes LevelDB's
+     * purge wait or start over, which moves merge_began_at. */
     mesh_ms rewritten_at, merge_began_at;
+    mesh_ms base_until;     /* while `merging`, the archiver's snapshot is ended at this time */
     mesh_job_rounds rounds; /* of store_purge_lag */
 } store_purge_state;
 

@@ -467,6 +467,16 @@ void store_transfer_admit_archiver(store_transfer *transfer, bool admits)
     }
 }
 
+bool store_transfer_has_view(const store_transfer *transfer)
+{
+    for (size_t i = 0; i < STORE_TRANSFER_SESSIONS; i++) {
+        if (transfer->sessions[i].view != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t store_transfer_oldest(const store_transfer *transfer)
 {
     uint64_t oldest = transfer->given;

@@ -72,6 +72,7 @@ mesh_ms store_transfer_turn(store_transfer *transfer, mesh_time now, mesh_out *o
 
 /* With false, ends the archiver's session and rejects new ones, until the next call with true. */
 void store_transfer_admit_archiver(store_transfer *transfer, bool admits);
+bool store_transfer_has_view(const store_transfer *transfer); /* true while any session is open */
 /* Returns for how long the archiver has been trying to fetch a complete snapshot from this store, or 0. */
 mesh_ms store_transfer_base_ms(const store_transfer *transfer, mesh_ms now);
 

@@ -1,6 +1,8 @@
 /* Continuous archiving against real stores. Every test ends by checking that base plus log equals the leader's rows. */
 #include "scenario.h"
 
+#include "mesh/num.h"
+#include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
 #define BIG 12000
@@ -120,6 +122,39 @@ TEST(stalled_base_does_not_delay_the_purge_beyond_forget_s)
     sim_disk_require_purge(disk);
     sim_check_logs(w.s, FORGET_S * 1000);
     assert_false(store_kv_purge_pending(sim_node_find(w.s, "store1")->kv));
+    assert_int_equal(world_end(&w).gaps, 0);
+}
+
+/* Fails if deleted text outlasts store.forget_s. Returns the longest time for which a snapshot was open. */
+static mesh_ms run_purges(const world *w, unsigned periods)
+{
+    const sim_node *store = sim_node_find(w->s, "store1");
+    mesh_ms open_ms = 0, longest_ms = 0;
+    for (mesh_ms ms = 0; ms < periods * store->store->forget_ms; ms += 100) {
+        sim_run(w->s, 100);
+        assert_true(scenario_store_metric(w->s, "store1", "parley_store_forget_lag_ms") <=
+                    (unsigned long long)store->store->forget_ms);
+        open_ms = sim_disk_views(store->disk) > 0 ? open_ms + 100 : 0;
+        longest_ms = mesh_later(longest_ms, open_ms);
+    }
+    assert_in_range(mesh_job_round_ms(&store->store->purge.rounds), 1, store->store->forget_ms);
+    return longest_ms;
+}
+
+TEST(large_store_pauses_between_purges_for_long_enough_to_serve_a_base)
+{
+    world w = world_new((sim_conf){ .seed = 7408, .forget_s = 120 });
+    const sim_node *store = sim_node_find(w.s, "store1");
+    write_texts(&w, 60);
+    sim_disk_purge_for_ever(store->disk);
+    (void)run_purges(&w, 6);
+    assert_in_range(sim_disk_purges(store->disk), 6, 12);
+
+    sim_archive_set_faults(w.s, (sim_archive_faults){ .stalls_bases = true });
+    assert_true(run_purges(&w, 4) > 40000);
+    assert_true(store_transfer_base_ms(store->store->transfer, sim_time(w.s).mono) > 40000);
+    sim_archive_set_faults(w.s, (sim_archive_faults){ 0 });
+    WITHIN(w.s, 120000, store_transfer_base_ms(store->store->transfer, sim_time(w.s).mono) == 0);
     assert_int_equal(world_end(&w).gaps, 0);
 }
 

@@ -70,6 +70,8 @@ struct sim_disk {
     void *wrote_arg;
     mesh_buf flipped; /* key of the corrupt row; empty if there is none */
     bool flipped_at_open, lost, needs_purge;
+    bool is_large;                /* see sim_disk_purge_for_ever */
+    unsigned purge_polls, purges; /* calls of store_kv_purge since it last started, and completed purges */
     unsigned quarantines, reads;
     incoming_rows incoming;
     unsigned switch_steps; /* number of steps after which the next store_kv_switch crashes */
@@ -510,7 +512,16 @@ bool store_kv_purge_pending(const store_kv *kv)
 
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
-    (void)within_ms;
+    sim_disk *disk = kv->disk;
+    if (disk != NULL && disk->is_large) {
+        disk->purge_polls = kv->views > 0 ? 0 : disk->purge_polls + 1;
+        if (disk->purge_polls <= within_ms / 1000) {
+            return false;
+        }
+        disk->purge_polls = 0;
+        disk->purges++;
+        return true;
+    }
     if (kv->disk != NULL && kv->views == 0) {
         kv->disk->needs_purge = false;
     }

@@ -61,6 +61,9 @@ unsigned sim_disk_reads(const sim_disk *disk); /* counts lookups (including miss
 unsigned sim_disk_views(const sim_disk *disk); /* the number of open views */
 /* Pretends that the files contain deleted text, until store_kv_purge is called while no view is open. */
 void sim_disk_require_purge(sim_disk *disk);
+/* Pretends that the store is large and busy: each purge takes all the time that it may, and leaves new deleted text. */
+void sim_disk_purge_for_ever(sim_disk *disk);
+unsigned sim_disk_purges(const sim_disk *disk); /* completed since then */
 size_t sim_disk_rows(const sim_disk *disk);
 uint64_t sim_disk_hash(const sim_disk *disk); /* hash of all rows in key order */
 /* Returns a hash of all rows except Raft's own, whose keys begin with a zero byte. Each write updates the hash

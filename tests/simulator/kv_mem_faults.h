@@ -159,6 +159,16 @@ void sim_disk_require_purge(sim_disk *disk)
     disk->needs_purge = true;
 }
 
+void sim_disk_purge_for_ever(sim_disk *disk)
+{
+    disk->needs_purge = disk->is_large = true;
+}
+
+unsigned sim_disk_purges(const sim_disk *disk)
+{
+    return disk->purges;
+}
+
 unsigned sim_disk_reads(const sim_disk *disk)
 {
     return disk->reads;
