@@ -1,6 +1,9 @@
 /* A store whose data is not in memory: threads warm the rows of each request, and the event loop does not wait. */
+#include "edge/handler/handle_media.h"
 #include "mesh/num.h"
 #include "scenario.h"
+#include "tests/simulator/cold.h"
+#include "tests/simulator/impl.h"
 
 #define READ_US 1000
 #define SETTLE_MS 15000 /* the scans of a new leader have ended by then */
@@ -178,6 +181,41 @@ TEST(a_search_makes_no_loop_wait_for_the_disk)
     assert_true(scenario_store_metric(w.s, "store1", "parley_store_search_blocks_skipped_total") >= 3);
     COLD(w.s, search(w.cyd, group, "words"));
     scenario_end(&w.s);
+}
+
+static void ask_about_file(sim *s, const char *chat, const sim_op *sent, const char *step)
+{
+    sim_node *edge = sim_node_find(s, "edge1");
+    edge_media_use use = { .id = "6b2c36af9098423e2de53e654019f91f", .sender = { "default/ann" } };
+    assert_int_equal(mesh_qid_make("default", chat, &use.chat), MESH_OK);
+    snprintf(use.client_msg_id, sizeof use.client_msg_id, "%s", sent->request->send->client_msg_id);
+    evict(s);
+    const unsigned long long reads = scenario_store_metric(s, "store1", "parley_store_reads_total");
+    assert_int_not_equal(edge_handle_media_use(edge->edge, &use, edge->out), 0);
+    sim_node_wake(edge, s->now);
+    sim_run(s, 900);
+    assert_true(scenario_store_metric(s, "store1", "parley_store_reads_total") > reads);
+    check_loop_reads(s, step);
+}
+
+TEST(the_scan_of_attachments_makes_no_loop_wait_for_the_disk)
+{
+    sim_bucket *bucket = sim_bucket_new(5);
+    world w = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 5, .bucket = bucket }) };
+    w.ann = connect_user(w.s, "ann");
+    w.bob = connect_user(w.s, "bob");
+    w.cyd = connect_user(w.s, "cyd");
+    const char *group = chat_with_messages(w, 4);
+    const sim_op *old = done(w.s, sim_post(w.ann, group, "a photo"));
+    done(w.s, sim_post(w.bob, group, "nice"));
+    sim_run(w.s, SETTLE_MS);
+    sim_cold_offload_all(w.s);
+    const sim_op *recent = done(w.s, sim_post(w.ann, group, "another photo"));
+    sim_disk_speed_at(w.s, NULL, slow);
+    ask_about_file(w.s, group, recent, "a local message");
+    ask_about_file(w.s, group, old, "a cold message");
+    world_end(w);
+    sim_bucket_destroy(&bucket);
 }
 
 static sim_op *thread_history(sim_client *c, const char *chat, uint64_t thread)

@@ -5,10 +5,13 @@
 
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/cold/cold_ids.h"
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/search_skipper.h"
+
+#define COLD_INDEX_ROWS 32 /* about one LevelDB block, which holds the whole cold index of most chats */
 
 typedef struct reader { /* a user who reads a chat */
     store_prediction *p;
@@ -309,6 +312,31 @@ void store_predict_read_who(store_prediction *p, const Mesh__Msg *msg)
     if (chat != NULL) {
         store_prediction_entries(p, chat, ask->seq, 1);
         listed_members(p, chat, ask->after, page_rows(ask->limit, STORE_PAGE_ROWS), false);
+    }
+}
+
+void store_predict_read_file(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__FileAsk *ask = msg->file_ask;
+    const store_chat *chat = store_prediction_chat(p, ask->chat);
+    uint64_t seq = ask->seq;
+    store_key key;
+    if (chat == NULL) {
+        return;
+    }
+    if (msg->body_case == MESH__MSG__BODY_FILE_ASK_SENT) {
+        store_key_dedupe(&key, chat->slot, chat->id, ask->sender, ask->client_msg_id);
+        const Store__DedupeRow *row = store_prediction_load(p, &key, &store__dedupe_row__descriptor);
+        seq = row != NULL ? row->seq : 0;
+        if (row == NULL && chat->cold_ids > 0) {
+            store_cold_ids_key(&key, p->fsm, chat, ask->sender, ask->client_msg_id);
+            store_prediction_row(p, &key);
+            store_key_cold_block(&key, chat->slot, chat->id, chat->cold_seq);
+            store_prediction_scan(p, &key, STORE_KV_BACKWARD, COLD_INDEX_ROWS);
+        }
+    }
+    if (seq != 0) {
+        store_prediction_entries(p, chat, seq, 1);
     }
 }
 
