@@ -30,12 +30,14 @@ struct edge_media_check {
     mesh_ms step_at;
     bool has_count;
     size_t n_damaged;
+    edge_media_dir_backlog backlog;
     /* While the job is running, only its thread may access the fields below. */
     uv_work_t work;
     tasks current;
     unsigned steps;      /* selects the subdirectory of a step */
     unsigned audit_from; /* the subdirectory at which the last audit stopped */
     bool counted;
+    bool ran_out; /* the step's time ended before its subdirectory did */
     size_t n_counted;
     mesh_buf recorded; /* bucket only: the IDs that were counted */
 };
@@ -80,6 +82,7 @@ static void work(uv_work_t *request)
     }
     if (todo->step && c->dir != NULL) {
         (void)edge_media_damage_scan(c->dir, &scan, c->steps);
+        c->ran_out = edge_media_scan_is_over(&scan);
     }
     if (todo->audit) {
         audit(c);
@@ -98,6 +101,9 @@ static void on_worked(uv_work_t *request, int status)
     edge_media_check *c = request->data;
     c->is_running = c->is_auditing = false;
     mesh_buf_fini(&c->current.attached);
+    if (c->current.step && c->dir != NULL) {
+        edge_media_dir_note_visit(&c->backlog, c->steps, !c->ran_out, mesh_clock_now().mono);
+    }
     if (!c->counted) {
         return;
     }
@@ -171,6 +177,14 @@ void edge_media_check_print_stats(const edge_media_check *c, const char *node, m
                     "# HELP parley_edge_media_damaged_files Attachments that are recorded as missing or damaged.\n"
                     "# TYPE parley_edge_media_damaged_files gauge\nparley_edge_media_damaged_files{node=\"%s\"} %zu\n",
                     node, c != NULL ? c->n_damaged : 0);
+}
+
+mesh_job_timing edge_media_check_timing(const edge_media_check *c, mesh_ms now)
+{
+    if (c == NULL || c->dir == NULL) {
+        return (mesh_job_timing){ 0 };
+    }
+    return (mesh_job_timing){ edge_media_dir_backlog_ms(&c->backlog, now), MESH_JOB_DAY_MS };
 }
 
 edge_media_check *edge_media_check_new(uv_loop_t *uv, const mesh_conf *conf, edge_media *media, const edge_core *core)

@@ -10,6 +10,7 @@
 
 #include "edge/core/core.h"
 #include "edge/media/media.h"
+#include "mesh/job.h"
 
 #define EDGE_MEDIA_CHECK_STEP_MS 60000
 #define EDGE_MEDIA_CHECK_WORK_MS 20000 /* time limit of one step */
@@ -33,5 +34,6 @@ void edge_media_check_attached(edge_media_check *check, const char *id);
 void edge_media_check_recount(edge_media_check *check); /* call this after a download has changed a record */
 void edge_media_check_print_facts(edge_media_check *check, mesh_buf *out); /* see edge/facts.h */
 void edge_media_check_print_stats(const edge_media_check *check, const char *node, mesh_buf *out);
+mesh_job_timing edge_media_check_timing(const edge_media_check *check, mesh_ms now);
 
 #endif

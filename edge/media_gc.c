@@ -8,7 +8,8 @@
  *    the messages that reference them.
  * 4. Query: the edge asks the stores whether those messages exist, and waits until all respond or the timeout expires.
  * 5. Settle: a worker thread keeps or deletes each file.
- * Steps 4 and 5 repeat for files that have more references to check.
+ * Steps 4 and 5 repeat for files that have more references to check. Steps 3 to 5 repeat while the scan has more files,
+ * until the next cycle is due.
  *
  * Below feature level 11 there is no check. A store that no cluster has claimed is then swept, but a missing message
  * deletes no file. A claim is disputed.
@@ -33,6 +34,7 @@
 #include "mesh/num.h"
 
 #define CONNECT_MS 1000
+#define SAMPLE_USES 256
 #define RING_DELAY_MS 2000 /* in this time, every connected edge receives a new ring */
 
 typedef enum use_status { UNKNOWN, USED, NOT_USED } use_status; /* whether a message still uses a file */
@@ -45,19 +47,25 @@ struct edge_media_gc {
     edge_core *core;
     mesh_out *out;
     bool is_marking, is_sweeping, stopping;
-    bool clock_jumped; /* the system clock disagrees with the retention clock */
-    mesh_ms sweep_at;
+    bool clock_jumped;                     /* the system clock disagrees with the retention clock */
+    mesh_ms sweep_at;                      /* start of the next cycle */
+    mesh_ms continue_at;                   /* start of the next sweep within this cycle, or MESH_NEVER */
+    mesh_ms swept_at;                      /* start of the latest sweep */
+    mesh_ms pause_ms;                      /* between the starts of two sweeps, by `media.scan_rate` */
+    bool is_scanning;                      /* the latest cycle was allowed to sweep */
+    mesh_ms round_ms[EDGE_MEDIA_S3_SCANS]; /* S3 only */
+    edge_media_dir_backlog backlog;        /* `media.dir` only */
     /* Start of the last sweep: `mono` is the monotonic time, and `wall` is the time on the retention clock
      * (edge/media/media_clock.h). `wall` is 0 until the retention clock is first read. */
     mesh_time retention_clock;
     enum { NOTHING, SAMPLE, VERDICT, USES } awaited; /* from the stores */
     mesh_ms query_deadline;
     uint64_t check_corr;
-    bool is_repeat;   /* this cycle follows at once on one whose verdict may be outdated */
-    bool was_missing; /* the previous verdict was OWNER_MISSING */
-    size_t n_responses;
-    unsigned subdir;  /* the subdirectory that the current sweep scans */
-    size_t n_writing; /* marks whose results have not been reported */
+    bool is_repeat;                /* this cycle follows at once on one whose verdict may be outdated */
+    bool was_missing;              /* the previous verdict was OWNER_MISSING */
+    size_t n_queries, n_responses; /* for the first n_queries of `uses` */
+    unsigned subdir;               /* the subdirectory that the current sweep scans */
+    size_t n_writing;              /* marks whose results have not been reported */
     /* While the job that records references is running, only its thread may access the next four fields. */
     uv_work_t marking;
     edge_media_use named[EDGE_MEDIA_MARKS]; /* before the job, the marks to start; after it, those that have ended */
@@ -67,6 +75,9 @@ struct edge_media_gc {
     uv_work_t sweeping;
     bool has_ownership; /* see edge_handle_media_has_ownership */
     bool may_sweep;
+    bool starts_cycle;     /* this sweep is the first of its cycle */
+    bool has_more;         /* another sweep may find more to check */
+    mesh_ms verdict_until; /* see EDGE_MEDIA_VERDICT_MS */
     edge_media_owner owner;
     edge_media_verdict verdict; /* the latest one */
     /* Start time of the sweep. With `media.dir`, it comes from the retention clock, which ignores large jumps of the
@@ -83,7 +94,7 @@ struct edge_media_gc {
     size_t n_more;
     size_t n_deleted;
     edge_media_s3_gc_inspector *inspector; /* S3 only; NULL while files are not checked for damage */
-    long status;                           /* S3 only: HTTP status of the sweep's last failed request, or 200 */
+    edge_media_s3_sweep swept;             /* S3 only */
 };
 
 /* ---- worker threads ---- */
@@ -129,7 +140,7 @@ static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
     gc->n_more = 0;
-    for (size_t i = 0, next; i < gc->n_uses; i = next) {
+    for (size_t i = 0, next; i < gc->n_uses && mesh_clock_now().mono < gc->verdict_until; i = next) {
         const char *id = gc->uses[i].id;
         bool is_used = false;
         bool is_known = true;
@@ -169,8 +180,31 @@ static void inspect(uv_work_t *request)
     bool unclaimed = edge_media_owner_read(&gc->owner);
     gc->may_sweep = unclaimed && !gc->has_ownership;
     gc->n_uses = (unclaimed || may_be_foreign(gc)) && gc->has_ownership
-                     ? edge_media_owner_sample(&gc->owner, gc->uses, EDGE_MEDIA_CHECKS)
+                     ? edge_media_owner_sample(&gc->owner, gc->uses, SAMPLE_USES)
                      : 0;
+}
+
+static void sweep_bucket(edge_media_gc *gc)
+{
+    gc->swept = (edge_media_s3_sweep){ .wall = gc->wall,
+                                       .starts_cycle = gc->starts_cycle,
+                                       .inspect = gc->inspector,
+                                       .uses = gc->uses,
+                                       .max = EDGE_MEDIA_CHECKS };
+    edge_media_s3_gc_sweep(gc->bucket, &gc->swept);
+    gc->n_uses = gc->swept.n_uses;
+    gc->n_deleted = gc->swept.n_deleted;
+    gc->has_more = gc->swept.has_scanned && gc->swept.status == 200;
+}
+
+static void sweep_dir(edge_media_gc *gc)
+{
+    if (gc->starts_cycle) {
+        gc->subdir = (gc->subdir + 1) % EDGE_MEDIA_SUBDIRS;
+        gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->subdir, gc->wall);
+    }
+    gc->n_uses = edge_media_usage_due(gc->dir, gc->subdir, gc->wall, gc->uses, EDGE_MEDIA_CHECKS);
+    gc->has_more = gc->n_uses + EDGE_MEDIA_USES > EDGE_MEDIA_CHECKS;
 }
 
 static void sweep(uv_work_t *request)
@@ -184,13 +218,10 @@ static void sweep(uv_work_t *request)
         return;
     }
     if (gc->bucket != NULL) {
-        gc->n_uses = edge_media_s3_gc_sweep(gc->bucket, gc->wall, gc->inspector, gc->uses, EDGE_MEDIA_CHECKS,
-                                            &gc->n_deleted, &gc->status);
-        return;
+        sweep_bucket(gc);
+    } else {
+        sweep_dir(gc);
     }
-    gc->subdir = (gc->subdir + 1) % EDGE_MEDIA_SUBDIRS;
-    gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->subdir, gc->wall);
-    gc->n_uses = edge_media_usage_due(gc->dir, gc->subdir, gc->wall, gc->uses, EDGE_MEDIA_CHECKS);
 }
 
 /* ---- event loop ---- */
@@ -258,15 +289,21 @@ static void start_marks(edge_media_gc *gc)
     }
 }
 
+static void send_queries(edge_media_gc *gc, mesh_ms now)
+{
+    const size_t end = mesh_min(gc->n_queries + EDGE_MEDIA_QUERIES, gc->n_uses);
+    for (; gc->n_queries < end; gc->n_queries++) {
+        gc->corrs[gc->n_queries] = edge_handle_media_use(gc->core, &gc->uses[gc->n_queries], gc->out);
+    }
+    gc->query_deadline = now + (end < gc->n_uses ? EDGE_MEDIA_QUERIES_MS : EDGE_MEDIA_QUERY_MS);
+}
+
 static void query_stores(edge_media_gc *gc)
 {
     memset(gc->statuses, 0, sizeof gc->statuses);
-    gc->n_responses = 0;
+    gc->n_queries = gc->n_responses = 0;
     gc->awaited = gc->n_uses > 0 ? USES : NOTHING;
-    gc->query_deadline = mesh_clock_now().mono + EDGE_MEDIA_QUERY_MS;
-    for (size_t i = 0; i < gc->n_uses; i++) {
-        gc->corrs[i] = edge_handle_media_use(gc->core, &gc->uses[i], gc->out);
-    }
+    send_queries(gc, mesh_clock_now().mono);
 }
 
 static void finish_job(edge_media_gc *gc)
@@ -302,15 +339,19 @@ static void on_swept(uv_work_t *request, int status)
     (void)status;
     edge_media_gc *gc = request->data;
     finish_job(gc);
+    gc->is_scanning = gc->may_sweep && gc->has_ownership;
     if (gc->stopping || !gc->may_sweep) {
         end_without_sweep(gc);
         return;
     }
     gc->is_repeat = false;
-    if (gc->bucket != NULL && gc->status != 200) {
-        mesh_log(MESH_WARN, "media_not_cleaned", "status=%ld", gc->status);
+    if (gc->bucket != NULL && gc->swept.status != 200) {
+        mesh_log(MESH_WARN, "media_not_cleaned", "status=%ld", gc->swept.status);
     }
+    memcpy(gc->round_ms, gc->swept.round_ms, sizeof gc->round_ms);
     if (gc->has_ownership) {
+        edge_media_dir_note_visit(&gc->backlog, gc->subdir, !gc->has_more, gc->swept_at);
+        gc->continue_at = gc->has_more ? gc->swept_at + gc->pause_ms : MESH_NEVER;
         query_stores(gc);
     }
 }
@@ -367,6 +408,9 @@ static void on_inspected(uv_work_t *request, int status)
 static void start_cycle(edge_media_gc *gc, mesh_time now)
 {
     gc->sweep_at = now.mono + EDGE_MEDIA_SWEEP_MS;
+    gc->continue_at = MESH_NEVER;
+    gc->swept_at = now.mono;
+    gc->starts_cycle = true;
     gc->inspector = edge_media_check_is_on(gc->check) ? edge_media_s3_damage_inspect : NULL;
     gc->wall = gc->clock = now.wall;
     gc->own = gc->retention_clock.wall + now.mono - gc->retention_clock.mono;
@@ -375,16 +419,26 @@ static void start_cycle(edge_media_gc *gc, mesh_time now)
     start_step(gc, inspect, on_inspected);
 }
 
+/* The cycle's verdict still holds, because a new cycle takes precedence as soon as it is due. */
+static void continue_cycle(edge_media_gc *gc, mesh_time now)
+{
+    gc->continue_at = MESH_NEVER;
+    gc->swept_at = now.mono;
+    gc->starts_cycle = false;
+    start_step(gc, sweep, on_swept);
+}
+
 static void collect_responses(edge_media_gc *gc)
 {
     edge_media_use_result response;
     while (edge_handle_media_next_use_result(gc->core, &response)) {
-        for (size_t i = 0; i < gc->n_uses; i++) {
+        for (size_t i = gc->n_queries; i-- > 0;) { /* most responses are for the latest queries */
             if (gc->statuses[i] == UNKNOWN && gc->corrs[i] == response.corr) {
                 gc->statuses[i] = response.is_used ? USED : NOT_USED;
                 gc->n_responses++;
                 /* A deleted message also shows that the file is this cluster's. */
                 gc->owner.check.found |= response.is_used || (gc->uses[i].seq == 0 && response.seq != 0);
+                break;
             }
         }
     }
@@ -405,7 +459,23 @@ static void take_verdict(edge_media_gc *gc, const edge_media_verdict *verdict)
     }
     mesh_owner_log_change(MESH__OWNER_STORE__OWNER_MEDIA, gc->verdict.state, verdict->state);
     gc->verdict = *verdict;
+    gc->verdict_until = mesh_clock_now().mono + EDGE_MEDIA_VERDICT_MS;
     start_step(gc, sweep, on_swept);
+}
+
+/* Call when every query so far has its response, or the time is up. */
+static void end_queries(edge_media_gc *gc, mesh_time now)
+{
+    if (gc->n_queries < gc->n_uses) {
+        send_queries(gc, now.mono);
+    } else if (gc->awaited == SAMPLE) {
+        start_check(gc);
+    } else {
+        if (gc->n_responses < gc->n_uses) {
+            gc->continue_at = MESH_NEVER; /* during an outage, a fast scan would only skip more files */
+        }
+        start_step(gc, settle, on_settled);
+    }
 }
 
 /* Continues the cycle if the stores have responded, or the time is up. */
@@ -420,8 +490,8 @@ static void receive(edge_media_gc *gc, mesh_time now)
     bool is_late = now.mono >= gc->query_deadline;
     if (gc->awaited == VERDICT && is_late) {
         end_without_sweep(gc);
-    } else if ((gc->awaited == SAMPLE || gc->awaited == USES) && (is_late || gc->n_responses == gc->n_uses)) {
-        gc->awaited == SAMPLE ? start_check(gc) : start_step(gc, settle, on_settled);
+    } else if ((gc->awaited == SAMPLE || gc->awaited == USES) && (is_late || gc->n_responses == gc->n_queries)) {
+        end_queries(gc, now);
     }
 }
 
@@ -442,8 +512,12 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (gc->bucket != NULL && edge_handle_media_has_next(gc->core)) {
         edge_media_s3_gc_wake_marks(gc->bucket); /* ends the job, so that the next one adds the new marks */
     }
+    const size_t n_queries = gc->n_queries;
     if (!gc->is_sweeping) {
         receive(gc, now);
+    }
+    if (gc->n_queries != n_queries) {
+        return now.mono; /* the next iteration sends them */
     }
     /* A step on a worker thread needs no deadline, because the event loop calls this function when it completes. */
     if (gc->is_sweeping || gc->sweep_at == MESH_NEVER) {
@@ -458,8 +532,27 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
             return now.mono + CONNECT_MS;
         }
         start_cycle(gc, now);
+    } else if (now.mono >= gc->continue_at) {
+        continue_cycle(gc, now);
     }
-    return gc->sweep_at;
+    return mesh_earlier(gc->sweep_at, gc->continue_at);
+}
+
+void edge_media_gc_print_jobs(const edge_media_gc *gc, const char *node, mesh_ms now, mesh_buf *out)
+{
+    if (gc == NULL) {
+        return;
+    }
+    mesh_job_timing timings[MESH_JOBS] = { [MESH_JOB_FILE_VERIFICATION] = edge_media_check_timing(gc->check, now) };
+    if (gc->is_scanning && gc->dir != NULL) {
+        timings[MESH_JOB_FILE_SCAN] =
+            (mesh_job_timing){ edge_media_dir_backlog_ms(&gc->backlog, now), EDGE_MEDIA_CHECK_MS };
+    } else if (gc->is_scanning) {
+        timings[MESH_JOB_FILE_SCAN] = (mesh_job_timing){ gc->round_ms[EDGE_MEDIA_S3_DAILY], EDGE_MEDIA_CHECK_MS };
+        timings[MESH_JOB_FULL_BUCKET_SCAN] =
+            (mesh_job_timing){ gc->round_ms[EDGE_MEDIA_S3_FULL], EDGE_MEDIA_S3_SCHEDULE_FULL_MS };
+    }
+    mesh_job_print(timings, node, out);
 }
 
 edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const mesh_conf *conf, const edge_media *media, edge_media_check *check,
@@ -471,6 +564,8 @@ edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const mesh_conf *conf, const edg
     gc->bucket = edge_media_get_bucket(media);
     bool collects = (gc->bucket == NULL || edge_media_is_cleaned(media)) && mesh_conf_int(conf, "cluster.trial") == 0;
     gc->sweep_at = collects ? 0 : MESH_NEVER;
+    gc->continue_at = MESH_NEVER;
+    gc->pause_ms = (mesh_ms)EDGE_MEDIA_S3_GC_OBJECTS * 1000 / mesh_conf_int(conf, "media.scan_rate");
     edge_media_owner_init(&gc->owner, media, conf);
     gc->check = check;
     gc->core = core;

@@ -145,6 +145,7 @@ static void print_stats(void *arg, mesh_buf *out)
     edge_listener_print_stats(s->listener, s->name, out);
     edge_media_conns_print_stats(s->files, s->name, out);
     edge_media_check_print_stats(s->check, s->name, out);
+    edge_media_gc_print_jobs(s->media_gc, s->name, mesh_clock_now().mono, out);
     mesh_pool_members_print(&s->pool, s->conf, s->name, mesh_clock_now().mono, out);
     mesh_hint_socket_print_stats(s->hints, s->name, out);
     mesh_link_print_stats(s->link, s->name, out);

@@ -305,3 +305,24 @@ bool edge_media_dir_is_upload(int subdir, const char *name, char id[EDGE_MEDIA_I
     const char *end = name + EDGE_MEDIA_ID;
     return *end == '\0' || (strcmp(end, EDGE_MEDIA_SUM) == 0 && fstatat(subdir, id, &st, AT_SYMLINK_NOFOLLOW) != 0);
 }
+
+void edge_media_dir_note_visit(edge_media_dir_backlog *backlog, unsigned subdir, bool is_complete, mesh_ms now)
+{
+    mesh_ms *since = &backlog->since[subdir % EDGE_MEDIA_SUBDIRS];
+    if (is_complete) {
+        *since = 0;
+    } else if (*since == 0) {
+        *since = now;
+    }
+}
+
+mesh_ms edge_media_dir_backlog_ms(const edge_media_dir_backlog *backlog, mesh_ms now)
+{
+    mesh_ms oldest = now;
+    for (size_t i = 0; i < EDGE_MEDIA_SUBDIRS; i++) {
+        if (backlog->since[i] != 0 && backlog->since[i] < oldest) {
+            oldest = backlog->since[i];
+        }
+    }
+    return now - oldest;
+}

@@ -91,4 +91,12 @@ DIR *edge_media_dir_list(const edge_media_dir *dir, unsigned subdir);
  * itself, or its sum if the file is missing. */
 bool edge_media_dir_is_upload(int subdir, const char *name, char id[EDGE_MEDIA_ID + 1]);
 
+/* Tracks the subdirectories in which a periodic job has left work undone. Zero-initialize it. Does no I/O. */
+typedef struct edge_media_dir_backlog {
+    mesh_ms since[EDGE_MEDIA_SUBDIRS]; /* monotonic time of the first incomplete visit in a row, or 0 */
+} edge_media_dir_backlog;
+
+void edge_media_dir_note_visit(edge_media_dir_backlog *backlog, unsigned subdir, bool is_complete, mesh_ms now);
+mesh_ms edge_media_dir_backlog_ms(const edge_media_dir_backlog *backlog, mesh_ms now); /* the age of the oldest */
+
 #endif

@@ -16,8 +16,12 @@
 #include "edge/media/media_s3_list.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/num.h"
+#include "mesh/rand.h"
 #include "mesh/s3/s3_client.h"
 #include "mesh/s3/s3_credentials.h"
+
+static const char *const cursor_names[EDGE_MEDIA_S3_SCANS] = { "parley.sweep", "parley.sweep.daily" };
 
 struct edge_media_s3_gc {
     pthread_mutex_t lock; /* protects s3 */
@@ -34,6 +38,7 @@ struct edge_media_s3_gc {
     /* IDs of the files in this sweep that have a ".gone" object, which marks them as unreferenced. Each ID ends in a
      * NUL. */
     mesh_buf gone;
+    edge_media_s3_schedule schedule;
     char sampled[MESH_S3_NAME_SIZE]; /* the last object of the previous sample */
     bool has_uses;                   /* a sample has found a reference */
 };
@@ -293,54 +298,53 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
 
 typedef struct sweep {
     edge_media_s3_gc *b;
-    mesh_ms wall;
-    edge_media_s3_gc_inspector *inspect;
-    edge_media_use *uses;
-    size_t n_uses, max;
-    size_t deleted;
-    mesh_ms begun;                 /* start time of the current full scan */
-    char after[MESH_S3_NAME_SIZE]; /* the last object scanned; empty after a completed scan */
+    edge_media_s3_sweep *job;
+    edge_media_s3_cursor *cursor;
+    mesh_ms recent_from; /* the scan skips the unexpired files from before this time; 0 in a full scan */
 } sweep;
 
-static bool read_cursor(sweep *s)
+static bool read_cursor(edge_media_s3_gc *b, edge_media_s3_scan scan, edge_media_s3_cursor *cursor)
 {
     mesh_s3_call call = { 0 };
-    long status = send_request(s->b, &call, "GET", EDGE_MEDIA_S3_GC_CURSOR, NULL);
+    long status = send_request(b, &call, "GET", cursor_names[scan], NULL);
     mesh_buf_put(&call.response, "", 1);
+    *cursor = (edge_media_s3_cursor){ 0 };
     if (status == 200) {
         char *rest = NULL;
-        s->begun = (mesh_ms)strtoll((const char *)call.response.data, &rest, 10);
-        snprintf(s->after, sizeof s->after, "%s", *rest == ' ' ? rest + 1 : "");
+        const mesh_ms begun = (mesh_ms)strtoll((const char *)call.response.data, &rest, 10);
+        cursor->begun = mesh_earlier(mesh_later(begun, 0), INT64_MAX / 2);
+        snprintf(cursor->after, sizeof cursor->after, "%s", *rest == ' ' ? rest + 1 : "");
     }
     mesh_s3_call_fini(&call);
     return status == 200 || status == 404;
 }
 
-static void save_cursor(const sweep *s)
+static void save_cursor(edge_media_s3_gc *b, edge_media_s3_scan scan, const edge_media_s3_cursor *cursor)
 {
     char text[MESH_S3_NAME_SIZE + 24];
-    snprintf(text, sizeof text, "%" PRId64 " %s", (int64_t)s->begun, s->after);
-    (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
+    snprintf(text, sizeof text, "%" PRId64 " %s", (int64_t)cursor->begun, cursor->after);
+    (void)put(b, cursor_names[scan], text);
 }
 
 /* Applies the retention rules to one scanned file. The rules may keep the file, delete it, or require a check that the
- * messages that reference it still exist. For such a check, adds those messages to s->uses, for the caller to look up.
- * Returns false if they do not fit in s->uses. The next sweep then processes the file. */
+ * messages that reference it still exist. For such a check, adds those messages to s->job->uses, for the caller to look
+ * up. Returns false if they do not fit in s->job->uses. The next sweep then processes the file. */
 static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
-    edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_RETENTION_KEEP;
+    edge_media_retention is =
+        file->id[0] != '\0' ? decide_retention(s->b, file, s->job->wall) : EDGE_MEDIA_RETENTION_KEEP;
     if (is == EDGE_MEDIA_RETENTION_DELETE) {
-        s->deleted += delete_if_expired(s->b, file->id, s->wall);
+        s->job->n_deleted += delete_if_expired(s->b, file->id, s->job->wall);
     } else if (is == EDGE_MEDIA_RETENTION_CHECK) {
-        if (s->n_uses + file->n_uses > s->max) {
+        if (s->job->n_uses + file->n_uses > s->job->max) {
             return false;
         }
-        memcpy(s->uses + s->n_uses, file->uses, file->n_uses * sizeof *file->uses);
-        s->n_uses += file->n_uses;
+        memcpy(s->job->uses + s->job->n_uses, file->uses, file->n_uses * sizeof *file->uses);
+        s->job->n_uses += file->n_uses;
         mesh_buf_put(&s->b->gone, file->id, file->unreferenced_at > 0 ? sizeof file->id : 0);
     }
-    if (is != EDGE_MEDIA_RETENTION_DELETE && s->inspect != NULL) {
-        s->inspect(s->b, file);
+    if (is != EDGE_MEDIA_RETENTION_DELETE && s->job->inspect != NULL) {
+        s->job->inspect(s->b, file);
     }
     return true;
 }
@@ -350,7 +354,7 @@ static void expire_upload(const sweep *s, const char *name)
 {
     const size_t n = strlen(EDGE_MEDIA_MULTIPART_RECORD);
     if (strncmp(name, EDGE_MEDIA_MULTIPART_RECORD, n) != 0 || !edge_media_id_valid(name + n) ||
-        !edge_media_id_is_settled(name + n, s->wall)) {
+        !edge_media_id_is_settled(name + n, s->job->wall)) {
         return;
     }
     char upload_id[EDGE_MEDIA_MULTIPART_ID_SIZE];
@@ -366,7 +370,19 @@ static void expire_upload(const sweep *s, const char *name)
     mesh_s3_call_fini(&call);
 }
 
-/* Continues the scan of the bucket from the cursor s->after, and advances the cursor. Each file has one object for its
+/* If the scan skips this file, moves the cursor to the first recent file and returns true. */
+static bool skip_to_recent(sweep *s, const char *id)
+{
+    const mesh_ms second = s->recent_from / 1000;
+    if (id[0] == '\0' || edge_media_id_created_at(id) / 1000 >= second ||
+        edge_media_id_is_old(id, s->b->keep_ms, s->job->wall)) {
+        return false;
+    }
+    snprintf(s->cursor->after, sizeof s->cursor->after, "%08" PRIx32, (uint32_t)mesh_earlier(second, UINT32_MAX));
+    return true;
+}
+
+/* Continues the scan of the bucket from its cursor, and advances the cursor. Each file has one object for its
  * content and several for its metadata, including one per message that references the file. A file is processed once
  * all of its objects, or EDGE_MEDIA_USES of those messages, have been listed. The cursor always stops between files.
  *
@@ -378,8 +394,8 @@ static bool scan(sweep *s)
     edge_media_metadata file = { 0 };
     char last[MESH_S3_NAME_SIZE];
     bool stopped = false;
-    memcpy(l.name, s->after, sizeof l.name);
-    memcpy(last, s->after, sizeof last);
+    memcpy(l.name, s->cursor->after, sizeof l.name);
+    memcpy(last, s->cursor->after, sizeof last);
     for (size_t n = 0; !stopped && next_object(s->b, &l); n++) {
         expire_upload(s, l.name);
         /* If the object does not belong to `file`, all objects of `file` have been listed. Process that file, then
@@ -387,7 +403,7 @@ static bool scan(sweep *s)
         if (!edge_media_s3_list_add_sized(&file, l.name, l.size)) {
             bool scanned = scan_file(s, &file);
             if (scanned) {
-                memcpy(s->after, last, sizeof last);
+                memcpy(s->cursor->after, last, sizeof last);
             }
             stopped = !scanned || n >= EDGE_MEDIA_S3_GC_OBJECTS;
             file = (edge_media_metadata){ 0 };
@@ -395,34 +411,44 @@ static bool scan(sweep *s)
         } else if (n >= EDGE_MEDIA_S3_GC_OBJECTS && file.n_uses == EDGE_MEDIA_USES) {
             if (scan_file(s, &file)) {
                 /* Skip this file's remaining metadata objects: "<id>~" sorts after all of their names. */
-                snprintf(s->after, sizeof s->after, "%s~", file.id);
+                snprintf(s->cursor->after, sizeof s->cursor->after, "%s~", file.id);
             }
             stopped = true;
         }
+        stopped = stopped || skip_to_recent(s, file.id);
         memcpy(last, l.name, sizeof last);
     }
     if (!stopped && !l.failed && scan_file(s, &file)) {
-        s->after[0] = '\0';
+        s->cursor->after[0] = '\0';
     }
     mesh_s3_call_fini(&l.call);
-    return !l.failed || s->after[0] != '\0';
+    return !l.failed || s->cursor->after[0] != '\0';
 }
 
-size_t edge_media_s3_gc_sweep(edge_media_s3_gc *b, mesh_ms wall, edge_media_s3_gc_inspector *inspect,
-                              edge_media_use *uses, size_t max, size_t *deleted, long *status)
+void edge_media_s3_gc_sweep(edge_media_s3_gc *b, edge_media_s3_sweep *job)
 {
-    sweep s = { .b = b, .wall = wall, .inspect = inspect, .uses = uses, .max = max };
+    edge_media_s3_cursor cursors[EDGE_MEDIA_S3_SCANS];
+    edge_media_s3_scan next = EDGE_MEDIA_S3_SCANS;
     b->status = 200;
     mesh_buf_clear(&b->gone);
-    if (read_cursor(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_CHECK_MS)) {
-        s.begun = s.after[0] == '\0' ? wall : s.begun;
-        if (scan(&s)) {
-            save_cursor(&s);
+    if (read_cursor(b, EDGE_MEDIA_S3_FULL, &cursors[EDGE_MEDIA_S3_FULL]) &&
+        read_cursor(b, EDGE_MEDIA_S3_DAILY, &cursors[EDGE_MEDIA_S3_DAILY])) {
+        next = edge_media_s3_schedule_next(&b->schedule, cursors, job->starts_cycle, job->wall);
+    }
+    if (next != EDGE_MEDIA_S3_SCANS) {
+        sweep s = { .b = b, .job = job, .cursor = &cursors[next] };
+        if (next == EDGE_MEDIA_S3_DAILY) {
+            s.recent_from = s.cursor->begun - b->trash_ms - EDGE_MEDIA_S3_SCHEDULE_RECENT_MS;
+        }
+        job->has_scanned = scan(&s);
+        if (job->has_scanned) {
+            save_cursor(b, next, s.cursor);
         }
     }
-    *deleted = s.deleted;
-    *status = b->status;
-    return s.n_uses;
+    job->status = b->status;
+    for (size_t i = 0; i < EDGE_MEDIA_S3_SCANS; i++) {
+        job->round_ms[i] = mesh_job_round_ms(&b->schedule.rounds[i]);
+    }
 }
 
 /* ---- ownership ---- */
@@ -474,6 +500,7 @@ edge_media_s3_gc *edge_media_s3_gc_new(const mesh_s3 *s3, bool is_cleaned, mesh_
     memcpy(b->prefix, s3->prefix, sizeof b->prefix);
     snprintf(b->node, sizeof b->node, "%s", mesh_log_node());
     b->status = 200;
+    b->schedule.tag = 1 + (unsigned)(mesh_rand_seed() % (EDGE_MEDIA_S3_SCHEDULE_TAGS - 1));
     b->is_cleaned = is_cleaned;
     b->keep_ms = keep_ms;
     b->trash_ms = trash_ms;

@@ -9,23 +9,21 @@
  * later, and those writes are then its only requests to the bucket. A file without that character has no such records,
  * so it is deleted only when it is older than `media.keep_days`.
  *
- * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). All objects are scanned once
- * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_S3_GC_CURSOR), so edges share the work and a restart
- * loses no progress. It is harmless if two edges scan the same range. Immediately before deleting a file, the edge
- * lists that file's objects again.
+ * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). The cursors of the scans
+ * (edge/media/media_s3_schedule.h) are also stored in the bucket, so a restart loses no progress. Immediately before
+ * deleting a file, the edge lists that file's objects again.
  *
  * Functions that access the bucket are blocking. edge/media_gc.c calls them from two threads: one for the markers and
  * one for the rest. */
 #ifndef EDGE_MEDIA_S3_GC_H
 #define EDGE_MEDIA_S3_GC_H
 
+#include "edge/media/media_s3_schedule.h"
 #include "edge/media/media_usage.h"
 #include "mesh/s3/s3_presign.h"
 
-#define EDGE_MEDIA_S3_GC_CURSOR "parley.sweep"
-/* Approximate maximum number of objects that one sweep lists. At one sweep per minute, that is 11 million objects a
- * day. */
-#define EDGE_MEDIA_S3_GC_OBJECTS 8000
+/* Approximate maximum number of objects that one sweep lists. The last file's objects still fit in the eighth page. */
+#define EDGE_MEDIA_S3_GC_OBJECTS 7900
 /* maximum pages that one listing fetches; a longer listing counts as failed */
 #define EDGE_MEDIA_S3_GC_PAGES 1000
 
@@ -51,12 +49,23 @@ void edge_media_s3_gc_wake_marks(edge_media_s3_gc *bucket);
  * file->is_unreadable if the request to the bucket fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
 typedef void edge_media_s3_gc_inspector(edge_media_s3_gc *bucket, const edge_media_metadata *file); /* a listed file */
-/* Continues scanning the bucket. Fills `uses` with up to `max` message-to-file references, and returns their number.
- * The caller then asks the stores whether those messages still exist. If the references read for one file do not all
- * fit, that file is left for the next sweep. Sets *deleted to the number of deleted files. Sets *status to the HTTP
- * status of the last failed request, or to 200 if none failed. `inspect` may be NULL. */
-size_t edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, mesh_ms wall, edge_media_s3_gc_inspector *inspect,
-                              edge_media_use *uses, size_t max, size_t *deleted, long *status);
+
+typedef struct edge_media_s3_sweep {
+    mesh_ms wall;
+    bool starts_cycle;
+    edge_media_s3_gc_inspector *inspect; /* may be NULL */
+    edge_media_use *uses;                /* receives up to `max` message-to-file references */
+    size_t max;
+    /* The result; zero-initialize it. */
+    size_t n_uses, n_deleted;
+    bool has_scanned; /* false if no scan had work for this edge */
+    long status;      /* HTTP status of the last failed request, or 200 if none failed */
+    mesh_ms round_ms[EDGE_MEDIA_S3_SCANS];
+} edge_media_s3_sweep;
+
+/* Continues a scan of the bucket. The caller then asks the stores whether the messages in `uses` still exist. If the
+ * references read for one file do not all fit, that file is left for the next sweep. */
+void edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, edge_media_s3_sweep *sweep);
 /* Records the result of checking a file from the last sweep. `is_used` is true if any message still references the
  * file. If the file has been unused for trash_ms, deletes it and returns true. */
 bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);

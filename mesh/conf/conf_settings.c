@@ -363,6 +363,9 @@ const mesh_setting mesh_conf_settings[] = {
     INT("media.trash_days", EDGE, 0, "3", 1, 36500,
         "Days for which a file is kept after its last message was deleted. With a bucket, it must exceed the age of "
         "your oldest backup. New configs have 35."),
+    INT("media.scan_rate", EDGE, 0, "8000", 100, 1000000,
+        "Maximum rate at which an edge scans for unused files, in objects per second. A file in a bucket has three "
+        "objects, and costs one read on a store."),
     INT("media.free_min_mib", EDGE, LOCAL, "1024", 0, 1048576,
         "Minimum free disk space in media.dir, in MiB. An upload that would leave less is rejected."),
     TEXT("media.s3_url", EDGE, 0, "",
@@ -473,6 +476,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "cold.pass_rate", "1.2.0" },
     { "store.read_threads", "1.2.0" },
     { "store.retention_scan_s", "1.2.0" },
+    { "media.scan_rate", "1.2.0" },
     { NULL, NULL },
 };
 

@@ -11,13 +11,14 @@ import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
 import { callApi } from '../lib/api.mjs';
 import { Cluster, environment, freePort, parley, tempDir, until, within } from '../lib/cluster.mjs';
+import { attempt } from '../lib/cold.mjs';
 import { longId } from '../lib/long_id.mjs';
 import { checkMultipart } from '../lib/multipart.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 import { Files } from '../../web/client/files.js';
 import { put as nodePut } from '../../web/client/transport/node_put.js';
-import { noSeaweed, seaweed, standIn } from '../lib/storage.mjs';
+import { noSeaweed, refuse, seaweed, standIn } from '../lib/storage.mjs';
 
 const servers = [];
 
@@ -464,6 +465,35 @@ test('cleanup removes unreferenced and expired files from a bucket', async (t) =
   bucket.shortPages = true;
   t.after(() => bucket.stop());
   await checkCleanup(bucket);
+});
+
+test('while the full scan of a bucket is late, expired and recent files are still cleaned daily', async (t) => {
+  const bucket = await standIn();
+  bucket.pageSize = 1000;
+  t.after(() => bucket.stop());
+  const server = await serveBucket(bucket, { MEDIA_S3_CLEAN: 1, MEDIA_KEEP_DAYS: 365, MEDIA_TRASH_DAYS: 3 });
+  await server.until('the cluster owns the bucket', () => bucket.objects.has('parley.sweep'));
+  await server.kill('SIGTERM');
+  const [expired, old, recent] = [400, 11, 9].map((days) => idOf(days));
+  // Another application's objects give the full scan several sweeps.
+  const others = Array.from({ length: 20000 }, (_, i) => `0.${i}`);
+  for (const name of [expired, old, recent, ...others]) bucket.objects.set(name, Buffer.from('x'));
+  bucket.objects.set('parley.sweep', Buffer.from(`${Date.now() - 31 * 86400000} 0`));
+  const steps = [];
+  let left; // at the end of the daily scan
+  bucket.intercept = ({ method }, response, name) => {
+    if (name === 'parley.owner' || (method === 'PUT' && name.startsWith('parley.sweep'))) steps.push(name);
+    if (/^\d+ $/.test(bucket.objects.get('parley.sweep.daily')))
+      left ??= [expired, old, recent].filter((id) => bucket.objects.has(id));
+    return left && name === '' && refuse(response, 403, 'AccessDenied'); // keeps the full scan unfinished
+  };
+  await server.start({ MEDIA_SCAN_RATE: 100000 });
+  assert.deepEqual(await server.until('the daily scan ends', () => left), [old]);
+  assert.match(steps.join(), /parley.sweep[^,]*,parley.sweep/, 'a sweep waited for the next ownership check');
+  assert.match(
+    (await attempt(server, 'doctor')).text,
+    /^warning +jobs +The scan of the whole attachment bucket has taken 31.0 days .* Raise media.scan_rate/m,
+  );
 });
 
 test('two edges can clean one bucket at the same time', async (t) => {

@@ -75,11 +75,11 @@ const PAGE = 7; // names per list response; small, so that tests cover paginatio
 
 // S3 may return fewer names than requested, or none, even if more follow. If `short` is set, the fake does the same:
 // the pages of a listing alternate between one name and no name.
-function list(objects, query, short) {
+function list(objects, query, short, size = PAGE) {
   const token = query.get('continuation-token');
   const [page, after] = token ? JSON.parse(atob(token)) : [0, query.get('start-after') ?? ''];
   const names = [...objects.keys()].filter((name) => name.startsWith(query.get('prefix') ?? '') && name > after).sort();
-  const shown = names.slice(0, short ? 1 - (page % 2) : PAGE);
+  const shown = names.slice(0, short ? 1 - (page % 2) : size);
   const contents = shown.map(
     (name) => `<Contents><Key>${escapeXml(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`,
   );
@@ -136,7 +136,7 @@ function multipart({ objects, uploads }, method, name, query, body, response) {
 // bucket.shortPages is true, parley gets short listing pages. Assign bucket.key to change the valid credentials.
 // While bucket.hangs is true, requests get no response. bucket.intercept(request, response, name) sees each request
 // first, and returns a truthy value if it has handled it. bucket.objects maps names to contents, and
-// bucket.uploads has the unfinished multipart uploads.
+// bucket.uploads has the unfinished multipart uploads. bucket.pageSize sets the number of names per listing page.
 export async function standIn() {
   const objects = new Map();
   let bucket;
@@ -164,7 +164,7 @@ export async function standIn() {
       if (request.method === 'DELETE' && objects.delete(name)) return response.writeHead(204).end();
       if (request.method === 'PUT') return response.end();
       if (query.has('list-type'))
-        return response.end(list(objects, query, bucket.shortPages && !request.headers.authorization));
+        return response.end(list(objects, query, bucket.shortPages && !request.headers.authorization, bucket.pageSize));
       if (!objects.has(name)) return refuse(response, 404, 'NoSuchKey');
       const range = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range);
       if (range) return sendRange(response, objects.get(name), Number(range[1]), Number(range[2] || Infinity));

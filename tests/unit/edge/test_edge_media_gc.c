@@ -176,6 +176,84 @@ EDGE_TEST(shared_file_is_deleted_after_its_last_message)
     assert_false(is_there(p));
 }
 
+/* Adds n more files to the subdirectory of ID. They share its reference, so this needs no syncs. */
+static void add_files(const place *p, unsigned n)
+{
+    const int dir = edge_media_get_dir(p->media)->fd;
+    for (unsigned i = 0; i < n; i++) {
+        char id[EDGE_MEDIA_ID + 1], from[EDGE_MEDIA_NAME_SIZE], name[EDGE_MEDIA_NAME_SIZE];
+        char line[] = "default/c1 default/alice 0\n";
+        snprintf(id, sizeof id, "%.22s%08x1f", ID, i);
+        edge_media_dir_path(ID, "", from);
+        edge_media_dir_path(id, "", name);
+        assert_int_equal(linkat(dir, from, dir, name, 0), 0);
+        edge_media_dir_path(id, EDGE_MEDIA_NAMED, name);
+        const int fd = openat(dir, name, O_CREAT | O_WRONLY, 0600);
+        assert_int_equal(write(fd, line, strlen(line)), strlen(line));
+        close(fd);
+    }
+}
+
+/* Reports every message as existing, until the edge has no more queries. Returns their number. */
+static size_t confirm_all(world *w, place *p, mesh_time now)
+{
+    size_t n = 0;
+    for (size_t more = w->n_sent; more > 0; more = edge_collect(w)) {
+        assert_true(more <= EDGE_MEDIA_QUERIES);
+        for (size_t i = 0; i < more; i++, n++) {
+            Mesh__FileNamed word = MESH__FILE_NAMED__INIT;
+            word.named = true;
+            MESH_MSG(msg, FILE_NAMED, file_named, &word);
+            msg.corr = w->sent[i].msg->corr;
+            feed_mesh(w, ROUTER1, &msg);
+        }
+        (void)edge_media_gc_turn(p->keep, now);
+        uv_run(&p->uv, UV_RUN_DEFAULT);
+    }
+    return n;
+}
+
+static bool is_scan_behind(const place *p, mesh_ms now)
+{
+    mesh_buf text = { 0 };
+    edge_media_gc_print_jobs(p->keep, "e", now, &text);
+    mesh_buf_put(&text, "", 1);
+    const bool is_behind = strstr((char *)text.data, "round_seconds{node=\"e\",task=\"file_scan\"} 0.000\n") == NULL;
+    mesh_buf_fini(&text);
+    return is_behind;
+}
+
+EDGE_TEST(full_subdirectory_is_checked_within_its_cycle_at_the_scan_rate)
+{
+    world *w = *state;
+    place *p = begin_with_file(w);
+    add_files(p, EDGE_MEDIA_CHECKS + 9);
+    mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
+    assert_int_equal(run_scan(w, p, now), EDGE_MEDIA_QUERIES);
+    assert_int_equal(confirm_all(w, p, now), EDGE_MEDIA_CHECKS);
+    const mesh_ms next = edge_media_gc_turn(p->keep, now);
+    assert_in_range((next - now.mono) % EDGE_MEDIA_SWEEP_MS, 900, 1000);
+    assert_true(is_scan_behind(p, next + DAY));
+    (void)edge_media_gc_turn(p->keep, (mesh_time){ next, now.wall });
+    uv_run(&p->uv, UV_RUN_DEFAULT);
+    assert_int_equal(edge_collect(w), 10);
+    assert_int_equal(confirm_all(w, p, now), 10);
+    assert_false(is_scan_behind(p, next + DAY));
+}
+
+EDGE_TEST(file_is_kept_if_the_proof_of_ownership_is_outdated)
+{
+    world *w = *state;
+    place *p = begin_with_file(w);
+    mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
+    for (int i = 0; i < 6; i++, now.wall += DAY, now.mono += DAY) {
+        assert_int_equal(run_scan(w, p, now), 1);
+        fake_clock_advance(EDGE_MEDIA_VERDICT_MS);
+        respond(w, p, -1, now);
+    }
+    assert_true(is_there(p));
+}
+
 /* The clock jumps ahead by a year and stays there. */
 EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
 {
