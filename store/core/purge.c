@@ -21,18 +21,26 @@ static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
     bool log = log_has_deleted_text(core);
+    if (f->deletion ==
+        0) { /* later deletions wait for the next round, or a steady stream of them would stall this one */
+        f->deletion = core->fsm->purge_index;
+        f->rewritten_at = core->now.mono;
+    }
     if (log && core->leads && core->ready && !f->asked) {
         f->asked = true;
         store_leader_log_noop(core);
         return RETRY_MS;
     }
-    f->first = log ? store_consensus_rewrite_last(core->cons, core->fsm->purge_index) : 0;
-    if (!log || f->first != 0) {
+    f->first = log ? store_consensus_rewrite_last(core->cons, f->deletion) : 0;
+    if (!log || f->first > core->fsm->purge_index) {
         f->rewritten_at = core->now.mono;
+    }
+    if (!log || f->first != 0) {
+        f->deletion = 0;
         f->wants_merge = true;
         return step;
     }
-    /* The new log file must start with a Raft log entry that is newer than the last deletion, and none is available
+    /* The new log file must start with a Raft log entry that is newer than the deletion, and none is available
      * yet. Retry later. Clearing `asked` makes the leader append another no-op for this purpose. */
     f->asked = false;
     return RETRY_MS;

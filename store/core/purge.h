@@ -38,9 +38,10 @@
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {
-    bool pending; /* the files may contain deleted text */
-    bool asked;   /* the leader has appended a no-op, to serve as the first entry of the new log file */
-    bool held;    /* the log compaction was already postponed once for a lagging replica */
+    bool pending;      /* the files may contain deleted text */
+    bool asked;        /* the leader has appended a no-op, to serve as the first entry of the new log file */
+    bool held;         /* the log compaction was already postponed once for a lagging replica */
+    uint64_t deletion; /* during step 2, the index of the last deletion before its first attempt; otherwise 0 */
     /* Index of the Raft log entry that was copied into a new file, or 0 if none yet. The purge will delete all earlier
      * entries. */
     uint64_t first;

@@ -72,7 +72,8 @@ typedef struct kv_slots {
     uint8_t bits[MESH_SLOTS / 8];
 } kv_slots;
 
-typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
+/* In KV_MERGE_WAITS, the slots are chosen, but their deletions are not in LevelDB yet. */
+typedef enum kv_merge { KV_MERGE_NONE, KV_MERGE_WAITS, KV_MERGE_RUNS, KV_MERGE_DONE } kv_merge;
 
 typedef struct kv_disk_meter { /* one thread's counters at its last measurement */
     uint64_t faults, sectors, sleeps, tables_opened;
@@ -115,6 +116,7 @@ struct store_kv {
     bool new_file;         /* the next entry goes into a new file */
     kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
     uint64_t purge_ticket; /* ticket of the last batch that deleted message text */
+    uint64_t merge_ticket; /* purge_ticket when the slots of the current purge were chosen */
     kv_pending *entries;   /* log batches not yet known to be synced, oldest first */
     kv_pending *entries_last;
     kv_pending *spare; /* empty batches for reuse */

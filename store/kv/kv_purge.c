@@ -136,6 +136,19 @@ static void end_merge(store_kv *kv)
     store_kv_batch_destroy(&batch);
 }
 
+/* Later deletions are left for the next purge, or a steady stream of them would keep this one from starting. */
+static void choose_slots(store_kv *kv)
+{
+    for (size_t i = 0; i < sizeof kv->merging.bits; i++) {
+        kv->merging.bits[i] |= kv->purge_slots.bits[i];
+    }
+    memset(&kv->purge_slots, 0, sizeof kv->purge_slots);
+    kv->viewed_at_purge_start = kv->viewed;
+    kv->merge_ticket = kv->purge_ticket;
+    store_kv_request_flush(kv, kv->merge_ticket);
+    set_merge(kv, KV_MERGE_WAITS);
+}
+
 /* Starts the compaction that purges deleted text, or checks whether it has finished. If a view (LevelDB snapshot) was
  * created while the compaction ran, the view may have kept files with deleted text on disk. The compaction is then
  * repeated. */
@@ -149,12 +162,13 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
     if (state == KV_MERGE_NONE && is_empty(&kv->purge_slots)) {
         return true;
     }
-    if (state != KV_MERGE_RUNS && kv->views == 0 && store_kv_durable(kv) >= kv->purge_ticket) {
-        for (size_t i = 0; i < sizeof kv->merging.bits; i++) {
-            kv->merging.bits[i] |= kv->purge_slots.bits[i];
-        }
-        memset(&kv->purge_slots, 0, sizeof kv->purge_slots);
-        kv->viewed_at_purge_start = kv->viewed;
+    if (state == KV_MERGE_RUNS || kv->views > 0) {
+        return false;
+    }
+    if (state != KV_MERGE_WAITS || kv->viewed != kv->viewed_at_purge_start) {
+        choose_slots(kv);
+    }
+    if (store_kv_durable(kv) >= kv->merge_ticket) {
         kv->merge_ms = within_ms;
         set_merge(kv, KV_MERGE_RUNS);
     }

@@ -197,6 +197,29 @@ TEST(deletion_during_a_purge_is_left_for_the_next_one)
     store_kv_close(&kv);
 }
 
+/* In a busy store, the latest deletion is never on disk yet. */
+TEST(constant_deletions_do_not_hold_up_the_compaction)
+{
+    const char *path = kv_steps_dir_named("constant");
+    const uint8_t key[] = { 'm', 0, 2, 'c' };
+    store_kv *kv = kv_log_steps_new(path);
+    store_kv_batch *batch = store_kv_batch_new();
+    put(kv, 'm', 1, CANARY, false);
+    put(kv, 'm', 1, "", true);
+    bool is_done = false;
+    for (mesh_ms end = mesh_clock_now().mono + WAIT_MS; !is_done && mesh_clock_now().mono < end; usleep(1000)) {
+        store_kv_batch_delete(batch, (mesh_slice){ key, sizeof key });
+        store_kv_batch_needs_purge(batch);
+        (void)store_kv_write(kv, batch, false);
+        is_done = store_kv_purge(kv, 1);
+    }
+    store_kv_batch_destroy(&batch);
+    assert_true(is_done);
+    assert_true(store_kv_purge_pending(kv));
+    store_kv_close(&kv);
+    assert_int_equal(files_with(path, CANARY), 0);
+}
+
 /* A purge starts a new Raft log file. The old file, which holds the deleted text, is removed once all of its entries
  * have been trimmed. */
 TEST(purge_removes_deleted_text_from_the_log)

@@ -307,6 +307,26 @@ TEST(purge_continues_after_a_restart)
     }
 }
 
+/* The log then always ends with an entry that removes text. */
+TEST(constant_edits_do_not_hold_up_the_purge)
+{
+    conversation k;
+    begin(&k, "store.forget_s", "12");
+    send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+    advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000);
+    change(&k, (char[]){ "m2" }, 1, (char[]){ "other words" });
+    const uint64_t edit = k.t->core[trio_leader(k.t)]->fsm->purge_index;
+    for (mesh_ms end_at = k.t->now.mono + FORGET_S * 1000; k.t->now.mono < end_at; advance(k.t, 200)) {
+        char id[32];
+        snprintf(id, sizeof id, "e%lld", (long long)k.t->now.mono);
+        change(&k, id, 1, id);
+    }
+    for (size_t i = 0; i < TRIO; i++) {
+        assert_true(store_consensus_first(k.t->core[i]->cons) > edit);
+    }
+    end(&k);
+}
+
 static bool has_renewed(const trio *t)
 {
     bool has = false;
