@@ -35,10 +35,11 @@ bench-disk: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/disk.mjs $(DISK_ARGS)
 .PHONY: bench-disk
 
-# Prints how the cost of reads grows with the data. GROWTH_ARGS passes options to the script.
+# Prints how the cost of reads and of background jobs grows with the data. GROWTH_ARGS passes options to the scripts.
 bench-growth: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/growth.mjs $(GROWTH_ARGS)
+	PARLEY=$(B)/parley node tests/bench/jobs.mjs $(GROWTH_ARGS)
 
 # Measures continuous archiving. ARCHIVE_ARGS passes options to the script.
 bench-archive: $(B)/parley

@@ -1,0 +1,149 @@
+// Measures each background job at two sizes that are ten times apart, and prints a table.
+// docs/internals/benchmarks.md describes the method.
+// usage: PARLEY=BINARY node tests/bench/jobs.mjs [--quick] [--only REGEX] [--dir DIR]
+import { cpSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { formatNumber } from '../../scripts/lib/svg_plot.mjs';
+import { freePort, sleep, tempDir } from '../lib/cluster.mjs';
+import { Api, command } from '../lib/cold.mjs';
+import { startServer } from '../lib/server.mjs';
+import { filled, peerOf, SETTINGS } from './growth_data.mjs';
+import { scanBucket, scanDirectory } from './jobs_files.mjs';
+import { archiverUsage, cpuMs, writtenMib } from './jobs_usage.mjs';
+
+/**
+ * @typedef {import('./jobs_usage.mjs').Figures} Figures
+ * @typedef {object} Site A running server with a copy of the data.
+ * @property {import('../lib/server.mjs').Server} server
+ * @property {import('./growth_data.mjs').Fixture} fixture
+ * @property {(name: string, label?: string) => Promise<number>} metric NaN if the server does not have it.
+ */
+
+const { values: options } = parseArgs({
+  options: { quick: { type: 'boolean' }, only: { type: 'string' }, dir: { type: 'string' } },
+});
+const SCALES = options.quick ? [0.1, 1] : [1, 10];
+const MESSAGES = 40000;
+const CHATS = 400;
+const BUCKET_FILES = 10000;
+const SUBDIRECTORY_FILES = 1000;
+const FORGET_S = 48;
+const PURGE_PERIODS = 2;
+const DELETION_MS = 50;
+const POLL_MS = 500;
+const LONG_MS = 600000;
+
+/** @param {Site} site */
+async function untilIndexed({ metric }) {
+  while ((await metric('store_search_index_backlog')) !== 0 || (await metric('store_leader')) !== 1)
+    await sleep(POLL_MS);
+}
+
+/** @param {(site: Site) => Promise<Figures>} measure @returns {(scale: number) => Promise<Figures>} */
+const withData = (measure) => async (scale) => {
+  const size = { messages: MESSAGES * scale, chats: CHATS * scale };
+  const { data, fixture } = await filled(options.dir ?? 'build/growth', size);
+  const copy = join(tempDir('jobs'), 'data');
+  cpSync(data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+  const port = await freePort(0);
+  const settings = { ...SETTINGS, STORE_FORGET_S: 0 };
+  const server = await startServer({ data: copy, settings, args: ['--admin', port] });
+  const metric = async (/** @type {string} */ name, label = '') => {
+    const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+    return Number(text.match(`\nparley_${name}\\{[^}]*${label}[^}]*\\} (\\S+)`)?.[1]);
+  };
+  const site = { server, fixture, metric };
+  await untilIndexed(site);
+  const figures = await measure(site);
+  await server.stop();
+  return figures;
+};
+
+/** @param {Site} site */
+async function scanForExpiry({ server, metric }) {
+  await server.restart({ STORE_KEEP_DAYS: 3650 });
+  for (let last = 0; ; await sleep(POLL_MS)) {
+    const s = await metric('job_round_seconds', 'retention_scan');
+    if (Number.isNaN(s) || (s > 0 && s === last)) return { s };
+    last = s;
+  }
+}
+
+/** @param {Site} site */
+async function buildIndex(site) {
+  const { server, metric } = site;
+  await server.restart({ STORE_SEARCH_INDEX: 'off' });
+  await untilIndexed(site);
+  await server.restart();
+  const [start, cpu] = [Date.now(), cpuMs(server)];
+  await untilIndexed(site);
+  const filters = await metric('store_search_blocks_indexed_total');
+  return { filters, 'CPU ms': cpuMs(server) - cpu, s: (Date.now() - start) / 1000 };
+}
+
+/** Deletes a message in one chat after another, and returns the longest lag. @param {Site} site @param {number} ms */
+async function keepDeleting({ server, fixture, metric }, ms) {
+  const backend = new Api(server, fixture.key);
+  let lag = 0;
+  for (let i = 0, end = Date.now() + ms; Date.now() < end; i++, await sleep(DELETION_MS)) {
+    const index = i % 10 < 2 ? i % 10 : i % fixture.chats.length; // the first two chats are the large ones
+    const message = { as: peerOf(index), chat: fixture.chats[index] };
+    const { seq } = await backend.call('send', { ...message, client_msg_id: `s${end}-${i}`, body: 'regretted' });
+    await backend.call('message.delete', { ...message, client_msg_id: `d${end}-${i}`, seq });
+    if (i % 10 === 0) lag = Math.max(lag, await metric('store_forget_lag_ms'));
+  }
+  return lag;
+}
+
+/** @param {Site} site */
+async function purge(site) {
+  const { server } = site;
+  await server.restart({ STORE_FORGET_S: FORGET_S });
+  await keepDeleting(site, (FORGET_S * 1000) / 2);
+  const written = writtenMib(server);
+  const lag = await keepDeleting(site, PURGE_PERIODS * FORGET_S * 1000);
+  return { 'MiB written per period': (writtenMib(server) - written) / PURGE_PERIODS, 's of lag': lag / 1000 };
+}
+
+/** @param {Site} site */
+async function writeBase({ server }) {
+  const cpu = cpuMs(server);
+  await command(server, 'archive', 'init', '--to', tempDir('archive'));
+  const [, bytes] = await server.until('the base is done', () => /base_done.* bytes=(\d+)/.exec(server.log), LONG_MS);
+  return { 'MiB of rows': Number(bytes) / 2 ** 20, 'CPU ms': cpuMs(server) - cpu };
+}
+
+/** @param {Site} site */
+async function reviewArchive(site) {
+  const { server } = site;
+  await writeBase(site);
+  await server.restart();
+  await server.until('the review is done', () => server.log.includes('archive_reviewed'), LONG_MS);
+  return archiverUsage(server);
+}
+
+/** @type {[string, (scale: number) => Promise<Figures>][]} */
+const JOBS = [
+  ['Retention scan', withData(scanForExpiry)],
+  ['Search index, built from nothing', withData(buildIndex)],
+  ['Purge', withData(purge)],
+  ['Archive base', withData(writeBase)],
+  ['Archive review', withData(reviewArchive)],
+  ['Full scan of a bucket', (scale) => scanBucket(BUCKET_FILES * scale, 'full')],
+  ['Daily scan of a bucket', (scale) => scanBucket(BUCKET_FILES * scale, 'daily')],
+  ['Scan of a subdirectory', (scale) => scanDirectory(SUBDIRECTORY_FILES * scale)],
+];
+
+/** @param {Figures} figures */
+const format = (figures) =>
+  Object.entries(figures)
+    .map(([unit, value]) => `${formatNumber(Number(value.toPrecision(3)))} ${unit}`)
+    .join(', ');
+
+console.log(`| Job | ${SCALES.map((scale) => `Size ${scale}`).join(' | ')} |\n|---|---|---|`);
+for (const [name, measure] of JOBS.filter(([name]) => new RegExp(options.only ?? '').test(name))) {
+  const cells = [];
+  for (const scale of SCALES) cells.push(format(await measure(scale)));
+  console.log(`| ${name} | ${cells.join(' | ')} |`);
+}
