@@ -165,6 +165,7 @@ static bool exchange(attempt *a)
     bool is_uploading = false;
     pthread_mutex_lock(&s->lock);
     const Mesh__ArchiveProblem problem = cmd_session_problem(s);
+    const mesh_ms review_age_ms = s->review_began_at != 0 ? mesh_clock_now().mono - s->review_began_at : 0;
     s->owns[CMD_MIRROR_COLD] = true;
     for (size_t i = 0; i < s->n_shards; i++) {
         store_shipper *shipper = a->source->shippers[i];
@@ -172,6 +173,7 @@ static bool exchange(attempt *a)
         is_uploading |= exchange_lane(s, &s->shards[i], shipper, STORE_SHIPPER_LOG);
         (void)exchange_lane(s, &s->shards[i], shipper, STORE_SHIPPER_BASE);
         store_shipper_report(shipper, problem, cmd_session_files_ms(s));
+        store_shipper_report_review(shipper, (uint64_t)mesh_later(review_age_ms, s->review_took_ms));
         if (s->damage_ms != a->renewed_for_ms) {
             store_shipper_renew_base(shipper, s->damage_ms);
         }

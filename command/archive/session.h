@@ -88,6 +88,8 @@ struct cmd_session {
     uint64_t mirrored_ms[CMD_MIRROR_KINDS]; /* the files that existed then are archived; 0 during the first copy */
     bool owns[CMD_MIRROR_KINDS];            /* the cluster owns that directory */
     uint64_t damage_ms;                     /* when the recorded damage was found; 0 if there is none */
+    mesh_ms review_began_at;                /* of the review that is running, or 0 */
+    mesh_ms review_took_ms;                 /* the previous one */
 };
 
 /* `owner` may be NULL. `ends` has each shard's state. The session borrows the first three arguments. */

@@ -129,6 +129,20 @@ static mesh_err review(upkeep *u, bool reads_all)
     return err;
 }
 
+static mesh_err review_and_time(upkeep *u, bool reads_all)
+{
+    cmd_session *s = u->session;
+    pthread_mutex_lock(&s->lock);
+    s->review_began_at = mesh_clock_now().mono;
+    pthread_mutex_unlock(&s->lock);
+    const mesh_err err = review(u, reads_all);
+    pthread_mutex_lock(&s->lock);
+    s->review_took_ms = mesh_clock_now().mono - s->review_began_at;
+    s->review_began_at = 0;
+    pthread_mutex_unlock(&s->lock);
+    return err;
+}
+
 static void look(upkeep *u, const progress *done, cmd_expiry_clock *clock)
 {
     cmd_session *s = u->session;
@@ -164,7 +178,7 @@ static mesh_err run_due_pass(upkeep *u, const progress *done)
         err = expire(u);
     }
     if (err == MESH_OK && (reviews || u->expiry.has_expired || u->damage.n > 0)) {
-        err = review(u, is_damage_new || (now->damage_ms != 0 && u->expiry.has_expired));
+        err = review_and_time(u, is_damage_new || (now->damage_ms != 0 && u->expiry.has_expired));
     }
     return err;
 }

@@ -58,6 +58,7 @@ struct store_shipper {
     size_t n_stores, leader; /* `leader` is an index into `stores`, and may be a guess */
     uint64_t corr;           /* of the pending request for entries; 0 if there is none */
     mesh_ms ask_at, report_at;
+    uint64_t review_ms;
     bool must_verify;         /* the next response must repeat the last entry, because it may come from another log */
     bool is_behind;           /* the last response did not reach the end of the log */
     unsigned short_responses; /* see SHORT_RESPONSES_MAX */
@@ -536,6 +537,7 @@ static void ask(const store_shipper *s, size_t store, uint64_t after, uint64_t c
     report.hold = writes && s->stored.index > 1 ? s->stored.index - 1 : 0;
     report.archived_ms = archived_ms(s);
     report.gap_ms = s->read.gap_ms;
+    report.review_ms = s->review_ms;
     body.after = after;
     body.archive = &report;
     MESH_MSG(msg, TAIL_ASK, tail_ask, &body);
@@ -578,6 +580,11 @@ void store_shipper_report(store_shipper *s, Mesh__ArchiveProblem problem, uint64
 {
     s->problem = problem;
     s->through_max_ms = through_max_ms;
+}
+
+void store_shipper_report_review(store_shipper *s, uint64_t duration_ms)
+{
+    s->review_ms = duration_ms;
 }
 
 void store_shipper_renew_base(store_shipper *s, uint64_t before_ms)

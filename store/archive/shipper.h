@@ -66,7 +66,8 @@ bool store_shipper_has_base(const store_shipper *shipper); /* from which the log
 /* Sets what the stores are told. The reported time is at most `through_max_ms`. With ARCHIVE_FINE, the shipper reports
  * its own problem, if it has one. */
 void store_shipper_report(store_shipper *shipper, Mesh__ArchiveProblem problem, uint64_t through_max_ms);
-void store_shipper_renew_base(store_shipper *shipper, uint64_t before_ms); /* replaces a base older than this */
+void store_shipper_report_review(store_shipper *shipper, uint64_t duration_ms); /* see ArchiveReport.review_ms */
+void store_shipper_renew_base(store_shipper *shipper, uint64_t before_ms);      /* replaces a base older than this */
 
 /* For a shipper without a state whose leader has responded: returns the marker of a run that starts the leader's
  * history, and supersedes the run `newest`. */

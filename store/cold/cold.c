@@ -39,8 +39,10 @@ struct store_cold {
     /* The passes. Only one runs at a time, and a command goes first. */
     store_cold_census *census; /* NULL before the first pass */
     store_cold_pass *daily, *command;
-    mesh_ms daily_day;    /* the calendar day on which the last daily pass began */
-    mesh_ms daily_at;     /* the daily pass rests until this time */
+    mesh_ms daily_day; /* the calendar day on which the last daily pass began */
+    mesh_ms began_at;  /* the same in monotonic time */
+    mesh_ms daily_at;  /* the daily pass rests until this time */
+    mesh_job_rounds rounds;
     mesh_ms completed_at; /* when the last daily pass completed */
     uint64_t run;         /* the command's ID */
     mesh_ms polled_at;
@@ -252,11 +254,14 @@ static mesh_ms run_daily(store_cold *cold)
         cold->daily = new_pass(cold, MESH__COLD_OP__COLD_OFFLOAD);
         cold->daily->task.daily = true;
         cold->daily_day = today;
+        cold->began_at = cx->now.mono;
+        mesh_job_note_age(&cold->rounds, 0);
     }
     bool offloads = cx->conf->after_days > 0 && !cx->conf->recall_all;
     uint64_t age_ms = cx->conf->after_days * STORE_COLD_DAY_MS;
     cold->daily->task.idle_before_ms = offloads ? time_before(store_retention_clock_now(cx->fsm), age_ms) : 0;
     mesh_ms next = store_cold_pass_turn(cold->daily);
+    mesh_job_note_age(&cold->rounds, cx->now.mono - cold->began_at);
     if (!cold->daily->done) {
         return next;
     }
@@ -359,6 +364,13 @@ static void read_rows(store_cold *cold)
     cold->rows_read = true;
 }
 
+static uint64_t verify_age_ms(const store_cold *cold)
+{
+    const store_cold_context *cx = &cold->cx;
+    const bool verifies = cold->census != NULL && cx->fsm->level >= STORE_GROUP_LEVEL_V1_1 && !cx->conf->trial;
+    return verifies ? time_before((uint64_t)cx->now.wall, store_cold_pass_verified_ms(cold->census)) : 0;
+}
+
 static Mesh__ColdReport report_state(store_cold *cold)
 {
     const store_cold_context *cx = &cold->cx;
@@ -383,9 +395,7 @@ static Mesh__ColdReport report_state(store_cold *cold)
     report.cold_owner = cx->ownership;
     report.media_owner =
         cx->conf->trial ? MESH_OWNER(UNKNOWN) : store_ownership_state(&cold->media, (uint64_t)cx->now.wall);
-    if (cold->census != NULL && cx->fsm->level >= STORE_GROUP_LEVEL_V1_1 && !cx->conf->trial) {
-        report.verify_age_ms = time_before((uint64_t)cx->now.wall, store_cold_pass_verified_ms(cold->census));
-    }
+    report.verify_age_ms = verify_age_ms(cold);
     report.pass_age_ms = (uint64_t)(cold->cx.now.mono - cold->completed_at);
     return report;
 }
@@ -440,6 +450,19 @@ void store_cold_command(store_cold *cold, mesh_time now, const Mesh__ColdCommand
         report_progress(cold->command, arena, answer->cold_report);
     }
     report_damaged(command->run != 0 ? &cold->command->task.damaged : &cold->damaged, arena, answer->cold_report);
+}
+
+void store_cold_time_jobs(const store_cold *cold, mesh_job_timing timings[MESH_JOBS])
+{
+    const store_cold_conf *conf = cold->cx.conf;
+    if (!conf->enabled || conf->trial) {
+        return;
+    }
+    timings[MESH_JOB_COLD_PASS] = (mesh_job_timing){ mesh_job_round_ms(&cold->rounds), MESH_JOB_DAY_MS };
+    /* A slot is due on a calendar day, and the pass may reach it at any time of that day. */
+    timings[MESH_JOB_COLD_VERIFICATION] =
+        (mesh_job_timing){ (mesh_ms)time_before(verify_age_ms(cold), STORE_COLD_DAY_MS),
+                           conf->verify_days * MESH_JOB_DAY_MS };
 }
 
 void store_cold_describe(store_cold *cold, Mesh__TailSource *source)

@@ -4,6 +4,7 @@
 #ifndef STORE_COLD_H
 #define STORE_COLD_H
 
+#include "mesh/job.h"
 #include "store/cold/context.h"
 
 #define STORE_COLD_FIRST_PASS_MS 15000        /* a new leader first lets the retention clock tick */
@@ -32,7 +33,8 @@ void store_cold_command(store_cold *cold, mesh_time now, const Mesh__ColdCommand
 mesh_ms store_cold_turn(store_cold *cold, mesh_time now, bool has_space);
 store_cold_job *store_cold_take(store_cold *cold); /* returns the next job to run, or NULL */
 void store_cold_done(store_cold *cold, store_cold_job **job_p);
-void store_cold_count(store_cold *cold);                              /* updates the metrics */
+void store_cold_count(store_cold *cold);                                               /* updates the metrics */
+void store_cold_time_jobs(const store_cold *cold, mesh_job_timing timings[MESH_JOBS]); /* sets its own two */
 void store_cold_describe(store_cold *cold, Mesh__TailSource *source); /* sets owns_cold and owns_media */
 
 #endif

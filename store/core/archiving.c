@@ -39,6 +39,7 @@ static void take_report(store_core *core, const Mesh__ArchiveReport *report)
     a->reported = true;
     a->reported_at = core->now.mono;
     a->problem = report->problem;
+    a->review_ms = (mesh_ms)mesh_min(report->review_ms, INT64_MAX);
 }
 
 void store_archiving_serve(store_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -16,6 +16,7 @@ typedef struct store_archiving_state {
     mesh_ms
         since_wall; /* since when an archive is expected; the lag counts from here until an archived time is known */
     uint64_t hold, archived_ms, gap_ms;
+    mesh_ms review_ms;
     Mesh__ArchiveProblem problem;
 } store_archiving_state;
 

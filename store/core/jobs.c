@@ -11,9 +11,11 @@ void store_jobs_print(const store_core *core, mesh_buf *out)
     if (core->archiving.reported) {
         timings[MESH_JOB_ARCHIVE_BASE] =
             (mesh_job_timing){ store_transfer_base_ms(core->transfer, core->now.mono), MESH_JOB_DAY_MS };
+        timings[MESH_JOB_ARCHIVE_REVIEW] = (mesh_job_timing){ core->archiving.review_ms, MESH_JOB_DAY_MS };
     }
     if (core->leads) {
         timings[MESH_JOB_RETENTION_SCAN] = store_retention_scan_timing(core->expiry);
+        store_cold_time_jobs(core->cold, timings);
     }
     mesh_job_print(timings, core->name, out);
 }

@@ -21,8 +21,8 @@ static mesh_ms renew(store_core *core, mesh_ms step)
 {
     store_purge_state *f = &core->purge;
     bool log = log_has_deleted_text(core);
-    if (f->deletion ==
-        0) { /* later deletions wait for the next round, or a steady stream of them would stall this one */
+    /* Later deletions wait for the next round, or a steady stream of them would stall this one. */
+    if (f->deletion == 0) {
         f->deletion = core->fsm->purge_index;
         f->rewritten_at = core->now.mono;
     }

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { formatNumber } from '../../scripts/lib/svg_plot.mjs';
 import { freePort, sleep, tempDir } from '../lib/cluster.mjs';
-import { Api, command } from '../lib/cold.mjs';
+import { Api, command, figure, offload } from '../lib/cold.mjs';
+import { liveFakeTime } from '../lib/fake_time.mjs';
 import { startServer } from '../lib/server.mjs';
 import { filled, peerOf, SETTINGS } from './growth_data.mjs';
 import { scanBucket, scanDirectory } from './jobs_files.mjs';
@@ -31,6 +32,8 @@ const SUBDIRECTORY_FILES = 1000;
 const FORGET_S = 48;
 const PURGE_PERIODS = 2;
 const DELETION_MS = 50;
+const COLD_DAYS = 38;
+const DAY_STEP_MS = 2200; // for the server to notice the new day
 const POLL_MS = 500;
 const LONG_MS = 600000;
 
@@ -40,15 +43,15 @@ async function untilIndexed({ metric }) {
     await sleep(POLL_MS);
 }
 
-/** @param {(site: Site) => Promise<Figures>} measure @returns {(scale: number) => Promise<Figures>} */
-const withData = (measure) => async (scale) => {
+/** @type {(measure: (site: Site) => Promise<Figures>, wrap?: string[]) => (scale: number) => Promise<Figures>} */
+const withData = (measure, wrap) => async (scale) => {
   const size = { messages: MESSAGES * scale, chats: CHATS * scale };
   const { data, fixture } = await filled(options.dir ?? 'build/growth', size);
   const copy = join(tempDir('jobs'), 'data');
   cpSync(data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
   const port = await freePort(0);
   const settings = { ...SETTINGS, STORE_FORGET_S: 0 };
-  const server = await startServer({ data: copy, settings, args: ['--admin', port] });
+  const server = await startServer({ data: copy, settings, wrap, args: ['--admin', port] });
   const metric = async (/** @type {string} */ name, label = '') => {
     const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
     return Number(text.match(`\nparley_${name}\\{[^}]*${label}[^}]*\\} (\\S+)`)?.[1]);
@@ -60,14 +63,48 @@ const withData = (measure) => async (scale) => {
   return figures;
 };
 
-/** @param {Site} site */
-async function scanForExpiry({ server, metric }) {
-  await server.restart({ STORE_KEEP_DAYS: 3650 });
+/** Waits until the job's round has ended, and returns its duration. @param {Site} site @param {string} task */
+async function roundSeconds({ metric }, task) {
   for (let last = 0; ; await sleep(POLL_MS)) {
-    const s = await metric('job_round_seconds', 'retention_scan');
-    if (Number.isNaN(s) || (s > 0 && s === last)) return { s };
+    const s = await metric('job_round_seconds', task);
+    if (Number.isNaN(s) || (s > 0 && s === last)) return s;
     last = s;
   }
+}
+
+/** @param {Site} site */
+async function scanForExpiry(site) {
+  await site.server.restart({ STORE_KEEP_DAYS: 3650 });
+  return { s: await roundSeconds(site, 'retention_scan') };
+}
+
+/** Ages the data day by day, because a store distrusts a larger jump of its clock. @param {number} scale */
+function passOverColdStorage(scale) {
+  const { wrap, setOffset } = liveFakeTime(join(tempDir('jobs'), 'offset'));
+  const enter = (/** @type {number} */ day) => {
+    setOffset(day * 86400);
+    return sleep(DAY_STEP_MS);
+  };
+  const measure = async (/** @type {Site} */ site) => {
+    for (let day = 1; day <= COLD_DAYS; day++) await enter(day);
+    let s = 0;
+    // The metric also covers the previous round, which has offloaded.
+    for (let day = COLD_DAYS + 1; day <= COLD_DAYS + 3; day++) {
+      await roundSeconds(site, 'cold_pass');
+      await enter(day);
+      s = await roundSeconds(site, 'cold_pass');
+    }
+    return { s, 'cold messages': await figure(site.server, 'entries') };
+  };
+  return withData(measure, wrap)(scale);
+}
+
+/** @param {Site} site */
+async function verifyColdStorage({ server, metric }) {
+  await offload(server);
+  const reads = await metric('store_cold_requests_total', 'op="get"');
+  const [, blocks] = /** @type {string[]} */ (/(\d+) blocks/.exec(await command(server, 'cold', 'check')));
+  return { blocks: Number(blocks), reads: (await metric('store_cold_requests_total', 'op="get"')) - reads };
 }
 
 /** @param {Site} site */
@@ -128,6 +165,8 @@ const JOBS = [
   ['Retention scan', withData(scanForExpiry)],
   ['Search index, built from nothing', withData(buildIndex)],
   ['Purge', withData(purge)],
+  ['Cold pass', passOverColdStorage],
+  ['Cold verification', withData(verifyColdStorage)],
   ['Archive base', withData(writeBase)],
   ['Archive review', withData(reviewArchive)],
   ['Full scan of a bucket', (scale) => scanBucket(BUCKET_FILES * scale, 'full')],

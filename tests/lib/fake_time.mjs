@@ -1,6 +1,6 @@
 // Moves a server's wall clock with libfaketime.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import './sanitizers.mjs';
 
 const FAKETIME = readdirSync('/usr/lib')
@@ -24,4 +24,15 @@ export function fakeTime() {
     wrap[1] = `FAKETIME=+${seconds}`;
   };
   return { wrap, setOffset };
+}
+
+/**
+ * Like fakeTime(), but the offset also applies to a running server, within a second.
+ * @param {string} file Holds the offset.
+ */
+export function liveFakeTime(file) {
+  const wrap = fakeTime().wrap.filter((word) => !word.startsWith('FAKETIME='));
+  const setOffset = (/** @type {number} */ seconds) => writeFileSync(file, `+${seconds}`);
+  setOffset(0);
+  return { wrap: [...wrap, `FAKETIME_TIMESTAMP_FILE=${file}`, 'FAKETIME_CACHE_DURATION=1'], setOffset };
 }

@@ -468,6 +468,29 @@ TEST(verification_reads_a_segment_once_and_counts_all_its_blocks)
     end(&w);
 }
 
+static uint64_t round_s(const world *w, mesh_job job)
+{
+    mesh_job_timing timings[MESH_JOBS] = { 0 };
+    store_cold_time_jobs(sim_store(w->s)->cold, timings);
+    assert_true(timings[job].period_ms >= DAY_MS);
+    return (uint64_t)timings[job].round_ms / 1000;
+}
+
+TEST(slow_pass_and_overdue_verification_show_in_the_job_timings)
+{
+    world w = start((sim_conf){ .seed = 39 }, 0);
+    add_segment(&w);
+    pass_days(&w, 40);
+    assert_int_equal(round_s(&w, MESH_JOB_COLD_PASS), 0);
+    assert_in_range(round_s(&w, MESH_JOB_COLD_VERIFICATION), 0, 30 * DAY_MS / 1000);
+    w.bucket->faults.stuck = w.bucket->objects->name;
+    pass_days(&w, 35);
+    sim_run(w.s, 60000);
+    assert_true(round_s(&w, MESH_JOB_COLD_PASS) >= 60);
+    assert_true(round_s(&w, MESH_JOB_COLD_VERIFICATION) > 30 * DAY_MS / 1000);
+    end(&w);
+}
+
 TEST(daily_verification_pauses_between_segments)
 {
     sim_bucket *bucket = sim_bucket_new(38);

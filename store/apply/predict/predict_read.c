@@ -5,7 +5,7 @@
 
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/cold/cold_ids.h"
+#include "store/apply/common/cold_ids.h"
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/read.h"
@@ -328,8 +328,7 @@ void store_predict_read_file(store_prediction *p, const Mesh__Msg *msg)
         store_key_dedupe(&key, chat->slot, chat->id, ask->sender, ask->client_msg_id);
         const Store__DedupeRow *row = store_prediction_load(p, &key, &store__dedupe_row__descriptor);
         seq = row != NULL ? row->seq : 0;
-        if (row == NULL && chat->cold_ids > 0) {
-            store_cold_ids_key(&key, p->fsm, chat, ask->sender, ask->client_msg_id);
+        if (row == NULL && store_cold_ids_key(&key, p->fsm, chat, ask->sender, ask->client_msg_id)) {
             store_prediction_row(p, &key);
             store_key_cold_block(&key, chat->slot, chat->id, chat->cold_seq);
             store_prediction_scan(p, &key, STORE_KV_BACKWARD, COLD_INDEX_ROWS);
