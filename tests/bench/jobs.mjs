@@ -1,6 +1,7 @@
 // Measures each background job at two sizes that are ten times apart, and prints a table.
 // docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/jobs.mjs [--quick] [--only REGEX] [--dir DIR]
+import assert from 'node:assert/strict';
 import { cpSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -86,6 +87,7 @@ function passOverColdStorage(scale) {
     return sleep(DAY_STEP_MS);
   };
   const measure = async (/** @type {Site} */ site) => {
+    await roundSeconds(site, 'retention_scan'); // by then, the store has recorded the present time
     for (let day = 1; day <= COLD_DAYS; day++) await enter(day);
     let s = 0;
     // The metric also covers the previous round, which has offloaded.
@@ -94,7 +96,9 @@ function passOverColdStorage(scale) {
       await enter(day);
       s = await roundSeconds(site, 'cold_pass');
     }
-    return { s, 'cold messages': await figure(site.server, 'entries') };
+    const cold = await figure(site.server, 'entries');
+    assert.ok(cold > 0, 'the store distrusts its clock, because the data is over a day old; delete it');
+    return { s, 'cold messages': cold };
   };
   return withData(measure, wrap)(scale);
 }
