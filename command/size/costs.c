@@ -57,6 +57,7 @@ static bool parse_points(const json_t *list, const char *role, size_role_costs *
 
 static bool parse_role(const json_t *object, const char *role, size_role_costs *out, char *error)
 {
+    out->cross_shard_factor = 1; /* costs without a factor were measured on several shards */
     return parse_points(json_object_get(object, "cpu"), role, out, error) &&
            number(object, role, "link_cores", &out->link_cores, error) &&
            number(object, role, "socket_cores", &out->socket_cores, error) &&
@@ -64,7 +65,24 @@ static bool parse_role(const json_t *object, const char *role, size_role_costs *
            number(object, role, "socket_bytes", &out->socket_bytes, error) &&
            number(object, role, "message_bytes", &out->message_bytes, error) &&
            number(object, role, "buffer_bytes", &out->buffer_bytes, error) &&
-           number(object, role, "network_bytes", &out->network_bytes, error);
+           number(object, role, "network_bytes", &out->network_bytes, error) &&
+           (json_object_get(object, "cross_shard_factor") == NULL ||
+            number(object, role, "cross_shard_factor", &out->cross_shard_factor, error));
+}
+
+static bool parse_storage(const json_t *object, size_storage_costs *out, char *error)
+{
+    return number(object, "storage", "untimed_bytes", &out->untimed_bytes, error) &&
+           number(object, "storage", "chat_bytes", &out->chat_bytes, error) &&
+           number(object, "storage", "search_bytes", &out->search_bytes, error) &&
+           number(object, "storage", "block_bytes", &out->block_bytes, error) &&
+           number(object, "storage", "hash_bytes", &out->hash_bytes, error) &&
+           number(object, "storage", "cold_bytes", &out->cold_bytes, error) &&
+           number(object, "storage", "cold_body_bytes", &out->cold_body_bytes, error) &&
+           number(object, "storage", "index_share", &out->index_share, error) &&
+           number(object, "storage", "row_factor", &out->row_factor, error) &&
+           number(object, "storage", "visit_reads", &out->visit_reads, error) &&
+           number(object, "storage", "archive_bytes", &out->archive_bytes, error);
 }
 
 static bool parse_tls(const json_t *object, size_tls_costs *out, char *error)
@@ -89,14 +107,16 @@ static bool parse_root(const json_t *root, size_costs *out, char *error)
         }
     }
     const json_t *disk = json_object_get(root, "disk"), *tls = json_object_get(root, "tls");
+    const json_t *storage = json_object_get(root, "storage");
     out->has_tls = tls != NULL;
     return number(disk, "disk", "body_bytes", &out->body_bytes, error) &&
            number(disk, "disk", "message_bytes", &out->disk_message_bytes, error) &&
            number(disk, "disk", "user_bytes", &out->disk_user_bytes, error) &&
+           (storage == NULL || parse_storage(storage, &out->storage, error)) &&
            (tls == NULL || parse_tls(tls, &out->tls, error));
 }
 
-bool size_costs_parse(mesh_slice json, size_costs *out, char error[SIZE_ERROR_MAX])
+static bool parse_file(mesh_slice json, size_costs *out, char *error)
 {
     json_error_t why;
     json_t *root = json_loadb(json.size > 0 ? (const char *)json.data : "", json.size, JSON_REJECT_DUPLICATES, &why);
@@ -107,4 +127,10 @@ bool size_costs_parse(mesh_slice json, size_costs *out, char error[SIZE_ERROR_MA
     bool ok = parse_root(root, out, error);
     json_decref(root);
     return ok;
+}
+
+bool size_costs_parse(mesh_slice json, size_costs *out, char error[SIZE_ERROR_MAX])
+{
+    /* The built-in storage costs remain if the file has none. */
+    return parse_file(size_costs_default(), out, error) && parse_file(json, out, error);
 }

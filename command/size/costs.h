@@ -1,5 +1,5 @@
 /* The unit costs (CPU, memory, disk and network use per message or connection) from which `parley size` calculates a
- * deployment. scripts/size/run.mjs measures them. */
+ * deployment. costs.json has their values, and docs/operations/capacity-planning.md the method for each. */
 #ifndef SIZE_COSTS_H
 #define SIZE_COSTS_H
 
@@ -28,6 +28,7 @@ typedef struct size_role_costs {
     double message_bytes;            /* memory added per message, up to buffer_bytes */
     double buffer_bytes;             /* memory of the node's buffers once they are full */
     double network_bytes;            /* bytes sent and received per message */
+    double cross_shard_factor;       /* multiplies the work of a message whose inboxes are on other shards */
 } size_role_costs;
 
 /* What TLS adds to the costs of an edge. */
@@ -36,11 +37,26 @@ typedef struct size_tls_costs {
     double socket_bytes, network_bytes;           /* are added */
 } size_tls_costs;
 
+/* Sizes are in one replica, except those of cold storage and the archive. */
+typedef struct size_storage_costs {
+    double untimed_bytes;               /* added to a local message whose ID does not contain its time */
+    double chat_bytes;                  /* of a direct chat, without its messages */
+    double search_bytes;                /* of a search filter, per message that it covers */
+    double block_bytes;                 /* of the row that a cold block or a filter pack leaves */
+    double hash_bytes;                  /* that a cold message leaves if its ID does not contain its time */
+    double cold_bytes, cold_body_bytes; /* of a message in cold storage; mean body of the measured messages */
+    double index_share;                 /* memory of an open table, per byte of its file */
+    double row_factor;                  /* uncompressed keys and values, as in a snapshot, per byte of the tables */
+    double visit_reads;                 /* disk reads per visit, if the data is not in memory */
+    double archive_bytes;               /* of archived log per message */
+} size_storage_costs;
+
 typedef struct size_costs {
     char source[200]; /* describes the hardware and the cluster on which the costs were measured */
     size_role_costs roles[SIZE_ROLES];
     double body_bytes;                          /* mean size of the measured messages */
     double disk_message_bytes, disk_user_bytes; /* in one replica */
+    size_storage_costs storage;                 /* the built-in ones, if a file has none */
     bool has_tls;                               /* the TLS costs are optional in a file */
     size_tls_costs tls;
 } size_costs;

@@ -3,6 +3,11 @@
 #include <math.h>
 
 #define NODES_SEARCHED 1000000
+/* A store's two write buffers each grow to an eighth of its data, within these bounds (store.write_buffer_mib). */
+#define WRITE_BUFFER_SHARE 8
+#define WRITE_BUFFER_MIN (64 * SIZE_MIB)
+#define WRITE_BUFFER_MAX (256 * SIZE_MIB)
+#define BASE_DAYS 7 /* the longest time between two bases of an archive */
 
 double size_model_cores(const size_role_costs *costs, double rate)
 {
@@ -19,19 +24,29 @@ double size_model_cores(const size_role_costs *costs, double rate)
     return low.cores * rate / low.rate;
 }
 
-/* Returns the cores that one of `nodes` nodes uses for its share of the messages and connections. */
-static double node_cores(const size_role_costs *costs, const size_plan *p, double nodes)
+/* Returns the rate of messages within one shard that causes a role as much work as the planned messages do. */
+static double work_rate(const size_role_costs *costs, const size_plan *p, double shards)
 {
-    return size_model_cores(costs, p->delivery_rate / nodes) + costs->socket_cores * p->sockets / nodes;
+    const double crossing = 1 - 1 / shards;
+    return p->delivery_rate * (1 + crossing * (costs->cross_shard_factor - 1));
+}
+
+/* Returns the cores that one of `nodes` nodes uses for its share of the messages and connections. */
+static double node_cores(const size_role_costs *costs, const size_plan *p, double nodes, double shards)
+{
+    return size_model_cores(costs, work_rate(costs, p, shards) / nodes) + costs->socket_cores * p->sockets / nodes;
 }
 
 /* Returns the smallest node count at which each node uses at most `share` of one core. A node runs a single event loop,
- * so it cannot use more than one core. */
-static double nodes_for_cpu(const size_role_costs *costs, const size_plan *p, double share)
+ * so it cannot use more than one core. The shards must be counted before the other roles. */
+static double nodes_for_cpu(const size_costs *costs, size_role role, const size_plan *p, double share)
 {
     unsigned nodes = 1;
-    while (nodes < NODES_SEARCHED && node_cores(costs, p, nodes) > share) {
-        nodes++;
+    for (; nodes < NODES_SEARCHED; nodes++) {
+        const double shards = role == SIZE_LEADER ? nodes : p->tiers[SIZE_LEADER].nodes;
+        if (node_cores(&costs->roles[role], p, nodes, shards) <= share) {
+            break;
+        }
     }
     return nodes;
 }
@@ -42,19 +57,28 @@ static void count_nodes(const size_input *in, const size_costs *costs, size_plan
     /* A replicated cluster needs a second edge and router to survive the loss of one. */
     const double spare = in->replicas > 1 ? 2 : 1;
     const struct {
+        size_role role;
         double fixed, least, capacity;
     } rules[] = {
-        [SIZE_EDGE] = { in->edges, spare, p->sockets / (in->edge_sockets * share) },
-        [SIZE_ROUTER] = { in->routers, spare, p->sockets / (in->router_sockets * share) },
-        [SIZE_LEADER] = { in->shards, 1, p->copy_bytes / (in->shard_gb * 1e9) },
+        { SIZE_LEADER, in->shards, 1, p->history.copy_bytes / (in->shard_gb * 1e9) },
+        { SIZE_EDGE, in->edges, spare, p->sockets / (in->edge_sockets * share) },
+        { SIZE_ROUTER, in->routers, spare, p->sockets / (in->router_sockets * share) },
     };
-    for (size_role r = SIZE_EDGE; r <= SIZE_LEADER; r++) {
-        size_tier *t = &p->tiers[r];
-        t->for_cpu = nodes_for_cpu(&costs->roles[r], p, share);
+    for (size_t r = 0; r < sizeof rules / sizeof *rules; r++) {
+        size_tier *t = &p->tiers[rules[r].role];
+        t->for_cpu = nodes_for_cpu(costs, rules[r].role, p, share);
         t->for_capacity = ceil(rules[r].capacity);
         t->nodes = rules[r].fixed > 0 ? rules[r].fixed : fmax(rules[r].least, fmax(t->for_cpu, t->for_capacity));
     }
     p->tiers[SIZE_FOLLOWER].nodes = p->tiers[SIZE_LEADER].nodes * (in->replicas - 1);
+    p->replica_bytes = p->history.copy_bytes / p->tiers[SIZE_LEADER].nodes;
+}
+
+/* Returns the memory that a store needs because of its size, beyond the measured buffers of a small one. */
+static double large_store_bytes(const size_costs *costs, double replica_bytes)
+{
+    const double write_buffer = fmin(replica_bytes / WRITE_BUFFER_SHARE, WRITE_BUFFER_MAX);
+    return replica_bytes * costs->storage.index_share + 2 * fmax(0, write_buffer - WRITE_BUFFER_MIN);
 }
 
 static void add_resources(const size_input *in, const size_costs *costs, size_plan *p)
@@ -69,10 +93,13 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
         /* Divide the load among the nodes of this role. For followers, divide it among the shards instead, because
          * each follower handles all of its shard's load. */
         const double parts = r == SIZE_FOLLOWER ? shards : t->nodes;
-        t->cores = t->nodes * (node_cores(c, p, parts) + c->link_cores * links[r]);
+        t->cores = t->nodes * (node_cores(c, p, parts, shards) + c->link_cores * links[r]);
         t->memory_bytes = t->nodes * (c->base_bytes + c->socket_bytes * p->sockets / parts +
-                                      fmin(c->buffer_bytes, c->message_bytes * p->stored / parts));
-        t->network_bytes_s = t->nodes * c->network_bytes * p->delivery_rate / parts;
+                                      fmin(c->buffer_bytes, c->message_bytes * p->history.stored / parts));
+        if (r == SIZE_LEADER || r == SIZE_FOLLOWER) {
+            t->memory_bytes += t->nodes * large_store_bytes(costs, p->replica_bytes);
+        }
+        t->network_bytes_s = t->nodes * c->network_bytes * work_rate(c, p, shards) / parts;
         p->total.nodes += t->nodes;
         p->total.cores += t->cores;
         p->total.memory_bytes += t->memory_bytes;
@@ -93,29 +120,57 @@ static size_costs with_tls(const size_costs *plain)
     return costs;
 }
 
+static void count_machines(const size_input *in, size_plan *p)
+{
+    const double share = in->utilization / 100;
+    p->for_cores = ceil(p->total.cores / (in->machine_cores * share));
+    p->for_memory = ceil(p->total.memory_bytes / (in->machine_memory_gb * 1e9 * share));
+    p->for_disk = ceil(p->disk_bytes / (in->machine_disk_gb * 1e9 * share));
+    p->fewest_machines = fmax(p->for_cores, fmax(p->for_disk, in->replicas));
+    p->machine_memory_bytes = p->total.memory_bytes / p->fewest_machines / share;
+    p->machines = fmax(p->fewest_machines, p->for_memory);
+}
+
+/* The memory that the nodes leave is the page cache. Followers apply a visit's writes, so they read as well. */
+static void count_reads(const size_input *in, const size_costs *costs, size_plan *p)
+{
+    const double cache_bytes = p->machines * in->machine_memory_gb * 1e9 - p->total.memory_bytes;
+    p->visit_rate = in->users * in->visits / SIZE_DAY_S * in->peak;
+    p->uncached = p->disk_bytes > cache_bytes ? 1 - cache_bytes / p->disk_bytes : 0;
+    p->disk_reads = p->visit_rate * costs->storage.visit_reads * in->replicas * p->uncached;
+}
+
+/* A new base also starts when the log has outgrown the last one. The archive keeps the newest base from before its
+ * window, and expires objects once a day. */
+static size_archive plan_archive(const size_input *in, const size_costs *costs, const size_history *h)
+{
+    const double daily_bytes = in->users * in->messages * costs->storage.archive_bytes;
+    double base_days = fmin(BASE_DAYS, in->archive_days);
+    if (h->copy_bytes > 0 && daily_bytes * base_days > h->copy_bytes) {
+        base_days = h->copy_bytes / daily_bytes;
+    }
+    size_archive a = { .log_days = in->archive_days + base_days + 1 };
+    a.bases = 1 + floor(a.log_days / base_days);
+    a.bytes = a.bases * h->copy_bytes + a.log_days * daily_bytes;
+    return a;
+}
+
 size_plan size_model_plan(const size_input *in, const size_costs *costs)
 {
     size_plan p = { .mean_rate = in->users * in->messages / SIZE_DAY_S, .sockets = in->users * in->online / 100 };
     p.peak_rate = in->rate > 0 ? in->rate : p.mean_rate * in->peak;
     p.delivery_rate = p.peak_rate * in->recipients;
-    p.stored = in->stored > 0 ? in->stored : in->users * in->messages * in->days;
-    p.message_bytes = costs->disk_message_bytes + fmax(0, in->body - costs->body_bytes);
-    if (in->cold_days > 0 && in->stored < 1) { /* --stored says nothing about the age of the messages */
-        p.cold_stored = in->users * in->messages * fmax(0, in->days - in->cold_days);
+    p.history = size_history_of(in, costs);
+    p.disk_bytes = p.history.copy_bytes * in->replicas;
+    p.index_bytes = p.disk_bytes * costs->storage.index_share;
+    if (in->archive_days > 0) {
+        p.archive = plan_archive(in, costs, &p.history);
     }
-    p.cold_message_bytes = SIZE_COLD_MESSAGE_BYTES + fmax(0, in->body - SIZE_COLD_BODY_BYTES);
-    p.cold_bytes = p.cold_stored * p.cold_message_bytes;
-    p.copy_bytes = (p.stored - p.cold_stored) * p.message_bytes + p.cold_stored * SIZE_COLD_INDEX_BYTES +
-                   p.stored * in->search_bytes + in->users * costs->disk_user_bytes;
-    p.disk_bytes = p.copy_bytes * in->replicas;
     const size_costs node_costs = in->tls ? with_tls(costs) : *costs;
     count_nodes(in, &node_costs, &p);
     add_resources(in, &node_costs, &p);
-    const double share = in->utilization / 100;
-    p.for_cores = ceil(p.total.cores / (in->machine_cores * share));
-    p.for_memory = ceil(p.total.memory_bytes / (in->machine_memory_gb * 1e9 * share));
-    p.for_disk = ceil(p.disk_bytes / (in->machine_disk_gb * 1e9 * share));
-    p.machines = fmax(fmax(p.for_cores, p.for_memory), fmax(p.for_disk, in->replicas));
+    count_machines(in, &p);
+    count_reads(in, costs, &p);
     return p;
 }
 

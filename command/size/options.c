@@ -18,15 +18,24 @@ typedef struct number_option {
 static const number_option numbers[] = {
     { "users", "N", "daily users, such as 20000 or 50e6 (required)", AT(users), 0, 1, 1e10, true },
     { "messages", "N", "messages that a user sends per day (default: 40)", AT(messages), 40, 0, 1e6, false },
+    { "visits", "N", "times per day that a user logs in and opens a chat (default: 10)", AT(visits), 10, 0, 1e4,
+      false },
     { "peak", "FACTOR", "peak rate as a multiple of the mean rate (default: 5)", AT(peak), 5, 1, 1000, false },
     { "online", "PERCENT", "connections at the peak per 100 users (default: 25)", AT(online), 25, 0, 1000, false },
     { "recipients", "N", "mean number of recipients of a message (default: 1)", AT(recipients), 1, 1, 1000, false },
     { "size", "BYTES", "mean size of a message body (default: 80)", AT(body), 80, 1, 1e6, false },
+    { "chat-messages", "N", "mean number of messages in a chat (default: 540)", AT(chat_messages), 540, 1, 1e9, false },
+    { "chat-days", "N", "days from the first message of a chat to its last (default: 90)", AT(chat_days), 90, 0.01,
+      36500, false },
+    { "untimed-ids", "PERCENT", "messages whose client_msg_id is not a current ULID or UUIDv7 (default: 10)",
+      AT(untimed_ids), 10, 0, 100, false },
     { "days", "N", "days of history to keep (default: 365)", AT(days), 365, 0, 36500, false },
     { "cold-days", "N", "the setting cold.after_days; 0 plans without cold storage (default: 35)", AT(cold_days), 35, 0,
       36500, true },
-    { "search-bytes", "BYTES", "search index per message; 0 if store.search_index is off (default: 13.8)",
-      AT(search_bytes), 13.8, 0, 14, false },
+    { "archive-days", "N", "the setting backup.keep_days; 0 plans without an archive (default: 14)", AT(archive_days),
+      14, 0, 36500, true },
+    { "search-bytes", "BYTES", "search index per message; 0 if store.search_index is off (default: the unit cost)",
+      AT(search_bytes), -1, 0, 14, false },
     { "rate", "N", "messages per second at the peak (default: calculated)", AT(rate), 0, 1, 1e9, false },
     { "stored", "N", "messages in the history, none of them in cold storage (default: calculated)", AT(stored), 0, 1,
       1e16, true },
@@ -79,7 +88,7 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
     const cmd_args args = {
         .usage = "parley size --users N [options]",
         .about = "Calculates the nodes, machines, memory, disk and network that a workload needs, from measured unit "
-                 "costs.\nIt shows the arithmetic, and warns if the result exceeds the limits of one cluster.",
+                 "costs.\nIt shows the arithmetic, and names the limits that the cluster passes, the earliest first.",
         .options = options,
     };
     if (cmd_args_parse(&args, argc, argv, exit_code) < 0) {

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "command/size/ceilings.h"
 #include "mesh/conf/conf.h"
 #include "mesh/id.h"
 
@@ -23,7 +24,7 @@ static const char *scaled(char text[AMOUNT_MAX], double value, const char *unit)
 #define COUNT(value) AMOUNT(value, "")
 #define BYTES(value) AMOUNT(value, "B")
 
-static void put_workload(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+static void put_workload(const size_input *in, const size_plan *p, mesh_buf *out)
 {
     mesh_buf_printf(out, "mean rate  %s users x %g messages / 86400 s = %s messages/s\n", COUNT(in->users),
                     in->messages, COUNT(p->mean_rate));
@@ -35,27 +36,63 @@ static void put_workload(const size_input *in, const size_costs *costs, const si
     mesh_buf_printf(out, "; x %g recipients = %s deliveries/s\n", in->recipients, COUNT(p->delivery_rate));
     mesh_buf_printf(out, "sockets    %s users x %g%% = %s\n", COUNT(in->users), in->online, COUNT(p->sockets));
     if (in->stored > 0) {
-        mesh_buf_printf(out, "history    %s messages (--stored)\n", COUNT(p->stored));
+        mesh_buf_printf(out, "history    %s messages (--stored)\n", COUNT(p->history.stored));
     } else {
         mesh_buf_printf(out, "history    %s messages a day x %g days = %s messages\n", COUNT(in->users * in->messages),
-                        in->days, COUNT(p->stored));
+                        in->days, COUNT(p->history.stored));
     }
-    mesh_buf_printf(out, "disk       %s messages x %s", COUNT(p->stored - p->cold_stored), BYTES(p->message_bytes));
-    if (p->cold_stored > 0) {
-        mesh_buf_printf(out, " + %s cold x %s", COUNT(p->cold_stored), BYTES(SIZE_COLD_INDEX_BYTES));
+    mesh_buf_printf(out, "chats      %s messages / %g = %s chats\n", COUNT(p->history.stored), in->chat_messages,
+                    COUNT(p->history.chats));
+}
+
+static void put_term(double count, const char *what, double unit_bytes, mesh_buf *out)
+{
+    if (count > 0) {
+        mesh_buf_printf(out, " + %s %s x %s", COUNT(count), what, BYTES(unit_bytes));
     }
-    if (in->search_bytes > 0) {
-        mesh_buf_printf(out, " + %s indexed x %s", COUNT(p->stored), BYTES(in->search_bytes));
-    }
-    mesh_buf_printf(out, " + %s users x %s = %s;\n           x %g replicas = %s\n", COUNT(in->users),
-                    BYTES(costs->disk_user_bytes), BYTES(p->copy_bytes), in->replicas, BYTES(p->disk_bytes));
+}
+
+static void put_disk(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    const size_history *h = &p->history;
+    mesh_buf_printf(out, "disk       %s messages x %s", COUNT(h->local), BYTES(h->message_bytes));
+    put_term(h->hashes, "hashes", costs->storage.hash_bytes, out);
+    put_term(h->blocks, "blocks", costs->storage.block_bytes, out);
+    put_term(h->indexed, "indexed", h->search_bytes, out);
+    mesh_buf_puts(out, "\n          ");
+    put_term(h->chats, "chats", costs->storage.chat_bytes, out);
+    put_term(in->users, "users", costs->disk_user_bytes, out);
+    mesh_buf_printf(out, " = %s;\n           x %g replicas = %s\n", BYTES(h->copy_bytes), in->replicas,
+                    BYTES(p->disk_bytes));
+    mesh_buf_printf(out, "indexes    %s x %.3g%% = %s of memory for open tables\n", BYTES(p->disk_bytes),
+                    100 * costs->storage.index_share, BYTES(p->index_bytes));
+}
+
+static void put_archive(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    mesh_buf_printf(out, "archive    %.0f bases x %s + %.3g days x %s messages x %s = %s\n", p->archive.bases,
+                    BYTES(p->history.copy_bytes), p->archive.log_days, COUNT(in->users * in->messages),
+                    BYTES(costs->storage.archive_bytes), BYTES(p->archive.bytes));
+}
+
+static void put_reads(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    mesh_buf_printf(out,
+                    "disk reads %s visits/s x %g reads x %g replicas x %.0f%% uncached = %s/s, or %s/s per machine\n",
+                    COUNT(p->visit_rate), costs->storage.visit_reads, in->replicas, 100 * p->uncached,
+                    COUNT(p->disk_reads), COUNT(p->disk_reads / p->machines));
 }
 
 static void put_cold(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
     const size_plan local = size_model_plan_without_cold(in, costs);
-    mesh_buf_printf(out, "cold       %s messages older than %g days x %s = %s in cold storage\n", COUNT(p->cold_stored),
-                    in->cold_days, BYTES(p->cold_message_bytes), BYTES(p->cold_bytes));
+    const size_history *h = &p->history;
+    mesh_buf_printf(out, "cold       %s messages older than %g days x %s", COUNT(h->cold), in->cold_days,
+                    BYTES(h->cold_message_bytes));
+    put_term(h->packed, "indexed", h->search_bytes, out);
+    mesh_buf_printf(out, " = %s in cold storage\n", BYTES(h->cold_bytes));
+    mesh_buf_printf(out, "           %s old messages stay in the stores, because their chats are short or slow\n",
+                    COUNT(h->waiting));
     mesh_buf_printf(out,
                     "           saves %.0f of %.0f nodes, %.0f of %.0f machines and %s of disk (see --cold-days 0)\n",
                     local.total.nodes - p->total.nodes, local.total.nodes, local.machines - p->machines, local.machines,
@@ -89,6 +126,8 @@ static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
     mesh_buf_printf(out, "           each uses at most %g%% of %g cores, %s of memory and %s of disk\n",
                     in->utilization, in->machine_cores, BYTES(in->machine_memory_gb * 1e9),
                     BYTES(in->machine_disk_gb * 1e9));
+    mesh_buf_printf(out, "           on %.0f %s, each needs %s of memory (see --machine-memory)\n", p->fewest_machines,
+                    p->fewest_machines > 1 ? "machines" : "machine", BYTES(p->machine_memory_bytes));
 }
 
 static void put_tier(const char *name, const size_tier *t, mesh_buf *out)
@@ -99,11 +138,10 @@ static void put_tier(const char *name, const size_tier *t, mesh_buf *out)
 
 static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out)
 {
-    const double replica_bytes = p->copy_bytes / p->tiers[SIZE_LEADER].nodes;
     const double usable_bytes = in->machine_disk_gb * 1e9 * in->utilization / 100;
-    if (replica_bytes > usable_bytes) {
+    if (p->replica_bytes > usable_bytes) {
         mesh_buf_printf(out, "warning    A replica needs %s of disk, but may use %s of a machine; %s.\n",
-                        BYTES(replica_bytes), BYTES(usable_bytes),
+                        BYTES(p->replica_bytes), BYTES(usable_bytes),
                         in->shards > 0 ? "raise --shards" : "lower --shard-gb");
     }
     if (p->total.nodes > MESH_NODES_MAX) {
@@ -125,16 +163,36 @@ static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out
     }
 }
 
+static void put_ceilings(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    const size_ceilings list = size_ceilings_of(in, costs, p);
+    for (const size_ceiling *c = list.passed; c < list.passed + list.n; c++) {
+        mesh_buf_printf(out, "ceiling    %s", c == list.passed ? "First" : "Then");
+        if (c->day > 0) {
+            mesh_buf_printf(out, ", on day %.0f", c->day);
+        }
+        if (c->replica_bytes > 0) {
+            mesh_buf_printf(out, ", at %s per replica", BYTES(c->replica_bytes));
+        }
+        mesh_buf_printf(out, ": %s.\n           %s\n", c->effect, c->remedy);
+    }
+}
+
 void size_print_text(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
-    put_workload(in, costs, p, out);
-    if (p->cold_stored > 0) {
+    put_workload(in, p, out);
+    put_disk(in, costs, p, out);
+    if (p->history.cold + p->history.waiting > 0) {
         put_cold(in, costs, p, out);
+    }
+    if (in->archive_days > 0) {
+        put_archive(in, costs, p, out);
     }
     if (in->tls) {
         put_tls(&costs->tls, out);
     }
     put_counts(in, p, out);
+    put_reads(in, costs, p, out);
     mesh_buf_printf(out, "\n%-10s %7s %9s %10s %17s\n", "at peak", "nodes", "cores", "memory", "network in+out");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_tier(size_costs_roles[r], &p->tiers[r], out);
@@ -142,6 +200,7 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
     put_tier("total", &p->total, out);
     mesh_buf_printf(out, "\ncosts      %s\n", costs->source);
     put_warnings(in, p, out);
+    put_ceilings(in, costs, p, out);
 }
 
 static void put_json_tier(const char *name, const size_tier *t, mesh_buf *out)
@@ -150,17 +209,34 @@ static void put_json_tier(const char *name, const size_tier *t, mesh_buf *out)
                     name, t->nodes, t->cores, t->memory_bytes, t->network_bytes_s);
 }
 
+static void put_json_ceilings(const size_ceilings *list, mesh_buf *out)
+{
+    mesh_buf_puts(out, ",\"ceilings\":[");
+    for (const size_ceiling *c = list->passed; c < list->passed + list->n; c++) {
+        mesh_buf_printf(out, "%s{\"name\":\"%s\",\"day\":%.0f,\"replica_bytes\":%.0f}", c == list->passed ? "" : ",",
+                        c->name, c->day, c->replica_bytes);
+    }
+    mesh_buf_puts(out, "]");
+}
+
 void size_print_json(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
     mesh_buf_printf(out, "{\"peak_messages_per_s\":%.6g,\"sockets\":%.0f,\"disk_bytes\":%.0f,\"machines\":%.0f",
                     p->peak_rate, p->sockets, p->disk_bytes, p->machines);
     const size_plan local = size_model_plan_without_cold(in, costs);
     mesh_buf_printf(out, ",\"cold_bytes\":%.0f,\"without_cold\":{\"nodes\":%.0f,\"disk_bytes\":%.0f,\"machines\":%.0f}",
-                    p->cold_bytes, local.total.nodes, local.disk_bytes, local.machines);
+                    p->history.cold_bytes, local.total.nodes, local.disk_bytes, local.machines);
     mesh_buf_printf(out, ",\"exceeds_node_limit\":%s", p->total.nodes > MESH_NODES_MAX ? "true" : "false");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_json_tier(size_costs_roles[r], &p->tiers[r], out);
     }
     put_json_tier("total", &p->total, out);
+    mesh_buf_printf(out, ",\"machines_for\":{\"cpu\":%.0f,\"memory\":%.0f,\"disk\":%.0f}", p->for_cores, p->for_memory,
+                    p->for_disk);
+    mesh_buf_printf(out, ",\"fewest_machines\":{\"count\":%.0f,\"memory_bytes_each\":%.0f}", p->fewest_machines,
+                    p->machine_memory_bytes);
+    mesh_buf_printf(out, ",\"disk_reads_per_s\":%.0f,\"archive_bytes\":%.0f", p->disk_reads, p->archive.bytes);
+    const size_ceilings ceilings = size_ceilings_of(in, costs, p);
+    put_json_ceilings(&ceilings, out);
     mesh_buf_puts(out, "}\n");
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "command/size/ceilings.h"
 #include "command/size/options.h"
 #include "command/size/print.h"
 #include "tests/fixtures/test.h"
@@ -16,7 +17,8 @@ static const size_role_costs role = { .points = { { 100, 0.1 }, { 1000, 0.2 } },
                                       .socket_bytes = 1000,
                                       .message_bytes = 100,
                                       .buffer_bytes = 1e8,
-                                      .network_bytes = 500 };
+                                      .network_bytes = 500,
+                                      .cross_shard_factor = 1 };
 
 static size_costs round_costs(void)
 {
@@ -25,6 +27,14 @@ static size_costs round_costs(void)
         .body_bytes = 80,
         .disk_message_bytes = 200,
         .disk_user_bytes = 1000,
+        .storage = { .search_bytes = 10,
+                     .block_bytes = 100,
+                     .hash_bytes = 8,
+                     .cold_bytes = 70,
+                     .cold_body_bytes = 60,
+                     .row_factor = 2,
+                     .visit_reads = 50,
+                     .archive_bytes = 250 },
         .has_tls = true,
         .tls = { .message_cpu_factor = 2, .socket_cpu_factor = 3, .socket_bytes = 9000, .network_bytes = 100 },
     };
@@ -41,12 +51,73 @@ static bool parse(const char *line, size_options *o)
     return size_options_parse(o, argc, argv, &code);
 }
 
+static size_costs built_in_costs(void)
+{
+    size_costs costs;
+    char error[SIZE_ERROR_MAX];
+    assert_true(size_costs_parse(size_costs_default(), &costs, error));
+    return costs;
+}
+
+static size_plan plan_with(const size_costs *costs, const char *line)
+{
+    size_options o;
+    assert_true(parse(line, &o));
+    return size_model_plan(&o.input, costs);
+}
+
 static size_plan plan_for(const char *line)
+{
+    const size_costs costs = round_costs();
+    return plan_with(&costs, line);
+}
+
+static size_ceilings ceilings_for(const char *line)
 {
     size_options o;
     const size_costs costs = round_costs();
     assert_true(parse(line, &o));
-    return size_model_plan(&o.input, &costs);
+    const size_plan p = size_model_plan(&o.input, &costs);
+    return size_ceilings_of(&o.input, &costs, &p);
+}
+
+typedef struct tally {
+    double messages, cold, blocks, packed;
+} tally;
+
+/* Runs a daily pass over one chat's items, of which item i appears on day start + i * gap. Returns the items that are
+ * cold after `days`, and counts their groups. */
+static double run_daily_passes(double items, double start, double gap, double days, const double rule[3], tally *t)
+{
+    const double least = rule[0], full = rule[1], wait_days = rule[2];
+    double cold = 0;
+    for (unsigned day = 35; day <= days; day++) {
+        double old = fmin(items, floor((day - 35 - start) / gap) + 1) - cold;
+        while (old >= full || (old >= least && start + cold * gap + wait_days <= day)) {
+            cold += fmin(old, full);
+            old -= fmin(old, full);
+            t->blocks++;
+        }
+    }
+    return cold;
+}
+
+/* Starts chats of all lengths throughout a long time, and follows each one day by day. */
+static tally simulate_chats(double mean, double chat_days, double days)
+{
+    tally sum = { 0 };
+    for (unsigned i = 0; i < 4000; i++) {
+        const double score = -4 + i * 0.0025, weight = exp(-score * score / 2);
+        const double length = 1 + round((mean - 1) * exp(2 * score - 2)), gap = chat_days / length;
+        const double start = days * fmod(i * 0.618034, 1);
+        tally t = { .messages = fmin(length, floor((days - start) / gap) + 1) };
+        t.cold = run_daily_passes(fmax(0, length - 2), start + gap, gap, days, (double[]){ 16, 128, 90 }, &t);
+        t.packed = 128 * run_daily_passes(floor(length / 128), start + 127 * gap, 128 * gap, days,
+                                          (double[]){ 1, 128, 180 }, &t);
+        sum = (tally){ sum.messages + weight * t.messages, sum.cold + weight * t.cold, sum.blocks + weight * t.blocks,
+                       sum.packed + weight * t.packed };
+    }
+    return sum;
 }
 
 static bool prints(const char *line, const char *expected)
@@ -90,21 +161,77 @@ TEST(each_count_follows_its_tighter_limit)
     assert_near(plan_for("--users 50e6 --days 1 --recipients 2").tiers[SIZE_LEADER].nodes, 78);
 }
 
-TEST(search_index_counts_for_local_and_cold_messages)
+TEST(search_index_counts_until_its_filters_are_packed)
 {
-    const size_plan p = plan_for("--users 1e6 --days 100");
-    assert_near(p.copy_bytes - plan_for("--users 1e6 --days 100 --search-bytes 0").copy_bytes, 4e9 * 13.8);
-    assert_true(prints("--users 1e6 --days 100", "4G indexed x 13.8 B"));
+    const size_history local = plan_for("--users 1e6 --days 100 --chat-messages 1e9 --cold-days 0").history;
+    assert_near(local.indexed, 4e9);
+    assert_near(local.copy_bytes, 4e9 * (200 + 10) + 1e9);
+    assert_true(
+        prints("--users 1e6 --days 100 --chat-messages 1e9 --cold-days 0 --search-bytes 13.8", "4G indexed x 13.8 B"));
+    const size_history h = plan_for("--users 1e6 --days 1825").history;
+    const size_history off = plan_for("--users 1e6 --days 1825 --search-bytes 0").history;
+    assert_true(h.indexed > h.stored * 35 / 1825 && h.indexed < h.stored * 180 / 1825);
+    assert_near(h.copy_bytes - off.copy_bytes, h.indexed * 10 + (h.blocks - off.blocks) * 100);
+    assert_near(h.cold_bytes - off.cold_bytes, h.packed * 10);
 }
 
-TEST(old_messages_leave_only_their_index_on_the_stores)
+TEST(old_messages_leave_only_block_rows_and_hashes_on_the_stores)
 {
-    const size_plan p = plan_for("--users 50e6 --days 1825 --search-bytes 0");
-    assert_near(p.copy_bytes, 2e9 * (35 * 200 + 1790 * SIZE_COLD_INDEX_BYTES) + 50e9);
-    assert_near(p.cold_bytes, 2e9 * 1790 * (SIZE_COLD_MESSAGE_BYTES + 80 - SIZE_COLD_BODY_BYTES));
-    assert_true(prints("--users 50e6 --days 1825 --search-bytes 0", "of 229 machines"));
+#define LONG_CHATS "--users 50e6 --days 1825 --search-bytes 0 --chat-messages 1e9 --chat-days 1"
+    const size_history h = plan_for(LONG_CHATS).history;
+    assert_near(h.cold, 2e9 * 1790);
+    assert_near(h.copy_bytes, h.local * 200 + h.cold * (100.0 / 128 + 0.1 * 8) + 50e9);
+    assert_near(h.cold_bytes, h.cold * (70 + 80 - 60));
+    assert_near(plan_for(LONG_CHATS " --untimed-ids 100").history.copy_bytes - h.copy_bytes, h.cold * 0.9 * 8);
+    assert_true(prints(LONG_CHATS, "of 229 machines"));
     assert_false(prints("--users 50e6 --days 35", "cold"));
     assert_false(parse("--users 1 --cold-days 34", &(size_options){ 0 }));
+}
+
+TEST(short_chats_stay_on_the_stores)
+{
+    size_costs costs = round_costs();
+    costs.storage.chat_bytes = 900;
+    const size_history h = plan_with(&costs, "--users 1e6 --days 1000 --chat-messages 1").history;
+    assert_near(h.copy_bytes, 4e10 * (200 + 900) + 1e9);
+    assert_near(h.waiting, 4e7 * 965);
+    assert_true(prints("--users 1e6 --days 1000 --chat-messages 1", "38.6G old messages stay in the stores"));
+}
+
+TEST(history_matches_a_simulation_of_the_daily_pass)
+{
+    static const double chats[][2] = { { 540, 90 }, { 39, 90 }, { 540, 1 }, { 39, 1 } };
+    for (size_t i = 0; i < sizeof chats / sizeof *chats; i++) {
+        char line[128];
+        snprintf(line, sizeof line, "--users 1 --days 1825 --chat-messages %g --chat-days %g", chats[i][0],
+                 chats[i][1]);
+        const size_history h = plan_for(line).history;
+        const tally t = simulate_chats(chats[i][0], chats[i][1], 1825);
+        const double scale = h.stored / t.messages;
+        assert_true(fabs(scale * (t.messages - t.cold) / h.local - 1) < 0.05);
+        assert_true(fabs(scale * t.blocks / h.blocks - 1) < 0.05);
+        assert_true(fabs(scale * t.packed / h.packed - 1) < 0.05);
+    }
+}
+
+TEST(five_years_of_50_million_users_fit_on_the_disks_of_12_machines)
+{
+    const size_costs costs = built_in_costs();
+    const size_plan p = plan_with(&costs, "--users 50e6 --days 1825");
+    assert_true(p.for_disk <= 12);
+    assert_true(p.total.memory_bytes > p.disk_bytes / 30);
+}
+
+TEST(messages_across_shards_cost_more)
+{
+    size_costs costs = round_costs();
+    costs.roles[SIZE_LEADER].cross_shard_factor = 2;
+    const size_tier one = plan_with(&costs, "--users 4 --rate 2000 --shards 1").tiers[SIZE_LEADER];
+    const size_tier four = plan_with(&costs, "--users 4 --rate 8000 --shards 4 --routers 2").tiers[SIZE_LEADER];
+    assert_near(one.network_bytes_s, 2000 * 500.0);
+    assert_near(four.network_bytes_s, 1.75 * 8000 * 500);
+    assert_near(four.cores, 4 * (1.75 * 0.4 + 4 * 0.001));
+    assert_near(four.for_cpu, 5); /* 8,000 x 1.8 messages a second, at 3,000 each */
 }
 
 TEST(every_follower_has_the_whole_load_of_its_shard)
@@ -116,9 +243,74 @@ TEST(every_follower_has_the_whole_load_of_its_shard)
     assert_near(t->network_bytes_s, 8 * 1000 * 500.0);
 }
 
-TEST(memory_stops_growing_when_the_buffers_are_full)
+TEST(buffers_stop_growing_when_they_are_full)
 {
-    assert_near(plan_for("--users 4 --stored 1e9 --shards 1").tiers[SIZE_LEADER].memory_bytes, 1e6 + 1000 + 1e8);
+    const size_plan small = plan_for("--users 4 --stored 2e6 --shards 1");
+    const size_plan large = plan_for("--users 4 --stored 1e9 --shards 1");
+    assert_near(small.tiers[SIZE_LEADER].memory_bytes, 1e6 + 1000 + 1e8);
+    assert_near(large.tiers[SIZE_LEADER].memory_bytes, 1e6 + 1000 + 1e8 + 2 * (256 - 64) * SIZE_MIB);
+}
+
+TEST(memory_includes_the_indexes_of_all_tables)
+{
+    const char *line = "--users 1e6 --days 1825 --cold-days 0 --search-bytes 0";
+    size_costs costs = round_costs();
+    costs.storage.index_share = 0.05;
+    const size_plan p = plan_with(&costs, line), without = plan_for(line);
+    assert_near(p.tiers[SIZE_LEADER].memory_bytes - without.tiers[SIZE_LEADER].memory_bytes, 0.05 * 14.601e12);
+    assert_near(p.total.memory_bytes - without.total.memory_bytes, 3 * 0.05 * 14.601e12);
+    assert_near(p.machines, 29);
+    assert_near(p.fewest_machines, 5);
+    assert_near(p.machine_memory_bytes, p.total.memory_bytes / 5 / 0.6);
+}
+
+TEST(visits_read_the_disk_once_the_data_outgrows_the_memory)
+{
+    assert_true(plan_for("--users 1e4").disk_reads <= 0);
+    const size_plan p = plan_for("--users 864000 --visits 4 --cold-days 0");
+    assert_near(p.visit_rate, 200);
+    assert_near(p.uncached, 1 - (3 * 128e9 - p.total.memory_bytes) / p.disk_bytes);
+    assert_near(p.disk_reads, 200 * 50 * 3 * p.uncached);
+}
+
+TEST(archive_holds_the_bases_and_the_log_of_its_window)
+{
+    const size_plan p = plan_for("--users 1e6 --cold-days 0");
+    assert_near(p.archive.bytes, 4 * p.history.copy_bytes + 22 * 4e7 * 250);
+    /* The log outgrows this history of 2.5 days within 2.1 days. */
+    assert_near(plan_for("--users 1e6 --days 2.5 --search-bytes 0").archive.bases, 9);
+    assert_false(prints("--users 1e6 --archive-days 0", "archive"));
+}
+
+TEST(ceilings_are_listed_in_the_order_in_which_they_are_passed)
+{
+    /* One shard grows by 0.8 GB a day. */
+#define GROWING "--users 1e5 --cold-days 0 --search-bytes 0 --machine-memory 32 --days "
+    assert_int_equal(ceilings_for(GROWING "201").n, 0);
+    const size_ceilings list = ceilings_for(GROWING "1000");
+    assert_int_equal(list.n, 3);
+    assert_string_equal(list.passed[0].name, "archive_base");
+    assert_near(list.passed[0].day, 202); /* 150 GiB */
+    assert_string_equal(list.passed[1].name, "open_tables");
+    assert_near(list.passed[1].day, 230); /* indexes of 8 GB */
+    assert_string_equal(list.passed[1].remedy, "Set store.max_open_files to at least 23845.");
+    assert_string_equal(list.passed[2].name, "purge");
+    assert_near(list.passed[2].day, 403); /* 300 GiB */
+    assert_true(prints(GROWING "1000 --archive-days 0", "First, on day 230, at 184 GB per replica: reads must reopen"));
+    assert_true(prints(GROWING "3000 --shards 1", "keeps at most 50000 of its 71529 tables open"));
+    assert_true(prints("--users 1 --stored 1e9", "First, at 161 GB per replica"));
+    assert_string_equal(ceilings_for("--users 50e6 --cold-days 0 --days 1825").passed[0].name, "nodes");
+}
+
+TEST(verification_of_cold_storage_has_a_ceiling)
+{
+    /* From day 35, cold storage grows by 180 GB a day. A shard verifies 256 GiB on each of 30 days. */
+    const size_ceilings list = ceilings_for(LONG_CHATS " --shards 20");
+    const size_ceiling *last = &list.passed[list.n - 1];
+    assert_string_equal(last->name, "cold_verification");
+    assert_near(last->day, 35 + 917);
+    assert_string_equal(last->remedy, "Set cold.verify_days to at least 59.");
+    assert_false(prints(LONG_CHATS " --shards 40", "verif"));
 }
 
 TEST(tls_adds_to_the_costs_of_edges_only)
@@ -159,9 +351,24 @@ TEST(costs_file_without_tls_is_valid)
     assert_true(size_costs_parse(json, &costs, error) && !costs.has_tls);
 }
 
+TEST(costs_file_of_an_earlier_release_is_valid)
+{
+    char text[8192], error[SIZE_ERROR_MAX];
+    size_costs costs = { 0 };
+    snprintf(text, sizeof text, "%s", (const char *)size_costs_default().data);
+    strstr(text, "\"storage\"")[1] = 'x';
+    for (char *key; (key = strstr(text, "cross_shard_factor")) != NULL;) {
+        key[0] = 'x';
+    }
+    assert_true(size_costs_parse((mesh_slice){ (const uint8_t *)text, strlen(text) }, &costs, error));
+    assert_near(costs.storage.index_share, built_in_costs().storage.index_share);
+    assert_near(costs.roles[SIZE_LEADER].cross_shard_factor, 1);
+}
+
 TEST(longer_bodies_need_more_disk)
 {
-    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1").disk_bytes, 1000 * 313.8 + 1000);
+    assert_near(plan_for("--users 1 --stored 1000 --size 180 --replicas 1 --search-bytes 0").disk_bytes,
+                1000 * 300 + 1000);
 }
 
 TEST(small_replicated_cluster_survives_the_loss_of_a_machine)

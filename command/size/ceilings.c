@@ -1,0 +1,122 @@
+#include "command/size/ceilings.h"
+
+#include <assert.h>
+#include <math.h>
+#include <stdio.h>
+
+#include "mesh/conf/conf.h"
+
+/* The defaults of store.forget_s, store.forget_mib_s and store.copy_mib_s. */
+#define FORGET_S 21600.0
+#define FORGET_BYTES_S (64 * SIZE_MIB)
+#define COPY_BYTES_S (64 * SIZE_MIB)
+
+#define PURGE_PERIODS 4.5 /* a purge writes 1.5 times the tables, in a third of store.forget_s */
+/* At half of the size that the purge allows, its pauses leave an archive base half of store.forget_s. */
+#define BASE_PERIODS 2.0
+
+#define VERIFY_DAYS 30                             /* the default of cold.verify_days */
+#define VERIFY_DAILY_BYTES (256 * 1024 * SIZE_MIB) /* per shard */
+
+/* The limit that a store derives from store.max_open_files = 0 (store/kv/kv_disk.c). */
+#define TABLE_BYTES (32 * SIZE_MIB)
+#define TABLE_BYTES_PER_MEMORY_BYTE (23.0 / 4)
+#define TABLES_MIN 256
+#define TABLES_MAX 50000
+
+static size_ceiling open_tables(const size_input *in, const size_plan *p)
+{
+    const double stores = ceil(p->tiers[SIZE_LEADER].nodes * in->replicas / p->machines);
+    const double derived = floor(in->machine_memory_gb * 1e9 / stores * TABLE_BYTES_PER_MEMORY_BYTE / TABLE_BYTES);
+    const double needed = ceil(p->replica_bytes / TABLE_BYTES);
+    size_ceiling c = { .name = "open_tables",
+                       .effect = "reads must reopen table files",
+                       .replica_bytes = fmin(fmax(derived, TABLES_MIN), TABLES_MAX) * TABLE_BYTES };
+    if (needed > TABLES_MAX) {
+        (void)snprintf(c.remedy, sizeof c.remedy, "A store keeps at most %d of its %.0f tables open; use more shards.",
+                       TABLES_MAX, needed);
+    } else {
+        (void)snprintf(c.remedy, sizeof c.remedy, "Set store.max_open_files to at least %.0f.", needed);
+    }
+    return c;
+}
+
+/* Returns the ceiling of a job that needs `s_per_byte` of store.forget_s for each byte of a replica. */
+static size_ceiling purge_period(const char *name, const char *effect, double s_per_byte, const size_plan *p)
+{
+    size_ceiling c = { .name = name, .effect = effect, .replica_bytes = FORGET_S / s_per_byte };
+    (void)snprintf(c.remedy, sizeof c.remedy, "Set store.forget_s to at least %.0f.",
+                   ceil(p->replica_bytes * s_per_byte));
+    return c;
+}
+
+/* Returns the first day on which the history has more than `copy_bytes` in one copy of the stores, or
+ * more than `cold_bytes` in cold storage. That must be so on the last day. */
+static double first_day_above(const size_input *in, const size_costs *costs, double copy_bytes, double cold_bytes)
+{
+    size_input then = *in;
+    double below = -1, above = ceil(in->days);
+    while (above - below > 1) {
+        then.days = floor((below + above) / 2);
+        const size_history h = size_history_of(&then, costs);
+        if (h.copy_bytes > copy_bytes || h.cold_bytes > cold_bytes) {
+            above = then.days;
+        } else {
+            below = then.days;
+        }
+    }
+    return above;
+}
+
+static size_ceiling cold_verification(const size_input *in, const size_costs *costs, const size_plan *p)
+{
+    const double shards = p->tiers[SIZE_LEADER].nodes;
+    const double days = p->history.cold_bytes / shards / VERIFY_DAILY_BYTES;
+    size_ceiling c = { .name = "cold_verification",
+                       .effect = "the verification of cold storage is late",
+                       .replica_bytes = INFINITY };
+    if (days > VERIFY_DAYS) {
+        size_input then = *in;
+        /* The middle of that day, so that its end is the first one beyond the ceiling. */
+        then.days = first_day_above(in, costs, INFINITY, shards * VERIFY_DAYS * VERIFY_DAILY_BYTES) - 0.5;
+        c.replica_bytes = size_history_of(&then, costs).copy_bytes / shards;
+        (void)snprintf(c.remedy, sizeof c.remedy, "Set cold.verify_days to at least %.0f.", ceil(days));
+    }
+    return c;
+}
+
+static void add_if_passed(size_ceilings *list, const size_plan *p, size_ceiling c)
+{
+    if (p->replica_bytes <= c.replica_bytes) {
+        return;
+    }
+    assert(list->n < SIZE_CEILINGS_MAX);
+    size_t at = list->n++;
+    for (; at > 0 && list->passed[at - 1].replica_bytes > c.replica_bytes; at--) {
+        list->passed[at] = list->passed[at - 1];
+    }
+    list->passed[at] = c;
+}
+
+size_ceilings size_ceilings_of(const size_input *in, const size_costs *costs, const size_plan *p)
+{
+    const double purge_s_per_byte = PURGE_PERIODS / FORGET_BYTES_S;
+    size_ceilings list = { 0 };
+    if (p->total.nodes > MESH_NODES_MAX) {
+        add_if_passed(&list, p,
+                      (size_ceiling){ .name = "nodes",
+                                      .effect = "the cluster has too many nodes",
+                                      .remedy = "Use fewer and larger nodes, or several clusters." });
+    }
+    add_if_passed(&list, p, open_tables(in, p));
+    add_if_passed(&list, p, purge_period("purge", "deleted text can stay on disk too long", purge_s_per_byte, p));
+    add_if_passed(&list, p, cold_verification(in, costs, p));
+    if (in->archive_days > 0) {
+        const double s_per_byte = BASE_PERIODS * fmax(purge_s_per_byte, costs->storage.row_factor / COPY_BYTES_S);
+        add_if_passed(&list, p, purge_period("archive_base", "a purge can abort an archive base", s_per_byte, p));
+    }
+    for (size_ceiling *c = list.passed; c < list.passed + list.n; c++) {
+        c->day = first_day_above(in, costs, c->replica_bytes * p->tiers[SIZE_LEADER].nodes, INFINITY);
+    }
+    return list;
+}
