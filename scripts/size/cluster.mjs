@@ -1,6 +1,6 @@
 // Runs `parley load` against a new cluster with one process per node, and measures what each role uses.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { environment, freePort, now, parley, run, sleep, tempDir, until } from '../../tests/lib/cluster.mjs';
@@ -18,9 +18,9 @@ export class Overloaded extends Error {}
 /**
  * @typedef {{edges: number, routers: number, shards: number, replicas: number}} Shape
  * @typedef {Shape & {users: number, rate: number, seconds: number, heartbeatMs?: number, idle?: boolean,
- *   network?: boolean, tls?: boolean, startAt?: number}} Trial
+ *   network?: boolean, disk?: boolean, tls?: boolean, startAt?: number}} Trial
  *   With a rate of 0 the users only stay connected. `idle` also measures the cluster before the users connect.
- *   Without `network`, the traffic is reported as 0. `startAt` is the Unix time at which the users begin to send.
+ *   Without `network` and `disk`, these are reported as 0. `startAt` is the Unix time at which the users begin to send.
  * @typedef {{name: string, role: string, shard: string, child: any}} ClusterNode
  * @typedef {{cores: number, memory: number, network: number}} Usage Memory is in bytes, network in bytes per second.
  */
@@ -198,15 +198,14 @@ export async function runTrial(trial) {
   if (cause) throw new Overloaded(`the host is too busy for ${users} users and ${rate} messages/s: ${cause}`);
 
   const backup = join(data, 'backup');
-  if (rate > 0) command('backup', '--data', data, '--to', backup);
+  if (trial.disk) command('backup', '--data', data, '--to', backup);
   await kill(nodes);
-  const disk = existsSync(backup) ? await retainedBytes(trial, backup) : 0;
+  const disk = trial.disk ? await retainedBytes(trial, backup) : 0;
   rmSync(data, { recursive: true });
-  const { acknowledged: messages, body_bytes: bodyBytes } = result.counts;
-  console.error(
-    `${users} users, ${rate} messages/s: ${ROLES.map((r) => `${r} ${usage[r].cores.toFixed(3)}`).join(', ')} cores`,
-  );
-  return { ...trial, empty, usage, messages, bodyBytes, disk };
+  const latencyMs = result.latency.delivery?.p99_ms ?? 0;
+  const cores = ROLES.map((role) => `${role} ${usage[role].cores.toFixed(3)}`).join(', ');
+  console.error(`${users} users, ${rate} messages/s: ${cores} cores; p99 ${latencyMs} ms`);
+  return { ...trial, empty, usage, latencyMs, messages: result.counts.acknowledged, disk };
 }
 
 /** @type {(data: string) => boolean} */

@@ -1,24 +1,26 @@
 // Produces the unit costs of `parley size` and the figures in docs/operations/capacity-planning.md.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { parley } from '../../tests/lib/cluster.mjs';
+import { generateBlocks, PAGE, pageWith } from '../generate/capacity.mjs';
 import { command } from './cluster.mjs';
-import { costsTable, measureCosts } from './costs.mjs';
-import { measureTls, tlsTable } from './tls.mjs';
+import { measureNodes } from './costs.mjs';
+import { measureStorage } from './storage.mjs';
+import { measureTls } from './tls.mjs';
 import { validate } from './validate.mjs';
 
-const USAGE = `usage: PARLEY=BINARY node scripts/size/run.mjs measure | tls | validate | plan | simulate PROGRAM [options]
-  measure       measure the unit costs and write them to the costs file
-  tls           measure only the costs of TLS again, and replace them in the costs file
-  validate      compare the predictions with three real clusters
-  plan          print the plans for 50 million daily users
-  simulate      run the program built from tests/capacity
-  --costs FILE  the costs file (default: build/costs.json, or the built-in file with --update)
-  --scale N     multiply the message rates, for a slower or faster host (default: 1)
-  --update      write the results to the capacity planning page`;
-const inTree = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-const PAGE = inTree('docs/operations/capacity-planning.md');
+const USAGE = `usage: PARLEY=BINARY node scripts/size/run.mjs ACTION [options]
+  measure           measure the unit costs and write them to the costs file
+  nodes             measure only the CPU, memory and network costs of the nodes
+  storage           measure only the costs on disk and in cold storage
+  tls               measure only the costs of TLS
+  validate          compare the predictions with three real clusters
+  plan              print the unit costs, and the plans for 50 million daily users
+  simulate PROGRAM  run the program built from tests/capacity
+  --costs FILE      the costs file (default: build/costs.json, or the built-in file with --update)
+  --scale N         multiply the message rates, for a slower or faster host (default: 1)
+  --update          write the results to the capacity planning page`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -29,71 +31,43 @@ const { values, positionals } = parseArgs({
     help: { type: 'boolean' },
   },
 });
-const costs = values.costs ?? inTree(values.update ? 'command/size/costs.json' : 'build/costs.json');
+const costs = values.costs ?? (values.update ? 'command/size/costs.json' : 'build/costs.json');
 const scale = Number(values.scale ?? 1);
 
 /**
- * Prints the text. With --update, the text also replaces the named block of the page.
- * @param {string} name
- * @param {string} text
+ * Prints blocks of the page. With --update, it also replaces them there.
+ * @param {Record<string, string>} blocks
  */
-function publish(name, text) {
-  console.log(`${text}\n`);
-  if (!values.update) return;
-  const page = readFileSync(PAGE, 'utf8');
-  const block = new RegExp(`(?<=<!-- begin ${name} -->\n).*?(?=<!-- end ${name} -->)`, 's');
-  if (!block.test(page)) throw new Error(`${PAGE} has no block named ${name}`);
-  writeFileSync(
-    PAGE,
-    page.replace(block, () => `\n${text}\n\n`),
-  );
+function publish(blocks) {
+  console.log(Object.values(blocks).join('\n\n'));
+  if (values.update) writeFileSync(PAGE, pageWith(blocks));
 }
 
-function plan() {
-  const size = (words) => command('size', '--costs', costs, ...words.split(' '));
-  const example = '--users 50e6 --days 1825';
-  publish('plan', `$ parley size ${example}\n${size(example).trimEnd()}`.replace(/^(?=.)/gm, '    '));
-  const variants = [
-    '--days 30',
-    '--days 30 --tls',
-    '--days 365',
-    '--days 1825 --cold-days 0',
-    '--days 30 --recipients 3',
-    '--days 30 --edge-sockets 500000',
-  ];
-  const rows = variants.map((words) => {
-    const {
-      edge,
-      router,
-      leader,
-      total,
-      disk_bytes: disk,
-      machines,
-    } = JSON.parse(size(`--users 50e6 ${words} --json`));
-    const cells = [edge.nodes, router.nodes, leader.nodes, total.nodes, total.cores, disk / 1e12, machines];
-    return `| \`${words}\` | ${cells.map(Math.round).join(' | ')} |`;
-  });
-  const head = '| Options | Edges | Routers | Shards | Nodes | Cores | Disk (TB) | Machines |';
-  publish('variants', [head, `${'|---'.repeat(8)}|`, ...rows].join('\n'));
+const plan = () => publish(generateBlocks(parley, costs));
+
+/**
+ * Writes the results of the measurements to the costs file. All other costs keep their values.
+ * @param {Array<(scale: number) => Promise<any>>} measurements
+ */
+async function measure(...measurements) {
+  const builtIn = JSON.parse(command('size', '--print-costs'));
+  let file = { ...builtIn, ...(existsSync(costs) && JSON.parse(readFileSync(costs, 'utf8'))) };
+  for (const measurement of measurements) {
+    const measured = await measurement(scale);
+    file = { ...file, ...measured, storage: { ...file.storage, ...measured.storage } };
+    writeFileSync(costs, `${JSON.stringify(file, null, 2)}\n`);
+  }
+  plan();
 }
 
 const actions = {
-  async measure() {
-    const measured = await measureCosts(scale);
-    writeFileSync(costs, `${JSON.stringify(measured, null, 2)}\n`);
-    publish('costs', costsTable(measured));
-    await actions.tls();
-  },
-  async tls() {
-    const others = JSON.parse(existsSync(costs) ? readFileSync(costs, 'utf8') : command('size', '--print-costs'));
-    const tls = await measureTls(scale);
-    writeFileSync(costs, `${JSON.stringify({ ...others, tls }, null, 2)}\n`);
-    publish('tls', tlsTable(tls));
-    plan();
-  },
-  validate: async () => publish('validation', await validate(costs, scale)),
+  measure: () => measure(measureNodes, measureStorage, measureTls),
+  nodes: () => measure(measureNodes),
+  storage: () => measure(measureStorage),
+  tls: () => measure(measureTls),
+  validate: async () => publish({ validation: await validate(costs, scale) }),
   plan,
-  simulate: () => publish('simulation', execFileSync(positionals[1], { encoding: 'utf8' }).trimEnd()),
+  simulate: () => publish({ simulation: execFileSync(positionals[1], { encoding: 'utf8' }).trimEnd() }),
 };
 const [action] = positionals;
 if (

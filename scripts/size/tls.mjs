@@ -25,19 +25,11 @@ export async function measureTls(scale) {
     idle.map(({ usage, empty }) => usage.edge[key] - empty.edge[key]),
   );
   return {
-    message_cpu_factor: rounded(tls.cores / plain.cores),
-    socket_cpu_factor: rounded(cores[0] / cores[1]),
-    socket_bytes: rounded((memory[0] - memory[1]) / IDLE.users),
-    network_bytes: rounded((tls.network - plain.network) / rate),
+    tls: {
+      message_cpu_factor: rounded(tls.cores / plain.cores),
+      socket_cpu_factor: rounded(cores[0] / cores[1]),
+      socket_bytes: rounded((memory[0] - memory[1]) / IDLE.users),
+      network_bytes: rounded((tls.network - plain.network) / rate),
+    },
   };
 }
-
-/** @type {(tls: any) => string} Returns the costs as a Markdown table. */
-export const tlsTable = (tls) =>
-  [
-    '| Cost at an edge | With TLS |\n|---|---|',
-    `| CPU per message | ${tls.message_cpu_factor} times as much |`,
-    `| CPU per idle socket | ${tls.socket_cpu_factor} times as much |`,
-    `| Memory per socket | ${(tls.socket_bytes / 1000).toFixed(1)} kB more |`,
-    `| Network per message, in and out | ${Math.round(tls.network_bytes)} B more |`,
-  ].join('\n');

@@ -27,9 +27,11 @@ export async function validate(costs, scale) {
   for (const trial of TRIALS) {
     const { edges, routers, shards, replicas, users } = trial;
     const rate = Math.ceil(trial.rate * scale);
-    const options = flags({ costs, ...shapeOf(trial), users, online: 100, rate, stored: rate * SECONDS });
+    const stored = rate * SECONDS;
+    const history = { stored, 'chat-messages': Math.max(1, stored / (users / 2)), 'untimed-ids': 100 };
+    const options = flags({ costs, ...shapeOf(trial), users, online: 100, rate, ...history });
     const plan = JSON.parse(command('size', ...options, '--json'));
-    const { usage, disk } = await runTrial({ ...trial, rate, seconds: SECONDS });
+    const { usage, disk } = await runTrial({ ...trial, rate, seconds: SECONDS, disk: true });
     const total = (key) => sum(ROLES.map((role) => usage[role][key]));
     const cells = [
       cell(plan.total.cores, total('cores'), 2),

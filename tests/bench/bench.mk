@@ -73,11 +73,13 @@ $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libpa
 
 # Produce the figures of docs/operations/capacity-planning.md. SIZE_ARGS=--update also writes them to that page, and
 # makes the measured costs the defaults of `parley size`.
-size-measure size-tls size-validate: size-%: $(B)/parley
+size-measure size-nodes size-storage size-tls size-validate: size-%: $(B)/parley
+	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node scripts/size/run.mjs $* $(SIZE_ARGS)
 
 size-simulate: $(B)/tests/capacity/capacity
+	scripts/npm-install.sh tests/http
 	node scripts/size/run.mjs simulate $< $(SIZE_ARGS)
 
-.PHONY: size-measure size-tls size-validate size-simulate
+.PHONY: size-measure size-nodes size-storage size-tls size-validate size-simulate
 .PHONY: bench bench-archive bench-cold bench-compare bench-growth bench-main bench-network bench-peers bench-stream build-bench

@@ -1,8 +1,9 @@
-// Checks that the generated settings and command references match the binary.
+// Checks that the generated settings and command references, and the capacity plans, match the binary.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { generateBlocks, PAGE, pageWith } from '../../scripts/generate/capacity.mjs';
 import { generateDocs } from '../../scripts/generate/docs.mjs';
 import { parley } from '../lib/cluster.mjs';
 
@@ -11,6 +12,14 @@ const pages = generateDocs(parley);
 test('the settings and command references are up to date', () => {
   for (const [path, text] of pages)
     assert.equal(readFileSync(path, 'utf8'), text, `${path} is out of date; run make generate`);
+});
+
+test('the capacity plans and unit costs are up to date', () => {
+  assert.equal(
+    readFileSync(PAGE, 'utf8'),
+    pageWith(generateBlocks(parley)),
+    `${PAGE} is out of date; run make generate`,
+  );
 });
 
 test('the settings reference has a described row for every setting', () => {
