@@ -18,6 +18,13 @@
 #define VERIFY_DAYS 30                             /* the default of cold.verify_days */
 #define VERIFY_DAILY_BYTES (256 * 1024 * SIZE_MIB) /* per shard */
 
+/* How the daily pass of cold storage counts its work (store/cold/). */
+#define PASS_RATE 4000.0    /* the default of cold.pass_rate */
+#define PASS_SCAN_ROWS 7    /* adjacent rows of chats or blocks that count as one */
+#define PASS_ALL_DAYS 7     /* it reads the waiting messages of all chats once in this many days */
+#define PASS_ROW_BYTES 4096 /* verifying this much counts as one row */
+#define DAY_S 86400
+
 /* The limit that a store derives from store.max_open_files = 0 (store/kv/kv_disk.c). */
 #define TABLE_BYTES (32 * SIZE_MIB)
 #define TABLE_BYTES_PER_MEMORY_BYTE (23.0 / 4)
@@ -50,16 +57,40 @@ static size_ceiling purge_period(const char *name, const char *effect, double s_
     return c;
 }
 
-/* Returns the first day on which the history has more than `copy_bytes` in one copy of the stores, or
- * more than `cold_bytes` in cold storage. That must be so on the last day. */
-static double first_day_above(const size_input *in, const size_costs *costs, double copy_bytes, double cold_bytes)
+typedef double measure(const size_input *in, const size_history *h); /* something that grows with the history */
+
+static double copy_bytes(const size_input *in, const size_history *h)
+{
+    (void)in;
+    return h->copy_bytes;
+}
+
+static double cold_bytes(const size_input *in, const size_history *h)
+{
+    (void)in;
+    return h->cold_bytes;
+}
+
+/* Returns the rows that the daily passes of all shards count on the last day. */
+static double pass_rows(const size_input *in, const size_history *h)
+{
+    if (h->cold == 0) {
+        return 0;
+    }
+    const double scans = (h->chats + h->blocks) / PASS_SCAN_ROWS, weekly = (2 * h->chats + h->waiting) / PASS_ALL_DAYS;
+    const double offloads = 2 * in->users * in->messages; /* a message is read, and later committed */
+    return scans + weekly + offloads + (h->blocks + h->cold_bytes / PASS_ROW_BYTES) / VERIFY_DAYS;
+}
+
+/* Returns the first day on which the measure exceeds the limit. That must be so on the last day. */
+static double first_day_above(const size_input *in, const size_costs *costs, measure *measured, double limit)
 {
     size_input then = *in;
     double below = -1, above = ceil(in->days);
     while (above - below > 1) {
         then.days = floor((below + above) / 2);
         const size_history h = size_history_of(&then, costs);
-        if (h.copy_bytes > copy_bytes || h.cold_bytes > cold_bytes) {
+        if (measured(&then, &h) > limit) {
             above = then.days;
         } else {
             below = then.days;
@@ -68,20 +99,37 @@ static double first_day_above(const size_input *in, const size_costs *costs, dou
     return above;
 }
 
-static size_ceiling cold_verification(const size_input *in, const size_costs *costs, const size_plan *p)
+/* Returns the size of a replica when the measure exceeds `limit` per shard, or INFINITY if it never does. */
+static double replica_bytes_at(const size_input *in, const size_costs *costs, const size_plan *p, measure *measured,
+                               double limit)
 {
     const double shards = p->tiers[SIZE_LEADER].nodes;
-    const double days = p->history.cold_bytes / shards / VERIFY_DAILY_BYTES;
+    if (measured(in, &p->history) <= shards * limit) {
+        return INFINITY;
+    }
+    size_input then = *in;
+    /* The middle of that day, so that its end is the first one beyond the ceiling. */
+    then.days = first_day_above(in, costs, measured, shards * limit) - 0.5;
+    return size_history_of(&then, costs).copy_bytes / shards;
+}
+
+static size_ceiling cold_verification(const size_input *in, const size_costs *costs, const size_plan *p)
+{
     size_ceiling c = { .name = "cold_verification",
                        .effect = "the verification of cold storage is late",
-                       .replica_bytes = INFINITY };
-    if (days > VERIFY_DAYS) {
-        size_input then = *in;
-        /* The middle of that day, so that its end is the first one beyond the ceiling. */
-        then.days = first_day_above(in, costs, INFINITY, shards * VERIFY_DAYS * VERIFY_DAILY_BYTES) - 0.5;
-        c.replica_bytes = size_history_of(&then, costs).copy_bytes / shards;
-        (void)snprintf(c.remedy, sizeof c.remedy, "Set cold.verify_days to at least %.0f.", ceil(days));
-    }
+                       .replica_bytes = replica_bytes_at(in, costs, p, cold_bytes, VERIFY_DAYS * VERIFY_DAILY_BYTES) };
+    (void)snprintf(c.remedy, sizeof c.remedy, "Set cold.verify_days to at least %.0f.",
+                   ceil(p->history.cold_bytes / p->tiers[SIZE_LEADER].nodes / VERIFY_DAILY_BYTES));
+    return c;
+}
+
+static size_ceiling cold_pass(const size_input *in, const size_costs *costs, const size_plan *p)
+{
+    size_ceiling c = { .name = "cold_pass",
+                       .effect = "the daily pass of cold storage takes over a day",
+                       .replica_bytes = replica_bytes_at(in, costs, p, pass_rows, PASS_RATE * DAY_S) };
+    (void)snprintf(c.remedy, sizeof c.remedy, "Set cold.pass_rate to at least %.0f.",
+                   ceil(pass_rows(in, &p->history) / p->tiers[SIZE_LEADER].nodes / DAY_S));
     return c;
 }
 
@@ -110,13 +158,14 @@ size_ceilings size_ceilings_of(const size_input *in, const size_costs *costs, co
     }
     add_if_passed(&list, p, open_tables(in, p));
     add_if_passed(&list, p, purge_period("purge", "deleted text can stay on disk too long", purge_s_per_byte, p));
+    add_if_passed(&list, p, cold_pass(in, costs, p));
     add_if_passed(&list, p, cold_verification(in, costs, p));
     if (in->archive_days > 0) {
         const double s_per_byte = BASE_PERIODS * fmax(purge_s_per_byte, costs->storage.row_factor / COPY_BYTES_S);
         add_if_passed(&list, p, purge_period("archive_base", "a purge can abort an archive base", s_per_byte, p));
     }
     for (size_ceiling *c = list.passed; c < list.passed + list.n; c++) {
-        c->day = first_day_above(in, costs, c->replica_bytes * p->tiers[SIZE_LEADER].nodes, INFINITY);
+        c->day = first_day_above(in, costs, copy_bytes, c->replica_bytes * p->tiers[SIZE_LEADER].nodes);
     }
     return list;
 }

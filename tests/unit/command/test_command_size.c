@@ -313,6 +313,13 @@ TEST(verification_of_cold_storage_has_a_ceiling)
     assert_false(prints(LONG_CHATS " --shards 40", "verif"));
 }
 
+TEST(cold_pass_keeps_its_period_for_a_million_users_and_names_its_setting_beyond)
+{
+    assert_false(prints("--users 1e6 --days 1825 --shards 3", "cold.pass_rate"));
+    assert_true(prints("--users 5e6 --days 1825 --shards 3", "Set cold.pass_rate to at least"));
+    assert_false(prints("--users 5e6 --days 1825 --shards 3 --cold-days 0", "cold.pass_rate"));
+}
+
 TEST(tls_adds_to_the_costs_of_edges_only)
 {
     size_options o;
