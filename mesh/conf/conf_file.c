@@ -352,8 +352,8 @@ static mesh_err load_tree(load *l, zconfig_t *root)
         if (zconfig_value(section)[0] != '\0') {
             return reject(l, "%s: %s: a section cannot have a value", l->path, name);
         }
-        /* Scripts append `media` to a new config, which did not have that section before release 1.2. */
-        if (is_duplicate(first, section) && !streq(name, "media")) {
+        /* Scripts append these to a new config, which lacked `media` before release 1.2, and `store` in 1.2. */
+        if (is_duplicate(first, section) && !streq(name, "media") && !streq(name, "store")) {
             return reject(l, "%s: section %s given twice", l->path, name);
         }
         mesh_err (*load_item)(load *, zconfig_t *) = streq(name, "hook")     ? load_hook

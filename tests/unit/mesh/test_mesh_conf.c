@@ -230,6 +230,7 @@ TEST(unknown_and_duplicate_keys_are_rejected)
     assert_rejected(KEY "edge\n    port = 80\n    port = 81\n", "edge.port: given twice");
     assert_rejected(KEY "edge\n    port = 80\nedge\n    rate = 81\n", "section edge given twice");
     assert_rejected(KEY "media\n    max_mib = 1\nmedia\n    max_mib = 2\n", "media.max_mib: given twice");
+    assert_rejected(KEY "store\n    keep_days = 1\nstore\n    keep_days = 2\n", "store.keep_days: given twice");
     assert_rejected(KEY "edge = 5\n", "edge: a section cannot have a value");
     assert_rejected(KEY "edge\n    port = 80\n        deep = 1\n",
                     "edge.port: a setting cannot have indented lines below it");
