@@ -10,16 +10,24 @@
 
 #include "command/node/account.h"
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/file.h"
 #include "mesh/permission.h"
 #include "mesh/utf8.h"
 #include "store/cold_io/cold_dir.h"
 #include "store/cold_io/cold_s3.h"
 
+#define RETRY_MS 250
+#define RETRY_MAX_MS 5000
+#define GIVE_UP_CHECK_MS 50
+#define WARNING_MS 30000 /* between two warnings of a process */
+
 struct cmd_storage {
     char location[2 * MESH_SETTING_MAX + 2], key_file[MESH_SETTING_MAX + 1];
     store_cold_s3 bucket;
     mesh_s3_client *client; /* NULL for a directory */
+    const atomic_bool *give_up;
+    bool is_patient;
     cmd_backup_space space;
     cmd_seal_key key;
     mesh_buf sealed, plain;
@@ -38,8 +46,31 @@ cmd_storage *cmd_storage_new(const mesh_conf *conf, const atomic_bool *give_up)
     }
     snprintf(s->location, sizeof s->location, "%s%s%s", url, prefix[0] != '\0' ? "/" : "", prefix);
     store_cold_s3_init(&s->bucket, conf, "backup");
-    s->client = mesh_s3_client_new(&s->bucket.s3, give_up != NULL ? give_up : &never);
+    s->give_up = give_up != NULL ? give_up : &never;
+    s->client = mesh_s3_client_new(&s->bucket.s3, s->give_up);
     return s;
+}
+
+cmd_storage *cmd_storage_clone(const cmd_storage *from, const atomic_bool *give_up)
+{
+    cmd_storage *s = mesh_alloc(sizeof *s);
+    memcpy(s->location, from->location, sizeof s->location);
+    memcpy(s->key_file, from->key_file, sizeof s->key_file);
+    s->key = from->key;
+    s->is_patient = from->is_patient;
+    s->give_up = give_up;
+    if (from->client != NULL) {
+        s->bucket = from->bucket;
+        s->bucket.s3.url = s->bucket.url;
+        s->bucket.s3.ca_file = s->bucket.ca_file;
+        s->client = mesh_s3_client_new(&s->bucket.s3, give_up);
+    }
+    return s;
+}
+
+void cmd_storage_be_patient(cmd_storage *s)
+{
+    s->is_patient = true;
 }
 
 void cmd_storage_destroy(cmd_storage **storage_p)
@@ -96,16 +127,51 @@ const cmd_seal_key *cmd_storage_key(const cmd_storage *s)
     return &s->key;
 }
 
+static void warn_of_retry(const store_cold_job *job, mesh_ms left_ms)
+{
+    static _Atomic mesh_ms quiet_until;
+    const mesh_ms now = mesh_clock_now().mono;
+    mesh_ms until = atomic_load(&quiet_until);
+    if (now >= until && atomic_compare_exchange_strong(&quiet_until, &until, now + WARNING_MS)) {
+        fprintf(stderr, "parley: warning: %s; retrying for up to %d s\n", job->why, (int)((left_ms + 999) / 1000));
+    }
+}
+
+static void run_in_bucket(const cmd_storage *s, store_cold_job *job)
+{
+    store_cold_s3_run(&s->bucket, s->client, job);
+    mesh_ms failed_at = mesh_clock_now().mono;
+    for (size_t retries = 0; s->is_patient && job->err == MESH_IO && job->is_transient; retries++) {
+        const mesh_ms left_ms = failed_at + CMD_STORAGE_PATIENCE_MS - mesh_clock_now().mono;
+        if (left_ms <= 0 || atomic_load(s->give_up)) {
+            return;
+        }
+        warn_of_retry(job, left_ms);
+        const mesh_ms retry_at = mesh_clock_now().mono + mesh_backoff(RETRY_MS, RETRY_MAX_MS, retries);
+        while (mesh_clock_now().mono < retry_at && !atomic_load(s->give_up)) {
+            usleep(GIVE_UP_CHECK_MS * 1000);
+        }
+        const size_t size_before = job->data.size;
+        job->err = MESH_OK;
+        job->is_transient = false;
+        store_cold_s3_run(&s->bucket, s->client, job);
+        if (job->data.size > size_before) { /* a listing has advanced */
+            failed_at = mesh_clock_now().mono;
+        }
+    }
+}
+
 /* The job's data is `data`, which keeps its memory from call to call. */
 static mesh_err run(cmd_storage *s, store_cold_job_op op, const char *name, size_t size, mesh_buf *data)
 {
     store_cold_job job = { .op = op, .keeps_drafts = cmd_account_lacks_reads(), .size = size, .data = *data };
+    job.list_max = CMD_STORAGE_LIST_MAX;
     snprintf(job.name, sizeof job.name, "%s", name);
     if (op == STORE_COLD_GET || op == STORE_COLD_LIST) {
         cmd_account_begin_read();
     }
     if (s->client != NULL) {
-        store_cold_s3_run(&s->bucket, s->client, &job);
+        run_in_bucket(s, &job);
     } else {
         store_cold_dir_run(s->location, s->location, &job);
     }

@@ -13,6 +13,9 @@
 #include "mesh/conf/conf.h"
 #include "store/archive/object.h"
 
+#define CMD_STORAGE_PATIENCE_MS (5 * 60 * 1000)
+#define CMD_STORAGE_LIST_MAX 10000000 /* objects in one directory; a run has at most one for each second of a week */
+
 typedef struct cmd_storage cmd_storage;
 
 /* `conf` is not retained. `give_up` is borrowed, may be NULL, and aborts the requests to a bucket. */
@@ -25,6 +28,10 @@ mesh_err cmd_storage_fail(cmd_storage *storage, mesh_err err, const char *format
     __attribute__((format(printf, 3, 4)));
 /* Makes writes fail that would leave a store on the same disk too little space. */
 void cmd_storage_protect(cmd_storage *storage, cmd_backup_space space);
+/* Makes each request to a bucket retry transient errors for CMD_STORAGE_PATIENCE_MS, with warnings on stderr. */
+void cmd_storage_be_patient(cmd_storage *storage);
+/* Returns a handle for another thread, with the same location, key and patience. It is only for reading. */
+cmd_storage *cmd_storage_clone(const cmd_storage *storage, const atomic_bool *give_up);
 /* Call this before any other request. Errors: MESH_IO. */
 MESH_MUST mesh_err cmd_storage_read_key(cmd_storage *storage);
 const cmd_seal_key *cmd_storage_key(const cmd_storage *storage);

@@ -25,8 +25,9 @@ typedef struct mesh_s3_call {
     /* The result: MESH_OK, also for a range beyond the object's end (status 416); MESH_NOT_FOUND if the storage itself
      * reports that the object or the multipart upload does not exist; otherwise MESH_IO. */
     mesh_err err;
-    char why[140]; /* explains an error to the operator */
-    long status;   /* HTTP status; 0 if no complete response arrived */
+    char why[140];     /* explains an error to the operator */
+    bool is_transient; /* the same request may succeed later */
+    long status;       /* HTTP status; 0 if no complete response arrived */
     mesh_buf response;
 } mesh_s3_call;
 /* Prepares a call, whose body must be set. Fills in the time, lifetime and checksum of `request`. */

@@ -128,7 +128,9 @@ static void collect(mesh_s3_client *http)
         transfer *t;
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&t);
         const mesh_ms now = mesh_clock_now().mono, pause = mesh_backoff(BACKOFF_MS, BACKOFF_MAX_MS, t->attempts++);
-        if (t->attempts < read_result(t, message->data.result) && now + 2 * pause < t->deadline) {
+        const unsigned allowed = read_result(t, message->data.result);
+        t->call->is_transient = allowed > 1;
+        if (t->attempts < allowed && now + 2 * pause < t->deadline) {
             t->start_at = now + pause - (mesh_ms)(mesh_rand_seed() % (uint64_t)(pause / 2));
         } else {
             finish(http, t);

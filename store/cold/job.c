@@ -35,7 +35,7 @@ const char *store_cold_job_why(const store_cold_job *job)
 void store_cold_job_add_object(store_cold_job *job, const char *name, uint64_t size)
 {
     store_cold_object object = { .size = size };
-    if (job->data.size / sizeof object == STORE_COLD_LIST_MAX) {
+    if (job->data.size / sizeof object == (job->list_max != 0 ? job->list_max : STORE_COLD_LIST_MAX)) {
         job->err = MESH_TOO_BIG;
     } else if (strlen(name) < sizeof object.name) {
         memcpy(object.name, name, strlen(name));

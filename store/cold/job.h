@@ -53,19 +53,23 @@ typedef struct store_cold_job {
     bool replaces;     /* a PUT of an object that exists, unless the volume of cold.dir has just been unmounted */
     bool keeps_drafts; /* a LIST that must not delete the old files of interrupted PUTs */
     char name[STORE_COLD_NAME_MAX + 1];
+    /* If not 0, a LIST has this limit instead of STORE_COLD_LIST_MAX. In a bucket, its timeout then applies to each
+     * page, and it continues after the objects that `data` has from a failed attempt. */
+    size_t list_max;
     uint64_t offset;
     size_t size;
     mesh_buf data; /* for a LIST, an array of store_cold_object */
     /* The result. MESH_NOT_FOUND means that the store works, but does not have the object of a GET. */
     mesh_err err;
-    char why[160]; /* explains an error to the operator; may be empty */
+    bool is_transient; /* a bucket has failed, and the same job may succeed later */
+    char why[160];     /* explains an error to the operator; may be empty */
 } store_cold_job;
 
 store_cold_job *store_cold_job_new(store_cold_job_op op, const char *name);
 void store_cold_job_destroy(store_cold_job **job_p);
 /* Explains why the job failed. If it succeeded, the caller must have found its data unusable. */
 const char *store_cold_job_why(const store_cold_job *job);
-/* Adds an object to the result of a LIST. Ignores a name that is too long for a segment. At STORE_COLD_LIST_MAX, sets
+/* Adds an object to the result of a LIST. Ignores a name that is too long for a segment. At the limit, sets
  * job->err instead. */
 void store_cold_job_add_object(store_cold_job *job, const char *name, uint64_t size);
 

@@ -74,7 +74,13 @@ static bool list(exchange *x)
     const mesh_s3_request next_page = {
         .method = "GET", .name = "", .list = x->job->name, .list_after = name, .list_token = token
     };
+    const mesh_buf *listed = &x->job->data;
+    if (x->job->list_max != 0 && listed->size > 0) {
+        const store_cold_object *end = (const store_cold_object *)(const void *)(listed->data + listed->size);
+        snprintf(name, sizeof name, "%s", end[-1].name);
+    }
     for (bool more = true; more && x->job->err == MESH_OK;) {
+        const size_t size_before = listed->size;
         if (!send_request(x, next_page)) {
             return false;
         }
@@ -85,6 +91,9 @@ static bool list(exchange *x)
             if (mesh_s3_strip_prefix(x->s3.prefix, name)) {
                 store_cold_job_add_object(x->job, name, size);
             }
+        }
+        if (x->job->list_max != 0 && listed->size > size_before) {
+            x->deadline = mesh_clock_now().mono + STORE_COLD_JOB_MS;
         }
     }
     return true;
@@ -117,7 +126,10 @@ static bool get_credentials(const store_cold_s3 *bucket, exchange *x)
         return false;
     }
     if (!mesh_s3_credentials_await(&x->s3, why)) {
+        mesh_s3_provider provider;
         mesh_utf8_format(x->job->why, sizeof x->job->why, "%s.s3_credentials: %s", bucket->section, why);
+        /* Only wrong variables are certain to stay wrong. */
+        x->job->is_transient = mesh_s3_provider_init(&provider, x->s3.source, x->s3.region, why);
         return false;
     }
     return true;
@@ -134,6 +146,7 @@ void store_cold_s3_run(const store_cold_s3 *bucket, mesh_s3_client *client, stor
         job->err = MESH_IO;
     } else if (!operations[job->op](&x)) {
         job->err = x.call.err == MESH_NOT_FOUND ? MESH_NOT_FOUND : MESH_IO;
+        job->is_transient = x.call.is_transient || x.call.is_expired;
         mesh_utf8_format(job->why, sizeof job->why, "%s.s3_url: %s", bucket->section, x.call.why);
     }
     mesh_s3_call_fini(&x.call);
