@@ -2,6 +2,7 @@
 #include "store/archive/replay.h"
 
 #include "store/apply/slot_rows.h"
+#include "store/kv/kv_files.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"
 
@@ -92,15 +93,21 @@ mesh_err store_replay_apply(store_replay *replay, mesh_slice object)
     mesh_slice rest, key, payload;
     mesh_arena *arena = mesh_arena_new();
     mesh_err err = store_archive_object_unpack(object, &store__archive_log__descriptor, arena, &header, &rest);
-    err = err == MESH_OK && header->after > replay->fsm->applied ? MESH_STALE : err;
+    if (err == MESH_OK && header->after > replay->fsm->applied) {
+        err = MESH_STALE;
+    }
     mesh_arena_destroy(&arena);
     (void)store_replay_changes(replay, &n);
     while (err == MESH_OK && rest.size > 0) {
         if (store_kv_rows_next(&rest, &key, &payload) != MESH_OK || key.size != 16 || payload.size < STORE_STAMP_SIZE) {
             return MESH_MALFORMED;
         }
-        if (mesh_get_u64be(key.data) > replay->fsm->applied) {
-            err = apply_entry(replay, mesh_get_u64be(key.data), mesh_get_u64be(key.data + 8), payload);
+        const uint64_t index = mesh_get_u64be(key.data);
+        if (index > replay->fsm->applied) {
+            err = apply_entry(replay, index, mesh_get_u64be(key.data + 8), payload);
+        } else if (index == replay->fsm->applied) {
+            /* An interrupted replay may have stored these rows, but not its last change. */
+            note_change(replay, store_fsm_stamp_of(payload.data));
         }
     }
     return err;
@@ -118,13 +125,18 @@ mesh_err store_replay_finish(store_kv *kv)
     mesh_err err = write_and_wait(kv, batch);
     store_kv_iter *it = store_kv_iter_new(kv, (mesh_slice){ local, sizeof local });
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        if (!store_transfer_includes(store_kv_iter_key(it))) {
-            store_kv_batch_delete(batch, store_kv_iter_key(it));
+        const mesh_slice key = store_kv_iter_key(it);
+        if (!store_transfer_includes(key) && !store_kv_files_is_purge_key(key)) {
+            store_kv_batch_delete(batch, key);
         }
     }
-    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    if (err == MESH_OK) {
+        err = store_kv_iter_status(it);
+    }
     store_kv_iter_destroy(&it);
-    err = err == MESH_OK ? write_and_wait(kv, batch) : err;
+    if (err == MESH_OK) {
+        err = write_and_wait(kv, batch);
+    }
     store_kv_batch_destroy(&batch);
     return err;
 }

@@ -29,8 +29,8 @@ MESH_MUST mesh_err store_replay_apply(store_replay *replay, mesh_slice object);
 /* Returns the changes so far, and at least the first. They are borrowed until the next call. */
 const store_replay_change *store_replay_changes(store_replay *replay, size_t *n_p);
 
-/* Deletes the rows that are local to a replica, so that the database equals a backup's, and waits for the disk. Errors:
- * as store_kv_error. */
+/* Deletes the rows that are local to a replica, so that the database has a backup's digest, and waits for the disk.
+ * The record of deleted text that is still to be purged stays. Errors: as store_kv_error. */
 MESH_MUST mesh_err store_replay_finish(store_kv *kv);
 
 #endif

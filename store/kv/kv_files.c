@@ -11,6 +11,7 @@
 
 #include "mesh/buf.h"
 #include "mesh/file.h"
+#include "mesh/hard_link.h"
 #include "mesh/num.h"
 #include "store/kv/kv_crc.h"
 #include "store/kv/kv_files.h"
@@ -385,6 +386,26 @@ bool store_kv_files_any(const char *path, char *name, size_t name_size)
         closedir(dir);
     }
     return any;
+}
+
+mesh_err store_kv_files_clone(const char *from, const char *to)
+{
+    DIR *dir = mesh_file_make_dirs(to) == MESH_OK ? opendir(from) : NULL;
+    if (dir == NULL) {
+        return mesh_file_error();
+    }
+    mesh_err err = MESH_OK;
+    for (const struct dirent *e; err == MESH_OK && (e = readdir(dir)) != NULL;) {
+        char source[MESH_FILE_PATH], copy[MESH_FILE_PATH];
+        snprintf(source, sizeof source, "%s/%s", from, e->d_name);
+        snprintf(copy, sizeof copy, "%s/%s", to, e->d_name);
+        const bool is_shared = has_suffix(e->d_name, ".ldb") && mesh_hard_link(source, copy);
+        if (!is_shared && store_kv_files_is_needed(e->d_name)) {
+            err = mesh_file_copy(source, copy, 0600);
+        }
+    }
+    closedir(dir);
+    return err;
 }
 
 bool store_kv_files_in_use(const char *path)

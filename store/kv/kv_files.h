@@ -13,8 +13,19 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
+#include "mesh/buf.h"
 #include "mesh/err.h"
+
+/* The key of the row that records which of these files still contain deleted text (store/kv/kv_purge.c). It belongs to
+ * the files rather than to the data, so it must stay in a database that keeps its files. */
+#define STORE_KV_FILES_PURGE_KEY "\0D"
+
+static inline bool store_kv_files_is_purge_key(mesh_slice key)
+{
+    return key.size == 2 && memcmp(key.data, STORE_KV_FILES_PURGE_KEY, 2) == 0;
+}
 
 typedef struct store_kv_files_found {
     uint64_t size;       /* file size */
@@ -44,6 +55,10 @@ bool store_kv_files_is_data(const char *name);
 bool store_kv_files_is_needed(const char *name);
 /* Returns true if directory path contains a data file, and writes the first one found to name. */
 bool store_kv_files_any(const char *path, char *name, size_t name_size);
+
+/* Copies the closed database in `from` to the new directory `to`. Table files never change, so the copy shares them
+ * where mesh_hard_link can. Errors: as mesh_file_copy. */
+MESH_MUST mesh_err store_kv_files_clone(const char *from, const char *to);
 
 /* Returns true if another process has the database open, that is, holds LevelDB's lock on <path>/LOCK. */
 bool store_kv_files_in_use(const char *path);

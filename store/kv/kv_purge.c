@@ -22,6 +22,7 @@
 #include "mesh/clock.h"
 #include "mesh/num.h"
 #include "store/kv/key.h"
+#include "store/kv/kv_files.h"
 #include "store/kv/kv_leveldb.h"
 
 /* The default purge rate in bytes per second. It is low to leave disk bandwidth for writes. The purge runs faster only
@@ -30,7 +31,7 @@
 
 #define KV_TABLE_TRIES 1000
 
-static const uint8_t slots_key[2] = { 0, 'D' };
+static const uint8_t slots_key[2] = STORE_KV_FILES_PURGE_KEY;
 
 /* ---- slots to purge ---- */
 

@@ -22,6 +22,7 @@
 #include "store/apply/cold/cold_block.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
+#include "store/kv/kv_files.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/scan.h"
 
@@ -128,15 +129,22 @@ static mesh_err read_rows(store_kv_view *view, store_backup_shard *found)
         mesh_buf_clear(&rows);
         err = store_kv_view_read(view, mesh_buf_slice(&last), READ_BYTES, &rows, &end);
         mesh_slice rest = mesh_buf_slice(&rows), key = { NULL, 0 }, value;
-        while (err == MESH_OK && store_kv_rows_next(&rest, &key, &value) == MESH_OK) {
-            found->rows++;
+        const uint8_t *unhashed = rest.data;
+        for (const uint8_t *row = rest.data; err == MESH_OK && store_kv_rows_next(&rest, &key, &value) == MESH_OK;
+             row = rest.data) {
+            if (store_kv_files_is_purge_key(key)) {
+                (void)crypto_generichash_update(&state, unhashed, (size_t)(row - unhashed));
+                unhashed = rest.data;
+            } else {
+                found->rows++;
+                found->bytes += (size_t)(rest.data - row);
+            }
         }
         if (err == MESH_OK && key.size > 0) {
             mesh_buf_clear(&last);
             mesh_buf_put(&last, key.data, key.size);
         }
-        (void)crypto_generichash_update(&state, rows.data, rows.size);
-        found->bytes += rows.size;
+        (void)crypto_generichash_update(&state, unhashed, (size_t)(rest.data - unhashed));
     }
     (void)crypto_generichash_final(&state, found->digest, STORE_BACKUP_DIGEST);
     mesh_buf_fini(&rows);
@@ -216,7 +224,7 @@ mesh_err store_backup_check(const store_backup *backup, const char *dir, char *w
     for (size_t i = 0; i < backup->n_shards && err == MESH_OK; i++) {
         const store_backup_shard *want = &backup->shards[i];
         store_backup_shard found;
-        if (!want->present) {
+        if (!want->present || want->is_scratch) {
             continue;
         }
         dir = want->dir != NULL ? want->dir : dir;
