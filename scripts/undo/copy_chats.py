@@ -11,12 +11,12 @@ import sys
 from collections import defaultdict
 
 from api import Api, Json, Rejected
+from message_fields import IMPORTED, losses
 from source import Skipped, Source
 
 BATCH_MESSAGES = 200
 BATCH_BYTES = 800_000
 BATCH_USERS = 500
-MESSAGE_FIELDS = ("ts_ms", "content_type", "body", "metadata", "mentions", "mention_all", "edited_ms", "system")
 
 
 def copy_chats(trial: Api, live: Api, chats: list[str], *, beside: bool) -> bool:
@@ -53,6 +53,7 @@ class Copy:
         self._stored: dict[str, int] = {}  # the seqs of the copy's entries, by client_msg_id
         self._batch: list[Json] = []
         self._batch_bytes = 0
+        self._stand_ins: dict[int, Json] = {}  # for the missing first messages of threads, by their old seq
 
     def run(self, *, beside: bool) -> None:
         source = self._source
@@ -69,6 +70,8 @@ class Copy:
         if not self._is_direct:  # a live message would end the import
             self._step("close", "chat.rules", {"post": "owner"})
         self._copy_messages_and_members()
+        for seq, stand_in in self._stand_ins.items():
+            self._step(f"delete {seq}", "message.delete", {"seq": self._seq_of(stand_in)})
         self._copy_reactions()
         self._copy_pins()
         if not source.is_direct:
@@ -160,18 +163,36 @@ class Copy:
             members = sorted(users[start : start + BATCH_USERS])
             self._step(f"add {members}", "chat.add", {"members": members})
 
-    def _copy_message(self, message: Json) -> None:
-        self._messages[message["seq"]] = message
-        where, quote = f"seq {message['seq']}", message.get("quote")
+    def _parent_of(self, message: Json) -> Json | None:
+        """If the quoted message is missing, a reply that is only in its thread answers the thread's first message."""
+        quote = message.get("quote")
         parent = self._messages.get(quote["seq"]) if quote else None
         if quote and not parent:
-            self.losses["the links of replies to missing messages"].append(where)
-        if message.get("forwarded"):
-            self.losses["the origin of forwarded messages"].append(where)
+            self.losses["the links of replies to missing messages"].append(f"seq {message['seq']}")
+        if parent or not message.get("thread_only"):
+            return parent
+        root = message["thread"]
+        return self._messages.get(root) or self._stand_in(root, message["ts_ms"])
+
+    def _stand_in(self, seq: int, ts_ms: int) -> Json:
+        """A thread needs a first message. This one is deleted after the import."""
+        if seq not in self._stand_ins:
+            self._stand_ins[seq] = stand_in = {"message_id": f"root {seq}"}
+            if not self._seq_of(stand_in):
+                self._queue({"client_msg_id": self._id_of(stand_in["message_id"]), "ts_ms": ts_ms, "body": "[deleted]"})
+        return self._stand_ins[seq]
+
+    def _copy_message(self, message: Json) -> None:
+        self._messages[message["seq"]] = message
+        parent = self._parent_of(message)
+        for loss in losses(message):
+            self.losses[loss].append(f"seq {message['seq']}")
         if self._seq_of(message):
             return
-        fields = {name: message[name] for name in MESSAGE_FIELDS if name in message}
+        fields = {name: message[name] for name in IMPORTED if name in message}
         fields["client_msg_id"] = self._id_of(message["message_id"])
+        if message.get("thread_only"):
+            fields["thread_only"] = True
         if author := self._actor(message["sender"]):
             fields["as"] = author
         if message.get("sender_name") and (message.get("sender_alias") or self._source.summary.get("channel")):
@@ -184,6 +205,9 @@ class Copy:
             fields["attachments"] = self._copy_files(message["seq"], files)
             if not fields["attachments"] and not fields.get("body"):
                 fields["body"] = f"[{files[0].get('name', 'file')}]"
+        self._queue(fields)
+
+    def _queue(self, fields: Json) -> None:
         size = len(json.dumps(fields)) + 500  # the server adds the chat and the tenant
         if len(self._batch) == BATCH_MESSAGES or self._batch_bytes + size > BATCH_BYTES:
             self._flush()

@@ -48,6 +48,7 @@ describe('undo copy', () => {
         system,
         reactions,
         files,
+        threadOnly: rest.thread_only,
         parent: indexOf(rest.quote?.seq),
       });
     }
@@ -70,6 +71,7 @@ describe('undo copy', () => {
     const { seq } = await say(chat, 'ann', 'first', { metadata: { n: 1 }, mentions: ['bob'] });
     await say(chat, 'bob', 'reply ✓', { reply_to: seq, attachments: [await upload(chat, 'bob', 'picture')] });
     await live.call('message.edit', { chat, as: 'ann', seq, body: 'edited' });
+    await say(chat, 'bob', 'aside', { reply_to: seq, thread_only: true });
     await live.call('message.pin', { chat, as: 'ann', seq });
     await live.call('message.delete', { chat, seq: (await say(chat, 'bob', 'deleted')).seq });
     await say(chat, undefined, 'notice', { system: true });
@@ -117,9 +119,23 @@ describe('undo copy', () => {
     await fill((ids.interrupted = await create({ chat: 'interrupted' })));
   }
 
+  // Two threads: the first has lost a reply, and the second its first message.
+  async function createThreads() {
+    const chat = (ids.threads = await create({ chat: 'threads' }));
+    const reply = async (body, reply_to) => (await say(chat, 'bob', body, { reply_to, thread_only: true })).seq;
+    const [kept, lost] = [(await say(chat, 'ann', 'kept')).seq, (await say(chat, 'ann', 'lost')).seq];
+    const gone = await reply('gone', kept);
+    await reply('a', gone);
+    await reply('b', lost);
+    await reply('c', lost);
+    await say(chat, 'ann', 'quiet', { silent: true });
+    for (const seq of [gone, lost]) await live.call('message.delete', { chat, seq });
+  }
+
   before(async () => {
     live = await operate(await startServer({ settings: { EDGE_RATE: 1000 } }), 'live');
     await createChats();
+    await createThreads();
     await say(await create({ chat: 'kept' }), 'ann', 'still here');
     live.server.command('backup', '--to', `${dir}/backup`);
     execFileSync(parley, ['restore', `${dir}/backup`, '--data', `${dir}/trial`, '--trial'], { stdio: 'pipe' });
@@ -139,7 +155,7 @@ describe('undo copy', () => {
     assert.deepEqual(await view(live, chat), await view(trial, ids.group));
     assert.deepEqual(await view(live, ids.direct), await view(trial, ids.direct));
     await live.call('chat.add', { chat, members: ['dan'] });
-    assert.deepEqual(await bodies(chat, 'dan'), ['edited', 'reply ✓', 'notice', 'spam']);
+    assert.deepEqual(await bodies(chat, 'dan'), ['edited', 'reply ✓', 'aside', 'notice', 'spam']);
 
     await live.call('chat.remove', { chat, members: ['cat'] });
     await live.call('chat.ban', { chat, user: 'eve', off: true });
@@ -148,6 +164,40 @@ describe('undo copy', () => {
     assert.deepEqual(await undo(args, live, trial), first);
     assert.deepEqual(await view(live, chat), expected);
     assert.equal((await live.call('history', { chat })).last_seq, seq);
+  });
+
+  test('thread replies stay in their threads, also if the message that they answer is deleted', async () => {
+    const chat = 'threads';
+    const read = async (fields) => (await live.call('history', { chat, as: 'ann', ...fields })).messages;
+    const texts = async (fields) => (await read(fields)).flatMap(({ body }) => body || []);
+    for (let run = 0; run < 2; run++) {
+      const { status, stderr } = await undo(['copy', chat], live, trial);
+      assert.equal(status, 0, stderr);
+      assert.match(stderr, /left out the mark of silent messages: seq \d+\n/);
+      assert.doesNotMatch(stderr, /the field/);
+      assert.deepEqual(await texts({ main: true }), ['kept', 'quiet']);
+      const roots = new Set((await read({})).flatMap(({ thread }) => thread ?? []));
+      const threads = await Promise.all([...roots].map((thread) => texts({ thread })));
+      assert.deepEqual(threads, [
+        ['kept', 'a'],
+        ['b', 'c'],
+      ]);
+    }
+  });
+
+  test('every field of a message is either copied or reported', async () => {
+    const script = `import json, message_fields as f
+print(json.dumps([[*f.IMPORTED, *f.TRANSLATED, *f.ASSIGNED, *f.LOST, *f.NOT_IN_MESSAGES], f.losses({"seq": 1, "new": 1})]))`;
+    const cwd = new URL('../../scripts/undo', import.meta.url);
+    const [known, losses] = JSON.parse(execFileSync('python3', ['-B', '-c', script], { cwd, encoding: 'utf8' }));
+    const { Message } = (await live.server.call(null, 'openapi.json')).frame.components.schemas;
+    const fields = Object.keys(Message.properties).sort();
+    assert.deepEqual(
+      known.sort(),
+      fields,
+      'decide in scripts/undo/message_fields.py what a copy does with a new field',
+    );
+    assert.deepEqual(losses, ['the field new']);
   });
 
   test('a channel keeps its ID, and its reactions are reported', async () => {
