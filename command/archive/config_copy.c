@@ -301,6 +301,9 @@ mesh_err cmd_config_copy_find(cmd_storage *storage, const cmd_config_copy_search
         (void)cmd_storage_fail(storage, MESH_NOT_FOUND, DIR_NAME "%013" PRIu64 "-* is missing", search->newest_ms);
         search->damaged(search->arg, cmd_storage_why(storage));
     }
+    if (search->is_of_that_time) {
+        listing.n = mesh_min(listing.n, then + 1);
+    }
     for (size_t i = listing.n; i > 0 && err == MESH_OK; i--) {
         const store_cold_object *object = &listing.objects[i - 1];
         const bool fits = rows->size == 0 && strcmp(kind_of(object), kind_of(&listing.objects[then])) == 0;

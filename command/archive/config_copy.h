@@ -49,8 +49,9 @@ MESH_MUST mesh_err cmd_config_copy_expire(cmd_storage *storage, uint64_t before_
 
 typedef struct cmd_config_copy_search {
     uint64_t at_ms;
-    uint64_t newest_ms; /* the time of a copy that must exist; 0 if unknown */
-    bool reads_all;     /* also verifies the copies that are not needed */
+    uint64_t newest_ms;   /* the time of a copy that must exist; 0 if unknown */
+    bool is_of_that_time; /* ignores the copies from after at_ms, unless all are */
+    bool reads_all;       /* also verifies the copies that are not needed */
     void (*damaged)(void *arg, const char *what);
     void *arg;
 } cmd_config_copy_search;

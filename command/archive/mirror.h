@@ -64,12 +64,14 @@ typedef struct cmd_mirror_restore {
     cmd_mirror_kind kind;
     const char *dir;    /* receives media/ or cold/ */
     mesh_ms until_wall; /* files that were gone by then are left out */
-    /* Called for each file with its path below `dir`, and for each file that is left out because it is damaged. */
-    bool (*restored)(void *arg, const char *path);
+    /* Called for each file with its path below `dir` and its digest (command/backup/contents.h), and for each file that
+     * is left out because it is damaged. */
+    bool (*restored)(void *arg, const char *path, const char *digest);
     void (*damaged)(void *arg, const char *what);
     void *arg;
 } cmd_mirror_restore;
 
+/* Keeps the intact files that an interrupted call has written. */
 MESH_MUST mesh_err cmd_mirror_restore_shelf(const cmd_mirror_restore *restore, cmd_storage *storage, unsigned shelf);
 
 #endif

@@ -8,9 +8,11 @@
 
 #include "command/backup/backup_files.h"
 #include "store/apply/model/metrics.h"
+#include "store/kv/kv_rows.h"
 #include "store/recovery/backup.h"
 
 #define WHY_SIZE 512
+#define PART_SIZE (512u * 1024) /* typical, in the archive */
 
 static const store_kv_options options = { .write_buffer = 32u << 20, .block_cache = 32u << 20, .max_open_files = 500 };
 
@@ -51,49 +53,117 @@ static bool is_digest(const Store__ArchiveBase *base, const uint8_t digest[STORE
     return base->digest.len == STORE_BACKUP_DIGEST && memcmp(base->digest.data, digest, STORE_BACKUP_DIGEST) == 0;
 }
 
-static mesh_err load_parts(const cmd_rebuild *r, const cmd_catalog_run *run, store_kv_incoming *in)
+static store_archive_name part_name(const void *run, size_t index)
+{
+    return store_archive_object_part(((const cmd_catalog_run *)run)->id, index + 1);
+}
+
+/* An interrupted load may have stored one part more than it has recorded. */
+static bool is_stored(const store_kv_incoming *in, mesh_slice rows)
+{
+    const mesh_slice last = store_kv_incoming_last_key(in);
+    mesh_slice key = { 0 }, value;
+    while (store_kv_rows_next(&rows, &key, &value) == MESH_OK) {
+    }
+    return last.size > 0 && key.size == last.size && memcmp(key.data, last.data, last.size) == 0;
+}
+
+static mesh_err load_part(const cmd_rebuild *r, const cmd_catalog_run *run, cmd_read_ahead *ahead,
+                          store_kv_incoming *in, cmd_rebuild_loaded *loaded)
 {
     static const uint8_t note[1] = { 'R' };
+    mesh_slice plain, rows;
+    mesh_err err = cmd_read_ahead_next(ahead, &plain);
+    if (err != MESH_OK) {
+        return err;
+    }
+    if (store_archive_object_unpack(plain, NULL, NULL, NULL, &rows) != MESH_OK) {
+        return cmd_storage_fail(r->storage, MESH_CORRUPT, "%s has an invalid header", part_name(run, loaded->parts).s);
+    }
+    err = store_kv_incoming_put(in, rows, (mesh_slice){ note, sizeof note });
+    if (err != MESH_OK && (err != MESH_MALFORMED || !is_stored(in, rows))) {
+        return fail_locally(r, err, "");
+    }
+    (void)crypto_generichash_update(&loaded->hash, rows.data, rows.size);
+    loaded->parts++;
+    return MESH_OK;
+}
+
+static mesh_err check_digest(const cmd_rebuild *r, const cmd_catalog_run *run, const cmd_rebuild_loaded *loaded)
+{
     uint8_t digest[STORE_BACKUP_DIGEST];
-    crypto_generichash_state hash;
-    mesh_err err = MESH_OK;
-    (void)crypto_generichash_init(&hash, NULL, 0, sizeof digest);
-    for (uint64_t part = 1; part <= run->base->parts && err == MESH_OK; part++) {
-        mesh_slice rows;
-        err = cmd_storage_get_message(r->storage, store_archive_object_part(run->id, part).s, NULL, NULL, NULL, &rows);
-        if (err == MESH_OK) {
-            (void)crypto_generichash_update(&hash, rows.data, rows.size);
-            err = fail_locally(r, store_kv_incoming_put(in, rows, (mesh_slice){ note, sizeof note }), "");
-        }
-        if (r->parts_loaded != NULL) {
-            ++*r->parts_loaded;
-        }
-    }
+    crypto_generichash_state hash = loaded->hash;
     (void)crypto_generichash_final(&hash, digest, sizeof digest);
-    if (err == MESH_OK && !is_digest(run->base, digest)) {
-        err = cmd_storage_fail(r->storage, MESH_CORRUPT, "%s does not match its manifest",
-                               store_archive_object_parts(run->id).s);
+    return is_digest(run->base, digest) ? MESH_OK
+                                        : cmd_storage_fail(r->storage, MESH_CORRUPT, "%s does not match its manifest",
+                                                           store_archive_object_parts(run->id).s);
+}
+
+static mesh_err open_incoming(const cmd_rebuild *r, const char *path, cmd_rebuild_loaded *loaded,
+                              store_kv_incoming **in_p)
+{
+    char why[WHY_SIZE] = "";
+    if (loaded->parts > 0 && store_kv_incoming_open(path, &options, in_p, why, sizeof why) == MESH_OK &&
+        store_kv_incoming_last_key(*in_p).size > 0) {
+        return MESH_OK;
     }
-    return err;
+    store_kv_incoming_close(in_p);
+    loaded->parts = 0;
+    (void)crypto_generichash_init(&loaded->hash, NULL, 0, STORE_BACKUP_DIGEST);
+    if (!cmd_backup_files_remove(path)) {
+        return fail_locally(r, MESH_IO, "");
+    }
+    return fail_locally(r, store_kv_incoming_open(path, &options, in_p, why, sizeof why), why);
+}
+
+static mesh_err finish_incoming(const cmd_rebuild *r, const char *path, store_kv_incoming **in_p)
+{
+    char why[WHY_SIZE] = "";
+    store_kv_batch *nothing = store_kv_batch_new();
+    mesh_err err = store_kv_incoming_finish(in_p, nothing);
+    store_kv_batch_destroy(&nothing);
+    if (err == MESH_OK) {
+        err = store_kv_switch(path, why, sizeof why);
+    }
+    return fail_locally(r, err, why);
+}
+
+mesh_err cmd_rebuild_resume_load(cmd_rebuild *r, const cmd_catalog_run *run, cmd_rebuild_loaded *loaded,
+                                 mesh_err (*save)(void *arg), void *arg)
+{
+    char path[STORE_BACKUP_PATH];
+    store_kv_incoming *in = NULL;
+    mesh_err err = cmd_rebuild_close(r);
+    if (err == MESH_OK) {
+        err = open_incoming(r, store_backup_path(path, r->dir, run->id.shard), loaded, &in);
+    }
+    if (err != MESH_OK) {
+        return err;
+    }
+    /* Saved at once, so that no record describes a database that has just been replaced. */
+    err = save != NULL ? save(arg) : MESH_OK;
+    cmd_read_ahead *ahead = cmd_read_ahead_new(r->storage, part_name, run, loaded->parts, run->base->parts, PART_SIZE);
+    while (err == MESH_OK && loaded->parts < run->base->parts) {
+        err = load_part(r, run, ahead, in, loaded);
+        if (err == MESH_OK && save != NULL) {
+            err = save(arg);
+        }
+    }
+    cmd_read_ahead_destroy(&ahead);
+    if (err == MESH_OK) {
+        err = check_digest(r, run, loaded);
+    }
+    if (err == MESH_OK) {
+        err = finish_incoming(r, path, &in);
+    }
+    store_kv_incoming_close(&in);
+    return err == MESH_OK ? cmd_rebuild_open(r, run->id.shard) : err;
 }
 
 mesh_err cmd_rebuild_load(cmd_rebuild *r, const cmd_catalog_run *run)
 {
-    char path[STORE_BACKUP_PATH], why[WHY_SIZE] = "";
-    store_kv_incoming *in = NULL;
-    store_backup_path(path, r->dir, run->id.shard);
-    mesh_err err = cmd_rebuild_close(r);
-    err = err == MESH_OK && !cmd_backup_files_remove(path) ? fail_locally(r, MESH_IO, "") : err;
-    err = err == MESH_OK ? fail_locally(r, store_kv_incoming_open(path, &options, &in, why, sizeof why), why) : err;
-    err = err == MESH_OK ? load_parts(r, run, in) : err;
-    if (err == MESH_OK) {
-        store_kv_batch *nothing = store_kv_batch_new();
-        err = fail_locally(r, store_kv_incoming_finish(&in, nothing), "");
-        store_kv_batch_destroy(&nothing);
-    }
-    store_kv_incoming_close(&in);
-    err = err == MESH_OK ? fail_locally(r, store_kv_switch(path, why, sizeof why), why) : err;
-    return err == MESH_OK ? cmd_rebuild_open(r, run->id.shard) : err;
+    cmd_rebuild_loaded nothing = { 0 };
+    return cmd_rebuild_resume_load(r, run, &nothing, NULL, NULL);
 }
 
 /* ---- the database ---- */
@@ -103,19 +173,16 @@ mesh_err cmd_rebuild_open(cmd_rebuild *r, uint32_t shard)
     char path[STORE_BACKUP_PATH], why[WHY_SIZE] = "";
     mesh_err err = store_kv_open(store_backup_path(path, r->dir, shard), &options, &r->kv, why, sizeof why);
     r->stats = store_metrics_new();
-    err = err == MESH_OK ? store_fsm_new(r->conf, shard, r->kv, r->stats, &r->replay.fsm, why, sizeof why) : err;
+    if (err == MESH_OK) {
+        err = store_fsm_new(r->conf, shard, r->kv, r->stats, &r->replay.fsm, why, sizeof why);
+    }
     return fail_locally(r, err, why);
 }
 
-mesh_err cmd_rebuild_apply(cmd_rebuild *r, const cmd_catalog_step *step)
+static mesh_err apply(cmd_rebuild *r, const cmd_catalog_step *step, mesh_slice plain)
 {
     const store_archive_name name = cmd_catalog_step_name(step);
-    mesh_slice plain;
-    mesh_err err = cmd_storage_get(r->storage, name.s, &plain);
-    if (err != MESH_OK) {
-        return err;
-    }
-    err = store_replay_apply(&r->replay, plain);
+    const mesh_err err = store_replay_apply(&r->replay, plain);
     if (err == MESH_UNSUPPORTED) {
         return cmd_storage_fail(r->storage, MESH_CLOSED, "%s was written by a later release; use that one", name.s);
     }
@@ -126,11 +193,64 @@ mesh_err cmd_rebuild_apply(cmd_rebuild *r, const cmd_catalog_step *step)
                             r->replay.fsm->applied);
 }
 
+mesh_err cmd_rebuild_apply(cmd_rebuild *r, const cmd_catalog_step *step)
+{
+    mesh_slice plain;
+    const mesh_err err = cmd_storage_get(r->storage, cmd_catalog_step_name(step).s, &plain);
+    return err == MESH_OK ? apply(r, step, plain) : err;
+}
+
+static store_archive_name step_name(const void *path, size_t index)
+{
+    return cmd_catalog_step_name(&((const cmd_catalog_path *)path)->steps[index]);
+}
+
+cmd_read_ahead *cmd_rebuild_read_ahead(const cmd_rebuild *r, const cmd_catalog_path *path, size_t first)
+{
+    uint64_t bytes = 0;
+    for (size_t i = first; i < path->n_steps; i++) {
+        bytes += path->steps[i].size;
+    }
+    const uint64_t mean_size = first < path->n_steps ? bytes / (path->n_steps - first) : 0;
+    return cmd_read_ahead_new(r->storage, step_name, path, first, path->n_steps, mean_size);
+}
+
+mesh_err cmd_rebuild_apply_next(cmd_rebuild *r, const cmd_catalog_step *step, cmd_read_ahead *ahead)
+{
+    mesh_slice plain;
+    const mesh_err err = cmd_read_ahead_next(ahead, &plain);
+    return err == MESH_OK ? apply(r, step, plain) : err;
+}
+
+mesh_err cmd_rebuild_find_step(cmd_rebuild *r, const cmd_catalog_path *path, size_t *step_p)
+{
+    mesh_arena *arena = mesh_arena_new();
+    mesh_err err = MESH_OK;
+    size_t low = 0, high = path->n_steps;
+    while (low + 1 < high && err != MESH_IO) {
+        const size_t middle = low + (high - low) / 2;
+        const Store__ArchiveLog *header;
+        err = cmd_storage_get_message(r->storage, step_name(path, middle).s, &store__archive_log__descriptor, arena,
+                                      &header, NULL);
+        if (err == MESH_OK && header->after < r->replay.fsm->applied) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    mesh_arena_destroy(&arena);
+    *step_p = low;
+    return err == MESH_IO ? err : MESH_OK;
+}
+
 mesh_err cmd_rebuild_compare(cmd_rebuild *r, const cmd_catalog_run *run)
 {
     store_backup_shard found = { 0 };
     mesh_err err = store_replay_finish(r->kv);
-    err = fail_locally(r, err == MESH_OK ? store_backup_digest(r->kv, &found) : err, "");
+    if (err == MESH_OK) {
+        err = store_backup_digest(r->kv, &found);
+    }
+    err = fail_locally(r, err, "");
     if (err == MESH_OK && !is_digest(run->base, found.digest)) {
         err = cmd_storage_fail(r->storage, MESH_CORRUPT, "%s differs from the previous base and the log after that",
                                store_archive_object_base(run->id).s);

@@ -3,14 +3,21 @@
 #ifndef CMD_REBUILD_H
 #define CMD_REBUILD_H
 
+#include <sodium.h>
+
 #include "command/archive/catalog.h"
+#include "command/archive/read_ahead.h"
 #include "store/archive/replay.h"
 
-typedef struct cmd_rebuild { /* set the first four fields, and zero the rest */
+typedef struct cmd_rebuild_loaded { /* how much of a base is on the disk; all zeros for nothing */
+    crypto_generichash_state hash;  /* of the rows of these parts */
+    uint64_t parts;
+} cmd_rebuild_loaded;
+
+typedef struct cmd_rebuild { /* set the first three fields, and zero the rest */
     cmd_storage *storage;
     const mesh_conf *conf; /* the archived config */
     const char *dir;
-    uint64_t *parts_loaded; /* a counter for a progress display; may be NULL */
     store_kv *kv;
     mesh_stats *stats;
     store_replay replay;
@@ -23,9 +30,19 @@ MESH_MUST mesh_err cmd_rebuild_check_base(cmd_storage *storage, const cmd_catalo
 
 /* Replaces the database with a base, whose manifest must have been read, and opens it. */
 MESH_MUST mesh_err cmd_rebuild_load(cmd_rebuild *rebuild, const cmd_catalog_run *run);
+/* The same, but continues after *loaded if those parts are still there. Updates *loaded and calls `save`, unless it is
+ * NULL, after each part. */
+MESH_MUST mesh_err cmd_rebuild_resume_load(cmd_rebuild *rebuild, const cmd_catalog_run *run, cmd_rebuild_loaded *loaded,
+                                           mesh_err (*save)(void *arg), void *arg);
 MESH_MUST mesh_err cmd_rebuild_open(cmd_rebuild *rebuild, uint32_t shard); /* opens an existing database */
 /* Applies a log object. Errors: also MESH_AGAIN, if a limit of rebuild->replay has stopped it. */
 MESH_MUST mesh_err cmd_rebuild_apply(cmd_rebuild *rebuild, const cmd_catalog_step *step);
+/* Starts reading the path from the step `first` on. The caller destroys the result. */
+cmd_read_ahead *cmd_rebuild_read_ahead(const cmd_rebuild *rebuild, const cmd_catalog_path *path, size_t first);
+/* Like cmd_rebuild_apply. `step` must be the next one of `ahead`. */
+MESH_MUST mesh_err cmd_rebuild_apply_next(cmd_rebuild *rebuild, const cmd_catalog_step *step, cmd_read_ahead *ahead);
+/* Finds the step with the last entry that the open database has, or an earlier one. Errors: MESH_IO. */
+MESH_MUST mesh_err cmd_rebuild_find_step(cmd_rebuild *rebuild, const cmd_catalog_path *path, size_t *step_p);
 /* Errors: MESH_CORRUPT if the rows differ from that base's. */
 MESH_MUST mesh_err cmd_rebuild_compare(cmd_rebuild *rebuild, const cmd_catalog_run *run);
 /* Closes the database, if it is open, in the form that a backup has. */

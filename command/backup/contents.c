@@ -256,15 +256,26 @@ static void warn_if_expired(const cmd_contents_line *line)
     }
 }
 
-static bool check_line(void *dir, const cmd_contents_line *line)
+static bool print_if_missing(void *arg, const cmd_contents_line *line)
 {
-    char path[MESH_FILE_PATH];
+    (void)arg;
     if (line->kind == CMD_CONTENTS_MISSING) {
         printf("missing: %s\n", line->text);
         warn_if_expired(line);
     }
+    return true;
+}
+
+bool cmd_contents_print_missing(const char *dir)
+{
+    return cmd_contents_each(dir, print_if_missing, NULL);
+}
+
+static bool check_line(void *dir, const cmd_contents_line *line)
+{
+    char path[MESH_FILE_PATH];
     if (line->kind != CMD_CONTENTS_FILE) {
-        return true;
+        return print_if_missing(NULL, line);
     }
     cmd_contents_path(path, "%s/%s", (const char *)dir, line->text);
     if (strncmp(line->text, "secrets/", 8) == 0 && access(path, F_OK) != 0 && errno == ENOENT) {

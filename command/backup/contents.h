@@ -68,6 +68,8 @@ bool cmd_contents_each(const char *dir, bool (*visit)(void *arg, const cmd_conte
 /* Verifies the `contents` file and every file that it lists. A file that was deleted from secrets/ is only reported as
  * missing, so that the secrets can be kept elsewhere. Prints what is missing. Returns false after printing an error. */
 bool cmd_contents_check(const store_backup *backup, const char *dir);
+/* Only prints what is missing, for files that need no verification. */
+bool cmd_contents_print_missing(const char *dir);
 enum { CMD_CONTENTS_LACKS_MEDIA = 1, CMD_CONTENTS_LACKS_COLD = 2 };
 /* Prints an error if the backup lacks segments, or uploaded files that were not left out on purpose, and returns the
  * flags for them. Such a backup can still be restored. With `decrypt`, also verifies every block in cold/. */

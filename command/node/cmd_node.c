@@ -116,6 +116,9 @@ static int node(mesh_role role, int argc, char **argv)
         return code;
     }
     dir = dir ? dir : "data";
+    if (role == MESH_STORE && !cmd_data_check_restored(dir)) {
+        return CMD_EXIT_USAGE;
+    }
     char *conf_file = conf_path ? mesh_strdup(conf_path) : cmd_data_path(dir, "cluster.conf");
     char *keys_dir = keys ? mesh_strdup(keys) : cmd_data_path(dir, "keys");
     mesh_conf *conf = cmd_data_conf(conf_file);

@@ -9,34 +9,79 @@
 #include "command/node/args.h"
 #include "command/node/cmd_salvage.h"
 #include "command/node/data.h"
+#include "command/node/next_steps.h"
 #include "mesh/alloc.h"
+#include "mesh/file.h"
 #include "mesh/permission.h"
 #include "mesh/text_file.h"
 #include "store/generation_file.h"
 #include "store/recovery/salvage.h"
 
-/* Loads the config at `path`. If `path` is NULL, looks for cluster.conf next to the store directory. `from` is either
- * the store directory or a quarantine directory inside it. Returns NULL if no config can be loaded. */
+/* Returns the path of cluster.conf next to the store directory, which the caller frees. `from` is either the store
+ * directory or a quarantine directory inside it. */
+static char *conf_beside(const char *from)
+{
+    const char *kept = strstr(from, "/quarantine-");
+    size_t size = kept ? (size_t)(kept - from) : strlen(from);
+    while (size > 0 && from[size - 1] == '/') {
+        size--;
+    }
+    while (size > 0 && from[size - 1] != '/') {
+        size--;
+    }
+    char *beside = mesh_alloc(size + sizeof "cluster.conf");
+    memcpy(beside, from, size);
+    return strcat(beside, "cluster.conf");
+}
+
+/* Loads the config at `path`, or else the one beside `from`. Returns NULL if no config can be loaded. */
 static mesh_conf *find_conf(const char *path, const char *from)
 {
-    char *beside = NULL;
-    if (!path) {
-        const char *kept = strstr(from, "/quarantine-");
-        size_t size = kept ? (size_t)(kept - from) : strlen(from);
-        while (size > 0 && from[size - 1] == '/') {
-            size--;
-        }
-        while (size > 0 && from[size - 1] != '/') {
-            size--;
-        }
-        beside = mesh_alloc(size + sizeof "cluster.conf");
-        memcpy(beside, from, size);
-        strcat(beside, "cluster.conf");
-        path = access(beside, R_OK) == 0 ? beside : NULL;
+    char *beside = conf_beside(from);
+    if (!path && access(beside, R_OK) == 0) {
+        path = beside;
     }
     mesh_conf *conf = path ? cmd_data_conf(path) : NULL;
     free(beside);
     return conf;
+}
+
+static void print_steps(FILE *out, const mesh_conf *conf, const char *first)
+{
+    cmd_next_steps steps = { .out = out };
+    cmd_next_steps_add(&steps, "%s", first);
+    cmd_next_steps_adopt(&steps, conf);
+}
+
+/* For the commands whose standard output is one line. They need no config, so an invalid one is no error. */
+static void print_steps_of(const char *store)
+{
+    char why[512];
+    char *path = conf_beside(store);
+    mesh_conf *conf = mesh_conf_new();
+    if (mesh_conf_load(conf, path, why, sizeof why) != MESH_OK) {
+        mesh_conf_destroy(&conf);
+    }
+    (void)fflush(stdout);
+    print_steps(stderr, conf,
+                "Start the stores of the shard. `parley cluster status` names any that you must rebuild.");
+    mesh_conf_destroy(&conf);
+    free(path);
+}
+
+/* Scripts read the result from the report's last line, so the steps come before it. */
+static void print_report(const char *report, size_t size, const char *const words[2], const mesh_conf *conf)
+{
+    char first[2 * MESH_FILE_PATH + 128];
+    const char *last = size > 1 ? memrchr(report, '\n', size - 1) : NULL;
+    const size_t head = last != NULL ? (size_t)(last + 1 - report) : 0;
+    (void)fwrite(report, 1, head, stdout);
+    snprintf(first, sizeof first,
+             "If you accept the result below, set %s aside, put %s in place of the store's directory, and start the "
+             "store.",
+             words[0], words[1]);
+    print_steps(stdout, conf, first);
+    fputs(report + head, stdout);
 }
 
 /* If the cluster is replicated, warns up front that salvage is rarely the right way to repair a shard. */
@@ -56,7 +101,7 @@ static void warn_if_replicated(const mesh_conf *conf)
     }
 }
 
-static int salvage(const char *const words[2], const store_salvage_replica *replica, FILE *acks)
+static int salvage(const char *const words[2], store_salvage_replica *replica, FILE *acks)
 {
     if (!replica->conf) {
         fputs("warning: without the cluster config, the tail of the log is not applied, so messages that exist only "
@@ -66,11 +111,22 @@ static int salvage(const char *const words[2], const store_salvage_replica *repl
     } else {
         warn_if_replicated(replica->conf);
     }
-    mesh_err err = store_salvage_run(words[0], words[1], replica->conf ? store_salvage_replay_replica : NULL,
-                                     (void *)(uintptr_t)replica, acks, stdout);
-    if (err != MESH_OK) {
+    char *report = NULL;
+    size_t size = 0;
+    replica->report = open_memstream(&report, &size);
+    if (replica->report == NULL) {
+        abort(); /* like mesh_alloc */
+    }
+    mesh_err err = store_salvage_run(words[0], words[1], replica->conf ? store_salvage_replay_replica : NULL, replica,
+                                     acks, replica->report);
+    (void)fclose(replica->report);
+    if (err == MESH_OK) {
+        print_report(report, size, words, replica->conf);
+    } else {
+        fputs(report, stdout);
         cmd_args_fail("cannot salvage %s: %s", words[0], mesh_err_name(err));
     }
+    free(report);
     return err == MESH_OK ? 0 : 1;
 }
 
@@ -118,7 +174,7 @@ int cmd_salvage_run(int argc, char **argv)
     }
     mesh_conf *conf = find_conf(conf_path, words[0]);
     store_salvage_replica replica = {
-        .conf = conf, .node = node, .from = words[0], .cut = strcmp(unproven, "cut") == 0, .report = stdout
+        .conf = conf, .node = node, .from = words[0], .cut = strcmp(unproven, "cut") == 0
     };
     cmd_account_begin(words[1]);
     cmd_account_limit_reads(words[0]);
@@ -164,6 +220,7 @@ int cmd_salvage_new_era(int argc, char **argv)
         return 1;
     }
     printf("started a new era in %s\n", words[0]);
+    print_steps_of(words[0]);
     return 0;
 }
 
@@ -192,5 +249,6 @@ int cmd_salvage_bootstrap(int argc, char **argv)
         return 1;
     }
     printf("the store in %s starts its shard empty, unless it or another store of the shard has data\n", words[0]);
+    print_steps_of(words[0]);
     return 0;
 }

@@ -388,6 +388,9 @@ int cmd_serve_run(int argc, char **argv)
     if (!cmd_args_int("port", port, 0, 1, 65535, &number)) {
         return CMD_EXIT_USAGE;
     }
+    if (!cmd_data_check_restored(dir)) {
+        return CMD_EXIT_USAGE;
+    }
     mesh_loop_signals();
     mesh_conf *conf = prepare(dir, number);
     if (!conf) {

@@ -43,6 +43,18 @@ bool cmd_data_exists(const char *dir, const char *name)
     return there;
 }
 
+bool cmd_data_check_restored(const char *dir)
+{
+    if (!cmd_data_exists(dir, CMD_DATA_RESTORING)) {
+        return true;
+    }
+    cmd_args_fail(
+        "a restore into %s has not finished. If it has stopped, run the same `parley restore` command again to "
+        "continue it. To give it up, delete %s/" CMD_DATA_RESTORING " and everything else that it has written",
+        dir, dir);
+    return false;
+}
+
 /* ---- creating a cluster ---- */
 
 static void random_hex(char *out, size_t bytes)

@@ -4,7 +4,8 @@
  *   token.key         signing key for user tokens: 32 random bytes in hex, mode 0600
  *   keys/<node>.key   secret keys of the nodes; operator.key is used by status, backup and cluster
  *   hosts/<host>/     bundle of each host (bundle.h); only after `parley init --hosts`
- *   <store>/          database of a store */
+ *   <store>/          database of a store
+ *   restore.incomplete   exists from the start of a restore to its end (command/restore/restore_mark.h) */
 #ifndef CMD_DATA_H
 #define CMD_DATA_H
 
@@ -13,6 +14,7 @@
 #include "mesh/conf/conf.h"
 
 #define CMD_DATA_INSTALLED "/var/lib/parley" /* where the stores of `parley install` keep their data */
+#define CMD_DATA_RESTORING "restore.incomplete"
 #define CMD_TOKEN_TTL_S (30 * 24 * 3600)
 #define CMD_CODE_TTL_S (24 * 3600)
 
@@ -35,6 +37,8 @@ typedef struct cmd_data_plan {
 /* Returns "dir/name". The caller frees it. */
 char *cmd_data_path(const char *dir, const char *name);
 bool cmd_data_exists(const char *dir, const char *name);
+/* Returns false after printing an error if a restore into `dir` has not finished, so that no store may start there. */
+bool cmd_data_check_restored(const char *dir);
 
 /* Creates the directory, keys and config of a new cluster. On failure, writes the reason to why. Returns MESH_CONFLICT
  * if cluster.conf already exists, or MESH_IO or another error from mesh_file_write. */

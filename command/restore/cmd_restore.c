@@ -1,7 +1,9 @@
-/* `parley restore`: drafts the new config, verifies the backup against it, and then writes the files, the config and
- * the stores (see store/recovery/restore.c). This order allows an interrupted restore to be run again. */
+/* `parley restore`: marks the directory, drafts the new config, verifies the backup against it, and then writes the
+ * files, the config and the stores (see store/recovery/restore.c). An interrupted restore can repeat all of this. Only
+ * the last step, which moves the stores into place, cannot be repeated; the mark records when that begins. */
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +11,8 @@
 #include <unistd.h>
 
 #include "command/archive/extract.h"
+#include "command/archive/point_in_time.h"
+#include "command/archive/undone.h"
 #include "command/backup/contents.h"
 #include "command/node/account.h"
 #include "command/node/args.h"
@@ -18,9 +22,13 @@
 #include "command/node/data.h"
 #include "command/node/install.h"
 #include "command/node/mount_point.h"
+#include "command/node/next_steps.h"
+#include "command/node/paths.h"
 #include "command/node/roles.h"
 #include "command/restore/restore_copy.h"
 #include "command/restore/restore_files.h"
+#include "command/restore/restore_mark.h"
+#include "command/restore/restore_settings.h"
 #include "command/restore/restore_shared.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -30,19 +38,21 @@
 
 #define CONF_MAX (1024u * 1024)
 #define WHY_SIZE 5000
-#define EXTRACTED "restore.tmp"
 
 typedef struct restore_job {
     const char *name;   /* the archive or the first backup, as the operator has named it */
     const char *source; /* the directory of the first backup */
     const char *data;
-    const char *archive; /* the option of this name, or NULL */
-    const cmd_extract *extract;
-    bool cluster, trial, newest; /* the options of these names */
-    store_backup *backup;        /* all parts combined */
+    const char *archive, *at;                      /* the options of these names, or NULL */
+    bool cluster, trial, newest, earlier_settings; /* likewise */
+    uint8_t command[CMD_RESTORE_MARK_HASH];        /* a hash of all arguments */
+    cmd_restore_mark mark;
+    cmd_extract extract;
+    store_backup *backup; /* all parts combined */
     char path[MESH_FILE_PATH], draft[MESH_FILE_PATH], home[MESH_FILE_PATH], keys[MESH_FILE_PATH];
     /* the text of the existing config, of the backup's config and of the new config; each is NUL-terminated */
     mesh_buf own, saved, text;
+    mesh_buf earlier;    /* likewise, the config of the restored time; has no bytes if that is unknown */
     mesh_conf *original; /* the backup's config; has no nodes if there is none */
     cmd_restore_files files;
     cmd_restore_copy copy;
@@ -72,6 +82,11 @@ static void skip_older_shards(const store_backup *newer, store_backup *part)
     }
 }
 
+static bool check_contents(const restore_job *r, const store_backup *backup, const char *dir)
+{
+    return dir != NULL && dir == r->files.scratch ? cmd_contents_print_missing(dir) : cmd_contents_check(backup, dir);
+}
+
 /* Loads and combines the manifests of all partial backups. Also verifies the config, secrets and uploaded files, which
  * come from one of the parts. */
 static bool load(restore_job *r, const char *const *dirs, int n)
@@ -82,6 +97,9 @@ static bool load(restore_job *r, const char *const *dirs, int n)
     bool ok = true;
     for (int i = 0; i < n && ok; i++) {
         ok = store_backup_load(dirs[i], &parts[i], why, sizeof why) == MESH_OK;
+        for (size_t shard = 0; ok && shard < parts[i]->n_shards; shard++) {
+            parts[i]->shards[shard].is_scratch = dirs[i] == r->files.scratch;
+        }
     }
     if (ok && r->newest) {
         qsort(parts, (size_t)n, sizeof *parts, newer_first);
@@ -94,7 +112,7 @@ static bool load(restore_job *r, const char *const *dirs, int n)
             r->files.dir = parts[i]->shards[0].dir;
         } else if (ok && parts[i]->contents != NULL && (r->newest || r->archive != NULL)) {
             r->files.older[n_older++] = parts[i]->shards[0].dir;
-            ok = cmd_contents_check(parts[i], parts[i]->shards[0].dir);
+            ok = check_contents(r, parts[i], parts[i]->shards[0].dir);
         }
         ok = ok && store_backup_combine(&r->backup, &parts[i], why, sizeof why) == MESH_OK;
         store_backup_destroy(&parts[i]);
@@ -102,7 +120,7 @@ static bool load(restore_job *r, const char *const *dirs, int n)
     if (why[0] != '\0') {
         cmd_args_fail("restore failed: %s", why);
     }
-    return ok && cmd_contents_check(r->backup, r->files.dir);
+    return ok && check_contents(r, r->backup, r->files.dir);
 }
 
 /* ---- the config ---- */
@@ -232,6 +250,31 @@ static bool draft_text(restore_job *r, bool has_conf)
     return true;
 }
 
+/* Finds the config of the restored time, and applies --earlier-settings. */
+static bool compare_settings(restore_job *r)
+{
+    char path[MESH_FILE_PATH];
+    const bool is_extracted = r->files.scratch != NULL && cmd_data_exists(r->files.scratch, CMD_EXTRACT_EARLIER_CONF);
+    if (is_extracted &&
+        !read_text(cmd_contents_path(path, "%s/" CMD_EXTRACT_EARLIER_CONF, r->files.scratch), &r->earlier)) {
+        return false;
+    }
+    if (r->at == NULL && r->files.dir != NULL) {
+        mesh_buf_put(&r->earlier, r->saved.data, r->saved.size);
+    }
+    if (r->earlier_settings && r->earlier.size == 0) {
+        cmd_args_fail("restore failed: --earlier-settings needs the config of the restored time, which is missing");
+        return false;
+    }
+    if (r->earlier_settings) {
+        cmd_restore_settings_revert(&r->text, (const char *)r->earlier.data);
+    }
+    if (is_extracted) { /* print_differences covers the other cases */
+        cmd_restore_settings_print((const char *)r->text.data, (const char *)r->earlier.data);
+    }
+    return true;
+}
+
 static bool is_changed(const restore_job *r)
 {
     return strcmp((const char *)r->text.data, (const char *)r->own.data) != 0;
@@ -302,13 +345,9 @@ static void warn_if_absent(const char *what, const char *path)
 }
 
 /* Warns about everything that the restored config needs and does not have, and names the services that it uses. */
-static void review_conf(const restore_job *r)
+static void review_conf(const restore_job *r, const mesh_conf *conf)
 {
-    mesh_conf *conf = cmd_data_conf(r->path);
     const mesh_setting *setting;
-    if (conf == NULL) {
-        return;
-    }
     (void)mesh_conf_check(conf, warn, NULL);
     for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
         if (cmd_contents_dir_of(setting) != NULL && strcmp(setting->name, "edge.api_key_file") != 0 &&
@@ -319,11 +358,13 @@ static void review_conf(const restore_job *r)
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         warn_if_absent(mesh_conf_hook(conf, i)->name, mesh_conf_hook(conf, i)->secret_file);
     }
+    if (r->archive != NULL) {
+        cmd_restore_settings_check_archive(conf, r->extract.conf);
+    }
     cmd_restore_shared_print(conf, r->data);
-    mesh_conf_destroy(&conf);
 }
 
-static void print_counts(const restore_job *r, const store_restore_counts *counts)
+static void print_counts(const restore_job *r, const store_restore_counts *counts, size_t n_shards)
 {
     for (size_t i = 0; i < MESH_HOOKS_MAX && counts->unknown_hooks[i][0] != '\0'; i++) {
         fprintf(stderr,
@@ -331,7 +372,7 @@ static void print_counts(const restore_job *r, const store_restore_counts *count
                 "the stores delete them after three days\n",
                 counts->unknown_hooks[i], r->path);
     }
-    if (r->backup->n_shards > 1) {
+    if (n_shards > 1) {
         printf("reconciled shards: %" PRIu64 " inbox positions rewound, %" PRIu64
                " of these chats removed from a user's list; %" PRIu64 " entries queued for redelivery\n",
                counts->rewound, counts->chats_removed, counts->redelivered);
@@ -339,47 +380,122 @@ static void print_counts(const restore_job *r, const store_restore_counts *count
     if (cmd_data_exists(r->data, "hosts")) {
         printf("the bundles in %s/hosts are outdated; run `parley bundle` before you install them\n", r->data);
     }
-    printf("restore done: %" PRIu64 " rows, %zu shards in %s; start the cluster\n", counts->rows, r->backup->n_shards,
+}
+
+static void print_steps(const restore_job *r, const mesh_conf *conf)
+{
+    cmd_next_steps steps = { .out = stdout };
+    const cmd_extract_report *extracted = &r->mark.state.extracted;
+    char *data = cmd_paths_quote(r->data);
+    if (mesh_conf_one_process(conf)) {
+        cmd_next_steps_add(&steps, "Start the server%s: parley serve --data %s%s", r->trial ? " on a free port" : "",
+                           data, r->trial ? " --port 9090" : "");
+    } else {
+        cmd_next_steps_add(&steps,
+                           "Copy each restored store to its host, if that is another one, and start all nodes.");
+    }
+    if (extracted->n_undone > 0) {
+        cmd_next_steps_add(
+            &steps, "Before users connect, send the lines of %s/" CMD_UNDONE_FILE " that were no mistake.", data);
+    } else if (r->archive == NULL && !r->trial) {
+        cmd_next_steps_add(&steps, "Before users connect, repeat the erasures and revocations made since the backup.");
+    }
+    cmd_next_steps_adopt(&steps, conf);
+    free(data);
+}
+
+static void print_result(const restore_job *r, size_t n_shards)
+{
+    const cmd_restore_state *state = &r->mark.state;
+    mesh_conf *conf = cmd_data_conf(r->path);
+    if (conf != NULL) {
+        review_conf(r, conf);
+    }
+    if (r->archive != NULL) {
+        cmd_extract_print(&state->extracted, r->data);
+    }
+    print_counts(r, &state->counts, n_shards);
+    if (conf != NULL) {
+        print_steps(r, conf);
+    }
+    printf("restore done: %" PRIu64 " rows, %zu shards in %s; start the cluster\n", state->counts.rows, n_shards,
            r->data);
+    mesh_conf_destroy(&conf);
 }
 
 /* ---- command ---- */
 
+static bool succeeds(mesh_err err, const char *why)
+{
+    if (err != MESH_OK) {
+        cmd_args_fail("restore failed: %s", why[0] != '\0' ? why : mesh_err_name(err));
+    }
+    return err == MESH_OK;
+}
+
+/* Moves the complete databases into place, and removes the mark. */
+static bool finish(restore_job *r, const mesh_conf *conf, bool was_interrupted)
+{
+    char why[WHY_SIZE] = "";
+    cmd_account_enter(mesh_conf_str(conf, "store.path"));
+    const mesh_err err = store_restore_place(conf, was_interrupted, why, sizeof why);
+    cmd_account_leave();
+    if (!succeeds(err, why)) {
+        return false;
+    }
+    r->mark.keeps = false;
+    if (!cmd_restore_mark_close(&r->mark)) {
+        return false;
+    }
+    print_result(r, mesh_conf_shards(conf));
+    return true;
+}
+
+static bool write_stores(restore_job *r, const mesh_conf *conf)
+{
+    char why[WHY_SIZE] = "";
+    cmd_restore_state *state = &r->mark.state;
+    cmd_account_enter(mesh_conf_str(conf, "store.path"));
+    const mesh_err err = store_restore_write(conf, r->backup, &state->counts, why, sizeof why);
+    cmd_account_leave();
+    if (!succeeds(err, why) || (r->archive != NULL && !cmd_extract_save_undone(&r->extract))) {
+        return false;
+    }
+    state->extracted = r->extract.report;
+    memcpy(state->placing, r->command, sizeof state->placing);
+    return cmd_restore_mark_save(&r->mark);
+}
+
 static bool restore(restore_job *r, const mesh_conf *conf)
 {
     char why[WHY_SIZE] = "";
-    store_restore_counts counts;
     const mesh_ms began = mesh_clock_now().wall;
     if (r->trial && !cmd_restore_shared_check_trial(conf, r->data, r->files.own, r->original)) {
         return false;
     }
-    mesh_err err = store_restore_verify(conf, r->backup, why, sizeof why);
-    if (err == MESH_OK) {
-        r->files.bad_segments = (cmd_contents_lacks(r->backup, r->files.dir, true) & CMD_CONTENTS_LACKS_COLD) != 0;
-        print_differences(r);
-        if (!can_save_conf(r, conf) || !cmd_restore_files_write(&r->files, conf) || !save_conf(r)) {
-            return false;
-        }
-        cmd_install_assign(r->home, began);
-        cmd_account_enter(mesh_conf_str(conf, "store.path"));
-        err = store_restore_write(conf, r->backup, &counts, why, sizeof why);
-        cmd_account_leave();
-    }
-    if (err != MESH_OK) {
-        cmd_args_fail("restore failed: %s", why[0] != '\0' ? why : mesh_err_name(err));
+    if (!succeeds(store_restore_verify(conf, r->backup, why, sizeof why), why) ||
+        (!r->mark.is_open && !cmd_restore_mark_open(&r->mark))) {
         return false;
     }
-    review_conf(r);
-    if (r->archive != NULL && !cmd_extract_report(r->extract)) {
+    r->files.bad_segments = (cmd_contents_lacks(r->backup, r->files.dir, true) & CMD_CONTENTS_LACKS_COLD) != 0;
+    print_differences(r);
+    if (r->earlier.size > 0) {
+        cmd_restore_settings_warn(conf, (const char *)r->earlier.data);
+    }
+    if (!can_save_conf(r, conf)) {
         return false;
     }
-    print_counts(r, &counts);
-    return true;
+    r->mark.keeps = true;
+    if (!cmd_restore_files_write(&r->files, conf) || !save_conf(r)) {
+        return false;
+    }
+    cmd_install_assign(r->home, began);
+    return write_stores(r, conf) && finish(r, conf, false);
 }
 
 static int run(restore_job *r, bool has_conf)
 {
-    if (!draft_text(r, has_conf) || (is_changed(r) && !write_draft(r))) {
+    if (!draft_text(r, has_conf) || !compare_settings(r) || (is_changed(r) && !write_draft(r))) {
         return 1;
     }
     int code = 1;
@@ -414,53 +530,133 @@ static int restore_backups(restore_job *r, const char *const *dirs, int n, bool 
     return load(r, dirs, n) ? run(r, has_conf) : 1;
 }
 
-/* Saves the operator from waiting for an archive that could not be restored afterwards. */
-static bool has_empty_stores(const restore_job *r)
-{
-    char why[WHY_SIZE] = "";
-    mesh_conf *conf = cmd_data_conf(r->path);
-    const bool ok = conf != NULL && cmd_roles_set_store_path(conf, r->data) &&
-                    store_restore_check_empty(conf, why, sizeof why) == MESH_OK;
-    if (why[0] != '\0' && !ok) {
-        cmd_args_fail("restore failed: %s", why);
-    }
-    mesh_conf_destroy(&conf);
-    return ok;
-}
-
 /* Extracts the shards that the n backups in `dirs` lack into one more backup, and restores them all. */
-static int restore_archive(restore_job *r, cmd_extract *extract, const char **dirs, int n, bool has_conf)
+static int restore_archive(restore_job *r, const char **dirs, int n, bool has_conf)
 {
     char dir[MESH_FILE_PATH];
-    extract->dir = dirs[n] = cmd_contents_path(dir, "%s/" EXTRACTED, r->data);
+    cmd_extract *extract = &r->extract;
+    extract->dir = dirs[n] = cmd_contents_path(dir, "%s/" CMD_RESTORE_MARK_SCRATCH, r->data);
     extract->data = r->data;
     extract->backups = dirs;
     extract->n_backups = (size_t)n;
-    r->extract = extract;
-    const bool is_extracted =
-        (!has_conf || has_empty_stores(r)) && cmd_extract_run(extract) && cmd_restore_copy_add(&r->copy, &dirs[n]);
-    const int code = is_extracted ? restore_backups(r, dirs, n + 1, has_conf) : 1;
-    cmd_extract_finish(extract);
+    const bool is_extracted = cmd_extract_run(extract);
+    r->mark.keeps |= extract->has_begun;
+    if (!is_extracted || !cmd_restore_copy_add(&r->copy, &dirs[n])) {
+        return 1;
+    }
+    r->files.scratch = dirs[n];
+    return restore_backups(r, dirs, n + 1, has_conf);
+}
+
+/* Returns the existing config, or NULL if it is invalid. Prints no warnings, because it is loaded again later. */
+static mesh_conf *peek_conf(const restore_job *r, char *why, size_t why_size)
+{
+    mesh_conf *conf = mesh_conf_new();
+    if (mesh_conf_load(conf, r->path, why, why_size) != MESH_OK || !cmd_paths_resolve(conf, r->path) ||
+        !cmd_roles_set_store_path(conf, r->data)) {
+        mesh_conf_destroy(&conf);
+    }
+    return conf;
+}
+
+/* Records the time to restore, or takes it from an interrupted restore with the same --at. */
+static bool begin(restore_job *r)
+{
+    char time[CMD_POINT_IN_TIME_SIZE];
+    cmd_restore_state *state = &r->mark.state;
+    if (r->at != NULL && state->at_ms != 0 && strcmp(state->at, r->at) == 0) {
+        r->extract.at_ms = state->at_ms;
+        printf("continuing the restore to %s\n", cmd_point_in_time_format(time, (mesh_ms)state->at_ms));
+    }
+    *state = (cmd_restore_state){ .at_ms = r->extract.at_ms };
+    snprintf(state->at, sizeof state->at, "%s", r->at != NULL ? r->at : "");
+    return cmd_restore_mark_save(&r->mark);
+}
+
+typedef enum start { FROM_SOURCE, FROM_PLACING, REFUSED } start;
+
+/* Marks the directory, unless its stores have data: a cluster there must still be able to start. `conf` is the existing
+ * config, if that is valid. `why` has the reason if it is not. */
+static start mark_directory(restore_job *r, const mesh_conf *conf, bool has_conf, char *why)
+{
+    if (cmd_data_exists(r->data, CMD_DATA_RESTORING) && !cmd_restore_mark_open(&r->mark)) {
+        return REFUSED;
+    }
+    if (r->mark.is_open && conf != NULL && memcmp(r->mark.state.placing, r->command, sizeof r->command) == 0 &&
+        store_restore_is_written(conf)) {
+        return FROM_PLACING;
+    }
+    const bool is_empty = !has_conf || (conf != NULL && store_restore_check_empty(conf, why, WHY_SIZE) == MESH_OK);
+    if (!is_empty && r->archive == NULL) {
+        return FROM_SOURCE; /* the verification decides, with the settings that the backup adds */
+    }
+    if (!is_empty) { /* saves the operator from waiting for an archive that could not be restored afterwards */
+        if (why[0] != '\0') {
+            cmd_args_fail("restore failed: %s", why);
+        }
+        return REFUSED;
+    }
+    return (r->mark.is_open || cmd_restore_mark_open(&r->mark)) && begin(r) ? FROM_SOURCE : REFUSED;
+}
+
+static int restore_sources(restore_job *r, const char **dirs, int n, bool has_conf)
+{
+    for (int i = 0; i < n; i++) {
+        if (!cmd_restore_copy_add(&r->copy, &dirs[i])) {
+            return 1;
+        }
+    }
+    return r->archive != NULL ? restore_archive(r, dirs, n, has_conf) : restore_backups(r, dirs, n, has_conf);
+}
+
+static int restore_all(restore_job *r, const char **dirs, int n, bool has_conf)
+{
+    char why[WHY_SIZE] = "";
+    if (!cmd_mount_point_check(r->data)) {
+        return 1;
+    }
+    mesh_conf *conf = has_conf ? peek_conf(r, why, sizeof why) : NULL;
+    const start from = mark_directory(r, conf, has_conf, why);
+    int code = 1;
+    if (from == FROM_PLACING) {
+        code = cmd_audit_end(r->data, "restore", r->name, finish(r, conf, true) ? 0 : 1);
+    } else if (from == FROM_SOURCE) {
+        code = restore_sources(r, dirs, n, has_conf);
+    }
+    mesh_conf_destroy(&conf);
+    if (r->mark.is_open && r->mark.keeps) {
+        fprintf(stderr, "parley: the restore into %s is unfinished; the next one there continues its work\n", r->data);
+    }
     return code;
 }
 
-static int restore_all(restore_job *r, cmd_extract *extract, const char **dirs, int n, bool has_conf)
+static void hash_command(int argc, char **argv, uint8_t hash[CMD_RESTORE_MARK_HASH])
 {
-    bool ok = cmd_mount_point_check(r->data);
-    for (int i = 0; i < n && ok; i++) {
-        ok = cmd_restore_copy_add(&r->copy, &dirs[i]);
+    crypto_generichash_state state;
+    (void)crypto_generichash_init(&state, NULL, 0, CMD_RESTORE_MARK_HASH);
+    for (int i = 1; i < argc; i++) {
+        (void)crypto_generichash_update(&state, (const uint8_t *)argv[i], strlen(argv[i]) + 1);
     }
-    if (!ok) {
-        mesh_conf_destroy(&extract->conf);
-        return 1;
-    }
-    return r->archive != NULL ? restore_archive(r, extract, dirs, n, has_conf) : restore_backups(r, dirs, n, has_conf);
+    (void)crypto_generichash_final(&state, hash, CMD_RESTORE_MARK_HASH);
+}
+
+static void free_job(restore_job *r)
+{
+    cmd_restore_copy_fini(&r->copy);
+    (void)cmd_restore_mark_close(&r->mark);
+    store_backup_destroy(&r->backup);
+    mesh_conf_destroy(&r->extract.conf);
+    mesh_conf_destroy(&r->original);
+    mesh_buf_fini(&r->own);
+    mesh_buf_fini(&r->saved);
+    mesh_buf_fini(&r->text);
+    mesh_buf_fini(&r->earlier);
 }
 
 int cmd_restore_run(int argc, char **argv)
 {
     const char *data = NULL, *conf_path = NULL, *keys = NULL, *keep_keys = NULL, *new_keys = NULL, *cluster = NULL;
-    const char *trial = NULL, *newest = NULL, *at = NULL, *jobs = NULL, *words[MESH_NODES_MAX];
+    const char *trial = NULL, *newest = NULL, *at = NULL, *jobs = NULL, *earlier = NULL, *words[MESH_NODES_MAX];
     cmd_location location = { 0 };
     const cmd_option options[] = {
         { "data", "DIR", "data directory of the new cluster (required)", &data },
@@ -478,6 +674,8 @@ int cmd_restore_run(int argc, char **argv)
           &newest },
         CMD_LOCATION_OPTIONS(location),
         { "at", "TIME", "with --archive: the time to restore, such as '2030-01-31 14:04' (default: the latest)", &at },
+        { "earlier-settings", NULL, "use the settings of the restored time, such as store.keep_days, not the newest",
+          &earlier },
         { "jobs", "N", "with --archive: rebuild at most N shards at once (default: the number of CPUs)", &jobs },
         { NULL, NULL, NULL, NULL },
     };
@@ -488,7 +686,7 @@ int cmd_restore_run(int argc, char **argv)
         "The stores must be empty. If DIR has a config, its nodes are used, and it must have as many shards as the\n"
         "backup. Otherwise a backup of one shard is set up for `parley serve`, and a larger one keeps its nodes.\n"
         "Lost node keys are generated. The first store of each shard receives the data, and the other stores copy\n"
-        "it when they start. All devices resync.",
+        "it when they start. All devices resync. To continue an interrupted restore, run the same command again.",
         options,
         words,
         0,
@@ -515,11 +713,16 @@ int cmd_restore_run(int argc, char **argv)
     mesh_log_setup("restore", MESH_ERROR);
     restore_job r = { .name = location.archive != NULL ? location.archive : words[0],
                       .archive = location.archive,
+                      .at = at,
+                      .extract = extract,
+                      .earlier_settings = earlier != NULL,
                       .data = data,
+                      .mark = { .data = data },
                       .copy = { .data = data },
                       .cluster = cluster != NULL,
                       .trial = trial != NULL,
                       .original = mesh_conf_new() };
+    hash_command(argc, argv, r.command);
     choose_paths(&r, conf_path, keys);
     cmd_account_share(conf_path != NULL ? r.home : NULL);
     cmd_account_share(keys);
@@ -527,12 +730,7 @@ int cmd_restore_run(int argc, char **argv)
     r.files.keep_keys = keep_keys != NULL;
     r.files.new_keys = new_keys != NULL;
     const bool has_conf = conf_path != NULL || access(r.path, F_OK) == 0;
-    code = restore_all(&r, &extract, words, n, has_conf);
-    cmd_restore_copy_fini(&r.copy);
-    store_backup_destroy(&r.backup);
-    mesh_conf_destroy(&r.original);
-    mesh_buf_fini(&r.own);
-    mesh_buf_fini(&r.saved);
-    mesh_buf_fini(&r.text);
+    code = restore_all(&r, words, n, has_conf);
+    free_job(&r);
     return code;
 }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "command/node/args.h"
 #include "command/node/conf_text.h"
 #include "edge/media/media_sum.h"
+#include "mesh/hard_link.h"
 #include "mesh/link/link.h"
 #include "mesh/permission.h"
 
@@ -31,6 +33,22 @@ static bool copy(const char *from, const char *to)
     char hex[STORE_BACKUP_HEX];
     mesh_err err = cmd_contents_copy(from, true, to, hex);
     return err == MESH_OK || failed(err == MESH_NOT_FOUND ? from : to);
+}
+
+/* Copies an uploaded file or a segment. One from an archive is linked if possible, so that it is written only once. */
+static bool transfer(const cmd_restore_files *f, const char *from, const char *to)
+{
+    char parent[MESH_FILE_PATH];
+    struct stat ours, theirs;
+    if (f->dir != f->scratch) {
+        return copy(from, to);
+    }
+    if (stat(to, &theirs) == 0) {
+        const bool is_linked = stat(from, &ours) == 0 && ours.st_dev == theirs.st_dev && ours.st_ino == theirs.st_ino;
+        return is_linked || copy(from, to);
+    }
+    cmd_contents_path(parent, "%s", to);
+    return (mesh_file_make_dirs(dirname(parent)) == MESH_OK && mesh_hard_link(from, to)) || copy(from, to);
 }
 
 static bool are_equal(const char *a, const char *b)
@@ -196,7 +214,7 @@ static bool copy_media(void *arg, const cmd_contents_line *line)
     cmd_contents_path(from, "%s/%s", job->f->dir, line->text);
     cmd_contents_path(to, "%s/%s", job->to, line->text + 6);
     if (stat(to, &have) != 0 || stat(from, &want) != 0) {
-        return copy(from, to);
+        return transfer(job->f, from, to);
     }
     /* An uploaded file never changes, and its metadata file only grows. An existing file therefore needs replacing only
      * if it is shorter than the backup's, or damaged. A damaged copy replaces nothing. */
@@ -254,7 +272,7 @@ static bool copy_segment(void *arg, const cmd_contents_line *line)
     }
     cmd_contents_path(from, "%s/%s", job->f->dir, line->text);
     cmd_contents_path(to, "%s/%s", job->to, line->text + 5);
-    return job->f->bad_segments && exists(to) ? place(from, to, true) : copy(from, to);
+    return job->f->bad_segments && exists(to) ? place(from, to, true) : transfer(job->f, from, to);
 }
 
 static bool has_cold_dir(const char *text)

@@ -9,9 +9,10 @@ typedef struct cmd_restore_files {
     const char *dir; /* the backup; NULL if it has only databases */
     /* With --newest, the older backups. Their uploaded files and segments are restored too. NULL ends the list. */
     const char *older[MESH_NODES_MAX];
-    const char *home; /* the directory of the new config */
-    const char *keys; /* the directory of the node keys */
-    const char *own;  /* the config that existed before the restore; empty if there was none */
+    const char *scratch; /* the one of these that was extracted from an archive, or NULL; its files are linked */
+    const char *home;    /* the directory of the new config */
+    const char *keys;    /* the directory of the node keys */
+    const char *own;     /* the config that existed before the restore; empty if there was none */
     /* True if the existing config (`own`) belongs to the cluster that was backed up. If so, the files that this config
      * refers to are at least as new as the backup's copies, and are not replaced. */
     bool same_cluster;

@@ -68,14 +68,6 @@ void cmd_restore_shared_print(const mesh_conf *conf, const char *data)
         printf("this cluster will use the live services above; if the original still runs, restore with --trial "
                "instead\n");
     }
-    if (!trial && (mesh_conf_has_cold(conf) || mesh_conf_str(conf, "media.s3_url")[0] != '\0' ||
-                   mesh_conf_str(conf, "media.dir")[0] != '\0')) {
-        printf("if the original is gone for good, run `parley cold adopt` once this cluster is up, so that it may "
-               "delete unused files and segments\n");
-    }
-    if (mesh_conf_has_archive(conf)) {
-        printf("this cluster archives nothing until you run `parley archive adopt` on it\n");
-    }
 }
 
 bool cmd_restore_shared_check_trial(const mesh_conf *conf, const char *data, const char *own, const mesh_conf *original)

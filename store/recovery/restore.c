@@ -2,7 +2,9 @@
  * start.
  *
  * It first verifies the whole backup. It then builds one database per shard, in a temporary subdirectory of the shard's
- * first store. The databases are moved into place only after all of them are complete. */
+ * first store. A backup's rows are copied there, and the files of a scratch database are linked. Either way the source
+ * stays intact, so an interrupted restore can repeat this. The databases are moved into place only after all of them
+ * are complete. */
 #include "store/recovery/restore.h"
 
 #include <dirent.h>
@@ -21,6 +23,7 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_rows.h"
+#include "store/kv/scan.h"
 #include "store/recovery/restore_rows.h"
 
 #define READ_BYTES (256u * 1024)
@@ -163,6 +166,17 @@ static void note_hook(restore *r, mesh_slice key)
     }
 }
 
+static mesh_err note_hooks(restore *r, store_kv *kv)
+{
+    store_key queues;
+    store_key_webhook_queues(&queues);
+    store_scan scan = store_scan_prefix(kv, &queues);
+    while (store_scan_next(&scan)) {
+        note_hook(r, scan.key);
+    }
+    return store_scan_close(&scan, MESH_OK);
+}
+
 /* ---- writing ---- */
 
 static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *in)
@@ -172,21 +186,17 @@ static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *i
     static const uint8_t note[1] = { 'R' };
     store_kv_view *view = store_kv_view_new(shard->kv);
     mesh_buf rows = { 0 }, last = { 0 };
-    store_key queues;
-    store_key_webhook_queues(&queues);
     bool end = false;
     mesh_err err = MESH_OK;
     while (err == MESH_OK && !end) {
         mesh_buf_clear(&rows);
         err = store_kv_view_read(view, mesh_buf_slice(&last), READ_BYTES, &rows, &end);
-        err =
-            err == MESH_OK ? store_kv_incoming_put(in, mesh_buf_slice(&rows), (mesh_slice){ note, sizeof note }) : err;
+        if (err == MESH_OK) {
+            err = store_kv_incoming_put(in, mesh_buf_slice(&rows), (mesh_slice){ note, sizeof note });
+        }
         mesh_slice rest = mesh_buf_slice(&rows), key = { NULL, 0 }, value;
         while (err == MESH_OK && store_kv_rows_next(&rest, &key, &value) == MESH_OK) {
             r->counts->rows++;
-            if (key.size > queues.size && memcmp(key.data, queues.data, queues.size) == 0) {
-                note_hook(r, key);
-            }
         }
         if (key.size > 0) {
             mesh_buf_clear(&last);
@@ -199,16 +209,34 @@ static mesh_err copy_rows(restore *r, restore_shard *shard, store_kv_incoming *i
     return err;
 }
 
-static mesh_err fill(restore *r, size_t i)
+static mesh_err link_files(restore *r, size_t i, const store_backup_shard *source, const char *path)
+{
+    char from[STORE_BACKUP_PATH], to[STORE_BACKUP_PATH + 16];
+    store_kv_close(&r->shards[i].kv);
+    snprintf(to, sizeof to, "%s/incoming", path);
+    r->counts->rows += source->rows;
+    return store_kv_files_clone(store_backup_path(from, source->dir, i), to);
+}
+
+static mesh_err fill(restore *r, size_t i, const store_backup_shard *source)
 {
     char path[STORE_BACKUP_PATH];
     store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 4u << 20, .max_open_files = 500 };
     store_kv_incoming *in = NULL;
     (void)data_dir_of(r, restore_first_store(r->conf, i), path);
-    /* Delete any incoming database that an interrupted restore left behind. */
-    mesh_err err = store_kv_incoming_discard(path);
-    err = err == MESH_OK ? store_kv_incoming_open(path, &options, &in, r->why, r->why_size) : err;
-    err = err == MESH_OK ? copy_rows(r, &r->shards[i], in) : err;
+    mesh_err err = note_hooks(r, r->shards[i].kv);
+    if (err == MESH_OK) {
+        err = store_kv_incoming_discard(path); /* of an interrupted restore */
+    }
+    if (err == MESH_OK && source->is_scratch) {
+        err = link_files(r, i, source, path);
+    }
+    if (err == MESH_OK) {
+        err = store_kv_incoming_open(path, &options, &in, r->why, r->why_size);
+    }
+    if (err == MESH_OK && !source->is_scratch) {
+        err = copy_rows(r, &r->shards[i], in);
+    }
     if (err == MESH_OK) {
         err = store_kv_incoming_finish(&in, r->shards[i].extra);
     }
@@ -219,11 +247,24 @@ static mesh_err fill(restore *r, size_t i)
     return err;
 }
 
-static mesh_err put_in_place(restore *r, size_t i)
+static bool has_database(const char *path, const char *subdirectory)
 {
-    char path[STORE_BACKUP_PATH];
-    (void)data_dir_of(r, restore_first_store(r->conf, i), path);
-    return store_kv_switch(path, r->why, r->why_size);
+    char file[STORE_BACKUP_PATH + 32];
+    snprintf(file, sizeof file, "%s%s/CURRENT", path, subdirectory);
+    return access(file, F_OK) == 0;
+}
+
+/* Opening a database completes a switch, unless that has yet to move the previous database away. */
+static mesh_err resume_switch(const char *path, char *why, size_t why_size)
+{
+    if (has_database(path, "") && has_database(path, "/incoming")) {
+        return store_kv_switch(path, why, why_size);
+    }
+    const store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 1u << 20, .max_open_files = 500 };
+    store_kv *kv = NULL;
+    const mesh_err err = store_kv_open(path, &options, &kv, why, why_size);
+    store_kv_close(&kv);
+    return err == MESH_OK ? store_kv_incoming_discard(path) : err;
 }
 
 /* Returns the highest generation that the stores on this host have recorded next to their directories. */
@@ -246,17 +287,18 @@ static mesh_err make(restore *r, const store_backup *backup)
     r->above_generation = recorded_generation(r);
     r->wall = mesh_clock_now().wall;
     mesh_err err = open_all(r, backup);
-    err = err == MESH_OK ? restore_rows_check(r, &epoch) : err;
-    err = err == MESH_OK ? restore_rows_make(r, epoch) : err;
+    if (err == MESH_OK) {
+        err = restore_rows_check(r, &epoch);
+    }
+    if (err == MESH_OK) {
+        err = restore_rows_make(r, epoch);
+    }
     const char *path = mesh_conf_str(r->conf, "store.path");
     if (err == MESH_OK && mkdir(path, 0700) != 0 && errno != EEXIST) {
         err = restore_refuse(r, MESH_IO, strerror(errno), path);
     }
     for (size_t i = 0; i < r->n && err == MESH_OK; i++) {
-        err = fill(r, i);
-    }
-    for (size_t i = 0; i < r->n && err == MESH_OK; i++) {
-        err = put_in_place(r, i);
+        err = fill(r, i, &backup->shards[i]);
     }
     return err;
 }
@@ -326,6 +368,32 @@ mesh_err store_restore_write(const mesh_conf *conf, const store_backup *backup, 
     return err;
 }
 
+bool store_restore_is_written(const mesh_conf *conf)
+{
+    const restore r = { .conf = conf };
+    for (size_t i = 0; i < mesh_conf_shards(conf); i++) {
+        char path[STORE_BACKUP_PATH];
+        const char *store = restore_first_store(conf, i);
+        if (store == NULL || data_dir_of(&r, store, path) == NULL ||
+            (!has_database(path, "") && !has_database(path, "/incoming"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+mesh_err store_restore_place(const mesh_conf *conf, bool was_interrupted, char *why, size_t why_size)
+{
+    const restore r = { .conf = conf };
+    mesh_err err = MESH_OK;
+    for (size_t i = 0; i < mesh_conf_shards(conf) && err == MESH_OK; i++) {
+        char path[STORE_BACKUP_PATH];
+        (void)data_dir_of(&r, restore_first_store(conf, i), path);
+        err = was_interrupted ? resume_switch(path, why, why_size) : store_kv_switch(path, why, why_size);
+    }
+    return err;
+}
+
 mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore_counts *counts, char *why,
                            size_t why_size)
 {
@@ -333,8 +401,15 @@ mesh_err store_restore_run(const mesh_conf *conf, const char *dir, store_restore
     *counts = (store_restore_counts){ 0 };
     why[0] = '\0';
     mesh_err err = store_backup_load(dir, &backup, why, why_size);
-    err = err == MESH_OK ? store_restore_verify(conf, backup, why, why_size) : err;
-    err = err == MESH_OK ? store_restore_write(conf, backup, counts, why, why_size) : err;
+    if (err == MESH_OK) {
+        err = store_restore_verify(conf, backup, why, why_size);
+    }
+    if (err == MESH_OK) {
+        err = store_restore_write(conf, backup, counts, why, why_size);
+    }
+    if (err == MESH_OK) {
+        err = store_restore_place(conf, false, why, why_size);
+    }
     store_backup_destroy(&backup);
     return err;
 }

@@ -50,10 +50,15 @@ MESH_MUST mesh_err store_restore_run(const mesh_conf *conf, const char *dir, sto
                                      size_t why_size);
 /* Checks only that conf's stores are empty. Errors: MESH_CONFLICT, MESH_IO. */
 MESH_MUST mesh_err store_restore_check_empty(const mesh_conf *conf, char *why, size_t why_size);
-/* The two halves of store_restore_run, for a caller that has work to do in between. store_restore_verify writes
- * nothing. backup is from store_backup_load or store_backup_combine. */
+/* The three steps of store_restore_run, for a caller that has work to do in between. store_restore_verify writes
+ * nothing, and store_restore_write leaves the stores empty. backup is from store_backup_load or store_backup_combine.
+ */
 MESH_MUST mesh_err store_restore_verify(const mesh_conf *conf, const store_backup *backup, char *why, size_t why_size);
 MESH_MUST mesh_err store_restore_write(const mesh_conf *conf, const store_backup *backup, store_restore_counts *counts,
                                        char *why, size_t why_size);
+/* With was_interrupted, continues an earlier call. */
+MESH_MUST mesh_err store_restore_place(const mesh_conf *conf, bool was_interrupted, char *why, size_t why_size);
+/* Returns false if a database that store_restore_write has created is gone, so that store_restore_place cannot work. */
+bool store_restore_is_written(const mesh_conf *conf);
 
 #endif

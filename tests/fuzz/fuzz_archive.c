@@ -139,16 +139,21 @@ static void resume(void)
     cmd_catalog_close(&catalog);
 }
 
+/* The second extraction continues with the work of the first. */
 static void restore(uint64_t at_ms)
 {
     char why[MESH_FILE_PATH];
-    cmd_extract extract = { .conf = archive.conf, .at_ms = at_ms, .jobs = 1, .dir = archive.backup_dir };
-    if (cmd_extract_run(&extract)) {
-        store_backup *backup = NULL;
-        assert(at_ms == 0 || extract.reached_ms <= at_ms);
-        fuzz_must(store_backup_load(archive.backup_dir, &backup, why, sizeof why));
-        fuzz_must(store_backup_check(backup, archive.backup_dir, why, sizeof why));
-        store_backup_destroy(&backup);
+    bool ok = cmd_backup_files_remove(archive.backup_dir);
+    for (unsigned i = 0; i < 2 && ok; i++) {
+        cmd_extract extract = { .conf = archive.conf, .at_ms = at_ms, .jobs = 1, .dir = archive.backup_dir };
+        ok = cmd_extract_run(&extract);
+        if (ok) {
+            store_backup *backup = NULL;
+            assert(at_ms == 0 || extract.report.reached_ms <= at_ms);
+            fuzz_must(store_backup_load(archive.backup_dir, &backup, why, sizeof why));
+            fuzz_must(store_backup_check(backup, archive.backup_dir, why, sizeof why));
+            store_backup_destroy(&backup);
+        }
     }
 }
 

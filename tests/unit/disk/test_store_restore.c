@@ -231,3 +231,32 @@ TEST_WITH(restore_rejects_stores_with_data, restore_fixture_setup, restore_fixtu
     restore_fixture_expect_error(three, MESH_CONFLICT, "store1");
     mesh_conf_destroy(&three);
 }
+
+/* The first shard is in place. The second is before, or in the middle of, the move of its files. */
+TEST_WITH(an_interrupted_restore_places_the_remaining_shards, restore_fixture_setup, restore_fixture_teardown)
+{
+    static const char *const interruptions[] = { "true", "touch moving-in.log && mv incoming/MANIFEST-* ." };
+    char first[256];
+    store_backup *backup = NULL;
+    store_restore_counts counts;
+    mesh_conf *conf = restore_fixture_conf;
+    snprintf(first, sizeof first, "%s/store1", place);
+    restore_fixture_open_shards();
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(store_backup_load(restore_fixture_backup_dir, &backup, restore_fixture_why, WHY), MESH_OK);
+    backup->shards[1].is_scratch = true;
+    for (size_t i = 0; i < sizeof interruptions / sizeof *interruptions; i++) {
+        assert_false(store_restore_is_written(conf));
+        assert_int_equal(store_restore_write(conf, backup, &counts, restore_fixture_why, WHY), MESH_OK);
+        assert_int_equal(counts.rows, backup->shards[0].rows + backup->shards[1].rows);
+        shell("test $(stat -c %%h %s/shard-1/*.ldb | sort -u) = 2", restore_fixture_backup_dir);
+        assert_int_equal(store_kv_switch(first, restore_fixture_why, WHY), MESH_OK);
+        shell("cd %s/store2 && %s", place, interruptions[i]);
+        assert_true(store_restore_is_written(conf));
+        assert_int_equal(store_restore_place(conf, true, restore_fixture_why, WHY), MESH_OK);
+        shell("cd %s && for s in store1 store2; do test -e $s/CURRENT -a ! -e $s/incoming || exit 1; done", place);
+        shell("rm -r %s/store1 %s/store2", place, place);
+    }
+    store_backup_destroy(&backup);
+}
