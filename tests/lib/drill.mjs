@@ -1,13 +1,12 @@
-// Reads the commands of docs/operations/recovery.md and runs them as written, so that the page cannot go out of date.
+// Reads the commands of the recovery pages and runs them as written, so that the pages cannot go out of date.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parley, run } from './cluster.mjs';
 
-const page = readFileSync('docs/operations/recovery.md', 'utf8').split('\n');
-
 // Returns the lines of the code blocks between this heading and the next one of any level.
-export function commandsOf(heading) {
+export function commandsOf(heading, name = 'recovery') {
+  const page = readFileSync(`docs/operations/${name}.md`, 'utf8').split('\n');
   const start = page.findIndex((line) => line.replace(/^#+ /, '') === heading && line.startsWith('#'));
   assert.notEqual(start, -1, `the page has no heading "${heading}"`);
   const commands = [];
