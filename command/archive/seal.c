@@ -24,6 +24,10 @@ enum { AT_VERSION = sizeof MAGIC - 1, AT_KEY_ID, AT_SIZE = AT_KEY_ID + KEY_ID_SI
 
 mesh_err cmd_seal_key_read(const char *path, cmd_seal_key *key)
 {
+    /* The first call switches to the CPU's fastest code, which would corrupt a MAC that another thread is computing. */
+    if (sodium_init() < 0) {
+        abort();
+    }
     mesh_buf text = { 0 };
     size_t size = 0;
     mesh_err err = mesh_text_file_read(path, KEY_FILE_MAX, &text);
