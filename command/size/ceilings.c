@@ -19,11 +19,13 @@
 #define VERIFY_DAILY_BYTES (256 * 1024 * SIZE_MIB) /* per shard */
 
 /* How the daily pass of cold storage counts its work (store/cold/). */
-#define PASS_RATE 4000.0    /* the default of cold.pass_rate */
+#define PASS_RATE 6000.0    /* the default of cold.pass_rate */
 #define PASS_SCAN_ROWS 7    /* adjacent rows of chats or blocks that count as one */
 #define PASS_ALL_DAYS 7     /* it reads the waiting messages of all chats once in this many days */
 #define PASS_ROW_BYTES 4096 /* verifying this much counts as one row */
-#define DAY_S 86400
+
+#define RETENTION_SCAN_S 3600      /* the default of store.retention_scan_s */
+#define RETENTION_SCAN_RATE 4000.0 /* chats and users per second (store/leader/retention_scan.h) */
 
 /* The limit that a store derives from store.max_open_files = 0 (store/kv/kv_disk.c). */
 #define TABLE_BYTES (32 * SIZE_MIB)
@@ -82,6 +84,11 @@ static double pass_rows(const size_input *in, const size_history *h)
     return scans + weekly + offloads + (h->blocks + h->cold_bytes / PASS_ROW_BYTES) / VERIFY_DAYS;
 }
 
+static double chats_and_users(const size_input *in, const size_history *h)
+{
+    return h->chats + in->users;
+}
+
 /* Returns the first day on which the measure exceeds the limit. That must be so on the last day. */
 static double first_day_above(const size_input *in, const size_costs *costs, measure *measured, double limit)
 {
@@ -109,7 +116,7 @@ static double replica_bytes_at(const size_input *in, const size_costs *costs, co
     }
     size_input then = *in;
     /* The middle of that day, so that its end is the first one beyond the ceiling. */
-    then.days = first_day_above(in, costs, measured, shards * limit) - 0.5;
+    then.days = fmax(0, first_day_above(in, costs, measured, shards * limit) - 0.5);
     return size_history_of(&then, costs).copy_bytes / shards;
 }
 
@@ -127,9 +134,20 @@ static size_ceiling cold_pass(const size_input *in, const size_costs *costs, con
 {
     size_ceiling c = { .name = "cold_pass",
                        .effect = "the daily pass of cold storage takes over a day",
-                       .replica_bytes = replica_bytes_at(in, costs, p, pass_rows, PASS_RATE * DAY_S) };
+                       .replica_bytes = replica_bytes_at(in, costs, p, pass_rows, PASS_RATE * SIZE_DAY_S) };
     (void)snprintf(c.remedy, sizeof c.remedy, "Set cold.pass_rate to at least %.0f.",
-                   ceil(pass_rows(in, &p->history) / p->tiers[SIZE_LEADER].nodes / DAY_S));
+                   ceil(pass_rows(in, &p->history) / p->tiers[SIZE_LEADER].nodes / SIZE_DAY_S));
+    return c;
+}
+
+static size_ceiling retention_scan(const size_input *in, const size_costs *costs, const size_plan *p)
+{
+    const double rows = RETENTION_SCAN_RATE * RETENTION_SCAN_S;
+    size_ceiling c = { .name = "retention_scan",
+                       .effect = "messages expire late",
+                       .replica_bytes = replica_bytes_at(in, costs, p, chats_and_users, rows) };
+    (void)snprintf(c.remedy, sizeof c.remedy, "Set store.retention_scan_s to at least %.0f.",
+                   ceil(chats_and_users(in, &p->history) / p->tiers[SIZE_LEADER].nodes / RETENTION_SCAN_RATE));
     return c;
 }
 
@@ -158,6 +176,7 @@ size_ceilings size_ceilings_of(const size_input *in, const size_costs *costs, co
     }
     add_if_passed(&list, p, open_tables(in, p));
     add_if_passed(&list, p, purge_period("purge", "deleted text can stay on disk too long", purge_s_per_byte, p));
+    add_if_passed(&list, p, retention_scan(in, costs, p));
     add_if_passed(&list, p, cold_pass(in, costs, p));
     add_if_passed(&list, p, cold_verification(in, costs, p));
     if (in->archive_days > 0) {

@@ -4,7 +4,7 @@
 
 #include "command/size/model.h"
 
-#define SIZE_CEILINGS_MAX 6
+#define SIZE_CEILINGS_MAX 7
 #define SIZE_CEILING_TEXT_MAX 100
 
 typedef struct size_ceiling {

@@ -1,5 +1,6 @@
 #include "command/size/print.h"
 
+#include <math.h>
 #include <stdio.h>
 
 #include "command/size/ceilings.h"
@@ -77,10 +78,11 @@ static void put_archive(const size_input *in, const size_costs *costs, const siz
 
 static void put_reads(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
+    const double stores = p->tiers[SIZE_LEADER].nodes * in->replicas;
     mesh_buf_printf(out,
                     "disk reads %s visits/s x %g reads x %g replicas x %.0f%% uncached = %s/s, or %s/s per machine\n",
                     COUNT(p->visit_rate), costs->storage.visit_reads, in->replicas, 100 * p->uncached,
-                    COUNT(p->disk_reads), COUNT(p->disk_reads / p->machines));
+                    COUNT(p->disk_reads), COUNT(p->disk_reads / fmin(p->machines, stores)));
 }
 
 static void put_cold(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
@@ -142,6 +144,13 @@ static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out
     if (p->replica_bytes > usable_bytes) {
         mesh_buf_printf(out, "warning    A replica needs %s of disk, but may use %s of a machine; %s.\n",
                         BYTES(p->replica_bytes), BYTES(usable_bytes),
+                        in->shards > 0 ? "raise --shards" : "lower --shard-gb");
+    }
+    const double store_bytes = p->tiers[SIZE_LEADER].memory_bytes / p->tiers[SIZE_LEADER].nodes;
+    const double usable_memory_bytes = in->machine_memory_gb * 1e9 * in->utilization / 100;
+    if (store_bytes > usable_memory_bytes) {
+        mesh_buf_printf(out, "warning    A store needs %s of memory, but may use %s of a machine; %s.\n",
+                        BYTES(store_bytes), BYTES(usable_memory_bytes),
                         in->shards > 0 ? "raise --shards" : "lower --shard-gb");
     }
     if (p->total.nodes > MESH_NODES_MAX) {

@@ -294,7 +294,7 @@ const mesh_setting mesh_conf_settings[] = {
         "more than half of it is unused."),
     INT("cold.verify_days", STORE, 0, "30", 0, 3650,
         "Days in which the daily passes read and decrypt every block of cold storage once. 0 turns this off."),
-    INT("cold.pass_rate", STORE, LOCAL, "4000", 100, 200000,
+    INT("cold.pass_rate", STORE, LOCAL, "6000", 100, 200000,
         "Messages per second that the daily pass of cold storage examines while clients are writing. It is five times "
         "as fast on an idle shard."),
     INT("cold.recall_all", STORE, 0, "0", 0, 1, "1 moves all messages from cold storage back into the stores."),

@@ -306,18 +306,33 @@ TEST(verification_of_cold_storage_has_a_ceiling)
 {
     /* From day 35, cold storage grows by 180 GB a day. A shard verifies 256 GiB on each of 30 days. */
     const size_ceilings list = ceilings_for(LONG_CHATS " --shards 20");
-    const size_ceiling *last = &list.passed[list.n - 1];
-    assert_string_equal(last->name, "cold_verification");
-    assert_near(last->day, 35 + 917);
-    assert_string_equal(last->remedy, "Set cold.verify_days to at least 59.");
+    const size_ceiling *c = &list.passed[list.n - 2]; /* that of the cold pass follows */
+    assert_string_equal(c->name, "cold_verification");
+    assert_near(c->day, 35 + 917);
+    assert_string_equal(c->remedy, "Set cold.verify_days to at least 59.");
     assert_false(prints(LONG_CHATS " --shards 40", "verif"));
 }
 
 TEST(cold_pass_keeps_its_period_for_a_million_users_and_names_its_setting_beyond)
 {
     assert_false(prints("--users 1e6 --days 1825 --shards 3", "cold.pass_rate"));
-    assert_true(prints("--users 5e6 --days 1825 --shards 3", "Set cold.pass_rate to at least"));
-    assert_false(prints("--users 5e6 --days 1825 --shards 3 --cold-days 0", "cold.pass_rate"));
+    assert_true(prints("--users 6e6 --days 1825 --shards 3", "Set cold.pass_rate to at least"));
+    assert_false(prints("--users 6e6 --days 1825 --shards 3 --cold-days 0", "cold.pass_rate"));
+}
+
+TEST(retention_scan_has_a_ceiling_in_chats)
+{
+    /* 3e5 users start 22,222 chats a day, and a scan visits 14.4 million rows in an hour. */
+    const size_ceilings list = ceilings_for("--users 3e5 --days 1825 --archive-days 0 --shards 1");
+    assert_string_equal(list.passed[0].name, "retention_scan");
+    assert_near(list.passed[0].day, 635);
+    assert_true(prints("--users 3e7 --days 1 --shards 1", "Set store.retention_scan_s"));
+}
+
+TEST(store_that_fits_no_machine_is_reported)
+{
+    assert_true(prints("--users 1e6 --days 1825 --shards 1 --machine-memory 1 --utilization 10", "A store needs"));
+    assert_false(prints("--users 1e6 --days 1825 --shards 1 --machine-memory 256", "A store needs"));
 }
 
 TEST(tls_adds_to_the_costs_of_edges_only)
