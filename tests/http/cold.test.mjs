@@ -144,7 +144,7 @@ test('a damaged or lost segment is named, fails only its own pages, and can be d
   await assertNamed('backup', '--to', join(tempDir('cold'), 'backup'));
   assert.match((await attempt(server, 'doctor')).text, /Segments are missing/);
 
-  assert.match(await command(server, 'cold', 'drop', segment, '--dry-run'), /destroys \d+ entries.*seq 2 to 129/s);
+  assert.match(await command(server, 'cold', 'drop', segment, '--dry-run'), /destroys \d+ entries.*seq 2 to 128/s);
   const onTerminal = ['-qec', `'${parley}' cold drop ${segment} --data '${server.data}'`, '/dev/null'];
   assert.match(
     spawnSync('script', onTerminal, { input: 'n\n', encoding: 'utf8' }).stdout,
