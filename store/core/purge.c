@@ -64,15 +64,21 @@ static mesh_ms cut(store_core *core, mesh_ms step)
     return step;
 }
 
+/* Returns the latest time at which work of this duration can start, if it must purge all text in time. */
+static mesh_ms latest_start(const store_core *core, mesh_ms duration)
+{
+    const mesh_ms margin = core->forget_ms / STORE_PURGE_STEPS / 2;
+    return core->purge.tables_clean_at + core->forget_ms - duration - margin;
+}
+
 /* Returns the earliest start of the next LevelDB compaction, after one that ran from `began` to `ended`. */
-static mesh_ms next_merge(mesh_ms began, mesh_ms ended, mesh_ms forget_ms)
+static mesh_ms next_merge(const store_core *core, mesh_ms began, mesh_ms ended)
 {
     /* The end is noticed up to one poll late. Without that time, a small store does not pause. */
     const mesh_ms took = mesh_later(ended - began - RETRY_MS, 0);
-    /* Text that has just missed the last compaction must be gone by `began` + forget_ms, even if a snapshot makes the
-     * next one run twice. */
-    const mesh_ms latest = began + forget_ms - 2 * (ended - began) - forget_ms / STORE_PURGE_STEPS / 2;
-    return mesh_earlier(ended + PAUSE_FACTOR * took, latest);
+    /* The next compaction may cover all slots, and a backup or a replica's snapshot may make it run twice. */
+    const mesh_ms longest = mesh_later(ended - began, (mesh_ms)store_kv_purge_all_ms(core->kv));
+    return mesh_earlier(ended + PAUSE_FACTOR * took, latest_start(core, 2 * longest));
 }
 
 /* Starts or polls the LevelDB compaction. Returns the next deadline. */
@@ -84,9 +90,9 @@ static mesh_ms merge(store_core *core, mesh_ms step)
         f->wants_merge = false;
         f->merging = true;
         f->merge_began_at = now;
-        /* An open snapshot keeps the compaction from starting. After the longest pause, half an interval leaves the
-         * compaction a third of the period. */
-        f->base_until = now + (now - f->tables_clean_at > core->forget_ms / 2 ? step / 2 : step);
+        /* An open snapshot keeps the compaction from starting. */
+        const mesh_ms longest = mesh_later(step, (mesh_ms)store_kv_purge_all_ms(core->kv));
+        f->base_until = mesh_earlier(now + step, latest_start(core, longest));
     }
     if (f->merging && store_transfer_has_view(core->transfer)) {
         f->merge_began_at = now;
@@ -98,10 +104,20 @@ static mesh_ms merge(store_core *core, mesh_ms step)
         if (store_kv_purge(core->kv, (uint64_t)mesh_later(mesh_earlier(step, left / 2), 1))) {
             f->merging = false;
             f->tables_clean_at = f->merge_began_at;
-            f->merge_at = mesh_later(next_merge(f->merge_began_at, now, core->forget_ms), f->merge_at);
+            f->merge_at = mesh_later(next_merge(core, f->merge_began_at, now), f->merge_at);
         }
     }
     return f->merging || f->wants_merge ? f->merge_at : MESH_NEVER;
+}
+
+/* A snapshot that is opened during a compaction would make it run again. */
+static void limit_archiver(store_core *core)
+{
+    store_transfer_admission admission = STORE_TRANSFER_ADMIT_ALL;
+    if (core->purge.merging) {
+        admission = core->now.mono < core->purge.base_until ? STORE_TRANSFER_ADMIT_OPEN : STORE_TRANSFER_ADMIT_NONE;
+    }
+    store_transfer_admit_archiver(core->transfer, admission);
 }
 
 /* A replica can cut its log only at an applied entry that follows the last membership change. Raft's own entries are
@@ -124,20 +140,22 @@ mesh_ms store_purge_turn(store_core *core)
     f->pending = log || tables;
     mesh_job_note_age(&f->rounds, store_purge_lag(f, now));
     end_log_with_command(core);
-    store_transfer_admit_archiver(core->transfer, !f->merging || now < f->base_until);
     if (step == 0 || !f->pending) {
         *f = (store_purge_state){ .pending = f->pending,
                                   .due = MESH_NEVER,
                                   .log_clean_at = f->log_clean_at,
                                   .tables_clean_at = f->tables_clean_at,
                                   .rounds = f->rounds };
+        limit_archiver(core);
         return MESH_NEVER;
     }
     f->due = f->due == MESH_NEVER ? now + step : f->due;
     if (now >= f->due) {
         f->due = now + (f->first == 0 ? renew(core, step) : cut(core, step));
     }
-    return mesh_earlier(f->due, merge(core, step));
+    const mesh_ms merge_at = merge(core, step);
+    limit_archiver(core);
+    return mesh_earlier(f->due, merge_at);
 }
 
 mesh_ms store_purge_lag(const store_purge_state *state, mesh_ms now)

@@ -167,6 +167,8 @@ bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may sti
  * The compaction starts once those batches are durable and no view (store_kv_view) exists, because a view keeps old
  * data alive. It takes at most `within_ms` if the disk and store_kv_options.purge_rate_max allow it. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
+/* Estimates how long a purge of all SSTables takes at store_kv_options.purge_rate_max. Returns 0 without that limit. */
+uint64_t store_kv_purge_all_ms(store_kv *kv);
 
 bool store_kv_full(const store_kv *kv);
 /* Returns MESH_OK, or the error that failed this handle. After MESH_IO, the caller should exit. After MESH_NO_SPACE, it

@@ -30,6 +30,7 @@
 #define KV_PURGE_RATE (4u * 1024 * 1024)
 
 #define KV_TABLE_TRIES 1000
+#define KV_LAST_PREFIX 0xfffffeu /* follows the table and slot of every key */
 
 static const uint8_t slots_key[2] = STORE_KV_FILES_PURGE_KEY;
 
@@ -249,6 +250,13 @@ uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max)
 {
     uint64_t rate = mesh_max(KV_PURGE_RATE, within_ms > 0 ? bytes * 1000 / within_ms : 0);
     return max > 0 ? mesh_min(rate, max) : rate;
+}
+
+uint64_t store_kv_purge_all_ms(store_kv *kv)
+{
+    /* The steps overlap at their ends (add_range), so a purge writes about 1.5 times the size of the SSTables. */
+    const uint64_t bytes = store_kv_size(kv, 0, KV_LAST_PREFIX) * 3 / 2;
+    return kv->purge_rate_max > 0 ? bytes * 1000 / kv->purge_rate_max : 0;
 }
 
 typedef struct key_range { /* the key prefixes of one compaction step */

@@ -12,12 +12,14 @@
 
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "mesh/job.h"
 #include "mesh/num.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 
 #define BASE_PAUSE_MIN_MS (3600 * 1000) /* exceeds the archiver's backoff */
+#define BASE_INTERVAL_DAYS 7            /* between the archiver's bases, unless backup.keep_days is lower */
 
 typedef struct session {
     uint64_t id; /* 0 if this session is unused */
@@ -51,8 +53,8 @@ struct store_transfer {
     /* The next two fields track completed transfers whose receivers still need the log entries after their snapshot. */
     uint64_t given; /* the lowest applied index of any such transfer's snapshot; STORE_TRANSFER_NONE if there is none */
     mesh_ms given_until;
-    bool rejects_archiver;
-    bool owes_base; /* the archiver has requested a snapshot, and has not completed one since */
+    store_transfer_admission admission; /* of the archiver */
+    bool owes_base;                     /* the archiver has requested a snapshot, and has not completed one since */
     mesh_ms base_began_at, base_asked_at;
     /* After a failure, the archiver tries each other replica until its purge is due. If it stays away for longer than
      * this, one of them has served it. */
@@ -112,13 +114,22 @@ bool store_transfer_is_replica(const mesh_conf *conf, mesh_peer self, mesh_peer 
 
 /* ---- sessions ---- */
 
+/* The pause must end before the next regular base, whose request would otherwise count as another retry. */
+static mesh_ms base_pause_ms(const mesh_conf *conf)
+{
+    const mesh_ms interval =
+        mesh_earlier(mesh_conf_int(conf, "backup.keep_days"), BASE_INTERVAL_DAYS) * MESH_JOB_DAY_MS;
+    const mesh_ms retries = 2 * mesh_conf_int(conf, "store.forget_s") * 1000;
+    return mesh_later(mesh_earlier(retries, interval / 2), BASE_PAUSE_MIN_MS);
+}
+
 store_transfer *store_transfer_new(const store_transfer_conf *conf, store_kv *kv)
 {
     store_transfer *transfer = mesh_alloc(sizeof *transfer);
     transfer->conf = *conf;
     transfer->kv = kv;
     transfer->given = STORE_TRANSFER_NONE;
-    transfer->base_pause_ms = mesh_later(2 * mesh_conf_int(conf->conf, "store.forget_s") * 1000, BASE_PAUSE_MIN_MS);
+    transfer->base_pause_ms = base_pause_ms(conf->conf);
     if (conf->rate > 0 && conf->rate < STORE_TRANSFER_RATE_MIN) {
         transfer->conf.rate = STORE_TRANSFER_RATE_MIN;
     }
@@ -283,6 +294,12 @@ mesh_ms store_transfer_base_ms(const store_transfer *transfer, mesh_ms now)
     return owes_base(transfer, now) ? transfer->base_asked_at - transfer->base_began_at : 0;
 }
 
+static bool admits_archiver(const store_transfer *transfer, const Mesh__StateAsk *ask)
+{
+    return transfer->admission == STORE_TRANSFER_ADMIT_ALL ||
+           (transfer->admission == STORE_TRANSFER_ADMIT_OPEN && ask->session != 0);
+}
+
 bool store_transfer_handles(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_ASK || msg->body_case == MESH__MSG__BODY_STATE_DONE;
@@ -312,7 +329,7 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
                strcmp(ask->cluster, mesh_conf_str(conf, "cluster.name")) != 0) {
         refuse(transfer, from, msg->corr, FAULT_DENIED, "the sender is neither a replica of this shard nor an operator",
                out);
-    } else if (ask->archive && transfer->rejects_archiver) {
+    } else if (ask->archive && !admits_archiver(transfer, ask)) {
         refuse(transfer, from, msg->corr, FAULT_BUSY, "deleted text must be purged first (store.forget_s)", out);
     } else {
         on_request(transfer, from, msg->corr, ask, now, out);
@@ -457,10 +474,10 @@ mesh_ms store_transfer_turn(store_transfer *transfer, mesh_time now, mesh_out *o
     return transfer->given != STORE_TRANSFER_NONE ? mesh_earlier(next, transfer->given_until) : next;
 }
 
-void store_transfer_admit_archiver(store_transfer *transfer, bool admits)
+void store_transfer_admit_archiver(store_transfer *transfer, store_transfer_admission admission)
 {
-    transfer->rejects_archiver = !admits;
-    for (size_t i = 0; i < STORE_TRANSFER_SESSIONS && !admits; i++) {
+    transfer->admission = admission;
+    for (size_t i = 0; i < STORE_TRANSFER_SESSIONS && admission == STORE_TRANSFER_ADMIT_NONE; i++) {
         if (transfer->sessions[i].archiver) {
             session_close(&transfer->sessions[i]);
         }

@@ -70,8 +70,14 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
  * MESH_NEVER if there is nothing to wait for. */
 mesh_ms store_transfer_turn(store_transfer *transfer, mesh_time now, mesh_out *out);
 
-/* With false, ends the archiver's session and rejects new ones, until the next call with true. */
-void store_transfer_admit_archiver(store_transfer *transfer, bool admits);
+typedef enum store_transfer_admission {
+    STORE_TRANSFER_ADMIT_ALL,
+    STORE_TRANSFER_ADMIT_OPEN, /* an open session continues, and new ones are rejected */
+    STORE_TRANSFER_ADMIT_NONE  /* also ends an open session */
+} store_transfer_admission;
+
+/* Limits the archiver's sessions until the next call. */
+void store_transfer_admit_archiver(store_transfer *transfer, store_transfer_admission admission);
 bool store_transfer_has_view(const store_transfer *transfer); /* true while any session is open */
 /* Returns for how long the archiver has been trying to fetch a complete snapshot from this store, or 0. */
 mesh_ms store_transfer_base_ms(const store_transfer *transfer, mesh_ms now);

@@ -158,6 +158,28 @@ TEST(large_store_pauses_between_purges_for_long_enough_to_serve_a_base)
     assert_int_equal(world_end(&w).gaps, 0);
 }
 
+/* A purge of all tables takes a third of the period, which is the documented limit. */
+TEST(base_does_not_delay_a_long_purge_that_follows_a_short_one)
+{
+    world w = world_new((sim_conf){ .seed = 7409, .forget_s = 120 });
+    sim_disk *disk = sim_node_find(w.s, "store1")->disk;
+    write_texts(&w, 60);
+    sim_archive_set_faults(w.s, (sim_archive_faults){ .stalls_bases = true });
+    sim_disk_purge_for_ever(disk);
+    for (int i = 0; i < 3; i++) {
+        sim_disk_set_purge_ms(disk, 0, 40000);
+        const unsigned purges = sim_disk_purges(disk);
+        WITHIN(w.s, 120000, sim_disk_purges(disk) > purges);
+        sim_disk_set_purge_ms(disk, 40000, 40000);
+        (void)run_purges(&w, 2);
+    }
+    assert_int_equal(sim_disk_repeated_purges(disk), 0);
+    sim_archive_set_faults(w.s, (sim_archive_faults){ 0 });
+    sim_disk_set_purge_ms(disk, 0, 0);
+    sim_run(w.s, 120000);
+    (void)world_end(&w);
+}
+
 TEST(restored_cluster_is_foreign_until_it_is_adopted)
 {
     world w = world_new((sim_conf){ .shards = 2, .replicas = 3, .seed = 7406 });

@@ -72,6 +72,8 @@ struct sim_disk {
     bool flipped_at_open, lost, needs_purge;
     bool is_large;                /* see sim_disk_purge_for_ever */
     unsigned purge_polls, purges; /* calls of store_kv_purge since it last started, and completed purges */
+    unsigned repeated_purges;
+    uint64_t purge_ms, purge_all_ms; /* see sim_disk_set_purge_ms */
     unsigned quarantines, reads;
     incoming_rows incoming;
     unsigned switch_steps; /* number of steps after which the next store_kv_switch crashes */
@@ -514,8 +516,9 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     sim_disk *disk = kv->disk;
     if (disk != NULL && disk->is_large) {
+        disk->repeated_purges += kv->views > 0 && disk->purge_polls > 0;
         disk->purge_polls = kv->views > 0 ? 0 : disk->purge_polls + 1;
-        if (disk->purge_polls <= within_ms / 1000) {
+        if (disk->purge_polls <= within_ms / 1000 || disk->purge_polls <= disk->purge_ms / 1000) {
             return false;
         }
         disk->purge_polls = 0;
@@ -526,6 +529,11 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
         kv->disk->needs_purge = false;
     }
     return !store_kv_purge_pending(kv);
+}
+
+uint64_t store_kv_purge_all_ms(store_kv *kv)
+{
+    return kv->disk != NULL ? kv->disk->purge_all_ms : 0;
 }
 
 bool store_kv_full(const store_kv *kv)

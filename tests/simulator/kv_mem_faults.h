@@ -164,6 +164,17 @@ void sim_disk_purge_for_ever(sim_disk *disk)
     disk->needs_purge = disk->is_large = true;
 }
 
+void sim_disk_set_purge_ms(sim_disk *disk, uint64_t ms, uint64_t all_ms)
+{
+    disk->purge_ms = ms;
+    disk->purge_all_ms = all_ms;
+}
+
+unsigned sim_disk_repeated_purges(const sim_disk *disk)
+{
+    return disk->repeated_purges;
+}
+
 unsigned sim_disk_purges(const sim_disk *disk)
 {
     return disk->purges;

@@ -173,6 +173,7 @@ TEST(rate_limit_takes_precedence_over_the_deadline)
         poll(NULL, 0, 1);
     }
     assert_true(mesh_clock_now().mono - begin >= 250);
+    assert_in_range(store_kv_purge_all_ms(kv), 450, 500); /* 1.5 times 20 MiB */
     store_kv_close(&kv);
 }
 

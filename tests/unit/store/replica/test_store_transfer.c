@@ -3,6 +3,7 @@
  * messages. */
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "mesh/job.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
@@ -193,5 +194,48 @@ TEST(receivers_beyond_the_session_limit_wait)
     for (size_t i = 1; i <= 3; i++) {
         snapshot_finish_and_check(w, i);
     }
+    snapshot_net_destroy(w);
+}
+
+static void ask_for_base(net *w, mesh_ms at)
+{
+    Mesh__StateAsk ask = MESH__STATE_ASK__INIT;
+    ask.cluster = (char *)(uintptr_t)mesh_conf_str(w->conf, "cluster.name");
+    ask.chunk = 1;
+    ask.archive = true;
+    MESH_MSG(msg, STATE_ASK, state_ask, &ask);
+    msg.corr = 1;
+    store_transfer_message(w->nodes[0].transfer, 1, &msg, (mesh_time){ at, w->now.wall }, w->nodes[0].out);
+}
+
+/* Another replica has completed the base that this one failed to serve. */
+TEST(next_weekly_base_does_not_count_as_a_retry)
+{
+    net *w = snapshot_net_new(1, 1);
+    assert_int_equal(mesh_conf_set(w->conf, "store.forget_s", "604800"), MESH_OK);
+    snapshot_node_close(&w->nodes[0]);
+    snapshot_node_open(w, 0);
+    store_transfer_admit_archiver(w->nodes[0].transfer, STORE_TRANSFER_ADMIT_NONE);
+    ask_for_base(w, MESH_JOB_DAY_MS);
+    ask_for_base(w, 3 * MESH_JOB_DAY_MS);
+    assert_int_equal(store_transfer_base_ms(w->nodes[0].transfer, 3 * MESH_JOB_DAY_MS), 2 * MESH_JOB_DAY_MS);
+    ask_for_base(w, 10 * MESH_JOB_DAY_MS);
+    assert_int_equal(store_transfer_base_ms(w->nodes[0].transfer, 10 * MESH_JOB_DAY_MS), 0);
+    snapshot_net_destroy(w);
+}
+
+TEST(base_is_not_opened_during_a_purge)
+{
+    net *w = snapshot_net_new(1, 1);
+    store_transfer *transfer = w->nodes[0].transfer;
+    store_transfer_admit_archiver(transfer, STORE_TRANSFER_ADMIT_OPEN);
+    ask_for_base(w, w->now.mono);
+    assert_false(store_transfer_has_view(transfer));
+    store_transfer_admit_archiver(transfer, STORE_TRANSFER_ADMIT_ALL);
+    ask_for_base(w, w->now.mono);
+    store_transfer_admit_archiver(transfer, STORE_TRANSFER_ADMIT_OPEN);
+    assert_true(store_transfer_has_view(transfer));
+    store_transfer_admit_archiver(transfer, STORE_TRANSFER_ADMIT_NONE);
+    assert_false(store_transfer_has_view(transfer));
     snapshot_net_destroy(w);
 }
