@@ -469,10 +469,10 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_READ, .read = store_read_contacts, .validate = store_validate_contacts },
     [MESH__MSG__BODY_FILE_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask,
-        .predict = store_predict_read_file },
+        .predict = store_predict_read_file, .priority = STORE_PRIORITY_BACKGROUND },
     [MESH__MSG__BODY_FILE_ASK_SENT] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask_sent,
-        .predict = store_predict_read_file },
+        .predict = store_predict_read_file, .priority = STORE_PRIORITY_BACKGROUND },
     [MESH__MSG__BODY_HEADS] = {
         .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads, .from_operator = true,
         .predict = store_predict_read_heads, .priority = STORE_PRIORITY_LIST },

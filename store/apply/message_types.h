@@ -23,6 +23,7 @@ typedef enum store_priority {
     STORE_PRIORITY_READ,
     STORE_PRIORITY_LIST,
     STORE_PRIORITY_LOGIN,
+    STORE_PRIORITY_BACKGROUND, /* no user waits for it */
     STORE_PRIORITIES
 } store_priority;
 

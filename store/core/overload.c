@@ -88,6 +88,9 @@ static uint64_t limit_ms(store_priority priority, const Mesh__Msg *msg)
         const uint64_t bonus_ms = msg->attach->age_ms / LOGIN_AGE_SHARE;
         return mesh_min(STORE_OVERLOAD_LOGIN_MS + bonus_ms, STORE_OVERLOAD_RETRIED_LOGIN_MS);
     }
+    if (priority == STORE_PRIORITY_BACKGROUND) {
+        return STORE_OVERLOAD_BACKGROUND_MS;
+    }
     return priority == STORE_PRIORITY_LIST ? STORE_OVERLOAD_LIST_MS : STORE_OVERLOAD_READ_MS;
 }
 
@@ -95,7 +98,8 @@ static void reject(store_core *core, mesh_peer from, const Mesh__Msg *msg, store
 {
     static const unsigned metrics[STORE_PRIORITIES] = { [STORE_PRIORITY_READ] = STORE_M_SHED_READS,
                                                         [STORE_PRIORITY_LIST] = STORE_M_SHED_LISTS,
-                                                        [STORE_PRIORITY_LOGIN] = STORE_M_SHED_LOGINS };
+                                                        [STORE_PRIORITY_LOGIN] = STORE_M_SHED_LOGINS,
+                                                        [STORE_PRIORITY_BACKGROUND] = STORE_M_SHED_BACKGROUND };
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_BUSY;
     fault.after_ms = RETRY_MS / 2 + (uint32_t)mesh_rand_below(&core->rand, RETRY_MS);
@@ -111,16 +115,16 @@ bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg
         mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
         return true;
     }
-    const bool is_login = priority == STORE_PRIORITY_LOGIN;
+    const bool yields = priority == STORE_PRIORITY_LOGIN || priority == STORE_PRIORITY_BACKGROUND;
     if (store_overload_backlog_ms(core) > limit_ms(priority, msg) ||
-        (is_login && core->now.mono < core->overload.crowded_until)) {
-        if (!is_login) {
+        (yields && core->now.mono < core->overload.crowded_until)) {
+        if (!yields) {
             core->overload.crowded_until = core->now.mono + STORE_OVERLOAD_LIST_MS;
         }
         reject(core, from, msg, priority);
         return false;
     }
-    if (priority != STORE_PRIORITY_READ) {
+    if (priority == STORE_PRIORITY_LOGIN || priority == STORE_PRIORITY_LIST) {
         count_start(&core->overload, core->now.mono);
     }
     return true;

@@ -5,7 +5,7 @@
  * STORE_OVERLOAD_PHASE_US. Responses and heartbeats therefore leave regularly, and the excess work waits in queues.
  *
  * The backlog is the time that those queues will take, estimated from their lengths and the recent time per item. While
- * it is long, new logins, chat lists and history pages are rejected, in that order. */
+ * it is long, background queries, new logins, chat lists and history pages are rejected, in that order. */
 #ifndef STORE_OVERLOAD_H
 #define STORE_OVERLOAD_H
 
@@ -14,6 +14,7 @@
 
 #define STORE_OVERLOAD_PHASE_US 5000
 /* The backlogs beyond which a request is rejected. The earlier a visit is stopped, the less work is lost. */
+#define STORE_OVERLOAD_BACKGROUND_MS 50
 #define STORE_OVERLOAD_LOGIN_MS 100
 #define STORE_OVERLOAD_RETRIED_LOGIN_MS 175 /* approached as a login waits, so that new ones cannot starve it */
 #define STORE_OVERLOAD_LIST_MS 250

@@ -8,7 +8,7 @@
 #include "mesh/buf.h"
 #include "mesh/clock.h"
 
-#define STORE_KV_JOB_PRIORITIES 8
+#define STORE_KV_JOB_PRIORITIES 10
 
 typedef enum store_kv_probe_kind {
     STORE_KV_GET,     /* the row with the key */

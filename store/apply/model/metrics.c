@@ -86,6 +86,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     SHED(STORE_M_SHED_LOGINS, "login"),
     SHED(STORE_M_SHED_LISTS, "list"),
     SHED(STORE_M_SHED_READS, "read"),
+    SHED(STORE_M_SHED_BACKGROUND, "background"),
     [STORE_M_BACKLOG_US] = { .name = "parley_store_backlog_seconds",
                              .help = "Estimated time for the requests that wait for the disk or the event loop",
                              .type = MESH_GAUGE_US },

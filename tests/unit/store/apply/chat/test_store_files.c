@@ -1,4 +1,5 @@
 /* Tests the queries by which edges check whether a message still references an uploaded file. */
+#include "store/core/overload.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"
 
@@ -47,6 +48,24 @@ static bool is_referenced_by_client_id(harness *r, const char *chat, const char 
     Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, FILE_NAMED);
     return answer->file_named->named;
+}
+
+TEST(query_is_shed_before_any_request_of_a_user)
+{
+    harness *r = fixture_ready();
+    Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
+    ask.chat = fixture_qualify(r, "g");
+    ask.sender = fixture_qualify(r, "ann");
+    ask.client_msg_id = (char *)"m1";
+    ask.file = (char *)FILE_1;
+    MESH_MSG(msg, FILE_ASK, file_ask, &ask);
+    msg.key = ask.chat;
+    store_core_set_link_delay(r->core, STORE_OVERLOAD_LOGIN_MS);
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_BUSY);
+    msg.body_case = MESH__MSG__BODY_FILE_ASK_SENT;
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_BUSY);
+    store_core_set_link_delay(r->core, 0);
+    ASSERT_KIND(fixture_call(r, &msg), FILE_NAMED);
 }
 
 TEST(file_is_referenced_until_its_message_is_deleted)
