@@ -37,7 +37,12 @@
 #define SAMPLE_USES 256
 #define RING_DELAY_MS 2000 /* in this time, every connected edge receives a new ring */
 
-typedef enum use_status { UNKNOWN, USED, NOT_USED } use_status; /* whether a message still uses a file */
+/* A cycle has no further sweep once more than this many queries of a step, and more than 1 in FAILED_SHARE, fail. */
+#define FAILED_MIN 8
+#define FAILED_SHARE 20
+
+/* Whether a message still uses a file. A query is DUE until it is sent, and again after a store has shed it. */
+typedef enum use_status { DUE, AWAITED, FAILED, USED, NOT_USED } use_status;
 
 struct edge_media_gc {
     uv_loop_t *uv;
@@ -61,11 +66,13 @@ struct edge_media_gc {
     enum { NOTHING, SAMPLE, VERDICT, USES } awaited; /* from the stores */
     mesh_ms query_deadline;
     uint64_t check_corr;
-    bool is_repeat;                /* this cycle follows at once on one whose verdict may be outdated */
-    bool was_missing;              /* the previous verdict was OWNER_MISSING */
-    size_t n_queries, n_responses; /* for the first n_queries of `uses` */
-    unsigned subdir;               /* the subdirectory that the current sweep scans */
-    size_t n_writing;              /* marks whose results have not been reported */
+    bool is_repeat;          /* this cycle follows at once on one whose verdict may be outdated */
+    bool was_missing;        /* the previous verdict was OWNER_MISSING */
+    size_t batch, batch_end; /* the range of `uses` that is being queried */
+    bool is_backing_off;     /* the batch's DUE queries are sent at query_deadline */
+    uint64_t n_sent;         /* all queries so far */
+    unsigned subdir;         /* the subdirectory that the current sweep scans */
+    size_t n_writing;        /* marks whose results have not been reported */
     /* While the job that records references is running, only its thread may access the next four fields. */
     uv_work_t marking;
     edge_media_use named[EDGE_MEDIA_MARKS]; /* before the job, the marks to start; after it, those that have ended */
@@ -74,6 +81,7 @@ struct edge_media_gc {
     /* While a worker thread runs inspect(), sweep() or settle(), only that thread may access the fields below. */
     uv_work_t sweeping;
     bool has_ownership; /* see edge_handle_media_has_ownership */
+    bool is_fast;       /* see edge_handle_media_has_shedding */
     bool may_sweep;
     bool starts_cycle;     /* this sweep is the first of its cycle */
     bool has_more;         /* another sweep may find more to check */
@@ -134,19 +142,27 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
 }
 
 /* Keeps or deletes each checked file according to the stores' responses. A file is in use if any message that
- * references it still exists. If no such message was found but a response is missing, the file is checked again
- * later. */
+ * references it still exists. If no such message was found but a query has failed, the file waits for the next scan.
+ * If the stores are overloaded or the verdict is outdated, the current scan returns to the remaining files. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
     gc->n_more = 0;
-    for (size_t i = 0, next; i < gc->n_uses && mesh_clock_now().mono < gc->verdict_until; i = next) {
+    for (size_t i = 0, next; i < gc->n_uses; i = next) {
         const char *id = gc->uses[i].id;
         bool is_used = false;
         bool is_known = true;
+        bool is_due = false;
         for (next = i; next < gc->n_uses && strcmp(gc->uses[next].id, id) == 0; next++) {
             is_used = is_used || gc->statuses[next] == USED;
-            is_known = is_known && gc->statuses[next] != UNKNOWN;
+            is_known = is_known && (gc->statuses[next] == USED || gc->statuses[next] == NOT_USED);
+            is_due = is_due || gc->statuses[next] == DUE;
+        }
+        if (is_due || mesh_clock_now().mono >= gc->verdict_until) {
+            if (gc->bucket != NULL) { /* in a directory, the files simply remain due */
+                edge_media_s3_gc_rewind(gc->bucket, id);
+            }
+            return;
         }
         if (!is_used && is_known && queue_more_uses(gc, &gc->uses[next - 1], &is_known)) {
             continue;
@@ -184,13 +200,18 @@ static void inspect(uv_work_t *request)
                      : 0;
 }
 
+static size_t max_checks(const edge_media_gc *gc)
+{
+    return gc->is_fast ? EDGE_MEDIA_CHECKS : EDGE_MEDIA_SLOW_CHECKS;
+}
+
 static void sweep_bucket(edge_media_gc *gc)
 {
     gc->swept = (edge_media_s3_sweep){ .wall = gc->wall,
                                        .starts_cycle = gc->starts_cycle,
                                        .inspect = gc->inspector,
                                        .uses = gc->uses,
-                                       .max = EDGE_MEDIA_CHECKS };
+                                       .max = max_checks(gc) };
     edge_media_s3_gc_sweep(gc->bucket, &gc->swept);
     gc->n_uses = gc->swept.n_uses;
     gc->n_deleted = gc->swept.n_deleted;
@@ -203,8 +224,8 @@ static void sweep_dir(edge_media_gc *gc)
         gc->subdir = (gc->subdir + 1) % EDGE_MEDIA_SUBDIRS;
         gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->subdir, gc->wall);
     }
-    gc->n_uses = edge_media_usage_due(gc->dir, gc->subdir, gc->wall, gc->uses, EDGE_MEDIA_CHECKS);
-    gc->has_more = gc->n_uses + EDGE_MEDIA_USES > EDGE_MEDIA_CHECKS;
+    gc->n_uses = edge_media_usage_due(gc->dir, gc->subdir, gc->wall, gc->uses, max_checks(gc));
+    gc->has_more = gc->n_uses + EDGE_MEDIA_USES > max_checks(gc);
 }
 
 static void sweep(uv_work_t *request)
@@ -289,21 +310,36 @@ static void start_marks(edge_media_gc *gc)
     }
 }
 
-static void send_queries(edge_media_gc *gc, mesh_ms now)
+static size_t count_status(const edge_media_gc *gc, size_t from, size_t end, use_status status)
 {
-    const size_t end = mesh_min(gc->n_queries + EDGE_MEDIA_QUERIES, gc->n_uses);
-    for (; gc->n_queries < end; gc->n_queries++) {
-        gc->corrs[gc->n_queries] = edge_handle_media_use(gc->core, &gc->uses[gc->n_queries], gc->out);
+    size_t n = 0;
+    for (size_t i = from; i < end; i++) {
+        n += gc->statuses[i] == status;
     }
-    gc->query_deadline = now + (end < gc->n_uses ? EDGE_MEDIA_QUERIES_MS : EDGE_MEDIA_QUERY_MS);
+    return n;
+}
+
+/* Sends the due queries of the batch that starts at index `first` of `uses`. */
+static void send_batch(edge_media_gc *gc, size_t first, mesh_ms now)
+{
+    gc->batch = first;
+    gc->batch_end = mesh_min(first + EDGE_MEDIA_QUERIES, gc->n_uses);
+    gc->is_backing_off = false;
+    for (size_t i = first; i < gc->batch_end; i++) {
+        if (gc->statuses[i] == DUE) {
+            gc->corrs[i] = edge_handle_media_use(gc->core, &gc->uses[i], gc->out);
+            gc->statuses[i] = AWAITED;
+            gc->n_sent++;
+        }
+    }
+    gc->query_deadline = now + (gc->batch_end < gc->n_uses ? EDGE_MEDIA_QUERIES_MS : EDGE_MEDIA_QUERY_MS);
 }
 
 static void query_stores(edge_media_gc *gc)
 {
     memset(gc->statuses, 0, sizeof gc->statuses);
-    gc->n_queries = gc->n_responses = 0;
     gc->awaited = gc->n_uses > 0 ? USES : NOTHING;
-    send_queries(gc, mesh_clock_now().mono);
+    send_batch(gc, 0, mesh_clock_now().mono);
 }
 
 static void finish_job(edge_media_gc *gc)
@@ -351,7 +387,7 @@ static void on_swept(uv_work_t *request, int status)
     memcpy(gc->round_ms, gc->swept.round_ms, sizeof gc->round_ms);
     if (gc->has_ownership) {
         edge_media_dir_note_visit(&gc->backlog, gc->subdir, !gc->has_more, gc->swept_at);
-        gc->continue_at = gc->has_more ? gc->swept_at + gc->pause_ms : MESH_NEVER;
+        gc->continue_at = gc->has_more && gc->is_fast ? gc->swept_at + gc->pause_ms : MESH_NEVER;
         query_stores(gc);
     }
 }
@@ -416,6 +452,7 @@ static void start_cycle(edge_media_gc *gc, mesh_time now)
     gc->own = gc->retention_clock.wall + now.mono - gc->retention_clock.mono;
     gc->retention_clock.mono = now.mono;
     gc->has_ownership = edge_handle_media_has_ownership(gc->core);
+    gc->is_fast = edge_handle_media_has_shedding(gc->core);
     start_step(gc, inspect, on_inspected);
 }
 
@@ -428,14 +465,21 @@ static void continue_cycle(edge_media_gc *gc, mesh_time now)
     start_step(gc, sweep, on_swept);
 }
 
+static use_status status_of(const edge_media_use_result *response)
+{
+    if (response->has_failed) {
+        return response->is_shed ? DUE : FAILED;
+    }
+    return response->is_used ? USED : NOT_USED;
+}
+
 static void collect_responses(edge_media_gc *gc)
 {
     edge_media_use_result response;
     while (edge_handle_media_next_use_result(gc->core, &response)) {
-        for (size_t i = gc->n_queries; i-- > 0;) { /* most responses are for the latest queries */
-            if (gc->statuses[i] == UNKNOWN && gc->corrs[i] == response.corr) {
-                gc->statuses[i] = response.is_used ? USED : NOT_USED;
-                gc->n_responses++;
+        for (size_t i = gc->batch_end; i-- > 0;) { /* most responses are for the latest queries */
+            if (gc->statuses[i] == AWAITED && gc->corrs[i] == response.corr) {
+                gc->statuses[i] = status_of(&response);
                 /* A deleted message also shows that the file is this cluster's. */
                 gc->owner.check.found |= response.is_used || (gc->uses[i].seq == 0 && response.seq != 0);
                 break;
@@ -463,18 +507,45 @@ static void take_verdict(edge_media_gc *gc, const edge_media_verdict *verdict)
     start_step(gc, sweep, on_swept);
 }
 
-/* Call when every query so far has its response, or the time is up. */
-static void end_queries(edge_media_gc *gc, mesh_time now)
+static void end_queries(edge_media_gc *gc)
 {
-    if (gc->n_queries < gc->n_uses) {
-        send_queries(gc, now.mono);
+    const bool is_complete = count_status(gc, 0, gc->n_uses, DUE) == 0;
+    if (gc->awaited == SAMPLE && !is_complete && !gc->owner.check.found) {
+        end_without_sweep(gc); /* the sample does not show whose files these are */
     } else if (gc->awaited == SAMPLE) {
         start_check(gc);
     } else {
-        if (gc->n_responses < gc->n_uses) {
+        const size_t n_failed = count_status(gc, 0, gc->n_uses, FAILED) + count_status(gc, 0, gc->n_uses, AWAITED);
+        if (n_failed > mesh_max(gc->n_uses / FAILED_SHARE, FAILED_MIN)) {
             gc->continue_at = MESH_NEVER; /* during an outage, a fast scan would only skip more files */
         }
         start_step(gc, settle, on_settled);
+    }
+}
+
+/* Call when every query of the batch has its response, or the time is up. */
+static void end_batch(edge_media_gc *gc, mesh_ms now)
+{
+    const bool is_shed = count_status(gc, gc->batch, gc->batch_end, DUE) > 0;
+    if (is_shed && now < gc->sweep_at) { /* the next cycle must not wait, because it renews the claim */
+        gc->is_backing_off = true;
+        gc->query_deadline = now + EDGE_MEDIA_BACKOFF_MS;
+    } else if (!is_shed && gc->batch_end < gc->n_uses) {
+        send_batch(gc, gc->batch_end, now);
+    } else {
+        end_queries(gc);
+    }
+}
+
+static void continue_queries(edge_media_gc *gc, mesh_ms now)
+{
+    const bool is_late = now >= gc->query_deadline;
+    if (gc->is_backing_off) {
+        if (is_late) {
+            send_batch(gc, gc->batch, now);
+        }
+    } else if (is_late || count_status(gc, gc->batch, gc->batch_end, AWAITED) == 0) {
+        end_batch(gc, now);
     }
 }
 
@@ -487,11 +558,10 @@ static void receive(edge_media_gc *gc, mesh_time now)
             take_verdict(gc, &verdict);
         }
     }
-    bool is_late = now.mono >= gc->query_deadline;
-    if (gc->awaited == VERDICT && is_late) {
+    if (gc->awaited == VERDICT && now.mono >= gc->query_deadline) {
         end_without_sweep(gc);
-    } else if ((gc->awaited == SAMPLE || gc->awaited == USES) && (is_late || gc->n_responses == gc->n_queries)) {
-        end_queries(gc, now);
+    } else if (gc->awaited == SAMPLE || gc->awaited == USES) {
+        continue_queries(gc, now.mono);
     }
 }
 
@@ -512,11 +582,11 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (gc->bucket != NULL && edge_handle_media_has_next(gc->core)) {
         edge_media_s3_gc_wake_marks(gc->bucket); /* ends the job, so that the next one adds the new marks */
     }
-    const size_t n_queries = gc->n_queries;
+    const uint64_t n_sent = gc->n_sent;
     if (!gc->is_sweeping) {
         receive(gc, now);
     }
-    if (gc->n_queries != n_queries) {
+    if (gc->n_sent != n_sent) {
         return now.mono; /* the next iteration sends them */
     }
     /* A step on a worker thread needs no deadline, because the event loop calls this function when it completes. */

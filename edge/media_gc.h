@@ -7,9 +7,9 @@
  * - An S3 bucket (edge/media/media_s3_gc.h): the next part of the object listing.
  * While that subdirectory or the bucket has more to check, further sweeps follow at the pace of `media.scan_rate`.
  *
- * After a sweep, the edge asks the stores whether the messages that reference the scanned files still exist. It uses
- * the responses that arrive within EDGE_MEDIA_QUERY_MS of the last query. Each file's references are checked in batches
- * of EDGE_MEDIA_USES, until the edge finds an existing message or runs out of references.
+ * After a sweep, the edge asks the stores whether the messages that reference the scanned files still exist. Each
+ * file's references are checked in batches of EDGE_MEDIA_USES, until the edge finds an existing message or runs out of
+ * references. If a query fails, its file waits for the next scan. If an overloaded store sheds it, the scan waits.
  *
  * I/O runs in two jobs on the libuv thread pool. One job only records references, because clients wait for that work.
  * The other job does everything else. */
@@ -24,11 +24,14 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
-#define EDGE_MEDIA_MARKS 64    /* Maximum number of message-to-file references that one job starts or reports. */
-#define EDGE_MEDIA_CHECKS 4096 /* maximum number of messages whose existence one sweep checks */
-/* The edge sends this many queries at once. The next ones follow the last response, or after EDGE_MEDIA_QUERIES_MS. */
+#define EDGE_MEDIA_MARKS 64        /* Maximum number of message-to-file references that one job starts or reports. */
+#define EDGE_MEDIA_CHECKS 4096     /* maximum number of messages whose existence one sweep checks */
+#define EDGE_MEDIA_SLOW_CHECKS 256 /* the same below feature level 13, where a cycle has only one sweep */
+/* The edge sends this many queries at once. The next ones follow the last response, or after EDGE_MEDIA_QUERIES_MS. The
+ * last ones of a sweep have EDGE_MEDIA_QUERY_MS. */
 #define EDGE_MEDIA_QUERIES 64
 #define EDGE_MEDIA_QUERIES_MS 1000
+#define EDGE_MEDIA_BACKOFF_MS 1000            /* before queries that a store has shed are sent again */
 #define EDGE_MEDIA_VERDICT_MS (5 * 60 * 1000) /* the responses delete no file this long after the ownership check */
 
 typedef struct edge_media_gc edge_media_gc;

@@ -107,7 +107,7 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
         break;
     case MESH__MSG__BODY_CHANNEL_PAGE:
     case MESH__MSG__BODY_FAULT:
-        if (!edge_channel_response(&turn, core, from, msg)) {
+        if (!edge_handle_media_on_use_fault(core, msg) && !edge_channel_response(&turn, core, from, msg)) {
             edge_response_take(&turn, core, from, msg, packed.size);
         }
         break;

@@ -509,6 +509,10 @@ uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_
     }
     msg.corr = edge_pending_corr(core);
     msg.ttl_ms = (uint32_t)core->ttl_ms;
+    if (core->last_use_corr == 0 || msg.corr != core->last_use_corr + 1) {
+        core->first_use_corr = msg.corr;
+    }
+    core->last_use_corr = msg.corr;
     edge_pending_stamp(core, &msg, use->chat.s);
     mesh_out_put(out, peer, &msg);
     return msg.corr;
@@ -516,8 +520,28 @@ uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_
 
 void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg)
 {
-    const edge_media_use_result told = { msg->corr, msg->file_named->named, msg->file_named->seq };
+    const edge_media_use_result told = { .corr = msg->corr,
+                                         .is_used = msg->file_named->named,
+                                         .seq = msg->file_named->seq };
     mesh_buf_put(&core->file_use_results, &told, core->media != NULL ? sizeof told : 0);
+}
+
+bool edge_handle_media_on_use_fault(edge_core *core, const Mesh__Msg *msg)
+{
+    if (msg->body_case != MESH__MSG__BODY_FAULT || msg->corr == 0 || msg->corr < core->first_use_corr ||
+        msg->corr > core->last_use_corr) {
+        return false;
+    }
+    const edge_media_use_result result = { .corr = msg->corr,
+                                           .has_failed = true,
+                                           .is_shed = msg->fault->code == FAULT_BUSY };
+    mesh_buf_put(&core->file_use_results, &result, sizeof result);
+    return true;
+}
+
+bool edge_handle_media_has_shedding(const edge_core *core)
+{
+    return mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1_3;
 }
 
 bool edge_handle_media_next_use_result(edge_core *core, edge_media_use_result *told)

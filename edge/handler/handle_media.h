@@ -52,7 +52,9 @@ bool edge_handle_media_has_next(const edge_core *core); /* false if edge_handle_
 typedef struct edge_media_use_result { /* result of a file usage query */
     uint64_t corr;
     bool is_used;
-    uint64_t seq; /* 0 if the stores do not know the client_msg_id */
+    uint64_t seq;    /* 0 if the stores do not know the client_msg_id */
+    bool has_failed; /* the response was a fault, so is_used and seq mean nothing */
+    bool is_shed;    /* that fault was `busy` */
 } edge_media_use_result;
 
 /* Asks the chat's store whether a message still references a file. Returns a correlation ID, or 0 if the router is
@@ -60,6 +62,10 @@ typedef struct edge_media_use_result { /* result of a file usage query */
  * lost. */
 uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_out *out);
 void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg);
+/* Returns true if msg is a fault in response to one of the latest queries, and makes it that query's result. */
+bool edge_handle_media_on_use_fault(edge_core *core, const Mesh__Msg *msg);
+/* Returns true if the cluster's feature level ensures that an overloaded store rejects these queries. */
+bool edge_handle_media_has_shedding(const edge_core *core);
 /* Gets the next result of a file usage query. Returns false if there is none. */
 bool edge_handle_media_next_use_result(edge_core *core, edge_media_use_result *told);
 

@@ -21,6 +21,8 @@
 #include "mesh/s3/s3_client.h"
 #include "mesh/s3/s3_credentials.h"
 
+#define PARALLEL_DELETIONS 32
+
 static const char *const cursor_names[EDGE_MEDIA_S3_SCANS] = { "parley.sweep", "parley.sweep.daily" };
 
 struct edge_media_s3_gc {
@@ -39,8 +41,10 @@ struct edge_media_s3_gc {
      * NUL. */
     mesh_buf gone;
     edge_media_s3_schedule schedule;
-    char sampled[MESH_S3_NAME_SIZE]; /* the last object of the previous sample */
-    bool has_uses;                   /* a sample has found a reference */
+    edge_media_s3_scan last_scan;     /* of the last sweep */
+    edge_media_s3_cursor last_cursor; /* where that sweep ended */
+    char sampled[MESH_S3_NAME_SIZE];  /* the last object of the previous sample */
+    bool has_uses;                    /* a sample has found a reference */
 };
 
 /* ---- requests ---- */
@@ -61,11 +65,9 @@ static void log_failure(edge_media_s3_gc *b, const mesh_s3_call *call)
     }
 }
 
-/* Sends one request of a sweep and returns the HTTP status. A failure never returns 2xx, 404 or 416, but 0 instead. */
-static long run(edge_media_s3_gc *b, mesh_s3_call *call, mesh_s3_request request)
+/* Returns the HTTP status of a sweep's finished request. A failure never returns 2xx, 404 or 416, but 0 instead. */
+static long take_status(edge_media_s3_gc *b, const mesh_s3_call *call)
 {
-    sign(b, call, request);
-    mesh_s3_client_run(b->sweeps, call);
     if (call->err != MESH_IO) {
         return call->status;
     }
@@ -75,6 +77,14 @@ static long run(edge_media_s3_gc *b, mesh_s3_call *call, mesh_s3_request request
     }
     b->status = status;
     return status;
+}
+
+/* Sends one request of a sweep, and returns as take_status does. */
+static long run(edge_media_s3_gc *b, mesh_s3_call *call, mesh_s3_request request)
+{
+    sign(b, call, request);
+    mesh_s3_client_run(b->sweeps, call);
+    return take_status(b, call);
 }
 
 /* Like run, for one object. `body` is NULL except for PUT. */
@@ -294,6 +304,66 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
     return deleted;
 }
 
+/* ---- deleting many files ---- */
+
+typedef struct deletion {
+    mesh_s3_call call; /* must be first: the client returns a pointer to it */
+    const char *name;
+} deletion;
+
+static void start_deletion(edge_media_s3_gc *b, const char *name)
+{
+    deletion *d = mesh_alloc(sizeof *d);
+    d->name = name;
+    sign(b, &d->call, (mesh_s3_request){ .method = "DELETE", .name = name });
+    mesh_s3_client_start(b->sweeps, &d->call);
+}
+
+/* Waits for one deletion to end. Returns the next object to delete of the same file, or "" if there is none. */
+static const char *await_deletion(edge_media_s3_gc *b, size_t *n_deleted)
+{
+    deletion *d;
+    while ((d = (deletion *)mesh_s3_client_take(b->sweeps)) == NULL) {
+        mesh_s3_client_wait(b->sweeps);
+    }
+    const long status = take_status(b, &d->call);
+    const char *name = d->name;
+    mesh_s3_call_fini(&d->call);
+    free(d);
+    if (strlen(name) == EDGE_MEDIA_ID) {
+        if (status / 100 != 2 && status != 404) {
+            return ""; /* a file that stays needs its metadata */
+        }
+        ++*n_deleted;
+    }
+    return name + strlen(name) + 1;
+}
+
+/* Deletes files in parallel, and the objects of each file in order. In `names`, each object's name ends in a NUL, and
+ * each file ends with an empty name. Returns the number of deleted files. */
+static size_t delete_files(edge_media_s3_gc *b, const char *names, size_t size)
+{
+    size_t at = 0, n_running = 0, n_deleted = 0;
+    while (at < size || n_running > 0) {
+        if (at < size && n_running < PARALLEL_DELETIONS) {
+            start_deletion(b, names + at);
+            n_running++;
+            while (names[at] != '\0') {
+                at += strlen(names + at) + 1;
+            }
+            at++;
+            continue;
+        }
+        const char *next = await_deletion(b, &n_deleted);
+        if (next[0] != '\0') {
+            start_deletion(b, next);
+        } else {
+            n_running--;
+        }
+    }
+    return n_deleted;
+}
+
 /* ---- sweep ---- */
 
 typedef struct sweep {
@@ -301,6 +371,10 @@ typedef struct sweep {
     edge_media_s3_sweep *job;
     edge_media_s3_cursor *cursor;
     mesh_ms recent_from; /* the scan skips the unexpired files from before this time; 0 in a full scan */
+    /* The objects of the files older than `media.keep_days`, as for delete_files. Those after the first expired_size
+     * bytes belong to the file that is being listed. */
+    mesh_buf expired;
+    size_t expired_size;
 } sweep;
 
 static bool read_cursor(edge_media_s3_gc *b, edge_media_s3_scan scan, edge_media_s3_cursor *cursor)
@@ -333,7 +407,11 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
     edge_media_retention is =
         file->id[0] != '\0' ? decide_retention(s->b, file, s->job->wall) : EDGE_MEDIA_RETENTION_KEEP;
-    if (is == EDGE_MEDIA_RETENTION_DELETE) {
+    if (s->expired.size > s->expired_size && file->n_uses < EDGE_MEDIA_USES) {
+        mesh_buf_put(&s->expired, "", 1); /* no new reference can keep this file, so it needs no second listing */
+        s->expired_size = s->expired.size;
+    } else if (is == EDGE_MEDIA_RETENTION_DELETE) {
+        s->expired.size = s->expired_size;
         s->job->n_deleted += delete_if_expired(s->b, file->id, s->job->wall);
     } else if (is == EDGE_MEDIA_RETENTION_CHECK) {
         if (s->job->n_uses + file->n_uses > s->job->max) {
@@ -368,6 +446,15 @@ static void expire_upload(const sweep *s, const char *name)
         (void)edge_media_s3_gc_drop(s->b, name);
     }
     mesh_s3_call_fini(&call);
+}
+
+/* Records the object `name` of `file`, if that file is older than `media.keep_days`. */
+static void note_if_expired(sweep *s, const edge_media_metadata *file, const char *name)
+{
+    if (file->id[0] != '\0' && file->n_uses < EDGE_MEDIA_USES &&
+        edge_media_id_is_old(file->id, s->b->keep_ms, s->job->wall)) {
+        mesh_buf_put(&s->expired, name, strlen(name) + 1);
+    }
 }
 
 /* If the scan skips this file, moves the cursor to the first recent file and returns true. */
@@ -415,6 +502,7 @@ static bool scan(sweep *s)
             }
             stopped = true;
         }
+        note_if_expired(s, &file, l.name);
         stopped = stopped || skip_to_recent(s, file.id);
         memcpy(last, l.name, sizeof last);
     }
@@ -441,13 +529,26 @@ void edge_media_s3_gc_sweep(edge_media_s3_gc *b, edge_media_s3_sweep *job)
             s.recent_from = s.cursor->begun - b->trash_ms - EDGE_MEDIA_S3_SCHEDULE_RECENT_MS;
         }
         job->has_scanned = scan(&s);
+        job->n_deleted += delete_files(b, (const char *)s.expired.data, s.expired_size);
+        mesh_buf_fini(&s.expired);
         if (job->has_scanned) {
             save_cursor(b, next, s.cursor);
         }
+        b->last_scan = next;
+        b->last_cursor = *s.cursor;
     }
     job->status = b->status;
     for (size_t i = 0; i < EDGE_MEDIA_S3_SCANS; i++) {
         job->round_ms[i] = mesh_job_round_ms(&b->schedule.rounds[i]);
+    }
+}
+
+void edge_media_s3_gc_rewind(edge_media_s3_gc *b, const char *id)
+{
+    edge_media_s3_cursor *cursor = &b->last_cursor;
+    if (cursor->after[0] == '\0' || strcmp(id, cursor->after) <= 0) {
+        snprintf(cursor->after, sizeof cursor->after, "%.*s", EDGE_MEDIA_ID - 1, id); /* sorts just before the file */
+        save_cursor(b, b->last_scan, cursor);
     }
 }
 

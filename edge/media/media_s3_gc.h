@@ -11,7 +11,7 @@
  *
  * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). The cursors of the scans
  * (edge/media/media_s3_schedule.h) are also stored in the bucket, so a restart loses no progress. Immediately before
- * deleting a file, the edge lists that file's objects again.
+ * deleting an unreferenced file, the edge lists that file's objects again.
  *
  * Functions that access the bucket are blocking. edge/media_gc.c calls them from two threads: one for the markers and
  * one for the rest. */
@@ -66,6 +66,8 @@ typedef struct edge_media_s3_sweep {
 /* Continues a scan of the bucket. The caller then asks the stores whether the messages in `uses` still exist. If the
  * references read for one file do not all fit, that file is left for the next sweep. */
 void edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, edge_media_s3_sweep *sweep);
+/* Moves the cursor of the last sweep back, so that its scan continues no later than at this file. */
+void edge_media_s3_gc_rewind(edge_media_s3_gc *bucket, const char *id);
 /* Records the result of checking a file from the last sweep. `is_used` is true if any message still references the
  * file. If the file has been unused for trash_ms, deletes it and returns true. */
 bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);

@@ -35,7 +35,8 @@ struct edge_core {
     struct edge_media_marks *marks; /* attachments to mark as in use: edge/media/media_marks.h */
     /* Queue of edge_media_use_result: the stores' responses on whether a message still uses a file. */
     mesh_buf file_use_results;
-    mesh_buf owner_verdicts; /* queue of edge_media_verdict */
+    uint64_t first_use_corr, last_use_corr; /* the latest such queries with consecutive correlation IDs */
+    mesh_buf owner_verdicts;                /* queue of edge_media_verdict */
     /* `upload` requests that wait for the bucket; NULL without multipart uploads. Owned by the I/O layer. */
     struct edge_media_multipart *multipart;
     edge_jwt_keys *keys;

@@ -365,7 +365,7 @@ const mesh_setting mesh_conf_settings[] = {
         "your oldest backup. New configs have 35."),
     INT("media.scan_rate", EDGE, 0, "8000", 100, 1000000,
         "Maximum rate at which an edge scans for unused files, in objects per second. A file in a bucket has three "
-        "objects, and costs one read on a store."),
+        "objects, and costs one query to a store."),
     INT("media.free_min_mib", EDGE, LOCAL, "1024", 0, 1048576,
         "Minimum free disk space in media.dir, in MiB. An upload that would leave less is rejected."),
     TEXT("media.s3_url", EDGE, 0, "",

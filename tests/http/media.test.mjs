@@ -496,6 +496,33 @@ test('while the full scan of a bucket is late, expired and recent files are stil
   );
 });
 
+test('expired files are deleted in parallel, and one that cannot be deleted keeps its markers', async (t) => {
+  const bucket = await standIn();
+  t.after(() => bucket.stop());
+  const [locked, ...others] = Array.from({ length: 40 }, (_, i) => idOf(500 - i));
+  const kept = [locked, `${locked}.gone.1`];
+  for (const id of [locked, ...others]) {
+    bucket.objects.set(id, Buffer.from('x'));
+    bucket.objects.set(`${id}.gone.1`, Buffer.from(''));
+  }
+  let held; // the response to the first file's deletion, until the last file's has begun
+  let isParallel = false;
+  bucket.intercept = ({ method }, response, name) => {
+    if (method === 'DELETE' && name === others.at(-1) && held) {
+      isParallel = !held.destroyed;
+      refuse(held, 403, 'AccessDenied');
+    }
+    if (method !== 'DELETE' || name !== locked) return false;
+    held = response;
+    return true;
+  };
+  const server = await serveBucket(bucket, { MEDIA_S3_CLEAN: 1, MEDIA_KEEP_DAYS: 365, MEDIA_TRASH_DAYS: 3 });
+  await server.until('the scan ends', () => /^\d+ $/.test(bucket.objects.get('parley.sweep')));
+  assert.ok(isParallel);
+  const left = [...bucket.objects.keys()].filter((name) => !name.startsWith('parley.'));
+  assert.deepEqual(left, kept);
+});
+
 test('two edges can clean one bucket at the same time', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());

@@ -4,6 +4,7 @@
 #include "edge/media/media_usage.h"
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
+#include "mesh/version.h"
 #include "tests/fixtures/edge/edge.h"
 #include "tests/fixtures/fake_clock.h"
 
@@ -239,6 +240,100 @@ EDGE_TEST(full_subdirectory_is_checked_within_its_cycle_at_the_scan_rate)
     assert_int_equal(edge_collect(w), 10);
     assert_int_equal(confirm_all(w, p, now), 10);
     assert_false(is_scan_behind(p, next + DAY));
+}
+
+/* Responds to the pending queries, the first n_faults of them with `code`, and runs a turn. Returns its deadline. */
+static mesh_ms fail_some(world *w, place *p, size_t n_faults, uint32_t code, mesh_time now)
+{
+    for (size_t i = 0; i < w->n_sent; i++) {
+        Mesh__FileNamed word = MESH__FILE_NAMED__INIT;
+        Mesh__Fault fault = MESH__FAULT__INIT;
+        word.named = true;
+        fault.code = code;
+        MESH_MSG(yes, FILE_NAMED, file_named, &word);
+        MESH_MSG(no, FAULT, fault, &fault);
+        yes.corr = no.corr = w->sent[i].msg->corr;
+        feed_mesh(w, ROUTER1, i < n_faults ? &no : &yes);
+    }
+    return edge_media_gc_turn(p->keep, now);
+}
+
+/* Starts the sweep of a subdirectory with more than n due files, and returns its time. */
+static mesh_time begin_sweep(world *w, place *p, unsigned n)
+{
+    mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
+    add_files(p, n);
+    for (w->n_sent = 0; w->n_sent == 0; edge_collect(w)) {
+        fake_clock_advance(EDGE_MEDIA_SWEEP_MS);
+        now.mono += EDGE_MEDIA_SWEEP_MS;
+        (void)edge_media_gc_turn(p->keep, now);
+        uv_run(&p->uv, UV_RUN_DEFAULT);
+        assert_true(give_verdict(w, p, now));
+        uv_run(&p->uv, UV_RUN_DEFAULT);
+    }
+    assert_int_equal(w->n_sent, EDGE_MEDIA_QUERIES);
+    return now;
+}
+
+EDGE_TEST(few_failed_or_lost_queries_do_not_slow_the_scan)
+{
+    world *w = *state;
+    place *p = begin_with_file(w);
+    mesh_time now = begin_sweep(w, p, EDGE_MEDIA_CHECKS + 9);
+    const mesh_ms next_cycle = now.mono + EDGE_MEDIA_SWEEP_MS;
+    w->n_sent--; /* this query is lost */
+    (void)fail_some(w, p, 0, FAULT_NONE, now);
+    now.mono += EDGE_MEDIA_QUERIES_MS;
+    (void)edge_media_gc_turn(p->keep, now);
+    assert_int_equal(edge_collect(w), EDGE_MEDIA_QUERIES);
+    (void)fail_some(w, p, 1, FAULT_UNAVAILABLE, now);
+    edge_collect(w);
+    assert_int_equal(confirm_all(w, p, now), EDGE_MEDIA_CHECKS - 2 * EDGE_MEDIA_QUERIES);
+    assert_int_equal(edge_media_gc_turn(p->keep, now), next_cycle);
+    uv_run(&p->uv, UV_RUN_DEFAULT);
+    assert_int_equal(edge_collect(w), 10);
+}
+
+EDGE_TEST(outage_ends_the_sweeps_of_a_cycle)
+{
+    world *w = *state;
+    place *p = begin_with_file(w);
+    const mesh_time now = begin_sweep(w, p, EDGE_MEDIA_CHECKS + 9);
+    do {
+        (void)fail_some(w, p, EDGE_MEDIA_QUERIES / 2, FAULT_UNAVAILABLE, now);
+    } while (edge_collect(w) > 0);
+    uv_run(&p->uv, UV_RUN_DEFAULT);
+    assert_int_equal(edge_media_gc_turn(p->keep, now), now.mono + EDGE_MEDIA_SWEEP_MS);
+}
+
+EDGE_TEST(shed_queries_are_retried_after_a_pause_and_skip_no_file)
+{
+    world *w = *state;
+    place *p = begin_with_file(w);
+    mesh_time now = begin_sweep(w, p, 2 * EDGE_MEDIA_QUERIES + 2);
+    assert_int_equal(fail_some(w, p, 3, FAULT_BUSY, now), now.mono + EDGE_MEDIA_BACKOFF_MS);
+    assert_int_equal(edge_collect(w), 0);
+    now.mono += EDGE_MEDIA_BACKOFF_MS;
+    (void)edge_media_gc_turn(p->keep, now);
+    assert_int_equal(edge_collect(w), 3);
+    (void)fail_some(w, p, 0, FAULT_NONE, now);
+    assert_int_equal(edge_collect(w), EDGE_MEDIA_QUERIES);
+
+    now.mono += EDGE_MEDIA_SWEEP_MS; /* the overload outlasts the cycle */
+    (void)fail_some(w, p, EDGE_MEDIA_QUERIES, FAULT_BUSY, now);
+    uv_run(&p->uv, UV_RUN_DEFAULT);
+    assert_int_equal(run_scan(w, p, now), EDGE_MEDIA_QUERIES);
+    assert_int_equal(confirm_all(w, p, now), EDGE_MEDIA_QUERIES + 3);
+}
+
+EDGE_TEST(scan_is_slow_until_the_stores_can_shed_its_queries)
+{
+    world *w = *state;
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1_2);
+    place *p = begin_with_file(w);
+    const mesh_time now = begin_sweep(w, p, EDGE_MEDIA_SLOW_CHECKS + 9);
+    assert_int_equal(confirm_all(w, p, now), EDGE_MEDIA_SLOW_CHECKS);
+    assert_int_equal(edge_media_gc_turn(p->keep, now), now.mono + EDGE_MEDIA_SWEEP_MS);
 }
 
 EDGE_TEST(file_is_kept_if_the_proof_of_ownership_is_outdated)
