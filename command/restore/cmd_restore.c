@@ -13,6 +13,7 @@
 #include "command/archive/extract.h"
 #include "command/archive/point_in_time.h"
 #include "command/archive/undone.h"
+#include "command/backup/backup_files.h"
 #include "command/backup/contents.h"
 #include "command/node/account.h"
 #include "command/node/args.h"
@@ -46,6 +47,8 @@ typedef struct restore_job {
     const char *archive, *at;                      /* the options of these names, or NULL */
     bool cluster, trial, newest, earlier_settings; /* likewise */
     uint8_t command[CMD_RESTORE_MARK_HASH];        /* a hash of all arguments */
+    bool has_conf;                                 /* the operator has provided the config at `path` */
+    bool is_conf_named;                            /* by --conf */
     cmd_restore_mark mark;
     cmd_extract extract;
     store_backup *backup; /* all parts combined */
@@ -84,7 +87,10 @@ static void skip_older_shards(const store_backup *newer, store_backup *part)
 
 static bool check_contents(const restore_job *r, const store_backup *backup, const char *dir)
 {
-    return dir != NULL && dir == r->files.scratch ? cmd_contents_print_missing(dir) : cmd_contents_check(backup, dir);
+    if (dir != NULL && dir == r->files.scratch) {
+        return cmd_contents_print_missing(dir);
+    }
+    return cmd_contents_check(backup, dir);
 }
 
 /* Loads and combines the manifests of all partial backups. Also verifies the config, secrets and uploaded files, which
@@ -127,9 +133,34 @@ static bool load(restore_job *r, const char *const *dirs, int n)
 
 static bool read_text(const char *path, mesh_buf *text)
 {
-    mesh_err err = path != NULL ? mesh_text_file_read(path, CONF_MAX, text) : MESH_OK;
+    const bool ok = path == NULL || mesh_text_file_read(path, CONF_MAX, text) == MESH_OK;
     mesh_buf_put(text, "", 1);
-    return err == MESH_OK || failed(path);
+    return ok || failed(path);
+}
+
+/* Records a config that this restore writes where there was none. `text` is NUL-terminated. */
+static bool note_created(restore_job *r, const mesh_buf *text, uint8_t hash[CMD_RESTORE_MARK_HASH])
+{
+    (void)crypto_generichash(hash, CMD_RESTORE_MARK_HASH, text->data, text->size - 1, NULL, 0);
+    return !r->mark.is_open || cmd_restore_mark_save(&r->mark);
+}
+
+/* Deletes the config if this unfinished restore has created it, and the operator has not edited it since. The next
+ * draft then follows the present options, and takes the source's present settings and secrets. */
+static bool discard_created(restore_job *r)
+{
+    uint8_t hash[CMD_RESTORE_MARK_HASH];
+    const cmd_restore_state *state = &r->mark.state;
+    mesh_buf text = { 0 };
+    const bool is_read = !r->is_conf_named && mesh_text_file_read(r->path, CONF_MAX, &text) == MESH_OK;
+    (void)crypto_generichash(hash, sizeof hash, text.data, text.size, NULL, 0);
+    mesh_buf_fini(&text);
+    if (!is_read ||
+        (memcmp(hash, state->generated_conf, sizeof hash) != 0 && memcmp(hash, state->saved_conf, sizeof hash) != 0)) {
+        return true;
+    }
+    r->has_conf = false;
+    return (unlink(r->path) == 0 && mesh_file_sync(r->home) == MESH_OK) || failed(r->path);
 }
 
 static void skip_setting(void *saved, const char *name)
@@ -201,7 +232,7 @@ static void print_differences(const restore_job *r)
 /* Builds the new config in r->text, starting from the existing config if there is one, or else from the backup's
  * config. As an exception, a single-shard backup with no existing config gets a config for `parley serve`, unless
  * --cluster is given. So does any trial copy, which must not have the original's node addresses. */
-static bool draft_text(restore_job *r, bool has_conf)
+static bool draft_text(restore_job *r)
 {
     char path[MESH_FILE_PATH], value[MESH_SETTING_MAX + 1];
     const char *saved = r->files.dir != NULL ? cmd_contents_path(path, "%s/" CMD_CONTENTS_CONF, r->files.dir) : NULL;
@@ -209,15 +240,15 @@ static bool draft_text(restore_job *r, bool has_conf)
         return false;
     }
     bool for_serve = r->trial || (r->backup->n_shards == 1 && !r->cluster);
-    bool generated = !has_conf && (saved == NULL || (for_serve && !mesh_conf_one_process(r->original)));
+    bool generated = !r->has_conf && (saved == NULL || (for_serve && !mesh_conf_one_process(r->original)));
     if (generated && !make_data(r)) {
         return false;
     }
-    has_conf = has_conf || generated;
+    const bool has_conf = r->has_conf || generated;
     cmd_account_limit_reads(NULL);
     bool readable = read_text(has_conf ? r->path : NULL, &r->own);
     cmd_account_limit_reads(r->source);
-    if (!readable) {
+    if (!readable || (generated && !note_created(r, &r->own, r->mark.state.generated_conf))) {
         return false;
     }
     const mesh_buf *base = has_conf ? &r->own : &r->saved;
@@ -288,7 +319,10 @@ static bool write_draft(const restore_job *r)
     if (mesh_file_write(r->draft, 0600, (mesh_slice){ r->text.data, r->text.size - 1 }) == MESH_OK) {
         return true;
     }
-    return r->files.own[0] != '\0' ? cmd_conf_mount_fail(r->path, (const char *)r->text.data) : failed(r->draft);
+    if (r->files.own[0] != '\0') {
+        return cmd_conf_mount_fail(r->path, (const char *)r->text.data);
+    }
+    return failed(r->draft);
 }
 
 /* Restoring the files adds their paths to the config. If that cannot be saved, no file must be written either. */
@@ -309,10 +343,13 @@ static bool can_save_conf(const restore_job *r, const mesh_conf *conf)
 
 /* Replaces the config with r->text, and keeps its owner and mode. An unchanged config is not rewritten, so it may be
  * read-only. */
-static bool save_conf(const restore_job *r)
+static bool save_conf(restore_job *r)
 {
     if (!is_changed(r)) {
         return true;
+    }
+    if (!r->has_conf && !note_created(r, &r->text, r->mark.state.saved_conf)) {
+        return false;
     }
     if (!write_draft(r)) {
         return false;
@@ -433,6 +470,19 @@ static bool succeeds(mesh_err err, const char *why)
     return err == MESH_OK;
 }
 
+/* For a refused restore. If the stores have data that it has not placed, they belong to a cluster that must be able to
+ * start, so neither the mark nor a config that this process has generated may stay. */
+static void yield_to_stores(restore_job *r, const mesh_conf *conf)
+{
+    char why[WHY_SIZE];
+    if (!cmd_restore_mark_is_placing(&r->mark) && store_restore_check_empty(conf, why, sizeof why) == MESH_CONFLICT) {
+        r->mark.keeps = false;
+        if (!r->has_conf) {
+            (void)discard_created(r);
+        }
+    }
+}
+
 /* Moves the complete databases into place, and removes the mark. */
 static bool finish(restore_job *r, const mesh_conf *conf, bool was_interrupted)
 {
@@ -473,8 +523,11 @@ static bool restore(restore_job *r, const mesh_conf *conf)
     if (r->trial && !cmd_restore_shared_check_trial(conf, r->data, r->files.own, r->original)) {
         return false;
     }
-    if (!succeeds(store_restore_verify(conf, r->backup, why, sizeof why), why) ||
-        (!r->mark.is_open && !cmd_restore_mark_open(&r->mark))) {
+    if (!succeeds(store_restore_verify(conf, r->backup, why, sizeof why), why)) {
+        yield_to_stores(r, conf);
+        return false;
+    }
+    if (!r->mark.is_open && !cmd_restore_mark_open(&r->mark)) {
         return false;
     }
     r->files.bad_segments = (cmd_contents_lacks(r->backup, r->files.dir, true) & CMD_CONTENTS_LACKS_COLD) != 0;
@@ -493,9 +546,9 @@ static bool restore(restore_job *r, const mesh_conf *conf)
     return write_stores(r, conf) && finish(r, conf, false);
 }
 
-static int run(restore_job *r, bool has_conf)
+static int run(restore_job *r)
 {
-    if (!draft_text(r, has_conf) || !compare_settings(r) || (is_changed(r) && !write_draft(r))) {
+    if (!draft_text(r) || !compare_settings(r) || (is_changed(r) && !write_draft(r))) {
         return 1;
     }
     int code = 1;
@@ -523,15 +576,18 @@ static void choose_paths(restore_job *r, const char *conf_path, const char *keys
     r->files = (cmd_restore_files){ .home = r->home, .keys = r->keys, .text = &r->text };
 }
 
-static int restore_backups(restore_job *r, const char *const *dirs, int n, bool has_conf)
+static int restore_backups(restore_job *r, const char *const *dirs, int n)
 {
     r->source = dirs[0];
     cmd_account_limit_reads(r->source);
-    return load(r, dirs, n) ? run(r, has_conf) : 1;
+    if (!load(r, dirs, n)) {
+        return 1;
+    }
+    return run(r);
 }
 
 /* Extracts the shards that the n backups in `dirs` lack into one more backup, and restores them all. */
-static int restore_archive(restore_job *r, const char **dirs, int n, bool has_conf)
+static int restore_archive(restore_job *r, const char **dirs, int n)
 {
     char dir[MESH_FILE_PATH];
     cmd_extract *extract = &r->extract;
@@ -541,11 +597,15 @@ static int restore_archive(restore_job *r, const char **dirs, int n, bool has_co
     extract->n_backups = (size_t)n;
     const bool is_extracted = cmd_extract_run(extract);
     r->mark.keeps |= extract->has_begun;
-    if (!is_extracted || !cmd_restore_copy_add(&r->copy, &dirs[n])) {
-        return 1;
+    int code = 1;
+    if (is_extracted && cmd_restore_copy_add(&r->copy, &dirs[n])) {
+        r->files.scratch = dirs[n];
+        code = restore_backups(r, dirs, n + 1);
     }
-    r->files.scratch = dirs[n];
-    return restore_backups(r, dirs, n + 1, has_conf);
+    if (!r->mark.is_open) { /* otherwise the mark decides */
+        (void)cmd_backup_files_remove(dir);
+    }
+    return code;
 }
 
 /* Returns the existing config, or NULL if it is invalid. Prints no warnings, because it is loaded again later. */
@@ -577,7 +637,7 @@ typedef enum start { FROM_SOURCE, FROM_PLACING, REFUSED } start;
 
 /* Marks the directory, unless its stores have data: a cluster there must still be able to start. `conf` is the existing
  * config, if that is valid. `why` has the reason if it is not. */
-static start mark_directory(restore_job *r, const mesh_conf *conf, bool has_conf, char *why)
+static start mark_directory(restore_job *r, const mesh_conf *conf, char *why)
 {
     if (cmd_data_exists(r->data, CMD_DATA_RESTORING) && !cmd_restore_mark_open(&r->mark)) {
         return REFUSED;
@@ -586,42 +646,60 @@ static start mark_directory(restore_job *r, const mesh_conf *conf, bool has_conf
         store_restore_is_written(conf)) {
         return FROM_PLACING;
     }
-    const bool is_empty = !has_conf || (conf != NULL && store_restore_check_empty(conf, why, WHY_SIZE) == MESH_OK);
-    if (!is_empty && r->archive == NULL) {
+    bool is_empty;
+    if (r->has_conf) {
+        is_empty = conf != NULL && store_restore_check_empty(conf, why, WHY_SIZE) == MESH_OK;
+    } else {
+        is_empty =
+            (r->mark.is_open && !cmd_restore_mark_is_placing(&r->mark)) || !cmd_restore_mark_finds_store(&r->mark);
+    }
+    if (!is_empty && (r->archive == NULL || !r->has_conf)) {
         return FROM_SOURCE; /* the verification decides, with the settings that the backup adds */
     }
     if (!is_empty) { /* saves the operator from waiting for an archive that could not be restored afterwards */
         if (why[0] != '\0') {
             cmd_args_fail("restore failed: %s", why);
         }
+        if (conf != NULL) {
+            yield_to_stores(r, conf);
+        }
         return REFUSED;
     }
-    return (r->mark.is_open || cmd_restore_mark_open(&r->mark)) && begin(r) ? FROM_SOURCE : REFUSED;
+    if ((!r->mark.is_open && !cmd_restore_mark_open(&r->mark)) || !discard_created(r) || !begin(r)) {
+        return REFUSED;
+    }
+    return FROM_SOURCE;
 }
 
-static int restore_sources(restore_job *r, const char **dirs, int n, bool has_conf)
+static int restore_sources(restore_job *r, const char **dirs, int n)
 {
     for (int i = 0; i < n; i++) {
         if (!cmd_restore_copy_add(&r->copy, &dirs[i])) {
             return 1;
         }
     }
-    return r->archive != NULL ? restore_archive(r, dirs, n, has_conf) : restore_backups(r, dirs, n, has_conf);
+    if (r->archive != NULL) {
+        return restore_archive(r, dirs, n);
+    }
+    return restore_backups(r, dirs, n);
 }
 
-static int restore_all(restore_job *r, const char **dirs, int n, bool has_conf)
+static int restore_all(restore_job *r, const char **dirs, int n)
 {
     char why[WHY_SIZE] = "";
     if (!cmd_mount_point_check(r->data)) {
         return 1;
     }
-    mesh_conf *conf = has_conf ? peek_conf(r, why, sizeof why) : NULL;
-    const start from = mark_directory(r, conf, has_conf, why);
+    mesh_conf *conf = NULL;
+    if (r->has_conf) {
+        conf = peek_conf(r, why, sizeof why);
+    }
+    const start from = mark_directory(r, conf, why);
     int code = 1;
     if (from == FROM_PLACING) {
         code = cmd_audit_end(r->data, "restore", r->name, finish(r, conf, true) ? 0 : 1);
     } else if (from == FROM_SOURCE) {
-        code = restore_sources(r, dirs, n, has_conf);
+        code = restore_sources(r, dirs, n);
     }
     mesh_conf_destroy(&conf);
     if (r->mark.is_open && r->mark.keeps) {
@@ -729,8 +807,9 @@ int cmd_restore_run(int argc, char **argv)
     r.newest = newest != NULL;
     r.files.keep_keys = keep_keys != NULL;
     r.files.new_keys = new_keys != NULL;
-    const bool has_conf = conf_path != NULL || access(r.path, F_OK) == 0;
-    code = restore_all(&r, words, n, has_conf);
+    r.is_conf_named = conf_path != NULL;
+    r.has_conf = r.is_conf_named || access(r.path, F_OK) == 0;
+    code = restore_all(&r, words, n);
     free_job(&r);
     return code;
 }

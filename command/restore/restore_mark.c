@@ -1,9 +1,11 @@
 /* The file is rewritten in place, because it holds the lock. A checksum turns a torn write into an empty state. */
 #include "command/restore/restore_mark.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -92,6 +94,29 @@ bool cmd_restore_mark_save(const cmd_restore_mark *mark)
     errno = ENOSPC; /* for a short write */
     return (pwrite(mark->fd, &s, sizeof s, 0) == (ssize_t)sizeof s && fsync(mark->fd) == 0) ||
            failed(path_of(mark, path));
+}
+
+bool cmd_restore_mark_is_placing(const cmd_restore_mark *mark)
+{
+    return !sodium_is_zero(mark->state.placing, sizeof mark->state.placing);
+}
+
+bool cmd_restore_mark_finds_store(const cmd_restore_mark *mark)
+{
+    char path[MESH_FILE_PATH];
+    DIR *dir = opendir(mark->data);
+    bool found = false;
+    for (const struct dirent *entry; dir != NULL && !found && (entry = readdir(dir)) != NULL;) {
+        cmd_contents_path(path, "%s/%s", mark->data, entry->d_name);
+        found = entry->d_name[0] != '.' && cmd_data_exists(path, "CURRENT");
+    }
+    if (dir != NULL) {
+        (void)closedir(dir);
+    }
+    if (found) {
+        fprintf(stderr, "parley: warning: %s has a database; if its config is elsewhere, pass --conf\n", path);
+    }
+    return found;
 }
 
 static bool remove_all(const cmd_restore_mark *mark)

@@ -15,6 +15,9 @@ typedef struct cmd_restore_state {
     /* The value of --at and its meaning, so that "10 minutes ago" stays the same time. */
     char at[128];
     uint64_t at_ms;
+    /* If the directory had no config, the hashes of those that the restore has written: first the one for `parley
+     * serve`, if it has generated one, and then the final one. */
+    uint8_t generated_conf[CMD_RESTORE_MARK_HASH], saved_conf[CMD_RESTORE_MARK_HASH];
     /* The hash of the command whose databases are complete and only need to be moved into place, or all zeros. The
      * fields below are its result. */
     uint8_t placing[CMD_RESTORE_MARK_HASH];
@@ -34,6 +37,10 @@ typedef struct cmd_restore_mark {
 /* Opens the mark, and creates it and the directory if necessary. Sets `keeps` if it has existed. */
 bool cmd_restore_mark_open(cmd_restore_mark *mark);
 bool cmd_restore_mark_save(const cmd_restore_mark *mark);
+bool cmd_restore_mark_is_placing(const cmd_restore_mark *mark);
+/* Returns true, after a warning, if a subdirectory of the data directory has a database. Without a config, any of them
+ * may be a store, because an installation keeps its config elsewhere. The mark need not be open. */
+bool cmd_restore_mark_finds_store(const cmd_restore_mark *mark);
 /* Deletes the extraction and then the mark, unless `keeps` is set. Does nothing if the mark is not open. */
 bool cmd_restore_mark_close(cmd_restore_mark *mark);
 
