@@ -93,7 +93,10 @@ static outcome rebuild(cmd_extract_job *j)
         (void)cmd_extract_plan_offer(j, worst->why, mesh_min(worst->good_ms, j->e->report.reached_ms));
         return FAILED;
     }
-    return cmd_extract_slots_are_settled(j) ? DONE : REPEAT;
+    if (!cmd_extract_slots_are_settled(j)) {
+        return REPEAT;
+    }
+    return DONE;
 }
 
 /* ---- the backup ---- */
@@ -166,9 +169,13 @@ bool cmd_extract_run(cmd_extract *e)
     cmd_extract_job j = { .e = e, .cut_ms = e->at_ms };
     cmd_storage *storage = cmd_storage_new(e->conf, NULL);
     cmd_storage_be_patient(storage);
-    outcome state = begin(&j, storage) ? REPEAT : FAILED;
+    const bool has_catalog = begin(&j, storage);
+    outcome state = has_catalog ? REPEAT : FAILED;
     while (state == REPEAT) { /* each round has an earlier cut, or one base less */
-        state = cmd_extract_plan_make(&j) ? rebuild(&j) : FAILED;
+        state = FAILED;
+        if (cmd_extract_plan_make(&j)) {
+            state = rebuild(&j);
+        }
     }
     if (state == DONE) {
         print_digests(&j);

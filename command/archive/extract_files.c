@@ -70,7 +70,10 @@ static int copy_shelves(void *arg, size_t worker)
     cmd_storage_be_patient(storage);
     c->worker = worker;
     c->contents = cmd_extract_files_open_contents(c->extract->dir, "ae");
-    mesh_err err = c->contents != NULL ? cmd_storage_read_key(storage) : MESH_CLOSED;
+    mesh_err err = MESH_CLOSED;
+    if (c->contents != NULL) {
+        err = cmd_storage_read_key(storage);
+    }
     for (cmd_mirror_kind kind = 0; kind < CMD_MIRROR_KINDS; kind++) {
         const cmd_mirror_restore restore = { kind,        c->extract->dir, (mesh_ms)c->extract->report.reached_ms,
                                              on_restored, on_damaged,      c };

@@ -61,8 +61,10 @@ static mesh_err failed(const work *w, const char *path)
 static mesh_err save(const work *w, const char *kind, const void *bytes, size_t size)
 {
     char path[STORE_BACKUP_PATH];
-    return mesh_file_write(file_of(path, w, kind), 0600, (mesh_slice){ bytes, size }) == MESH_OK ? MESH_OK
-                                                                                                 : failed(w, path);
+    if (mesh_file_write(file_of(path, w, kind), 0600, (mesh_slice){ bytes, size }) != MESH_OK) {
+        return failed(w, path);
+    }
+    return MESH_OK;
 }
 
 static mesh_err save_progress(void *arg)
@@ -121,7 +123,10 @@ static mesh_err load_base(work *w)
         err = save_changes(w);
     }
     w->progress.stage = REPLAYING;
-    return err == MESH_OK ? save_progress(w) : err;
+    if (err == MESH_OK) {
+        err = save_progress(w);
+    }
+    return err;
 }
 
 /* Opens the database of an earlier process. Returns false if it is unusable. */
@@ -138,12 +143,37 @@ static bool reopen(work *w)
     return true;
 }
 
+/* Finds the index at which the intact objects of the path end. Errors: MESH_IO. */
+static mesh_err find_last_index(const work *w, uint64_t *index_p)
+{
+    const cmd_catalog_path *path = &w->shard->path;
+    const Store__ArchiveLog *header = NULL;
+    mesh_arena *arena = mesh_arena_new();
+    mesh_err err = MESH_NOT_FOUND;
+    for (size_t i = path->n_steps; i > 0 && cmd_storage_is_damage(err); i--) {
+        err = cmd_storage_get_message(w->rebuild.storage, cmd_catalog_step_name(&path->steps[i - 1]).s,
+                                      &store__archive_log__descriptor, arena, &header, NULL);
+    }
+    *index_p = w->shard->base->base->index;
+    if (err == MESH_OK && header->last != NULL) {
+        *index_p = mesh_max(*index_p, header->last->index);
+    }
+    mesh_arena_destroy(&arena);
+    return err == MESH_IO ? err : MESH_OK;
+}
+
 static mesh_err begin(work *w)
 {
-    if (w->progress.stage != LOADING && !reopen(w)) {
+    uint64_t last_index = 0;
+    if (w->progress.stage != LOADING && find_last_index(w, &last_index) != MESH_OK) {
+        return MESH_IO;
+    }
+    /* The database is past the path if the earlier process has read a copy of the archive that is further ahead. */
+    if (w->progress.stage != LOADING && (!reopen(w) || w->rebuild.replay.fsm->applied > last_index)) {
         const mesh_err ignored = cmd_rebuild_close(&w->rebuild);
         (void)ignored; /* the database is about to be deleted */
         w->progress = (progress){ .goal = w->progress.goal };
+        w->changes_saved = 0;
     }
     if (w->progress.stage == LOADING) {
         return load_base(w);
@@ -264,7 +294,10 @@ static mesh_err list_undone(work *w)
     }
     w->progress.stage = LISTED;
     w->progress.listed_steps = log->n_steps;
-    return err == MESH_OK && is_complete ? save_progress(w) : err;
+    if (err == MESH_OK && is_complete) {
+        err = save_progress(w);
+    }
+    return err;
 }
 
 void cmd_extract_shard_run(const cmd_extract_shard *shard, cmd_storage *storage, const mesh_conf *conf, const char *dir,

@@ -18,9 +18,11 @@ static const store_kv_options options = { .write_buffer = 32u << 20, .block_cach
 
 static mesh_err fail_locally(const cmd_rebuild *r, mesh_err err, const char *why)
 {
-    return err == MESH_OK ? err
-                          : cmd_storage_fail(r->storage, MESH_CLOSED, "the database in %s has failed: %s", r->dir,
-                                             why[0] != '\0' ? why : mesh_err_name(err));
+    if (err == MESH_OK) {
+        return err;
+    }
+    return cmd_storage_fail(r->storage, MESH_CLOSED, "the database in %s has failed: %s", r->dir,
+                            why[0] != '\0' ? why : mesh_err_name(err));
 }
 
 /* ---- bases ---- */
@@ -41,7 +43,9 @@ mesh_err cmd_rebuild_check_base(cmd_storage *storage, const cmd_catalog_run *run
             err = cmd_storage_fail(storage, MESH_NOT_FOUND, "%s is missing", name.s);
         } else {
             *bytes_p += listing.objects[at].size;
-            err = one_in != 0 && part % one_in == phase ? cmd_storage_get(storage, name.s, &plain) : MESH_OK;
+            if (one_in != 0 && part % one_in == phase) {
+                err = cmd_storage_get(storage, name.s, &plain);
+            }
         }
     }
     free(listing.objects);
@@ -94,9 +98,11 @@ static mesh_err check_digest(const cmd_rebuild *r, const cmd_catalog_run *run, c
     uint8_t digest[STORE_BACKUP_DIGEST];
     crypto_generichash_state hash = loaded->hash;
     (void)crypto_generichash_final(&hash, digest, sizeof digest);
-    return is_digest(run->base, digest) ? MESH_OK
-                                        : cmd_storage_fail(r->storage, MESH_CORRUPT, "%s does not match its manifest",
-                                                           store_archive_object_parts(run->id).s);
+    if (is_digest(run->base, digest)) {
+        return MESH_OK;
+    }
+    return cmd_storage_fail(r->storage, MESH_CORRUPT, "%s does not match its manifest",
+                            store_archive_object_parts(run->id).s);
 }
 
 static mesh_err open_incoming(const cmd_rebuild *r, const char *path, cmd_rebuild_loaded *loaded,
@@ -141,7 +147,9 @@ mesh_err cmd_rebuild_resume_load(cmd_rebuild *r, const cmd_catalog_run *run, cmd
         return err;
     }
     /* Saved at once, so that no record describes a database that has just been replaced. */
-    err = save != NULL ? save(arg) : MESH_OK;
+    if (save != NULL) {
+        err = save(arg);
+    }
     cmd_read_ahead *ahead = cmd_read_ahead_new(r->storage, part_name, run, loaded->parts, run->base->parts, PART_SIZE);
     while (err == MESH_OK && loaded->parts < run->base->parts) {
         err = load_part(r, run, ahead, in, loaded);
@@ -157,7 +165,10 @@ mesh_err cmd_rebuild_resume_load(cmd_rebuild *r, const cmd_catalog_run *run, cmd
         err = finish_incoming(r, path, &in);
     }
     store_kv_incoming_close(&in);
-    return err == MESH_OK ? cmd_rebuild_open(r, run->id.shard) : err;
+    if (err == MESH_OK) {
+        err = cmd_rebuild_open(r, run->id.shard);
+    }
+    return err;
 }
 
 mesh_err cmd_rebuild_load(cmd_rebuild *r, const cmd_catalog_run *run)
@@ -186,8 +197,11 @@ static mesh_err apply(cmd_rebuild *r, const cmd_catalog_step *step, mesh_slice p
     if (err == MESH_UNSUPPORTED) {
         return cmd_storage_fail(r->storage, MESH_CLOSED, "%s was written by a later release; use that one", name.s);
     }
-    if (err == MESH_OK || err == MESH_AGAIN || store_kv_error(r->kv) != MESH_OK) {
-        return err == MESH_AGAIN ? err : fail_locally(r, err, "");
+    if (err == MESH_OK || err == MESH_AGAIN) {
+        return err;
+    }
+    if (store_kv_error(r->kv) != MESH_OK) {
+        return fail_locally(r, err, "");
     }
     return cmd_storage_fail(r->storage, MESH_CORRUPT, "%s does not continue the log at index %" PRIu64, name.s,
                             r->replay.fsm->applied);
@@ -196,8 +210,11 @@ static mesh_err apply(cmd_rebuild *r, const cmd_catalog_step *step, mesh_slice p
 mesh_err cmd_rebuild_apply(cmd_rebuild *r, const cmd_catalog_step *step)
 {
     mesh_slice plain;
-    const mesh_err err = cmd_storage_get(r->storage, cmd_catalog_step_name(step).s, &plain);
-    return err == MESH_OK ? apply(r, step, plain) : err;
+    mesh_err err = cmd_storage_get(r->storage, cmd_catalog_step_name(step).s, &plain);
+    if (err == MESH_OK) {
+        err = apply(r, step, plain);
+    }
+    return err;
 }
 
 static store_archive_name step_name(const void *path, size_t index)
@@ -218,8 +235,11 @@ cmd_read_ahead *cmd_rebuild_read_ahead(const cmd_rebuild *r, const cmd_catalog_p
 mesh_err cmd_rebuild_apply_next(cmd_rebuild *r, const cmd_catalog_step *step, cmd_read_ahead *ahead)
 {
     mesh_slice plain;
-    const mesh_err err = cmd_read_ahead_next(ahead, &plain);
-    return err == MESH_OK ? apply(r, step, plain) : err;
+    mesh_err err = cmd_read_ahead_next(ahead, &plain);
+    if (err == MESH_OK) {
+        err = apply(r, step, plain);
+    }
+    return err;
 }
 
 mesh_err cmd_rebuild_find_step(cmd_rebuild *r, const cmd_catalog_path *path, size_t *step_p)
@@ -264,7 +284,10 @@ mesh_err cmd_rebuild_close(cmd_rebuild *r)
     store_replay_fini(&r->replay);
     r->replay = (store_replay){ 0 };
     mesh_stats_destroy(&r->stats);
-    const mesh_err err = r->kv != NULL ? store_replay_finish(r->kv) : MESH_OK;
+    mesh_err err = MESH_OK;
+    if (r->kv != NULL) {
+        err = store_replay_finish(r->kv);
+    }
     store_kv_close(&r->kv);
     return fail_locally(r, err, "");
 }
