@@ -25,6 +25,7 @@
 #define MISSING "missing"
 #define FILE_MAX (1024u * 1024)
 #define READ_AGAIN_MS (3600 * 1000)
+#define FIRST_LATE_MS (2 * 60 * 1000)      /* the first copy may be dated this long after the first base */
 #define KIND_AT (sizeof DIR_NAME - 1 + 13) /* where -SHARDS-CLUSTER starts in a name */
 
 static mesh_slice slice_of(const char *text)
@@ -40,6 +41,41 @@ static uint64_t time_of(const store_cold_object *object)
 static const char *kind_of(const store_cold_object *object)
 {
     return object->name + mesh_min(KIND_AT, strlen(object->name));
+}
+
+/* Returns the position of the last copy from at_ms or before, or 0 if there is none. */
+static size_t position_at(const cmd_storage_listing *listing, uint64_t at_ms)
+{
+    size_t i = 0;
+    while (i + 1 < listing->n && time_of(&listing->objects[i + 1]) <= at_ms) {
+        i++;
+    }
+    return i;
+}
+
+/* *previous_ms_p is 0 if the previous copy is unknown. */
+static mesh_err get(cmd_storage *storage, const store_cold_object *object, uint64_t *previous_ms_p, mesh_slice *rows)
+{
+    const Store__ArchiveOwner *header = NULL;
+    mesh_arena *arena = mesh_arena_new();
+    const mesh_err err =
+        cmd_storage_get_message(storage, object->name, &store__archive_owner__descriptor, arena, &header, rows);
+    *previous_ms_p = err == MESH_OK ? header->config_ms : 0;
+    mesh_arena_destroy(&arena);
+    return err;
+}
+
+static mesh_err fail_missing(cmd_storage *storage, uint64_t time_ms)
+{
+    return cmd_storage_fail(storage, MESH_NOT_FOUND, DIR_NAME "%013" PRIu64 "-* is missing", time_ms);
+}
+
+static mesh_err check_first(cmd_storage *storage, const cmd_storage_listing *listing, uint64_t at_ms)
+{
+    if (listing->n > 0 && time_of(&listing->objects[0]) <= at_ms + FIRST_LATE_MS) {
+        return MESH_OK;
+    }
+    return cmd_storage_fail(storage, MESH_NOT_FOUND, DIR_NAME " lacks the copy for the oldest base");
 }
 
 /* ---- archiving ---- */
@@ -137,7 +173,7 @@ static mesh_err read_newest(cmd_config_copy *copy, cmd_storage *storage)
     mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
     if (listing.n > 0) {
         const store_cold_object *newest = &listing.objects[listing.n - 1];
-        err = cmd_storage_get_message(storage, newest->name, NULL, NULL, NULL, &rows);
+        err = get(storage, newest, &copy->previous_ms, &rows);
         copy->time_ms = err != MESH_IO ? time_of(newest) : 0;
         if (err == MESH_OK) {
             mesh_utf8_format(copy->name.s, sizeof copy->name.s, "%s", newest->name);
@@ -172,6 +208,13 @@ static mesh_buf collect(const cmd_config_copy_source *source, mesh_slice previou
     return b.rows;
 }
 
+static mesh_err put_object(cmd_storage *storage, const char *name, uint64_t previous_ms, const mesh_buf *rows)
+{
+    Store__ArchiveOwner header = STORE__ARCHIVE_OWNER__INIT;
+    header.config_ms = previous_ms;
+    return cmd_storage_put_message(storage, name, &header, mesh_buf_slice(rows));
+}
+
 static mesh_err repair(cmd_config_copy *copy, cmd_storage *storage, uint64_t now_ms)
 {
     mesh_slice plain;
@@ -180,7 +223,7 @@ static mesh_err repair(cmd_config_copy *copy, cmd_storage *storage, uint64_t now
     if (cmd_storage_is_damage(err)) {
         mesh_log(MESH_WARN, "archive_damaged", "what=%s next=%s", cmd_storage_why(storage),
                  "the archiver writes it again; check that no lifecycle rule expires the archive's objects");
-        err = cmd_storage_put_message(storage, copy->name.s, NULL, mesh_buf_slice(&copy->rows));
+        err = put_object(storage, copy->name.s, copy->previous_ms, &copy->rows);
     }
     if (err == MESH_OK && reads) {
         copy->read_ms = now_ms;
@@ -196,12 +239,14 @@ static mesh_err put(cmd_config_copy *copy, cmd_storage *storage, const mesh_conf
     time_ms = mesh_max(copy->time_ms + 1, time_ms);
     mesh_utf8_format(name.s, sizeof name.s, DIR_NAME "%013" PRIu64 "-%04zu-%08" PRIx32, time_ms, mesh_conf_shards(conf),
                      mesh_owner_cluster(mesh_conf_hash_key(conf)));
-    const mesh_err err = cmd_storage_put_message(storage, name.s, NULL, mesh_buf_slice(rows));
+    const mesh_err err = put_object(storage, name.s, copy->time_ms, rows);
     if (err == MESH_OK) {
         const mesh_buf previous = copy->rows;
         copy->rows = *rows;
         *rows = previous;
+        copy->previous_ms = copy->time_ms;
         copy->time_ms = time_ms;
+        copy->awaits_base = false;
         copy->name = name;
         log_missing(mesh_buf_slice(&copy->rows));
     }
@@ -219,7 +264,7 @@ static mesh_err put_if_due(cmd_config_copy *copy, cmd_storage *storage, const cm
                                mesh_permission_strerror(mesh_conf_path(conf)));
     } else if (next.rows.size != copy->rows.size || memcmp(next.rows.data, copy->rows.data, next.rows.size) != 0) {
         err = put(copy, storage, conf, now_ms, &next.rows);
-    } else if (copy->bases != 0 && source->bases != copy->bases) {
+    } else if (copy->awaits_base || (copy->bases != 0 && source->bases != copy->bases)) {
         /* It is dated just after its twin. A clock that jumps ahead causes a base, and must not date all later copies.
          */
         err = put(copy, storage, conf, 0, &next.rows);
@@ -237,6 +282,7 @@ mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage, con
     mesh_err err = MESH_OK;
     if (copy->time_ms == 0) {
         err = read_newest(copy, storage);
+        copy->awaits_base = copy->rows.size > 0 && source->bases == 0;
     } else if (copy->rows.size > 0) {
         err = repair(copy, storage, now_ms);
     }
@@ -251,14 +297,37 @@ void cmd_config_copy_distrust(cmd_config_copy *copy)
     copy->read_ms = 0;
 }
 
-mesh_err cmd_config_copy_review(cmd_storage *storage, void (*damaged)(void *arg, const char *what), void *arg)
+/* Returns when the oldest base was begun, or 0 if there is none. */
+static uint64_t oldest_base_ms(const cmd_catalog *catalog)
 {
+    uint64_t oldest_ms = 0;
+    for (size_t i = 0; i < catalog->n_runs; i++) {
+        const cmd_catalog_run *run = &catalog->runs[i];
+        if (run->has_base && (oldest_ms == 0 || run->id.id < oldest_ms)) {
+            oldest_ms = run->id.id;
+        }
+    }
+    return oldest_ms;
+}
+
+mesh_err cmd_config_copy_review(const cmd_catalog *catalog, void (*damaged)(void *arg, const char *what), void *arg)
+{
+    cmd_storage *storage = catalog->storage;
+    const uint64_t from_ms = oldest_base_ms(catalog);
     cmd_storage_listing listing;
     mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
-    for (size_t i = 0; err != MESH_IO && i + 1 < listing.n; i++) {
-        mesh_slice plain;
-        err = cmd_storage_get(storage, listing.objects[i].name, &plain);
-        if (cmd_storage_is_damage(err)) {
+    if (err == MESH_OK && listing.n > 0 && from_ms != 0 && check_first(storage, &listing, from_ms) != MESH_OK) {
+        damaged(arg, cmd_storage_why(storage));
+    }
+    for (size_t i = 0; err != MESH_IO && i < listing.n; i++) {
+        uint64_t previous_ms;
+        mesh_slice rows;
+        err = get(storage, &listing.objects[i], &previous_ms, &rows);
+        if (cmd_storage_is_damage(err) && i + 1 < listing.n) {
+            damaged(arg, cmd_storage_why(storage));
+        }
+        if (i > 0 && previous_ms > time_of(&listing.objects[i - 1]) && time_of(&listing.objects[i]) > from_ms) {
+            (void)fail_missing(storage, previous_ms);
             damaged(arg, cmd_storage_why(storage));
         }
     }
@@ -293,16 +362,10 @@ mesh_err cmd_config_copy_find(cmd_storage *storage, const cmd_config_copy_search
 {
     cmd_storage_listing listing;
     mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
-    size_t then = 0;
-    while (then + 1 < listing.n && time_of(&listing.objects[then + 1]) <= search->at_ms) {
-        then++;
-    }
+    const size_t then = position_at(&listing, search->at_ms);
     if (err == MESH_OK && (listing.n > 0 ? time_of(&listing.objects[listing.n - 1]) : 0) < search->newest_ms) {
-        (void)cmd_storage_fail(storage, MESH_NOT_FOUND, DIR_NAME "%013" PRIu64 "-* is missing", search->newest_ms);
+        (void)fail_missing(storage, search->newest_ms);
         search->damaged(search->arg, cmd_storage_why(storage));
-    }
-    if (search->is_of_that_time) {
-        listing.n = mesh_min(listing.n, then + 1);
     }
     for (size_t i = listing.n; i > 0 && err == MESH_OK; i--) {
         const store_cold_object *object = &listing.objects[i - 1];
@@ -320,6 +383,33 @@ mesh_err cmd_config_copy_find(cmd_storage *storage, const cmd_config_copy_search
     return err == MESH_OK && rows->size == 0
                ? cmd_storage_fail(storage, MESH_NOT_FOUND, DIR_NAME " has no intact copy of the config")
                : err;
+}
+
+mesh_err cmd_config_copy_read_at(cmd_storage *storage, uint64_t at_ms, mesh_buf *rows)
+{
+    cmd_storage_listing listing;
+    mesh_slice body;
+    uint64_t previous_ms = 0;
+    mesh_err err = cmd_storage_list(storage, DIR_NAME, &listing);
+    const size_t then = position_at(&listing, at_ms);
+    if (err == MESH_OK) {
+        err = check_first(storage, &listing, at_ms);
+    }
+    if (err == MESH_OK && then + 1 < listing.n &&
+        get(storage, &listing.objects[then + 1], &previous_ms, &body) == MESH_IO) {
+        err = MESH_IO;
+    }
+    if (err == MESH_OK && previous_ms > time_of(&listing.objects[then]) && previous_ms <= at_ms) {
+        err = fail_missing(storage, previous_ms);
+    }
+    if (err == MESH_OK) {
+        err = get(storage, &listing.objects[then], &previous_ms, &body);
+    }
+    if (err == MESH_OK) {
+        mesh_buf_put(rows, body.data, body.size);
+    }
+    free(listing.objects);
+    return err;
 }
 
 static bool write_row(const char *dir, const char *name, mesh_slice bytes, FILE *contents)

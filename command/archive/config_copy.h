@@ -2,23 +2,24 @@
  *
  * Each is the object config/TIME-SHARDS-CLUSTER. Its body has one row (store/kv/kv_rows.h) for each file, with the
  * file's path in a backup (command/backup/contents.h) as the key. A row with the key `missing` says what the copy
- * lacks.
- */
+ * lacks. The header is an ArchiveOwner with only config_ms, the time of the previous copy, so that its loss shows.
+ * Release 1.2.0 neither writes nor reads a header. */
 #ifndef CMD_CONFIG_COPY_H
 #define CMD_CONFIG_COPY_H
 
 #include <stdio.h>
 
-#include "command/archive/storage.h"
+#include "command/archive/catalog.h"
 
 /* ---- archiving ---- */
 
 typedef struct cmd_config_copy { /* the newest copy; all zeros before the first update */
-    uint64_t time_ms;
+    uint64_t time_ms, previous_ms;
     mesh_buf rows;
     store_archive_name name;
     uint64_t read_ms; /* when its object was last known to be intact */
     uint64_t bases;   /* of the source, at the last update */
+    bool awaits_base; /* it is from an earlier session, and a shard had no base at the first update */
 } cmd_config_copy;
 
 typedef struct cmd_config_copy_source {
@@ -37,8 +38,9 @@ void cmd_config_copy_fini(cmd_config_copy *copy);
 MESH_MUST mesh_err cmd_config_copy_update(cmd_config_copy *copy, cmd_storage *storage,
                                           const cmd_config_copy_source *source, uint64_t now_ms);
 void cmd_config_copy_distrust(cmd_config_copy *copy); /* makes the next update read the object */
-/* Reads all copies but the newest, and reports the damaged ones. Errors: MESH_IO. */
-MESH_MUST mesh_err cmd_config_copy_review(cmd_storage *storage, void (*damaged)(void *arg, const char *what),
+/* Reports the damaged copies, except the newest, and the missing ones that a time since the oldest base needs.
+ * Errors: MESH_IO. */
+MESH_MUST mesh_err cmd_config_copy_review(const cmd_catalog *catalog, void (*damaged)(void *arg, const char *what),
                                           void *arg);
 /* Finds out whether the newest copy has the cluster.hash_key of `conf`. Errors: MESH_IO. */
 MESH_MUST mesh_err cmd_config_copy_is_of_cluster(cmd_storage *storage, const mesh_conf *conf, bool *is_same_p);
@@ -49,9 +51,8 @@ MESH_MUST mesh_err cmd_config_copy_expire(cmd_storage *storage, uint64_t before_
 
 typedef struct cmd_config_copy_search {
     uint64_t at_ms;
-    uint64_t newest_ms;   /* the time of a copy that must exist; 0 if unknown */
-    bool is_of_that_time; /* ignores the copies from after at_ms, unless all are */
-    bool reads_all;       /* also verifies the copies that are not needed */
+    uint64_t newest_ms; /* the time of a copy that must exist; 0 if unknown */
+    bool reads_all;     /* also verifies the copies that are not needed */
     void (*damaged)(void *arg, const char *what);
     void *arg;
 } cmd_config_copy_search;
@@ -59,6 +60,8 @@ typedef struct cmd_config_copy_search {
 /* Reads the newest intact copy that has the cluster and the shards of at_ms, so that a restore brings back no revoked
  * key. Appends its rows to `rows`. Errors: MESH_IO; MESH_NOT_FOUND if there is none. */
 MESH_MUST mesh_err cmd_config_copy_find(cmd_storage *storage, const cmd_config_copy_search *search, mesh_buf *rows);
+/* Appends the rows of the copy that was the newest at at_ms. Errors: MESH_IO; damage if that is missing or damaged. */
+MESH_MUST mesh_err cmd_config_copy_read_at(cmd_storage *storage, uint64_t at_ms, mesh_buf *rows);
 /* Writes the rows as files into `dir`, and their lines into a backup's `contents` unless that is NULL. Returns the
  * config, or NULL after printing an error. */
 mesh_conf *cmd_config_copy_extract(mesh_slice rows, const char *dir, FILE *contents);

@@ -130,19 +130,12 @@ static bool complete_rows(const mesh_conf *given, mesh_slice rows, mesh_buf *out
 
 /* ---- the config of the restored time ---- */
 
-static void ignore(void *arg, const char *what)
-{
-    (void)arg;
-    (void)what;
-}
-
 static bool write_earlier(const cmd_extract_job *j)
 {
     char path[MESH_FILE_PATH];
-    const cmd_config_copy_search search = { .at_ms = j->cut_ms, .is_of_that_time = true, .damaged = ignore };
     mesh_buf rows = { 0 }, text = { 0 };
     bool ok = true;
-    if (cmd_config_copy_find(j->catalog.storage, &search, &rows) == MESH_IO) {
+    if (cmd_config_copy_read_at(j->catalog.storage, j->cut_ms, &rows) == MESH_IO) {
         cmd_args_fail("restore failed: %s", cmd_storage_why(j->catalog.storage));
         ok = false;
     } else if (read_text(mesh_buf_slice(&rows), &text)) {

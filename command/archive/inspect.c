@@ -146,7 +146,10 @@ static mesh_err check_rest(inspection *in)
     if (err == MESH_IO || !in->checks) {
         return err == MESH_IO ? err : MESH_OK;
     }
-    err = check_files(in, CMD_MIRROR_MEDIA, o->data != NULL ? cmd_media_path(o->conf, o->data, fallback) : "");
+    err = cmd_config_copy_review(&in->catalog, on_damaged, in);
+    if (err == MESH_OK) {
+        err = check_files(in, CMD_MIRROR_MEDIA, o->data != NULL ? cmd_media_path(o->conf, o->data, fallback) : "");
+    }
     return err == MESH_OK ? check_files(in, CMD_MIRROR_COLD, mesh_conf_str(o->conf, "cold.dir")) : err;
 }
 

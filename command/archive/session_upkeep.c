@@ -91,7 +91,7 @@ static mesh_err expire(upkeep *u)
     return cmd_expiry_run(&u->expiry);
 }
 
-static mesh_err review_shards(upkeep *u, unsigned one_in, unsigned phase)
+static mesh_err review_shards_and_configs(upkeep *u, unsigned one_in, unsigned phase)
 {
     cmd_catalog catalog;
     const cmd_verify verify = {
@@ -101,6 +101,9 @@ static mesh_err review_shards(upkeep *u, unsigned one_in, unsigned phase)
     for (uint32_t shard = 0; shard < cmd_catalog_shards(&catalog) && err == MESH_OK; shard++) {
         err = cmd_verify_shard(&verify, shard);
     }
+    if (err == MESH_OK) {
+        err = cmd_config_copy_review(&catalog, cmd_damage_add, &u->damage);
+    }
     cmd_catalog_close(&catalog);
     return err;
 }
@@ -109,10 +112,7 @@ static mesh_err review_shards(upkeep *u, unsigned one_in, unsigned phase)
 static mesh_err review(upkeep *u, bool reads_all)
 {
     const unsigned one_in = reads_all ? 1 : SAMPLE_DAYS, phase = (unsigned)(u->now_ms / CMD_EXPIRY_DAY_MS % one_in);
-    mesh_err err = review_shards(u, one_in, phase);
-    if (err == MESH_OK) {
-        err = cmd_config_copy_review(u->storage, cmd_damage_add, &u->damage);
-    }
+    mesh_err err = review_shards_and_configs(u, one_in, phase);
     for (size_t kind = 0; kind < CMD_MIRROR_KINDS && u->seen.has_files && err == MESH_OK; kind++) {
         err = review_files(u, (cmd_mirror_kind)kind, one_in, phase);
     }

@@ -15,6 +15,7 @@ import { test } from 'node:test';
 import { cli, objectsOf, Site } from '../lib/archive_site.mjs';
 import { tempDir } from '../lib/cluster.mjs';
 import { offload } from '../lib/cold.mjs';
+import { fakeTime } from '../lib/fake_time.mjs';
 
 function alter(path) {
   const bytes = readFileSync(path);
@@ -169,4 +170,46 @@ test('the archiver replaces a lost config, and doctor reports a lost key and a d
   await site.until('the config has a new copy', () => configs().length > 1);
   await site.restart(); // each start has a review
   await site.says(['doctor'], 1, /^problem +archive .*damaged/m);
+});
+
+test('a missing older config is reported, and no other copy passes for it', async (t) => {
+  const { wrap, setOffset } = fakeTime();
+  const site = await Site.archiving(t, { wrap });
+  const configs = () => objectsOf(site.dir).filter((name) => name.startsWith('config/'));
+  const times = [await site.say('first')];
+  for (const count of [2, 3]) {
+    writeFileSync(join(site.data, 'api.keys'), `# ${count}\n`);
+    await site.until('the change is archived', () => configs().length === count);
+    times.push(await site.say('later'));
+  }
+  await site.archived();
+  await site.kill('SIGTERM');
+  async function assertLacks(time) {
+    const { code, text } = await site.restore(t, '--at', `${time}`, '--earlier-settings');
+    assert.ok(code === 1 && /lacks the config of that time/.test(text), text);
+  }
+
+  const middle = join(site.dir, configs()[1]);
+  alter(middle);
+  await assertLacks(times[1]);
+  rmSync(middle);
+  await assertLacks(times[1]);
+  await site.says(['archive', 'check'], 1, /^damaged: config\/\d+-\* is missing/m);
+
+  for (const name of [...configs(), 'damage']) rmSync(join(site.dir, name));
+  setOffset(3600);
+  await site.start();
+  await site.until('the config has a new copy', () => configs().length > 0);
+  await site.restart(); // each start has a review
+  await site.logged(/event=archive_damaged .*lacks the copy for the oldest base/);
+  await site.kill('SIGTERM');
+  await assertLacks(times[0]);
+});
+
+test('a session that begins without a base copies the config with its first one', async (t) => {
+  const site = await Site.archiving(t);
+  await site.kill('SIGTERM');
+  for (const name of objectsOf(site.dir)) if (/^(base|owner)/.test(name)) rmSync(join(site.dir, name));
+  await site.start();
+  await site.until('the config has a new copy', () => objectsOf(site.dir).filter((n) => /^config/.test(n)).length > 1);
 });
