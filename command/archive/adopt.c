@@ -54,20 +54,28 @@ bool cmd_adopt_is_related(const store_shipper_state *archived, const Mesh__TailS
            own.number > MESH_GENERATION_FIRST && has_same_key;
 }
 
-/* One related shard is enough, because the operator may have bootstrapped the others. */
+/* One related shard is enough, because the operator may have bootstrapped the others. Any run counts, because the
+ * cluster may have been restored to a time before another one adopted the archive. */
 static mesh_err check_history(adoption *a)
 {
     bool has_same_key = false;
     mesh_err err = cmd_config_copy_is_of_cluster(a->storage, a->source.conf, &has_same_key);
-    for (uint32_t shard = 0; shard < a->source.n_shards && err == MESH_OK; shard++) {
-        store_shipper_state end;
-        err = cmd_catalog_find_end(&a->catalog, shard, &end);
-        if (err == MESH_OK && end.run != 0 &&
-            cmd_adopt_is_related(&end, store_shipper_source(a->source.shippers[shard]), has_same_key)) {
+    for (size_t i = a->catalog.n_runs; i > 0 && err != MESH_IO; i--) {
+        cmd_catalog_run *run = &a->catalog.runs[i - 1];
+        if (run->id.shard >= a->source.n_shards) {
+            continue;
+        }
+        err = cmd_catalog_read_marker(&a->catalog, run);
+        if (err != MESH_OK) {
+            continue;
+        }
+        const store_shipper_state archived = { .era = run->marker->era,
+                                               .generation = { run->marker->generation, run->marker->generation_id } };
+        if (cmd_adopt_is_related(&archived, store_shipper_source(a->source.shippers[run->id.shard]), has_same_key)) {
             return MESH_OK;
         }
     }
-    if (err != MESH_OK) {
+    if (err == MESH_IO) {
         return err;
     }
     return cmd_storage_fail(a->storage, MESH_CONFLICT,
