@@ -46,15 +46,14 @@ static mesh_conf *find_conf(const char *path, const char *from)
     return conf;
 }
 
-static void print_steps(FILE *out, const mesh_conf *conf, const char *first)
+static void print_steps(cmd_next_steps steps, const mesh_conf *conf, const char *first)
 {
-    cmd_next_steps steps = { .out = out };
     cmd_next_steps_add(&steps, "%s", first);
     cmd_next_steps_adopt(&steps, conf);
 }
 
 /* For the commands whose standard output is one line. They need no config, so an invalid one is no error. */
-static void print_steps_of(const char *store)
+static void print_steps_of(const char *store, bool is_bootstrap)
 {
     char why[512];
     char *path = conf_beside(store);
@@ -63,25 +62,35 @@ static void print_steps_of(const char *store)
         mesh_conf_destroy(&conf);
     }
     (void)fflush(stdout);
-    print_steps(stderr, conf,
+    print_steps((cmd_next_steps){ .out = stderr, .is_bootstrap = is_bootstrap }, conf,
                 "Start the stores of the shard. `parley cluster status` names any that you must rebuild.");
     mesh_conf_destroy(&conf);
     free(path);
 }
 
-/* Scripts read the result from the report's last line, so the steps come before it. */
-static void print_report(const char *report, size_t size, const char *const words[2], const mesh_conf *conf)
+/* Passes the report on to standard output, except for its latest line, which stays in the buffer `held`. Scripts read
+ * the result from the last line, so the steps must come before it. */
+static ssize_t write_report(void *held, const char *bytes, size_t size)
+{
+    mesh_buf *line = held;
+    for (size_t i = 0; i < size; i++) {
+        if (line->size > 0 && line->data[line->size - 1] == '\n') {
+            (void)fwrite(line->data, 1, line->size, stdout);
+            mesh_buf_clear(line);
+        }
+        mesh_buf_put(line, bytes + i, 1);
+    }
+    return (ssize_t)size;
+}
+
+static void print_salvage_steps(const char *const words[2], const mesh_conf *conf)
 {
     char first[2 * MESH_FILE_PATH + 128];
-    const char *last = size > 1 ? memrchr(report, '\n', size - 1) : NULL;
-    const size_t head = last != NULL ? (size_t)(last + 1 - report) : 0;
-    (void)fwrite(report, 1, head, stdout);
     snprintf(first, sizeof first,
              "If you accept the result below, set %s aside, put %s in place of the store's directory, and start the "
              "store.",
              words[0], words[1]);
-    print_steps(stdout, conf, first);
-    fputs(report + head, stdout);
+    print_steps((cmd_next_steps){ .out = stdout }, conf, first);
 }
 
 /* If the cluster is replicated, warns up front that salvage is rarely the right way to repair a shard. */
@@ -111,22 +120,25 @@ static int salvage(const char *const words[2], store_salvage_replica *replica, F
     } else {
         warn_if_replicated(replica->conf);
     }
-    char *report = NULL;
-    size_t size = 0;
-    replica->report = open_memstream(&report, &size);
+    mesh_buf last_line = { 0 };
+    replica->report = fopencookie(&last_line, "w", (cookie_io_functions_t){ .write = write_report });
     if (replica->report == NULL) {
         abort(); /* like mesh_alloc */
     }
+    (void)setvbuf(replica->report, NULL, _IOLBF, 0);
     mesh_err err = store_salvage_run(words[0], words[1], replica->conf ? store_salvage_replay_replica : NULL, replica,
                                      acks, replica->report);
     (void)fclose(replica->report);
     if (err == MESH_OK) {
-        print_report(report, size, words, replica->conf);
-    } else {
-        fputs(report, stdout);
+        print_salvage_steps(words, replica->conf);
+    }
+    if (last_line.size > 0) {
+        (void)fwrite(last_line.data, 1, last_line.size, stdout);
+    }
+    mesh_buf_fini(&last_line);
+    if (err != MESH_OK) {
         cmd_args_fail("cannot salvage %s: %s", words[0], mesh_err_name(err));
     }
-    free(report);
     return err == MESH_OK ? 0 : 1;
 }
 
@@ -220,7 +232,7 @@ int cmd_salvage_new_era(int argc, char **argv)
         return 1;
     }
     printf("started a new era in %s\n", words[0]);
-    print_steps_of(words[0]);
+    print_steps_of(words[0], false);
     return 0;
 }
 
@@ -249,6 +261,6 @@ int cmd_salvage_bootstrap(int argc, char **argv)
         return 1;
     }
     printf("the store in %s starts its shard empty, unless it or another store of the shard has data\n", words[0]);
-    print_steps_of(words[0]);
+    print_steps_of(words[0], true);
     return 0;
 }

@@ -38,6 +38,9 @@ void cmd_next_steps_adopt(cmd_next_steps *steps, const mesh_conf *conf)
     if (conf == NULL || mesh_conf_has_archive(conf)) {
         cmd_next_steps_add(steps, "%s archives nothing until you run: parley archive adopt --data %s",
                            conf != NULL ? "The cluster" : "If the cluster has an archive, it", data);
+        if (steps->is_bootstrap) {
+            fputs("     If no shard has kept its data, add --force. The archived history then expires.\n", steps->out);
+        }
     }
     if (conf == NULL || has_shared_stores(conf)) {
         cmd_next_steps_add(steps,

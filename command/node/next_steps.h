@@ -8,7 +8,8 @@
 
 typedef struct cmd_next_steps {
     FILE *out;
-    unsigned n; /* printed so far */
+    bool is_bootstrap; /* a shard starts again without its data */
+    unsigned n;        /* printed so far */
 } cmd_next_steps;
 
 void cmd_next_steps_add(cmd_next_steps *steps, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -126,7 +126,7 @@ test('a second archiver, a clone and an empty server neither write to the archiv
   const kept = (path) => /data(\/(cluster\.conf|\w+\.key))?$/.test(path);
   cpSync(site.data, empty.data, { recursive: true, filter: kept });
   await site.start();
-  await site.say('only in the original');
+  const beforeAdoption = await site.say('only in the original');
   await site.archived();
   await site.kill('SIGTERM');
 
@@ -150,6 +150,11 @@ test('a second archiver, a clone and an empty server neither write to the archiv
   await command(empty, 'archive', 'adopt', '--force');
   await empty.kill('SIGTERM');
   assert.match(empty.log, /event=archive_finished/);
+
+  const { copy } = await site.restore(t, '--at', iso(beforeAdoption));
+  await copy.start();
+  await command(copy, 'archive', 'adopt');
+  assert.match((await cli('store', 'bootstrap', join(empty.data, 'store1'))).text, /archive adopt.*\n.*--force/);
 });
 
 test('the archive keeps its window, and then forgets deleted text and files', async (t) => {
