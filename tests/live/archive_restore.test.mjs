@@ -4,7 +4,9 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import {
   appendFileSync,
+  cpSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -14,14 +16,15 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { Site } from '../lib/archive_site.mjs';
-import { freePort, parley, run, tempDir, until } from '../lib/cluster.mjs';
-import { attempt, command } from '../lib/cold.mjs';
+import { cli, Site } from '../lib/archive_site.mjs';
+import { parley, run, tempDir, until } from '../lib/cluster.mjs';
+import { Api, attempt, command } from '../lib/cold.mjs';
 import { startProvider } from '../lib/credentials.mjs';
 import { refuse, standIn } from '../lib/storage.mjs';
 
 const SEED = process.env.SEED ?? '1';
 const KILLS = 20;
+const DELETED = 'QZXJKVWPYGHMRTLN'; // has no repetition, so that compression does not hide it
 
 /** Returns a generator of numbers from 0 to below 1. @param {string} name */
 function seeded(name) {
@@ -55,13 +58,27 @@ const filesIn = (dir) =>
 /** @param {string} text */
 const digestOf = (text) => /^shard 0 rebuilt: .*digest \w{64}$/m.exec(text)?.[0];
 
+/** Resolves with the entries of all of ann's chats. @param {Site} site */
+async function historiesOf(site) {
+  const chats = (await site.ask('chats')).chats.map(({ chat }) => chat).sort();
+  return Promise.all(chats.map((chat) => new Api(site, site.token('ann')).history(chat)));
+}
+
+/** Counts the rows of a stopped site's store, and checks that they reference no missing row. @param {Site} site */
+async function rowsOf(site) {
+  const { text } = await cli('store', 'salvage', join(site.data, 'store1'), join(tempDir('rows'), 'store1'));
+  const last = /^next steps.*\n(?: .*\n)+salvaged: (\d+) rows, 0 missing\n/m.exec(text);
+  assert.ok(last, text);
+  return Number(last[1]);
+}
+
 test('a restore from a bucket', async (t) => {
   const bucket = await startBucket(t);
   const site = await Site.make(t);
   Object.assign(site, { where: bucket.where, key: join(site.data, 'backup.key') });
   const file = randomBytes(2 * 1024 * 1024 + 5);
   await site.start();
-  const deleted = await site.ask('send', { to: 'dan', body: 'deleted' });
+  const deleted = await site.ask('send', { to: 'dan', body: DELETED });
   await fill(site, 3);
   appendFileSync(join(site.data, 'cluster.conf'), 'backup\n    interval_s = 1\n');
   await command(site, 'archive', 'init', ...site.where);
@@ -75,13 +92,14 @@ test('a restore from a bucket', async (t) => {
   const named = (pattern) => [...bucket.objects.keys()].filter((name) => pattern.test(name)).sort();
   await site.until('the file is archived', () => named(/^media-/).length >= 4);
   const at = await site.say('kept');
-  const kept = await site.messages();
+  const [kept, histories] = [await site.messages(), await historiesOf(site)];
   await site.ask('message.delete', { chat: kept.at(-1).chat, seq: kept.at(-1).seq });
   await site.archived();
   await site.kill('SIGTERM');
 
   const words = (...more) => ['restore', ...bucket.where, '--key', site.key, '--at', `${at}`, ...more];
   const control = await site.restore(t, '--at', `${at}`);
+  const rows = await rowsOf(control.copy);
   const undone = readFileSync(join(control.copy.data, 'undone.jsonl'), 'utf8');
   assert.match(undone, /^.*"message.delete".*\n$/);
 
@@ -99,8 +117,9 @@ test('a restore from a bucket', async (t) => {
     assert.deepEqual([...new Set(text.split('\n').flatMap((line) => digestOf(line) ?? []))], [digestOf(control.text)]);
     assert.equal(readFileSync(join(copy.data, 'undone.jsonl'), 'utf8'), undone);
     assert.doesNotMatch(readdirSync(copy.data).join(), /restore\./);
+    assert.equal(await rowsOf(copy), rows);
     await copy.start();
-    assert.deepEqual(await copy.messages(), kept);
+    assert.deepEqual(await historiesOf(copy), histories);
     const [{ chat, seq, attachments }] = kept;
     const { url } = await copy.ask('download', { chat, seq, ref: attachments[0].ref });
     assert.deepEqual(Buffer.from(await (await fetch(new URL(url, copy.url))).arrayBuffer()), file);
@@ -193,12 +212,20 @@ test('a restore from a bucket', async (t) => {
 
   await subtest('leaves the text of a deleted message to the purge', async () => {
     const { copy } = control;
-    const admin = await freePort(0);
-    copy.args = ['--admin', admin];
-    await copy.start();
-    const metrics = async () => (await fetch(`http://127.0.0.1:${admin}/metrics`)).text();
-    await copy.until('a purge is pending', async () => /^parley_store_forgetting\S* 1/m.test(await metrics()));
+    const hasText = () =>
+      filesIn(join(copy.data, 'store1')).some((path) => {
+        try {
+          return readFileSync(path).includes(DELETED);
+        } catch (error) {
+          if (error.code !== 'ENOENT') throw error;
+          return true; // a compaction may have moved the text to a file that is not in the list
+        }
+      });
+    assert.ok(hasText());
+    await copy.start({ STORE_FORGET_S: 6 });
+    await copy.until('no file has the text', () => !hasText());
     await copy.kill('SIGTERM');
+    assert.ok(!hasText());
   });
 
   await subtest('waits for the bucket and its credentials, but not after a denial', async () => {
@@ -295,4 +322,58 @@ test('a restore names the settings that have changed since, and can use the earl
   rmSync(join(site.data, 'store1'), { recursive: true });
   await command(site, 'restore', `${site.dir}.backup`, '--earlier-settings');
   assert.ok(!has(site, /keep_days = "?1\b/));
+});
+
+test('a later attempt', async (t) => {
+  const site = await Site.archiving(t);
+  await site.sendFile(Buffer.from('a file'));
+  const at = await site.say('first');
+  await site.archived();
+  await site.kill('SIGTERM');
+  const lagging = join(tempDir('lagging'), 'archive');
+  cpSync(site.dir, lagging, { recursive: true });
+  await site.start();
+  await site.say('second');
+  writeFileSync(join(site.data, 'api.keys'), '# revoked\n');
+  await site.kill('SIGTERM');
+  const from = (dir) => ['restore', '--archive', dir, '--key', site.key];
+
+  await t.test('follows its own options, and takes the newest secrets', async () => {
+    const copy = await Site.make(t);
+    const [conf, obstacle] = ['cluster.conf', 'undone.jsonl'].map((name) => join(copy.data, name));
+    mkdirSync(obstacle, { recursive: true });
+    assert.equal((await attempt(copy, ...from(lagging), '--at', `${at}`, '--trial')).code, 1);
+    assert.match(readFileSync(conf, 'utf8'), /trial = /);
+    writeFileSync(join(copy.data, 'api.keys'), '# as in the lagging copy\n');
+    rmSync(obstacle, { recursive: true });
+    await command(copy, ...from(site.dir), '--at', `${at}`);
+    assert.doesNotMatch(readFileSync(conf, 'utf8'), /trial = /);
+    assert.equal(readFileSync(join(copy.data, 'api.keys'), 'utf8'), '# revoked\n');
+  });
+
+  await t.test('starts a shard over that is past the end of a lagging copy', async () => {
+    const copy = await Site.make(t);
+    mkdirSync(copy.data);
+    writeFileSync(join(copy.data, 'media'), 'in the way');
+    assert.equal((await attempt(copy, ...from(site.dir))).code, 1);
+    rmSync(join(copy.data, 'media'));
+    await command(copy, ...from(lagging));
+    await copy.start();
+    assert.deepEqual(await copy.texts(), ['a file', 'first']);
+    await copy.kill('SIGTERM');
+  });
+
+  await t.test('leaves no mark beside stores with data, also if their config is elsewhere', async () => {
+    const [conf, elsewhere] = [join(site.data, 'cluster.conf'), join(tempDir('etc'), 'cluster.conf')];
+    async function assertRefused() {
+      const { code, text } = await attempt(site, ...from(site.dir));
+      assert.ok(code === 1 && /already contains data/.test(text), text);
+      assert.doesNotMatch(readdirSync(site.data).join(), /restore\./);
+    }
+    renameSync(conf, elsewhere);
+    await assertRefused();
+    renameSync(elsewhere, conf);
+    writeFileSync(join(site.data, 'restore.incomplete'), '');
+    await assertRefused();
+  });
 });
