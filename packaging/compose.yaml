@@ -8,7 +8,7 @@ services:
       dockerfile: packaging/Containerfile
     restart: unless-stopped
     init: true
-    stop_grace_period: 30s
+    stop_grace_period: 40s
     logging:
       driver: json-file
       options: { max-size: 10m, max-file: "5" }

@@ -142,7 +142,8 @@ test('one shard is restored', async (t) => {
 
   const steps = [
     () => Promise.all(['edge1', 'router1'].map((name) => cluster.kill(name))),
-    () => Promise.all([cluster.kill('store1'), archiver.kill('SIGTERM') && archiver.ended]),
+    () => archiver.kill('SIGTERM') && archiver.ended,
+    () => cluster.kill('store1'),
     start,
   ];
   const values = () => ({ '/mnt/archive': dir });
