@@ -24,6 +24,7 @@ static const struct feature {
     { "pipelining", 0, STORE_GROUP_LEVEL_V1_1 },
     { "push_secret", 0, STORE_GROUP_LEVEL_V1_2 },
     { "threads", EDGE_FEATURE_THREADS | EDGE_FEATURE_EDITS, STORE_GROUP_LEVEL_V1_2 },
+    { "search_filters", 0, STORE_GROUP_LEVEL_V1_3 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

@@ -35,7 +35,8 @@
 #define BLOCKS_PER_ENTRY 2  /* skipping this many blocks costs as much as scanning one entry */
 #define LIST_CHATS 40       /* chats per read of the user's chat list */
 #define LIMIT_DEFAULT 20
-#define STATE_BYTES 32768 /* a page ends early when its messages exceed about this size */
+#define EARLIEST_MS UINT64_C(100000000000) /* in 1973; a lower time is almost certainly in seconds */
+#define STATE_BYTES 32768                  /* a page ends early when its messages exceed about this size */
 #define HASH_DIGITS ((size_t)8)
 #define SEARCHED_MAX (100 * HASH_DIGITS) /* keeps a cursor short enough for a URL */
 #define CURSOR_MAX (3 * 21 + SEARCHED_MAX + 1 + MESH_QID_MAX + 1)
@@ -108,6 +109,7 @@ static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
         key = history.chat = state->chats[0]->chat;
         history.before = state->before;
         history.query = state->query;
+        history.criteria = state->criteria;
         history.skip_cold = state->skip_cold;
         history.limit = state->limit - (uint32_t)state->n_found;
         msg.body_case = MESH__MSG__BODY_HISTORY;
@@ -251,6 +253,14 @@ static void count_read(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh
     }
 }
 
+static const char *describe_invalid_words(const Mesh__SearchState *state)
+{
+    if (state->criteria != NULL && state->criteria->exclude[0] != '\0') {
+        return "query, exclude: must have 1 to 16 words, URLs or quoted phrases each; punctuation is ignored";
+    }
+    return "query: must have 1 to 16 words, URLs or quoted phrases; punctuation is ignored";
+}
+
 static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     ProtobufCMessage *message;
@@ -265,7 +275,7 @@ static bool on_response(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     } else if (response->body_case == MESH__MSG__BODY_USER_CHAT_PAGE) {
         take_chats(ctx->core, state, response->user_chat_page);
     } else if (response->fault->code == FAULT_INVALID) {
-        edge_upstream_invalid(ctx, "query: must have 1 to 16 words, URLs or quoted phrases; punctuation is ignored");
+        edge_upstream_invalid(ctx, describe_invalid_words(state));
         return true;
     } else if (response->fault->code == FAULT_RATE_LIMITED) {
         state->advanced ? respond(ctx, state) : reject_over_limit(ctx, response->fault->after_ms);
@@ -332,9 +342,30 @@ static const char *parse_cursor(mesh_arena *arena, const Client__Search *search,
     return valid && (!state->second_pass || state->head != 0) ? rest : NULL;
 }
 
+static bool has_filter(const Client__Search *search)
+{
+    return search->sender[0] != '\0' || search->since_ms != 0 || search->until_ms != 0 || search->has_file ||
+           search->exclude[0] != '\0';
+}
+
+static const char *check_filters(const edge_ctx *ctx, const Client__Search *search)
+{
+    if (search->since_ms != 0 && search->since_ms < EARLIEST_MS) {
+        return "since_ms: must be in milliseconds since 1970, not seconds";
+    }
+    if (search->until_ms != 0 && search->until_ms < EARLIEST_MS) {
+        return "until_ms: must be in milliseconds since 1970, not seconds";
+    }
+    if (search->until_ms != 0 && search->until_ms <= search->since_ms) {
+        return "until_ms: must be later than since_ms, because the range excludes it";
+    }
+    const char *error = search->sender[0] != '\0' ? edge_field_check_user(ctx, "sender", search->sender) : NULL;
+    return error != NULL ? error : edge_field_check_bytes(ctx, "exclude", search->exclude, EDGE_SEARCH_QUERY_MAX);
+}
+
 static const char *check_fields(const edge_ctx *ctx, const Client__Search *search)
 {
-    if (search->query[0] == '\0') {
+    if (search->query[0] == '\0' && !has_filter(search)) {
         return "query: must not be empty";
     }
     if (search->chat[0] != '\0' && !mesh_id_valid(search->chat)) {
@@ -343,7 +374,22 @@ static const char *check_fields(const edge_ctx *ctx, const Client__Search *searc
     if (search->limit > EDGE_SEARCH_LIMIT_MAX) {
         return edge_field_check_number(ctx, "limit", search->limit, EDGE_SEARCH_LIMIT_MAX);
     }
-    return edge_field_check_bytes(ctx, "query", search->query, EDGE_SEARCH_QUERY_MAX);
+    const char *error = edge_field_check_bytes(ctx, "query", search->query, EDGE_SEARCH_QUERY_MAX);
+    return error != NULL ? error : check_filters(ctx, search);
+}
+
+static Mesh__SearchCriteria *criteria_of(const edge_ctx *ctx, const Client__Search *search)
+{
+    Mesh__SearchCriteria *criteria = mesh_arena_alloc(ctx->turn->arena, sizeof *criteria);
+    mesh__search_criteria__init(criteria);
+    if (search->sender[0] != '\0') {
+        criteria->sender = edge_upstream_qualify_user(ctx, search->sender);
+    }
+    criteria->since_ms = search->since_ms;
+    criteria->until_ms = search->until_ms;
+    criteria->has_file = search->has_file;
+    criteria->exclude = search->exclude;
+    return criteria;
 }
 
 void edge_handle_search(const edge_ctx *ctx, const Client__Search *search)
@@ -357,6 +403,12 @@ void edge_handle_search(const edge_ctx *ctx, const Client__Search *search)
     if (error != NULL || chat == NULL) {
         edge_upstream_invalid(ctx, error != NULL ? error : "after: must be `next` of a page of the same search");
         return;
+    }
+    if (has_filter(search)) {
+        if (!edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, "search filters")) {
+            return;
+        }
+        state.criteria = criteria_of(ctx, search);
     }
     Mesh__HeadAsk current = MESH__HEAD_ASK__INIT, *chats = &current;
     if (chat[0] != '\0') {

@@ -44,6 +44,7 @@
 #include "store/apply/read/read_preview.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
+#include "store/apply/read/search_criteria.h"
 #include "store/apply/slot_cleanup.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_device.h"
@@ -626,8 +627,8 @@ store_priority store_message_type_priority(const Mesh__Msg *msg)
 {
     bool is_running_session = msg->body_case == MESH__MSG__BODY_ATTACH && !msg->attach->fresh;
     /* Forwarding, drafts and downloads look up one message. */
-    bool is_lookup =
-        msg->body_case == MESH__MSG__BODY_HISTORY && msg->history->limit == 1 && msg->history->query[0] == '\0';
+    bool is_lookup = msg->body_case == MESH__MSG__BODY_HISTORY && msg->history->limit == 1 &&
+                     !store_search_criteria_is_search(msg->history);
     return is_running_session || is_lookup ? STORE_PRIORITY_ESSENTIAL : store_message_type_of(msg)->priority;
 }
 

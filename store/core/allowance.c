@@ -9,6 +9,7 @@
 #include "mesh/table.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
+#include "store/apply/read/search_criteria.h"
 
 #define TOKEN 1000      /* balances are in thousandths of a token, so they rise by `rate` each millisecond */
 #define IDLE_MS 10000   /* an account outlives its last request, so that later steps can still be charged */
@@ -91,7 +92,7 @@ static category category_of(const Mesh__Msg *msg)
     }
     switch (msg->body_case) {
     case MESH__MSG__BODY_HISTORY:
-        return msg->history->query[0] != '\0' ? SEARCHES : READS;
+        return store_search_criteria_is_search(msg->history) ? SEARCHES : READS;
     case MESH__MSG__BODY_UNREAD_LOAD: /* the logged form of a read */
         return READS;
     default:

@@ -48,6 +48,8 @@ typedef struct build {
     char chat[MESH_QID_MAX + 1];
     store_search_filter filter;
     store_block_users users;
+    uint64_t first_ms, last_ms; /* the range of the messages' times, which imports can put in any order */
+    bool has_files;
 } build;
 
 struct store_search_indexer {
@@ -56,6 +58,7 @@ struct store_search_indexer {
     store_cold_logger *log;
     void *log_arg;
     bool enabled;
+    bool logs_times; /* the shard has reached feature level 13 */
     STAILQ_HEAD(block_queue, queued_block) queue;
     const queued_block *newest;
     size_t n_queued;
@@ -75,6 +78,7 @@ store_search_indexer *store_search_indexer_new(store_fsm *fsm, store_cold *cold,
     store_search_indexer *x = mesh_alloc(sizeof *x);
     *x = (store_search_indexer){ .fsm = fsm, .cold = cold, .log = log, .log_arg = log_arg };
     x->enabled = mesh_conf_int(fsm->conf, "store.search_index") != 0;
+    x->logs_times = fsm->level >= STORE_GROUP_LEVEL_V1_3;
     STAILQ_INIT(&x->queue);
     return x;
 }
@@ -112,6 +116,14 @@ static const store_chat *chat_of(store_search_indexer *x, const char *id, uint64
     return err == MESH_OK && store_search_index_covers(chat, first_seq) ? chat : NULL;
 }
 
+/* Sets the filter's times and has_files. They exclude nothing unless all entries were read. */
+static void put_times(const build *b, bool is_complete, Mesh__SearchFilter *filter)
+{
+    filter->last_ms = is_complete ? mesh_max(b->last_ms, 1) : UINT64_MAX;
+    filter->first_ms = is_complete ? mesh_min(b->first_ms, filter->last_ms) : 0;
+    filter->has_files = b->has_files || !is_complete;
+}
+
 /* Logs the filter, or its removal if `bits` is empty. */
 static void log_filter(store_search_indexer *x, mesh_slice bits)
 {
@@ -120,14 +132,26 @@ static void log_filter(store_search_indexer *x, mesh_slice bits)
     filter.changes = x->build.changes;
     filter.format = bits.size > 0 ? store_search_filter_format() : 0;
     filter.bits = (ProtobufCBinaryData){ bits.size, (uint8_t *)(uintptr_t)bits.data };
-    if (x->build.seq == filter.first_seq + STORE_SEARCH_INDEX_ENTRIES) { /* all entries were read */
+    const bool is_complete = x->build.seq == filter.first_seq + STORE_SEARCH_INDEX_ENTRIES;
+    if (is_complete) {
         store_block_users_finish(&x->build.users, &filter);
+    }
+    if (bits.size > 0 && x->logs_times) {
+        put_times(&x->build, is_complete, &filter);
     }
     MESH_MSG(msg, SEARCH_FILTER, search_filter, &filter);
     msg.key = x->build.chat;
     x->log(x->log_arg, &msg);
     x->logged++;
     x->build.seq = 0;
+}
+
+static bool is_current(const store_search_indexer *x, const Store__SearchFilterRow *row)
+{
+    if (!x->enabled) {
+        return row->format == 0;
+    }
+    return row->format == store_search_filter_format() && (store_search_index_has_times(row) || !x->logs_times);
 }
 
 /* Starts to build the block's filter, unless it is current. Returns the first seq that this has covered, which is lower
@@ -140,8 +164,9 @@ static uint64_t visit(store_search_indexer *x, const char *id, uint64_t first_se
         return 0;
     }
     const Store__SearchFilterRow row = store_search_index_load(x->fsm, chat, first_seq);
-    if (row.format != (x->enabled ? store_search_filter_format() : 0)) {
-        x->build = (build){ .seq = first_seq, .changes = row.changes, .filter.first_seq = first_seq };
+    if (!is_current(x, &row)) {
+        x->build =
+            (build){ .seq = first_seq, .changes = row.changes, .filter.first_seq = first_seq, .first_ms = UINT64_MAX };
         snprintf(x->build.chat, sizeof x->build.chat, "%s", id);
         if (!x->enabled) {
             log_filter(x, (mesh_slice){ 0 });
@@ -166,6 +191,9 @@ static bool add_entry(store_search_indexer *x, uint64_t seq, mesh_slice value)
     if (!store_search_text_set_entry(&x->text, entry)) {
         return true;
     }
+    x->build.first_ms = mesh_min(x->build.first_ms, entry->ts_ms);
+    x->build.last_ms = mesh_max(x->build.last_ms, entry->ts_ms);
+    x->build.has_files = x->build.has_files || entry->n_attachments > 0;
     x->build.text_bytes += x->text.text.size;
     if (x->build.text_bytes <= BLOCK_TEXT_MAX) {
         store_search_filter_add(&x->build.filter, mesh_buf_slice(&x->text.text));
@@ -303,7 +331,9 @@ void store_search_indexer_after_entry(store_search_indexer *x, mesh_time now)
     for (; block != NULL; block = block->next) {
         enqueue(x, block);
     }
-    if (x->fsm->entry.slots_changed) {
+    const bool is_finalized = !x->logs_times && x->fsm->level >= STORE_GROUP_LEVEL_V1_3;
+    x->logs_times = x->logs_times || is_finalized;
+    if (x->fsm->entry.slots_changed || is_finalized) {
         schedule_pass(x, STORE_SEARCH_INDEXER_DELAY_MS);
     }
 }

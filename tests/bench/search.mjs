@@ -16,6 +16,10 @@ const CHATS = 40;
 const IMPORT_MESSAGES = 200; // per request
 const RARE_WORD = 'quokkafarm';
 const SEARCHES = 5;
+const PAGE = 20; // results
+const YEAR = { from: Date.UTC(2025, 0), to: Date.UTC(2026, 0) };
+const MARCH = { since_ms: Date.UTC(2025, 2), until_ms: Date.UTC(2025, 3) };
+const REFILL_MS = 3000; // of the user's rate limit for searches
 const POLL_MS = 500;
 const IDLE_CPU_S = 0.02; // per second
 
@@ -73,10 +77,11 @@ async function measureIndexing(server) {
   put('search_index_bytes', perMessage((await rowBytes(server)) - bytes), 'bytes/message');
 }
 
-async function searchAllChats(server) {
+/** Requests pages until the search is complete or has `enough` results. */
+async function search(server, user, fields, enough = Infinity) {
   const result = { began: now(), requests: 0, found: 0 };
-  for (let after, done = false; !done; result.requests++) {
-    const { frame } = await callApi(server, server.token('ann'), 'search', { query: RARE_WORD, after });
+  for (let after, done = false; !done && result.found < enough; result.requests++) {
+    const { frame } = await callApi(server, server.token(user), 'search', { ...fields, after });
     if (frame.type === 'error') {
       assert.equal(frame.name, 'rate_limited');
       await sleep(frame.after_ms);
@@ -85,16 +90,54 @@ async function searchAllChats(server) {
       [after, done] = [frame.next, !frame.next];
     }
   }
+  return result;
+}
+
+async function searchAllChats(server) {
+  const result = await search(server, 'ann', { query: RARE_WORD });
   assert.equal(result.found, 1);
   put('search_time', now() - result.began, 'ms');
   put('search_requests', result.requests, 'requests');
 }
 
+/** Imports one chat whose messages span a year, with the authors of the logs. Returns a frequent and a rare author. */
+async function importYear(api) {
+  const total = perChat * CHATS;
+  const { chat } = await api.call('chat.create', { client_msg_id: 'year', name: 'year', members: ['bea'] });
+  const counts = new Map();
+  const message = (i) => {
+    const { nick, body } = lines[i % lines.length];
+    const [as, ts_ms] = [encodeURIComponent(nick), YEAR.from + Math.floor((i * (YEAR.to - YEAR.from)) / total)];
+    if (ts_ms >= MARCH.since_ms && ts_ms < MARCH.until_ms) counts.set(as, (counts.get(as) ?? 0) + 1);
+    return { as, client_msg_id: `m${i}`, ts_ms, body };
+  };
+  for (let first = 0; first < total; first += IMPORT_MESSAGES) {
+    const messages = Array.from({ length: IMPORT_MESSAGES }, (_, i) => message(first + i));
+    await api.call('chat.import', { chat, messages });
+  }
+  const authors = [...counts].sort((a, b) => b[1] - a[1]).map(([as]) => as);
+  return { chat, frequent: authors[0], rare: authors.at(-1) };
+}
+
+async function searchMarch(server, name, chat, sender) {
+  const result = await search(server, 'bea', { chat, sender, ...MARCH }, PAGE);
+  assert.ok(result.found > 0);
+  put(name, now() - result.began, 'ms');
+}
+
 const server = await startServer();
-const key = server.command('key', 'make', 'bench', '--rights', 'send,manage,import');
+const key = server.command('key', 'make', 'bench', '--rights', 'send,manage,import,as,admin');
 await server.restart({ STORE_SEARCH_INDEX: 'off' });
 const api = new Api(server, key);
 await Promise.all(Array.from({ length: CHATS }, (_, index) => importChat(api, index)));
 await measureIndexing(server);
 for (let i = 0; i < SEARCHES; i++) await searchAllChats(server);
+const { chat, frequent, rare } = await importYear(api);
+do await sleep(POLL_MS);
+while (metric(server, 'search_index_backlog') > 0);
+for (let i = 0; i < SEARCHES; i++) {
+  await searchMarch(server, 'search_sender_month', chat, frequent);
+  await searchMarch(server, 'search_rare_sender_month', chat, rare);
+  await sleep(REFILL_MS);
+}
 await server.stop();

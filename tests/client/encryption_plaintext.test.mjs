@@ -147,5 +147,11 @@ test('searchPages pages through the results of an encrypted chat on the device, 
     ['secret 4', 'secret 3'],
     ['secret 2', 'secret 1'],
   ]);
+  const filtered = await ann.searchServer('', { chat, sender: 'ann', exclude: 'news 2 3' });
+  assert.deepEqual(
+    filtered.messages.map(({ body }) => body),
+    ['secret 4', 'secret 1'],
+  );
+  assert.deepEqual((await ann.searchServer('secret', { chat, hasFile: true })).messages, []);
   await assert.rejects(ann.searchPages('secret', { chat, signal: AbortSignal.abort() }).next(), { name: 'AbortError' });
 });

@@ -56,6 +56,10 @@ test('searchServer and searchPages find messages, and sendEvent reaches the view
     found.map(({ body }) => body),
     ['Crème brûlée', 'Crème'],
   );
+  const since = found[1].tsMs;
+  const filters = { chat, sender: 'streamer', since, until: since + 3600_000, exclude: 'brulee' };
+  assert.deepEqual((await viewer.searchServer('', filters)).messages, [found[1]]);
+  assert.deepEqual((await viewer.searchServer('creme', { chat, until: since })).messages, []);
   const signal = AbortSignal.abort();
   await assert.rejects(viewer.searchPages('creme', { signal }).next(), { name: 'AbortError' });
   const events = [];

@@ -8,6 +8,7 @@ import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import * as python from '../../scripts/generate/python-sdk.mjs';
 import { generate } from '../../scripts/generate/sdk-types.mjs';
+import { requestOf } from '../../web/client/server/arguments.js';
 import { Backend, ParleyError, signToken, verifyWebhook } from '../../web/client/server/index.js';
 import { until } from '../lib/cluster.mjs';
 import { assertLoginAfterRevocation } from '../lib/revocation.mjs';
@@ -121,6 +122,11 @@ test('a call without a response times out, and a signal aborts it', async (t) =>
   const controller = new AbortController();
   const { backend } = await proxy(t, [() => controller.abort(new Error('stop'))]);
   await assert.rejects(backend.call('chats', {}, { signal: controller.signal }), /stop/);
+});
+
+test('a search with a filter is strict, so that an older server rejects it', () => {
+  assert.equal(requestOf('search', { query: 'a' }).strict, undefined);
+  assert.equal(requestOf('search', { query: '', has_file: true }).strict, true);
 });
 
 test('a time limit that would overflow a timer is rejected', () => {

@@ -86,6 +86,8 @@ static const request scenarios[] = {
     { USER, "send", "'to':'bob','client_msg_id':'a','forward':{'chat':'g','seq':2}" },
     { USER, "send", "'chat':'g','client_msg_id':'long','body':'" TIMES_8(TIMES_8("enough to compress ")) "'" },
     { USER, "history", "'chat':'g'" },
+    { USER, "search",
+      "'chat':'g','sender':'ann','since_ms':1000000000000,'until_ms':4000000000000,'has_file':true,'exclude':'bye'" },
     { USER, "chats", "'limit':1,'pages':3" },
     { USER, "chats", "'kind':'group'" },
     { CONNECTION, "focus", "'chat':'c'" },

@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { Names } from '../../web/app/names.js';
 import { findUsers } from '../../web/app/people/find_users.js';
 import { Search } from '../../web/client/search.js';
+import { randomFrom } from '../client/lib/world.mjs';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
@@ -95,6 +96,10 @@ test('a search finds only what the user sees in history', async () => {
   assert.deepEqual(await bodies('admin', query), all);
   assert.deepEqual(await bodies('cat', query), ['plum late', 'plum edited', 'plum early']);
   assert.deepEqual(await bodies('dan', query), ['plum hidden']);
+  assert.deepEqual(await bodies('cat', { chat, sender: 'bob' }), ['plum late', 'plum edited', 'pear', 'plum early']);
+  // A former member must not learn whether a later edit has a word.
+  for (const exclude of ['edited', 'banana'])
+    assert.deepEqual(await bodies('dan', { chat, exclude }), ['pear', 'plum hidden']);
   for (const user of ['eve', 'other']) assert.equal((await call(user, 'search', query)).name, 'not_found');
   assert.equal((await ok('eve', 'search', { query: 'plum', after: `1.0.${chat}` })).messages, undefined);
   await ok('app', 'user.erase', { user: 'bob' });
@@ -108,6 +113,67 @@ test('a search finds the names of attachments', async () => {
   const { chat } = await ok('fay', 'send', { to: 'gus', body: 'here', attachments });
   assert.deepEqual(await bodies('gus', { chat, query: 'resume here 2024' }), ['here']);
   assert.deepEqual(await bodies('gus', { chat, query: '"here resume"' }), []);
+});
+
+test('filtered searches equal a plain scan, on the server and on a device, also for imports out of order', async () => {
+  const random = randomFrom(7);
+  const below = (n) => Math.floor(random() * n);
+  const sometimes = (value) => (below(2) === 0 ? value : undefined);
+  const word = () => `w${below(20)}x`;
+  const users = Array.from({ length: 40 }, (_, i) => `writer${i}`);
+  const chat = await create('app', { members: users });
+  const link = await ok('app', 'upload', { chat, content_type: 'text/plain', size: 2 });
+  await fetch(new URL(link.url, server.url), { method: 'PUT', headers: { 'Content-Type': 'text/plain' }, body: 'hi' });
+  const file = { ref: link.ref, content_type: 'text/plain', size: 2 };
+  const [start, count] = [1.5e12, 1400];
+  const imported = Array.from({ length: count }, (_, i) => ({
+    as: users[(Math.floor(i / 200) + below(2)) % users.length],
+    client_msg_id: `m${i}`,
+    ts_ms: start + (i % 500 === 250 ? below(count) : i),
+    ...(below(300) === 0 ? { attachments: [file] } : { body: `${word()} ${word()}` }),
+  }));
+  for (let i = 0; i < count; i += 200) await ok('app', 'chat.import', { chat, messages: imported.slice(i, i + 200) });
+  const metric = (name) =>
+    Number(new RegExp(`${name}\\b.* (\\d+)$`, 'm').exec(server.command('status', '--metrics'))[1]);
+  await until('the chat is indexed', () => metric('search_index_backlog') === 0, 20000);
+  const skippedBefore = metric('search_blocks_skipped_total');
+
+  const history = [];
+  for (let page = { has_more: true }; page.has_more; history.unshift(...page.messages))
+    page = await ok('app', 'history', { chat, before: history[0]?.seq, limit: 200 });
+  const messages = history.filter(({ client_msg_id }) => /^m\d+$/.test(client_msg_id)).reverse();
+  const local = new Search();
+  for (const message of messages) local.put({ ...message, tsMs: message.ts_ms });
+  for (const reader of users) {
+    const since = sometimes(start + below(count));
+    const until = !since || below(4) > 0 ? (since ?? start) + 1 + below(300) : undefined;
+    const [query, exclude, sender] = [sometimes(word()), sometimes(`${word()} ${word()}`), sometimes(users[below(8)])];
+    const hasFile = below(6) === 0;
+    const isMatch = ({ body = '', ts_ms, attachments, ...message }) =>
+      (!query || body.split(' ').includes(query)) &&
+      !exclude?.split(' ').some((one) => body.split(' ').includes(one)) &&
+      (!sender || message.sender === sender) &&
+      ts_ms >= (since ?? 0) &&
+      ts_ms < (until ?? Infinity) &&
+      (!hasFile || attachments);
+    const expected = messages.filter(isMatch).map(({ seq }) => seq);
+    const fields = { chat, query, exclude, sender, since_ms: since, until_ms: until, has_file: hasFile, limit: 50 };
+    const found = await find(reader, fields);
+    assert.deepEqual(
+      found.map(({ seq }) => seq),
+      expected,
+      JSON.stringify(fields),
+    );
+    const onDevice = local.find(query ?? '', { exclude, sender, hasFile, since, until, limit: Infinity });
+    assert.deepEqual(
+      onDevice.map(({ seq }) => seq).sort((a, b) => b - a),
+      expected,
+    );
+  }
+  const withFiles = messages.filter(({ attachments }) => attachments);
+  assert.ok(withFiles.length > 0);
+  assert.deepEqual(await find(users[0], { has_file: true }), withFiles);
+  assert.ok(metric('search_blocks_skipped_total') > skippedBefore + 200);
 });
 
 test('a search of all chats pages through direct chats, groups and channels in list order', async () => {
@@ -177,10 +243,21 @@ test('an invalid search names the field', async () => {
     ['query', 'a'.repeat(257)],
     ['chat', 'a b'],
     ['limit', 51],
+    ['sender', 'a b'],
+    ['since_ms', 1700000000],
+    ['until_ms', 1700000000],
+    ['exclude', 'a'.repeat(257)],
     ['after', 'x'],
     ['after', '0.5.another'],
   ]) {
     const frame = await call('kim', 'search', { chat, query: 'a', [field]: value });
     assert.match(`${frame.name} ${frame.message}`, new RegExp(`^invalid ${field}`));
   }
+  for (const [fields, message] of [
+    [{ since_ms: 1.7e12, until_ms: 1.7e12 }, /^until_ms: must be later/],
+    [{ exclude: 'a '.repeat(17) }, /^query, exclude: /],
+    [{ exclude: '?!' }, /^query, exclude: /],
+    [{ query: 'a '.repeat(17), has_file: true }, /^query: /],
+  ])
+    assert.match((await call('kim', 'search', { chat, ...fields })).message, message);
 });

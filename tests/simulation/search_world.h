@@ -166,25 +166,35 @@ static inline bool load_text(store_search_text *search, const Client__Message *m
     return true;
 }
 
-static inline const sim_op *search(const world *w, const char *query, const char *after, bool retries)
+static inline Client__Search words_of(const char *query)
 {
-    Client__Search words = CLIENT__SEARCH__INIT;
+    Client__Search ask = CLIENT__SEARCH__INIT;
+    ask.query = (char *)query;
+    return ask;
+}
+
+static inline const sim_op *search_for(const world *w, Client__Search ask, const char *after, bool retries)
+{
     Client__Request request = CLIENT__REQUEST__INIT;
-    words.query = (char *)query;
-    words.chat = (char *)w->chat;
-    words.after = (char *)after;
+    ask.chat = (char *)w->chat;
+    ask.after = (char *)after;
     request.body_case = CLIENT__REQUEST__BODY_SEARCH;
-    request.search = &words;
+    request.search = &ask;
     return answered(sim_ask(w->ann, &request, retries));
 }
 
+static inline const sim_op *search(const world *w, const char *query, const char *after, bool retries)
+{
+    return search_for(w, words_of(query), after, retries);
+}
+
 /* `expected` lists the seqs of the results, each followed by a space. */
-static inline void assert_finds(const world *w, const char *query, const char *expected)
+static inline void assert_results(const world *w, Client__Search ask, const char *expected)
 {
     mesh_buf found = { 0 };
     const char *after = "";
     do {
-        const sim_op *op = search(w, query, after, true);
+        const sim_op *op = search_for(w, ask, after, true);
         assert_int_equal(op->state, OP_DONE);
         for (size_t i = 0; i < op->answer->search->n_messages; i++) {
             mesh_buf_printf(&found, "%u ", (unsigned)op->answer->search->messages[i]->seq);
@@ -196,21 +206,45 @@ static inline void assert_finds(const world *w, const char *query, const char *e
     mesh_buf_fini(&found);
 }
 
+static inline void assert_finds(const world *w, const char *query, const char *expected)
+{
+    assert_results(w, words_of(query), expected);
+}
+
+static inline bool passes_filters(const Client__Search *ask, const Client__Message *message)
+{
+    return (ask->sender[0] == '\0' || strcmp(ask->sender, message->sender) == 0) && message->ts_ms >= ask->since_ms &&
+           (ask->until_ms == 0 || message->ts_ms < ask->until_ms);
+}
+
+/* `ask` must have words or a filter. Its `exclude` may have one term. */
+static inline void compare_results(const world *w, const history *h, Client__Search ask)
+{
+    store_search_text plain, unwanted;
+    mesh_buf expected = { 0 };
+    (void)store_search_text_init(&plain, ask.query);
+    const bool excludes = store_search_text_init(&unwanted, ask.exclude);
+    for (uint64_t seq = h->last; seq >= h->first; seq--) {
+        const Client__Message *message = h->at[seq];
+        if (load_text(&plain, message) && store_search_text_matches(&plain) && passes_filters(&ask, message) &&
+            !(excludes && load_text(&unwanted, message) && store_search_text_matches(&unwanted))) {
+            mesh_buf_printf(&expected, "%u ", (unsigned)seq);
+        }
+    }
+    mesh_buf_put(&expected, "", 1);
+    assert_results(w, ask, (const char *)expected.data);
+    store_search_text_fini(&plain);
+    store_search_text_fini(&unwanted);
+    mesh_buf_fini(&expected);
+}
+
 static inline void compare_search(const world *w, const history *h, const char *query)
 {
-    store_search_text plain;
-    mesh_buf expected = { 0 };
-    if (store_search_text_init(&plain, query)) {
-        for (uint64_t seq = h->last; seq >= h->first; seq--) {
-            if (load_text(&plain, h->at[seq]) && store_search_text_matches(&plain)) {
-                mesh_buf_printf(&expected, "%u ", (unsigned)seq);
-            }
-        }
-        mesh_buf_put(&expected, "", 1);
-        assert_finds(w, query, (const char *)expected.data);
+    store_search_text words;
+    if (store_search_text_init(&words, query)) {
+        compare_results(w, h, words_of(query));
     }
-    store_search_text_fini(&plain);
-    mesh_buf_fini(&expected);
+    store_search_text_fini(&words);
 }
 
 /* Returns 1 if the row has a filter, which must be exactly that of the current text, and otherwise 0. */

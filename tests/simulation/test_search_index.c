@@ -1,4 +1,5 @@
 /* The search index in a whole cluster. */
+#include "mesh/num.h"
 #include "tests/simulation/search_world.h"
 
 /* ---- streams ---- */
@@ -69,6 +70,15 @@ static void compare_searches(const world *w)
         const Client__Message *source = i == 0 ? h->at[h->last] : some;
         snprintf(query, sizeof query, i % 3 == 1 ? "\"%s\"" : "%s", source->body);
         compare_search(w, h, i % 3 == 2 ? random_text(w, query) : query);
+    }
+    for (unsigned i = 0; i < 4; i++) {
+        const uint64_t from = h->first + sim_random(w->s, h->last - h->first + 1);
+        Client__Search ask = words_of(i == 0 ? "w" : "");
+        ask.since_ms = h->at[from]->ts_ms;
+        ask.until_ms = h->at[mesh_min(from + sim_random(w->s, BLOCK), h->last)]->ts_ms + 1;
+        ask.sender = (char *)(i % 2 == 0 ? "bob" : "");
+        ask.exclude = (char *)(i == 1 ? "сло" : "");
+        compare_results(w, h, ask);
     }
     free(h);
 }
@@ -271,6 +281,30 @@ TEST(history_from_before_finalize_is_indexed_after_it)
     sim_finalize(w.s, 1000);
     wait_for_index(&w);
     assert_int_equal(check_filters(&w), 2);
+    end(&w);
+}
+
+TEST(filters_need_finalize_which_adds_times_to_the_older_index)
+{
+    world w = start((sim_conf){ .seed = 14, .has_operator = true, .old_node = "router1", .old_level = 12 }, 0);
+    fill_to(&w, 3 * BLOCK);
+    wait_for_index(&w);
+    assert_int_equal(check_filters(&w), 3);
+    Client__Search ask = words_of("");
+    ask.since_ms = UINT64_C(4000000000000); /* after all messages */
+    assert_int_equal(search_for(&w, ask, "", false)->code, FAULT_UNSUPPORTED);
+    sim_kill(w.s, "router1");
+    sim_upgrade(w.s, "router1");
+    sim_start(w.s, "router1");
+    sim_finalize(w.s, 1000);
+    WITHIN(w.s, 20000, metric(&w, STORE_M_LEVEL) == 13);
+    wait_for_index(&w);
+    assert_results(&w, ask, "");
+    assert_int_equal(metric(&w, STORE_M_SEARCH_SKIPPED), 3);
+    ask = words_of("");
+    ask.sender = (char *)"cyd";
+    assert_results(&w, ask, "");
+    assert_int_equal(metric(&w, STORE_M_SEARCH_SKIPPED), 6);
     end(&w);
 }
 

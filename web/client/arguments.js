@@ -96,7 +96,8 @@ export const options = (fields, rules) => optional(object(fields, rules));
 const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
 const MENTIONS = { mentions: list(user), mentionAll: flag };
 const page = options({ after: (value, name) => value && user(value, name), limit: pageSize });
-const search = { words: text, options: options({ chat: id, after: text, limit: seq, signal: record }) };
+const FILTERS = { sender: user, since: time, until: time, hasFile: flag, exclude: text };
+const search = { words: text, options: options({ chat: id, after: text, limit: seq, signal: record, ...FILTERS }) };
 const shown = object({ to: oneOf('known', 'contacts', 'nobody'), except: list(user) });
 const access = oneOf('members', 'anyone');
 const notify = oneOf('all', 'mentions');
@@ -248,7 +249,7 @@ export const ASYNCHRONOUS = {
   file: { chat: id, seq, ref: id },
   fileUrl: { chat: id, seq, ref: id },
   history: { chat: id, options: history },
-  search: { words: text, options: options({ chat: id, limit: seq }) },
+  search: { words: text, options: options({ chat: id, limit: seq, ...FILTERS }) },
   searchOlder: { words: text, chat: id, before: optional(count) },
   searchServer: search,
   who: { chat: id, seq, options: page },

@@ -2,6 +2,7 @@
 // chats by a client without the option `encryption`. The rest is in encryption/.
 import { checkArguments, ENCRYPTION } from './arguments.js';
 import { ParleyError } from './errors.js';
+import { SEARCH_FILTERS } from './search_filters.js';
 
 /**
  * @typedef {import('./protocol.js').Message} Message
@@ -39,7 +40,7 @@ const CONTENT = {
   draft: ['body'],
   'stream.append': ['text', 'metadataPatch'],
   'stream.finish': ['metadataPatch'],
-  search: ['query'],
+  search: ['query', ...SEARCH_FILTERS],
 };
 
 /**

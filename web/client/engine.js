@@ -708,10 +708,11 @@ export class Engine {
     return this.context.threads?.root(chat, seq);
   }
 
-  /** @param {string} words @param {{chat?: string, limit?: number, before?: number}} [options] */
+  /** @param {string} words @param {import('./search.js').Options} [options] */
   async search(words, options) {
     return this.#withOwn(await this.#channels.searchCurrent(() => this.#messages.search(words, options)));
   }
+  searchFiltered = this.search;
   /** @param {string} words @param {string} chat @param {number} [before] */
   async searchOlder(words, chat, before) {
     await this.#channels.sync(chat);

@@ -699,7 +699,7 @@ export declare class Client<M extends Metadata = Metadata> {
    * Searches the texts and file names on this device, in any script. Every word must match as a prefix, and a quoted
    * phrase as a whole. Returns the newest first.
    */
-  search(words: string, options?: { chat?: string; limit?: number }): Promise<Message<M>[]>;
+  search(words: string, options?: { chat?: string; limit?: number } & SearchFilters): Promise<Message<M>[]>;
   /**
    * Searches a chat's older messages on the server, until a page has matches or 2,000 messages have been scanned. With
    * the option `threads`, it omits the matches that were on the device at the call without `before`.
@@ -972,7 +972,24 @@ export declare class Accounts {
   remove(token: string, password: string): Promise<void>;
 }
 
-export interface SearchOptions {
+/**
+ * With a filter, the words of a search may be empty. A search on the server then needs the feature `search_filters`,
+ * and rejects with `unsupported` without it.
+ */
+export interface SearchFilters {
+  /** Only the messages of this user. */
+  sender?: string;
+  /** Only messages from this time on, in ms since the Unix epoch. */
+  since?: number;
+  /** Only messages before this time. */
+  until?: number;
+  /** Only messages with an attachment. */
+  hasFile?: boolean;
+  /** Omits the messages that have any of these words, URLs or quoted phrases. */
+  exclude?: string;
+}
+
+export interface SearchOptions extends SearchFilters {
   /** The chat to search. By default, all of the user's chats are searched. */
   chat?: string;
   /** `next` of an earlier page. */

@@ -541,7 +541,7 @@ export class Messages {
     });
   }
 
-  /** @param {string} words @param {{chat?: string, limit?: number, before?: number}} [options] */
+  /** @param {string} words @param {import('./search.js').Options} [options] */
   async search(words, options) {
     while (this.#index?.next !== '') await this.extendIndex(INDEX_BATCH);
     return this.get(this.#index?.texts.find(words, options) ?? []);

@@ -2,6 +2,7 @@
 import { invalid } from './arguments.js';
 import { ChannelMethods } from './channels/methods.js';
 import { ParleyError } from './errors.js';
+import { hasFilter } from './search_filters.js';
 import { checkAborted } from './transfer.js';
 
 /**
@@ -253,9 +254,14 @@ export class RequestMethods extends ChannelMethods {
   history(chat, options = {}) {
     return this.#client.call('history', chat, { ...options, main: this.threadsEnabled && options.main !== false });
   }
-  /** @param {string} words @param {{chat?: string, limit?: number}} [options] @returns {Promise<Message[]>} */
+  /** @param {string} words @param {import('./search.js').Options} [options] @returns {Promise<Message[]>} */
   search(words, options = {}) {
-    return this.#client.call('search', words, options);
+    return this.#searchLocal(words, options);
+  }
+  /** @param {string} words @param {import('./search.js').Options} options @returns {Promise<Message[]>} */
+  #searchLocal(words, options) {
+    // A leader tab of release 1.2.0 would ignore the filters. It lacks the second method, so the call fails instead.
+    return this.#client.call(hasFilter(options) ? 'searchFiltered' : 'search', words, options);
   }
   /**
    * @param {string} words
@@ -275,17 +281,17 @@ export class RequestMethods extends ChannelMethods {
     // The server cannot search an encrypted chat, and must not learn the words.
     const searchDevice = () => this.#searchDevice(words, options).finally(() => checkAborted(signal));
     if (this.#client.chat(options.chat ?? '')?.encrypted) return searchDevice();
-    return this.#client.ask('search', { ...options, query: words }, signal).then(
+    const { since, until, ...fields } = options;
+    return this.#client.ask('search', { ...fields, sinceMs: since, untilMs: until, query: words }, signal).then(
       ({ messages = [], next, incomplete }) => ({ messages, next, ...(incomplete && { incomplete }) }),
       (error) => (error.name === 'encryption_required' ? searchDevice() : Promise.reject(error)),
     );
   }
   /** @param {string} words @param {import('./index.js').SearchOptions} options */
-  async #searchDevice(words, { chat, limit, after }) {
+  async #searchDevice(words, { limit, after, ...options }) {
     limit ??= 50;
     const before = after?.startsWith(DEVICE_CURSOR) ? Number(after.slice(DEVICE_CURSOR.length)) : undefined;
-    /** @type {Message[]} */
-    const found = await this.#client.call('search', words, { chat, limit: limit + 1, before });
+    const found = await this.#searchLocal(words, { ...options, limit: limit + 1, before });
     const older = found.filter(({ seq }) => !before || seq < before); // a leader tab of release 1.1.0 ignores `before`
     const messages = older.slice(0, limit);
     return older.length > limit ? { messages, next: DEVICE_CURSOR + messages.at(-1)?.seq } : { messages };

@@ -4,6 +4,7 @@
 // A message that names a predecessor is not retried after an error or a reconnect, because the predecessor may be
 // rejected, and the next edge may ignore the field. It ends with a temporary error, and the outbox sends it again.
 import { bytesOf, encode } from './codec.js';
+import { SEARCH_FILTERS } from './search_filters.js';
 
 /**
  * @typedef {import('./attempts.js').Attempts} Attempts
@@ -36,11 +37,14 @@ const SLOW_RESPONSE = /^(history|chats|search|members|threads|refresh|keys\..*)$
 
 /**
  * Returns the feature that the server must have for the request. An older one would ignore a field, and so lose the
- * message's text, or post a thread-only reply to the whole chat.
+ * message's text, post a thread-only reply to the whole chat, or return search results that a filter excludes.
  * @param {Frame} frame
  */
-const featureOf = ({ type, threadOnly, stream, metadataOnly }) =>
-  threadOnly || type.startsWith('thread') ? 'threads' : (stream || metadataOnly) && 'streams';
+function featureOf(frame) {
+  const { type, threadOnly, stream, metadataOnly } = frame;
+  if (type === 'search') return SEARCH_FILTERS.some((name) => frame[name]) && 'search_filters';
+  return threadOnly || type.startsWith('thread') ? 'threads' : (stream || metadataOnly) && 'streams';
+}
 
 /** @param {Request} request */
 const needsWelcome = ({ frame, bytes }) =>

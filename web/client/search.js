@@ -3,6 +3,7 @@
 // Texts are concatenated into long strings and scanned. This is faster than a word index, adds almost no
 // cost per incoming message, and is independent of language. matching.js has the rules.
 import { END, findTerm, fold, termsOf } from './matching.js';
+import { hasFilter } from './search_filters.js';
 
 const BLOCK = 1000; // messages concatenated into one block
 // Once fewer than this many messages of a block still match, the remaining query words are checked in each of those
@@ -11,8 +12,10 @@ const FEW = 30;
 
 /** @typedef {import('./matching.js').Term} Term */
 /**
- * @typedef {{chat: string, seq: number, ts: number, at: number, end: number, isOld: boolean}} Place The location
- *   of a message's text in its block.
+ * @typedef {{chat: string, seq: number, ts: number, sender: string, hasFile: boolean, at: number, end: number,
+ *   isOld: boolean}} Place The location of a message's text in its block, and what the filters test.
+ * @typedef {import('./index.js').SearchFilters & {chat?: string, limit?: number, before?: number}} Options `before` is
+ *   a seq.
  */
 
 class Block {
@@ -52,15 +55,17 @@ export class Search {
 
   /**
    * Adds a message to the index, or replaces its text. The names of attachments count as part of the text. A message
-   * without any text is removed from the index.
-   * @param {{chat: string, seq: number, tsMs?: number, body?: string, attachments?: {name?: string}[]}} message
+   * without any content is removed from the index.
+   * @param {{chat: string, seq: number, tsMs?: number, sender?: string, body?: string, metadata?: unknown,
+   *   attachments?: {name?: string}[]}} message
    */
-  put({ chat, seq, tsMs = 0, body = '', attachments = [] }) {
+  put({ chat, seq, tsMs = 0, sender = '', body = '', metadata, attachments = [] }) {
     const parts = [body, ...attachments.map(({ name = '' }) => name)].filter(Boolean);
+    const hasFile = attachments.length > 0;
     const key = `${chat} ${seq}`;
     const old = this.#places.get(key);
     if (old) old.isOld = true;
-    if (parts.length === 0) return void this.#places.delete(key);
+    if (!body && !hasFile && !metadata) return void this.#places.delete(key);
     let block = this.#blocks.at(-1);
     if (!block || block.places.length >= BLOCK) {
       block = new Block();
@@ -68,7 +73,7 @@ export class Search {
     }
     const at = block.text.length;
     block.text += parts.map(fold).join(END) + END;
-    const place = { chat, seq, ts: tsMs, at, end: block.text.length - 1, isOld: false };
+    const place = { chat, seq, ts: tsMs, sender, hasFile, at, end: block.text.length - 1, isOld: false };
     block.places.push(place);
     block.newest = Math.max(block.newest, tsMs);
     this.#places.set(key, place);
@@ -80,37 +85,51 @@ export class Search {
   }
 
   /**
-   * Returns the messages that contain all terms of the query, newest first.
+   * Returns the messages that contain all terms of the query and pass the filters, newest first.
    * @param {string} query
-   * @param {{chat?: string, limit?: number, before?: number}} [options] `before` is a seq.
+   * @param {Options} [options]
    * @returns {{chat: string, seq: number}[]}
    */
-  find(query, { chat, limit = 50, before = Infinity } = {}) {
+  find(query, { chat, limit = 50, before = Infinity, sender, since = 0, until, hasFile, exclude = '' } = {}) {
     const terms = termsOf(query);
-    if (terms.length === 0) return [];
+    const excluded = termsOf(exclude);
+    if (terms.length === 0 && excluded.length === 0 && !hasFilter({ sender, since, until, hasFile })) return [];
+    const isWanted = (/** @type {Place} */ place) =>
+      !place.isOld &&
+      place.seq < before &&
+      (!chat || place.chat === chat) &&
+      (!sender || place.sender === sender) &&
+      (!hasFile || place.hasFile) &&
+      place.ts >= since &&
+      (!until || place.ts < until);
     /** @type {Place[]} */
     let found = [];
     for (const block of [...this.#blocks].sort((a, b) => b.newest - a.newest)) {
       if (found.length >= limit && found[limit - 1].ts >= block.newest) break;
-      const more = search(block, terms, chat).filter(({ seq }) => seq < before);
+      const more = search(block, terms, excluded, isWanted);
       if (more.length > 0) found = [...found, ...more].sort((a, b) => b.ts - a.ts || b.seq - a.seq).slice(0, limit);
     }
     return found.map((place) => ({ chat: place.chat, seq: place.seq }));
   }
 }
 
-/** @param {Block} block @param {Term[]} terms @param {string} [chat] */
-function search(block, terms, chat) {
-  let found = withTerm(block, terms[0]).filter((place) => !place.isOld && (!chat || place.chat === chat));
-  for (const term of terms.slice(1)) {
-    if (found.length < FEW) {
-      found = found.filter(({ at, end }) => findTerm(block.text.slice(at, end), term));
-    } else {
-      const others = new Set(withTerm(block, term));
-      found = found.filter((place) => others.has(place));
-    }
-  }
+/** @param {Block} block @param {Term[]} terms @param {Term[]} excluded @param {(place: Place) => boolean} isWanted */
+function search(block, terms, excluded, isWanted) {
+  let found = (terms.length > 0 ? withTerm(block, terms[0]) : block.places).filter(isWanted);
+  for (const term of terms.slice(1)) found = narrow(block, found, term, true);
+  for (const term of excluded) found = narrow(block, found, term, false);
   return found;
+}
+
+/**
+ * Returns the places that have the term, or those that lack it.
+ * @param {Block} block @param {Place[]} places @param {Term} term @param {boolean} hasTerm
+ */
+function narrow(block, places, term, hasTerm) {
+  if (places.length < FEW)
+    return places.filter(({ at, end }) => Boolean(findTerm(block.text.slice(at, end), term)) === hasTerm);
+  const others = new Set(withTerm(block, term));
+  return places.filter((place) => others.has(place) === hasTerm);
 }
 
 /** @param {Block} block @param {Term} term */

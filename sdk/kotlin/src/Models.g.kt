@@ -4018,6 +4018,27 @@ class SearchRequest(json: Json) : Request<SearchResults>("search", json) {
         chat: String? = null,
         after: String? = null,
         limit: Long? = null,
+        sender: String? = null,
+        sinceMs: Long? = null,
+        untilMs: Long? = null,
+        hasFile: Boolean? = null,
+        exclude: String? = null,
+    ) : this(jsonOf(
+        Field("query", query),
+        Field("chat", chat),
+        Field("after", after),
+        Field("limit", limit),
+        Field("sender", sender),
+        Field("since_ms", sinceMs),
+        Field("until_ms", untilMs),
+        Field("has_file", hasFile),
+        Field("exclude", exclude),
+    ))
+    constructor(
+        query: String? = null,
+        chat: String? = null,
+        after: String? = null,
+        limit: Long? = null,
     ) : this(jsonOf(
         Field("query", query),
         Field("chat", chat),
@@ -4027,7 +4048,7 @@ class SearchRequest(json: Json) : Request<SearchResults>("search", json) {
     override fun readResponse(frame: Json) = SearchResults(frame)
     /**
      * 1 to 16 words, URLs or quoted phrases in at most 256 bytes. Each must match at the start of a word in the
-     * message. Case and accents are ignored.
+     * message. Case and accents are ignored. It may be empty if a filter is set.
      */
     val query: String get() = json.string("query")
     /** the chat to search; without it, all of the user's chats are searched */
@@ -4036,6 +4057,16 @@ class SearchRequest(json: Json) : Request<SearchResults>("search", json) {
     val after: String get() = json.string("after")
     /** 1..50, default 20 */
     val limit: Long get() = json.long("limit")
+    /** Filter: only the messages of this user. Set a filter only if `welcome` lists the feature "search_filters". */
+    val sender: String get() = json.string("sender")
+    /** filter: only messages whose ts_ms is at least this */
+    val sinceMs: Long get() = json.long("since_ms")
+    /** filter: only messages whose ts_ms is less than this */
+    val untilMs: Long get() = json.long("until_ms")
+    /** filter: only messages with an attachment */
+    val hasFile: Boolean get() = json.bool("has_file")
+    /** filter: words, URLs or quoted phrases as in `query`; omits the messages that have any of them */
+    val exclude: String get() = json.string("exclude")
 }
 
 /** Lists the user's chats, the most recently active first. */

@@ -12,6 +12,7 @@ from clients import Proxy, forward, lose_response, status
 from live_server import until
 
 from parley_server import AsyncBackend, Backend, ParleyError, ParleyWarning
+from parley_server._arguments import request_of
 
 
 def limited(after_ms):
@@ -69,6 +70,11 @@ def test_a_response_that_is_not_from_parley_is_an_error(connect):
 def test_a_server_that_does_not_respond_times_out(connect):
     with socket.create_server(("127.0.0.1", 0)) as silent, pytest.raises(ParleyError, match=r"offline: .*Timeout"):
         connect(url=f"http://127.0.0.1:{silent.getsockname()[1]}", timeout=0.05, retry_for=0.2).ping()
+
+
+def test_a_search_with_a_filter_is_strict_so_that_an_older_server_rejects_it():
+    assert "strict" not in request_of("search", {"query": "a"})
+    assert request_of("search", {"query": "", "has_file": True})["strict"]
 
 
 def test_an_argument_that_cannot_be_sent_is_named(connect):

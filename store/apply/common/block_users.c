@@ -83,8 +83,10 @@ static Store__SearchFilterRow load(store_fsm *fsm, const store_chat *chat, uint6
                                                       : (Store__SearchFilterRow)STORE__SEARCH_FILTER_ROW__INIT;
 }
 
-static bool excludes(const Store__SearchFilterRow *row, uint64_t hash)
+bool store_block_users_row_lacks(const store_fsm *fsm, const Store__SearchFilterRow *row, uint64_t first_seq,
+                                 const char *user)
 {
+    const uint64_t hash = hash_of(fsm, first_seq, user);
     for (unsigned probe = 0; probe < PROBES && row->users.len == STORE_SEARCH_INDEX_USER_BYTES; probe++) {
         if ((row->users.data[bit_of(hash, probe) / 8] >> bit_of(hash, probe) % 8 & 1) == 0) {
             return true;
@@ -96,7 +98,7 @@ static bool excludes(const Store__SearchFilterRow *row, uint64_t hash)
 bool store_block_users_lacks(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user)
 {
     const Store__SearchFilterRow row = load(fsm, chat, first_seq);
-    return excludes(&row, hash_of(fsm, first_seq, user));
+    return store_block_users_row_lacks(fsm, &row, first_seq, user);
 }
 
 static Store__SearchFilterRow load_for_read(store_fsm *fsm, const store_chat *chat, store_cold_pack_reader *packs,
@@ -113,7 +115,7 @@ bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, stor
                                     uint64_t first_seq, const char *user)
 {
     const Store__SearchFilterRow row = load_for_read(fsm, chat, packs, first_seq);
-    if (!excludes(&row, hash_of(fsm, first_seq, user)) || row.n_targets > STORE_SEARCH_INDEX_TARGETS) {
+    if (!store_block_users_row_lacks(fsm, &row, first_seq, user) || row.n_targets > STORE_SEARCH_INDEX_TARGETS) {
         return false;
     }
     uint64_t back[STORE_SEARCH_INDEX_TARGETS]; /* a copy, because the next row replaces this one */
@@ -125,7 +127,7 @@ bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, stor
             return false;
         }
         const Store__SearchFilterRow target = load_for_read(fsm, chat, packs, first_seq - back[i]);
-        if (!excludes(&target, hash_of(fsm, first_seq - back[i], user))) {
+        if (!store_block_users_row_lacks(fsm, &target, first_seq - back[i], user)) {
             return false;
         }
     }

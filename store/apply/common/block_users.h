@@ -1,5 +1,6 @@
-/* A summary of the users that one block of a chat names, stored in its row of the search index. It lets an export and
- * an erasure skip the blocks that do not concern their user. A block without a summary is never skipped. */
+/* A summary of the users that one block of a chat names, stored in its row of the search index. It lets an export, an
+ * erasure and a search by sender skip the blocks that do not concern their user. A block without a summary is never
+ * skipped. */
 #ifndef STORE_BLOCK_USERS_H
 #define STORE_BLOCK_USERS_H
 
@@ -22,6 +23,9 @@ void store_block_users_finish(store_block_users *users, Mesh__SearchFilter *filt
  * user's membership. Does not read packs, so applying a log entry may call it. Resets fsm->row_arena. An unreadable row
  * sets fsm->error. */
 bool store_block_users_lacks(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const char *user);
+/* The same test for a row that the caller has read. */
+bool store_block_users_row_lacks(const store_fsm *fsm, const Store__SearchFilterRow *row, uint64_t first_seq,
+                                 const char *user);
 /* Like store_block_users_lacks, and the same holds for each message that an entry of the block quotes or changes. It
  * also reads the packs that are cached, so only read requests may call it. */
 bool store_block_users_is_unrelated(store_fsm *fsm, const store_chat *chat, store_cold_pack_reader *packs,

@@ -18,6 +18,11 @@ bool store_search_index_covers(const store_chat *chat, uint64_t first_seq)
     return first_seq > chat->expired_seq && first_seq < store_search_index_block_of(chat->head_seq + 1);
 }
 
+bool store_search_index_has_times(const Store__SearchFilterRow *row)
+{
+    return row->last_ms != 0;
+}
+
 /* Returns NULL if the block has no row. */
 static const Store__SearchFilterRow *find(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, mesh_arena *arena)
 {
@@ -38,6 +43,8 @@ Store__SearchFilterRow store_search_index_load(store_fsm *fsm, const store_chat 
     if (pack != NULL) {
         stub.changes = pack->changes;
         stub.format = pack->format;
+        stub.last_ms = UINT64_MAX;
+        stub.has_files = true;
     }
     return stub;
 }
@@ -74,7 +81,7 @@ bool store_search_index_pack(store_fsm *fsm, const store_chat *chat, uint64_t fi
     for (uint64_t seq = seqs.from; seq < seqs.to; seq += STORE_SEARCH_INDEX_ENTRIES) {
         const Store__SearchFilterRow *row = find(fsm, chat, seq, fsm->row_arena);
         if (row == NULL || row->format == 0 || (format != 0 && row->format != format) ||
-            !store_search_index_covers(chat, seq)) {
+            !store_search_index_has_times(row) || !store_search_index_covers(chat, seq)) {
             return false;
         }
         format = row->format;
@@ -207,5 +214,8 @@ void store_search_index_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     row.users = m->users;
     row.targets = m->targets;
     row.n_targets = m->n_targets;
+    row.first_ms = m->first_ms;
+    row.last_ms = m->last_ms;
+    row.has_files = m->has_files;
     save(fsm, chat, m->first_seq, &row);
 }

@@ -28,8 +28,10 @@ typedef struct store_search_block { /* a block that the current log entry has fi
 uint64_t store_search_index_block_of(uint64_t seq);
 /* Returns true if the block may have a row: it is full, and none of its entries has expired. */
 bool store_search_index_covers(const store_chat *chat, uint64_t first_seq);
-/* Returns the block's row, or an empty one. Of a row in a pack, it has only `changes` and `format`. It borrows from
- * fsm->row_arena. An unreadable row sets fsm->error. */
+/* Returns false for a filter from below feature level 13, which lacks first_ms, last_ms and has_files. */
+bool store_search_index_has_times(const Store__SearchFilterRow *row);
+/* Returns the block's row, or an empty one. Of a row in a pack, it has `changes` and `format`, and excludes nothing. It
+ * borrows from fsm->row_arena. An unreadable row sets fsm->error. */
 Store__SearchFilterRow store_search_index_load(store_fsm *fsm, const store_chat *chat, uint64_t first_seq);
 
 void store_search_index_appended(store_fsm *fsm, const store_chat *chat); /* call after each new entry */
@@ -39,7 +41,7 @@ void store_search_index_changed(store_fsm *fsm, const store_chat *chat, uint64_t
 void store_search_index_expire(store_fsm *fsm, const store_chat *chat, uint64_t seq);
 
 /* Replaces the contents of `plain` with the plaintext pack of the filters with the numbers from `first` to `last`.
- * Returns false unless all are local and have the same format. Resets fsm->row_arena. */
+ * Returns false unless all are local, have times and have the same format. Resets fsm->row_arena. */
 MESH_MUST bool store_search_index_pack(store_fsm *fsm, const store_chat *chat, uint64_t first, uint64_t last,
                                        mesh_buf *plain);
 /* Deletes the rows of such a pack, and sets `changes` and `format` in its row. The caller saves the chat. */

@@ -9,6 +9,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/search_criteria.h"
 #include "store/apply/read/search_skipper.h"
 
 #define COLD_INDEX_ROWS 32 /* about one LevelDB block, which holds the whole cold index of most chats */
@@ -146,7 +147,8 @@ static void thread_page(const reader *r, uint64_t root, uint64_t seq, bool up, u
 }
 
 /* The filters below `seq`, and the first entries that they do not rule out. */
-static void search_blocks(const reader *r, const store_search_text *text, uint64_t seq)
+static void search_blocks(const reader *r, const store_search_text *text, const Mesh__SearchCriteria *criteria,
+                          uint64_t seq)
 {
     store_key key;
     store_key_search_filter(&key, r->chat->slot, r->chat->id, store_search_index_block_of(seq));
@@ -158,7 +160,7 @@ static void search_blocks(const reader *r, const store_search_text *text, uint64
     if (!store_prediction_await(r->p, is_warm)) {
         return;
     }
-    store_search_skipper skipper = store_search_skipper_open(r->p->fsm, r->chat, text);
+    store_search_skipper skipper = store_search_skipper_open(r->p->fsm, r->chat, text, criteria);
     uint64_t left = STORE_SEARCH_ENTRIES;
     for (size_t skipped = 0; seq > r->chat->expired_seq && left > 0 && skipped < STORE_SEARCH_BLOCKS;) {
         const uint64_t first = store_search_index_block_of(seq), n = mesh_min(seq - first + 1, left);
@@ -173,11 +175,11 @@ static void search_blocks(const reader *r, const store_search_text *text, uint64
     (void)!store_search_skipper_close(&skipper, MESH_OK);
 }
 
-static void search(const reader *r, const char *words, uint64_t seq)
+static void search(const reader *r, const Mesh__History *ask, uint64_t seq)
 {
     store_search_text text;
-    if (store_search_text_init(&text, words) && seq > 0) {
-        search_blocks(r, &text, seq);
+    if (store_search_criteria_parse(ask, &text) && seq > 0) {
+        search_blocks(r, &text, ask->criteria, seq);
     }
     store_search_text_fini(&text);
 }
@@ -200,8 +202,8 @@ void store_predict_read_history(store_prediction *p, const Mesh__Msg *msg)
     }
     const uint64_t head = r.chat->head_seq, n = page_rows(ask->limit, STORE_HISTORY_ROWS);
     const uint64_t last = mesh_min(ask->before > 0 ? ask->before - 1 : head, head);
-    if (ask->query[0] != '\0') {
-        search(&r, ask->query, last);
+    if (store_search_criteria_is_search(ask)) {
+        search(&r, ask, last);
     } else if (ask->after > 0 || ask->from_start) {
         history_page(&r, ask->thread, mesh_min(ask->after, head) + 1, true, n);
     } else if (ask->around > 0 && ask->before == 0) {

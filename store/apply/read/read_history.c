@@ -28,7 +28,7 @@
 #include "store/apply/read/message_finder.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/search_ahead.h"
-#include "store/apply/read/search_text.h"
+#include "store/apply/read/search_criteria.h"
 
 #define STORE_EXPORT_BLOCKS 256 /* blocks that one page of an export may skip */
 #define STORE_EXPORT_PACKS 4    /* filter packs that it may need, all of which the smallest cache must hold */
@@ -56,7 +56,8 @@ typedef struct view { /* the part of a chat that one user may see */
     bool saw_deletion; /* the user received the entry chat->deleted_seq, which lists the members of the deleted chat */
     bool skips_cold;   /* History.skip_cold */
     bool with_hidden;  /* History.with_hidden */
-    uint64_t thread;   /* seq of the first message of the only thread to show; 0 to show all entries */
+    const Mesh__SearchCriteria *criteria; /* of a search; or NULL */
+    uint64_t thread; /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
@@ -382,11 +383,11 @@ static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *
 
 #define SEARCH_COMPARISONS 200000 /* ends a read early: a long phrase can almost match at every word */
 
-/* Returns true if the message's text or file names match the search. Also counts the size of the folded (normalized)
- * text in v->bytes, because folding can make a text many times longer. */
+/* Returns true if the message meets the criteria, and its text and file names match the search. Also counts the size of
+ * the folded (normalized) text in v->bytes, because folding can make a text many times longer. */
 static bool is_match(view *v, store_search_text *search, const Mesh__Entry *entry)
 {
-    if (!store_search_text_set_entry(search, entry)) {
+    if (!store_search_criteria_admit(v->criteria, entry) || !store_search_text_set_entry(search, entry)) {
         return false;
     }
     v->bytes += search->text.size;
@@ -416,7 +417,7 @@ static mesh_err search_row(view *v, store_search_text *search, uint64_t seq, mes
         page->incomplete = true; /* the match is returned without its quote */
     }
     /* The user sees either the whole text or none of it. */
-    bool same = err == MESH_OK && entry->body.len == row->body.len && row->n_attachments == 0;
+    bool same = err == MESH_OK && row->body.len > 0 && entry->body.len == row->body.len && row->n_attachments == 0;
     if (err == MESH_OK && (same || is_match(v, search, entry))) {
         page->entries[page->n_entries++] = entry;
         v->bytes += mesh_wire_size(entry);
@@ -496,13 +497,14 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
     return err;
 }
 
-/* Errors: MESH_MALFORMED if the query has no words or too many, MESH_CORRUPT. */
+/* Errors: MESH_MALFORMED if the search has no condition or too many words, MESH_CORRUPT. */
 static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *page)
 {
     store_search_text search;
     mesh_err err = MESH_MALFORMED;
-    if (store_search_text_init(&search, history->query)) {
-        filters f = { .skipper = store_search_skipper_open(v->fsm, v->chat, &search) };
+    if (store_search_criteria_parse(history, &search)) {
+        v->criteria = history->criteria;
+        filters f = { .skipper = store_search_skipper_open(v->fsm, v->chat, &search, history->criteria) };
         err = search_entries(v, &search, &f, history, page);
         if (err == MESH_OK && v->fsm->cold_miss.first_seq != 0 && page->next_before != 0) {
             store_search_ahead_plan(&f.skipper, (store_span){ page->oldest_available, page->next_before - 1 });
@@ -582,7 +584,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     page->chat = mesh_arena_strdup(arena, chat->id);
     page->oldest_available = shown_from(&v, 1);
     page->last_seq = shown_upto(&v, UINT64_MAX);
-    bool searches = history->query[0] != '\0';
+    bool searches = store_search_criteria_is_search(history);
     err = searches                 ? fill_matches(&v, history, page)
           : history->messages_only ? fill_messages(v, history, page)
                                    : fill_page(&v, history, page);

@@ -1,13 +1,17 @@
 /* Keeps one scan open, because a search tests adjacent blocks. */
 #include "store/apply/read/search_skipper.h"
 
-store_search_skipper store_search_skipper_open(store_fsm *fsm, const store_chat *chat, const store_search_text *search)
+#include "store/apply/read/search_criteria.h"
+
+store_search_skipper store_search_skipper_open(store_fsm *fsm, const store_chat *chat, const store_search_text *search,
+                                               const Mesh__SearchCriteria *criteria)
 {
     store_key prefix;
     store_key_search_filters(&prefix, chat->slot, chat->id);
     store_search_skipper skipper = {
         .fsm = fsm, .chat = chat, .format = store_search_filter_format(), .scan = store_scan_prefix(fsm->kv, &prefix)
     };
+    skipper.criteria = store_search_criteria_use_index(criteria) ? criteria : NULL;
     store_search_filter_query_init(&skipper.query, search);
     return skipper;
 }
@@ -38,7 +42,7 @@ static const Store__SearchFilterRow *read_local(store_search_skipper *s, uint64_
 
 store_search_verdict store_search_skipper_test(store_search_skipper *s, uint64_t first_seq)
 {
-    if (!store_search_index_covers(s->chat, first_seq) || s->query.n_keys == 0) {
+    if (!store_search_index_covers(s->chat, first_seq) || (s->query.n_keys == 0 && s->criteria == NULL)) {
         return STORE_SEARCH_MAY_MATCH;
     }
     /* Try the pack first. Scanning for a packed row would step over the tombstones of all its neighbors. */
@@ -48,8 +52,11 @@ store_search_verdict store_search_skipper_test(store_search_skipper *s, uint64_t
     }
     const Store__SearchFilterRow *row =
         is_packed ? store_cold_pack_filter(&s->pack, s->fsm, first_seq) : read_local(s, first_seq);
-    const bool is_excluded =
-        row != NULL && row->format == s->format && row->bits.len > 0 &&
-        store_search_filter_excludes(&s->query, first_seq, (mesh_slice){ row->bits.data, row->bits.len });
+    if (row == NULL || row->bits.len == 0) {
+        return STORE_SEARCH_MAY_MATCH;
+    }
+    const mesh_slice bits = { row->bits.data, row->bits.len };
+    const bool is_excluded = store_search_criteria_exclude_block(s->fsm, s->criteria, first_seq, row) ||
+                             (row->format == s->format && store_search_filter_excludes(&s->query, first_seq, bits));
     return is_excluded ? STORE_SEARCH_EXCLUDED : STORE_SEARCH_MAY_MATCH;
 }

@@ -157,21 +157,34 @@ static term read_term(mesh_slice query, size_t *at)
     return trim(query, begin, *at, false);
 }
 
-bool store_search_text_init(store_search_text *search, const char *query)
+/* Appends the words to search->query, and their terms to `terms`. Returns false if there are too many. */
+static bool add_terms(store_search_text *search, const char *words, term terms[STORE_SEARCH_TERMS_MAX], size_t *n_p)
 {
-    *search = (store_search_text){ 0 };
-    mesh_text_fold_put((mesh_slice){ (const uint8_t *)query, strlen(query) }, &search->points, &search->query);
-    for (size_t at = 0; at < search->query.size;) {
+    size_t at = search->query.size;
+    mesh_text_fold_put((mesh_slice){ (const uint8_t *)words, strlen(words) }, &search->points, &search->query);
+    while (at < search->query.size) {
         term next = read_term(mesh_buf_slice(&search->query), &at);
         if (next.size == 0) {
             continue;
         }
-        if (search->n_terms == STORE_SEARCH_TERMS_MAX) {
+        if (*n_p == STORE_SEARCH_TERMS_MAX) {
             return false;
         }
-        search->terms[search->n_terms++] = next;
+        terms[(*n_p)++] = next;
     }
-    return search->n_terms > 0;
+    return true;
+}
+
+bool store_search_text_init(store_search_text *search, const char *query)
+{
+    *search = (store_search_text){ 0 };
+    return add_terms(search, query, search->terms, &search->n_terms) && search->n_terms > 0;
+}
+
+bool store_search_text_exclude(store_search_text *search, const char *words)
+{
+    mesh_buf_puts(&search->query, " "); /* the parser looks at the character before a term */
+    return add_terms(search, words, search->excluded, &search->n_excluded);
 }
 
 bool store_search_text_init_name(store_search_text *search, const char *query)
@@ -205,9 +218,15 @@ void store_search_text_add(store_search_text *search, mesh_slice part)
     mesh_buf_puts(&search->text, PART_END);
 }
 
+bool store_search_text_is_searchable(const Mesh__Entry *entry)
+{
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->deleted && !entry->hidden && !entry->withheld &&
+           !mesh_content_is_ciphertext(entry);
+}
+
 bool store_search_text_set_entry(store_search_text *search, const Mesh__Entry *entry)
 {
-    if (entry->kind != MESH__ENTRY_KIND__ENTRY_TEXT || entry->deleted || mesh_content_is_ciphertext(entry)) {
+    if (!store_search_text_is_searchable(entry)) {
         return false;
     }
     store_search_text_clear(search);
@@ -284,6 +303,11 @@ bool store_search_text_matches(store_search_text *search)
 {
     for (size_t i = 0; i < search->n_terms; i++) {
         if (!has_term(search, &search->terms[i])) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < search->n_excluded; i++) {
+        if (has_term(search, &search->excluded[i])) {
             return false;
         }
     }

@@ -19,8 +19,8 @@ typedef struct store_search_text {
     struct store_search_term {
         size_t at, size; /* location in `query` */
         bool phrase;
-    } terms[STORE_SEARCH_TERMS_MAX];
-    size_t n_terms;
+    } terms[STORE_SEARCH_TERMS_MAX], excluded[STORE_SEARCH_TERMS_MAX];
+    size_t n_terms, n_excluded;
     size_t comparisons; /* the effort of matching, in all texts */
 } store_search_text;
 
@@ -29,11 +29,14 @@ bool store_search_text_init(store_search_text *search, const char *query);
 /* Like init, but a query that init rejects becomes one literal term, because a name may consist of punctuation. Returns
  * false if the query can match no name. */
 bool store_search_text_init_name(store_search_text *search, const char *query);
+/* Sets the terms that a matching text must not have. Returns false if there are more than STORE_SEARCH_TERMS_MAX. */
+bool store_search_text_exclude(store_search_text *search, const char *words);
 void store_search_text_fini(store_search_text *search);
 
 void store_search_text_clear(store_search_text *search);                /* starts a new text */
 void store_search_text_add(store_search_text *search, mesh_slice part); /* no term spans two parts */
-/* Starts a new text with the message's body and file names. Returns false if no search can find the entry. */
+bool store_search_text_is_searchable(const Mesh__Entry *entry);         /* false if no search can find the entry */
+/* Starts a new text with the message's body and file names. Returns false if the entry is not searchable. */
 bool store_search_text_set_entry(store_search_text *search, const Mesh__Entry *entry);
 bool store_search_text_matches(store_search_text *search);
 

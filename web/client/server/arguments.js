@@ -3,6 +3,7 @@
 import process from 'node:process';
 import { invalid } from '../arguments.js';
 import { cleaned, isMetadata, toCamel } from '../codec.js';
+import { SEARCH_FILTERS } from '../search_filters.js';
 
 /** @typedef {Record<string, any>} Fields */
 
@@ -92,6 +93,8 @@ export function requestOf(type, fields) {
   // Release 1.0.0 would ignore these, and report a success.
   const isTimed = type === 'chat.create' && request.disappearS;
   if (request.silent || request.metadataPatch || request.ifMetadata || isTimed) request.strict ??= true;
+  // Release 1.2.0 would return unfiltered results.
+  if (type === 'search' && SEARCH_FILTERS.some((name) => request[name])) request.strict ??= true;
   return request;
 }
 

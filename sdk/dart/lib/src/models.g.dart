@@ -2804,13 +2804,33 @@ final class HistoryRequest extends Request<MessagePage> {
 /// messages, so a page may be short or empty although more results follow. The search is complete when a page has
 /// no `next`.
 final class SearchRequest extends Request<SearchResults> {
-  SearchRequest({String? query, String? chat, String? after, int? limit})
-    : super(writeFields({'query': query, 'chat': chat, 'after': after, 'limit': limit}));
+  SearchRequest({
+      String? query,
+      String? chat,
+      String? after,
+      int? limit,
+      String? sender,
+      int? sinceMs,
+      int? untilMs,
+      bool? hasFile,
+      String? exclude,
+  })
+    : super(writeFields({
+      'query': query,
+      'chat': chat,
+      'after': after,
+      'limit': limit,
+      'sender': sender,
+      'since_ms': sinceMs,
+      'until_ms': untilMs,
+      'has_file': hasFile,
+      'exclude': exclude,
+  }));
   const SearchRequest.fromJson(super.json);
   @override String get type => 'search';
   @override SearchResults readResponse(Json frame) => SearchResults.fromJson(frame);
   /// 1 to 16 words, URLs or quoted phrases in at most 256 bytes. Each must match at the start of a word in the
-  /// message. Case and accents are ignored.
+  /// message. Case and accents are ignored. It may be empty if a filter is set.
   String get query => json['query'] as String? ?? '';
   /// the chat to search; without it, all of the user's chats are searched
   String get chat => json['chat'] as String? ?? '';
@@ -2818,6 +2838,16 @@ final class SearchRequest extends Request<SearchResults> {
   String get after => json['after'] as String? ?? '';
   /// 1..50, default 20
   int get limit => json['limit'] as int? ?? 0;
+  /// Filter: only the messages of this user. Set a filter only if `welcome` lists the feature "search_filters".
+  String get sender => json['sender'] as String? ?? '';
+  /// filter: only messages whose ts_ms is at least this
+  int get sinceMs => json['since_ms'] as int? ?? 0;
+  /// filter: only messages whose ts_ms is less than this
+  int get untilMs => json['until_ms'] as int? ?? 0;
+  /// filter: only messages with an attachment
+  bool get hasFile => json['has_file'] as bool? ?? false;
+  /// filter: words, URLs or quoted phrases as in `query`; omits the messages that have any of them
+  String get exclude => json['exclude'] as String? ?? '';
 }
 
 /// Lists the user's chats, the most recently active first.

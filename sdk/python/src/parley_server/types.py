@@ -2155,13 +2155,23 @@ class ReportList(TypedDict, total=False):
 class SearchArguments(TypedDict, total=False):
     """The fields of `search`."""
     query: Required[str]
-    """1 to 16 words, URLs or quoted phrases in at most 256 bytes. Each must match at the start of a word in the message. Case and accents are ignored."""
+    """1 to 16 words, URLs or quoted phrases in at most 256 bytes. Each must match at the start of a word in the message. Case and accents are ignored. It may be empty if a filter is set."""
     chat: str | None
     """The chat to search; without it, all of the user's chats are searched."""
     after: str | None
     """`next` of the previous page."""
     limit: int | None
     """1..50, default 20."""
+    sender: str | None
+    """Filter: only the messages of this user. Set a filter only if `welcome` lists the feature \"search_filters\"."""
+    since_ms: int | None
+    """Filter: only messages whose ts_ms is at least this."""
+    until_ms: int | None
+    """Filter: only messages whose ts_ms is less than this."""
+    has_file: bool | None
+    """Filter: only messages with an attachment."""
+    exclude: str | None
+    """Filter: words, URLs or quoted phrases as in `query`; omits the messages that have any of them."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

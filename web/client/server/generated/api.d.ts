@@ -359,7 +359,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Search the messages of one chat or of all chats, paginated: pass `next` of a page as `after`. */
   'search': {
-    request: { query: string; chat?: string; after?: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    request: { query: string; chat?: string; after?: string; limit?: number; sender?: string; sinceMs?: number; untilMs?: number; hasFile?: boolean; exclude?: string; as?: string; asName?: string; strict?: boolean };
     response: SearchResultsData<M> & IgnoredData & { id?: number; type: "search" };
   };
   /** Send a message to a `chat`, or `to` a user. The first message to a user creates the direct chat. */

@@ -3237,15 +3237,30 @@ public struct SearchRequest: ParleyRequest {
   public var type: String { "search" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(query: String? = nil, chat: String? = nil, after: String? = nil, limit: Int? = nil) {
+  public init(
+    query: String? = nil,
+    chat: String? = nil,
+    after: String? = nil,
+    limit: Int? = nil,
+    sender: String? = nil,
+    sinceMs: Int? = nil,
+    untilMs: Int? = nil,
+    hasFile: Bool? = nil,
+    exclude: String? = nil
+  ) {
     json = JSONObject()
     json.set("query", query)
     json.set("chat", chat)
     json.set("after", after)
     json.set("limit", limit)
+    json.set("sender", sender)
+    json.set("since_ms", sinceMs)
+    json.set("until_ms", untilMs)
+    json.set("has_file", hasFile)
+    json.set("exclude", exclude)
   }
   /// 1 to 16 words, URLs or quoted phrases in at most 256 bytes. Each must match at the start of a word in the
-  /// message. Case and accents are ignored.
+  /// message. Case and accents are ignored. It may be empty if a filter is set.
   public var query: String { json.get("query", or: "") }
   /// the chat to search; without it, all of the user's chats are searched
   public var chat: String { json.get("chat", or: "") }
@@ -3253,6 +3268,16 @@ public struct SearchRequest: ParleyRequest {
   public var after: String { json.get("after", or: "") }
   /// 1..50, default 20
   public var limit: Int { json.get("limit", or: 0) }
+  /// Filter: only the messages of this user. Set a filter only if `welcome` lists the feature "search_filters".
+  public var sender: String { json.get("sender", or: "") }
+  /// filter: only messages whose ts_ms is at least this
+  public var sinceMs: Int { json.get("since_ms", or: 0) }
+  /// filter: only messages whose ts_ms is less than this
+  public var untilMs: Int { json.get("until_ms", or: 0) }
+  /// filter: only messages with an attachment
+  public var hasFile: Bool { json.get("has_file", or: false) }
+  /// filter: words, URLs or quoted phrases as in `query`; omits the messages that have any of them
+  public var exclude: String { json.get("exclude", or: "") }
 }
 
 /// Lists the user's chats, the most recently active first.
