@@ -125,6 +125,11 @@ void edge_http_api_read(edge_http_conn *c)
     }
 }
 
+void edge_http_api_time_out(edge_http_conn *c)
+{
+    refuse_call(c, FAULT_UNAVAILABLE, "The request body did not arrive within 30 s. Retry the same request.");
+}
+
 static void open_call(edge_http_conn *c, const edge_http_head *head)
 {
     c->call = mesh_alloc(sizeof *c->call);

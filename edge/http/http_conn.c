@@ -487,8 +487,13 @@ mesh_ms edge_http_conns_tick(edge_http_conns *set, mesh_ms now)
     }
     for (edge_http_conn *c = set->first, *after; c; c = after) {
         after = c->next;
-        if (now >= c->deadline) {
-            mesh_stats_add(set->stats, EDGE_HTTP_STAT_TIMEOUTS, 1);
+        if (now < c->deadline) {
+            continue;
+        }
+        mesh_stats_add(set->stats, EDGE_HTTP_STAT_TIMEOUTS, 1);
+        if (c->state == EDGE_HTTP_BODY) {
+            edge_http_api_time_out(c);
+        } else {
             edge_http_conn_close(c);
         }
     }

@@ -12,6 +12,9 @@
  * - LINGER: waiting up to EDGE_HTTP_CONN_LINGER_MS for the peer to close. Closing earlier could reset the connection
  *   and lose the response.
  *
+ * Once a request's head is complete, the edge responds before it closes the connection, also after a timeout. nginx
+ * takes a close without a response for a failure of the edge, and then sends it no requests of any user for a while.
+ *
  * Behind a trusted proxy, per-address limits apply to the client address that the proxy reports. An address from the
  * PROXY protocol applies to the whole connection. An address from X-Forwarded-For applies from the request that carries
  * the header onwards.

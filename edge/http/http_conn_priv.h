@@ -83,7 +83,8 @@ void edge_http_conn_write(edge_http_conn *c); /* writes the rest of c->reply; ma
 /* ---- http_api.c ---- */
 /* Starts an API request. `head` points into head_bytes, and `rest` holds the bytes received after the head. */
 void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest);
-void edge_http_api_read(edge_http_conn *c); /* reads more of the body */
+void edge_http_api_read(edge_http_conn *c);     /* reads more of the body */
+void edge_http_api_time_out(edge_http_conn *c); /* rejects a request whose body is incomplete; may free c */
 /* Sends the error status that edge_http_head_route returned. */
 void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status);
 void edge_http_api_end(edge_http_conn *c); /* frees c->call, if set */

@@ -155,6 +155,7 @@ static void await_socket(transfer *t)
 static void refuse(transfer *t, uint32_t fault, unsigned status, const char *detail)
 {
     mesh_stats_add(t->set->stats, STAT_REFUSED, 1);
+    t->reserves_space = false;
     mesh_buf_clear(&t->m.reply);
     edge_http_media_response_put_error(fault, status, detail, &t->head, t->m.file.size, &t->m.reply);
     t->m.span = (edge_media_span){ 0 };
@@ -166,10 +167,15 @@ static void refuse_offset(transfer *t)
     refuse(t, FAULT_CONFLICT, 409, "Upload-Offset is not the number of stored bytes; get it with HEAD");
 }
 
+static void refuse_as_locked(transfer *t)
+{
+    refuse(t, FAULT_BUSY, 423, "another request is writing to this upload");
+}
+
 static void refuse_by_disk(transfer *t)
 {
     if (t->m.is_resumable && t->m.err == MESH_AGAIN) {
-        refuse(t, FAULT_BUSY, 423, "another request is writing to this upload");
+        refuse_as_locked(t);
         return;
     }
     if (t->m.is_resumable && t->m.err == MESH_NOT_FOUND) {
@@ -207,14 +213,14 @@ static void respond_offset(transfer *t, uint64_t offset)
     move(t, EDGE_MEDIA_RESPOND);
 }
 
-/* Closes the requests that wait for more of the same resumable upload. Their client has given up on them. */
-static void close_earlier(const transfer *t)
+/* Rejects the requests that wait for more of the same resumable upload. Their client has given up on them. */
+static void refuse_earlier(const transfer *t)
 {
     for (transfer *other = TAILQ_FIRST(&t->set->all); other != NULL; other = TAILQ_NEXT(other, all)) {
         if (other->is_waiting && other->m.is_resumable && other->m.stage == EDGE_MEDIA_RECEIVE &&
             strcmp(other->m.link.id, t->m.link.id) == 0) {
             uv_poll_stop(&other->poll);
-            move(other, EDGE_MEDIA_CLOSE);
+            refuse_as_locked(other);
         }
     }
 }
@@ -226,7 +232,7 @@ static void resume_upload(transfer *t)
     } else if (t->head.method == EDGE_HEAD || t->m.offset == t->m.link.size) {
         respond_offset(t, t->m.offset);
     } else {
-        close_earlier(t);
+        refuse_earlier(t);
         move(t, EDGE_MEDIA_OPEN);
     }
 }
@@ -419,8 +425,11 @@ static void end_check(transfer *t, bool banned)
 {
     t->check = 0;
     t->set->checking--;
-    t->reserves_space = t->reserves_space && !banned;
-    banned ? refuse(t, FAULT_BANNED, 0, NULL) : begin_transfer(t);
+    if (banned) {
+        refuse(t, FAULT_BANNED, 0, NULL);
+    } else {
+        begin_transfer(t);
+    }
 }
 
 bool edge_media_conns_on_response(edge_media_conns *set, const Mesh__Msg *msg)
@@ -529,6 +538,17 @@ size_t edge_media_conns_count(const edge_media_conns *set)
     return set != NULL ? set->count : 0;
 }
 
+/* The status is 503 and not 408, because tus clients retry a lost connection and a 5xx status, but not a 408. */
+static void time_out(transfer *t)
+{
+    uv_poll_stop(&t->poll);
+    if (t->m.stage == EDGE_MEDIA_RECEIVE) {
+        refuse(t, FAULT_UNAVAILABLE, 0, "the upload has timed out, because no data arrived for 30 s; retry it");
+    } else {
+        move(t, EDGE_MEDIA_CLOSE);
+    }
+}
+
 mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
 {
     if (set == NULL || set->count == 0) {
@@ -544,8 +564,7 @@ mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
         } else if (t->is_held && now >= t->deadline) {
             release(t);
         } else if (t->is_waiting && now >= t->deadline) {
-            uv_poll_stop(&t->poll);
-            move(t, EDGE_MEDIA_CLOSE);
+            time_out(t);
         }
     }
     set->scan_at = now + EDGE_MEDIA_SCAN_MS;

@@ -5,10 +5,12 @@
  * the libuv pool, in steps of up to EDGE_MEDIA_PIECE bytes (edge/http/http_media_io.h). A large file or a slow disk
  * therefore delays other files but never messages. Files are streamed, not buffered in memory.
  *
- * A connection that is idle for EDGE_MEDIA_IDLE_MS is closed. A client retries a failed upload with the same signed
- * URL, so one URL can have several uploads at once. Their number is limited, because each one reserves disk space for
- * the whole file. A resumable upload (edge/http/http_tus.h) reserves none, and its next request closes the earlier
- * ones. All functions run on the event loop thread. */
+ * A transfer that is idle for EDGE_MEDIA_IDLE_MS ends. As in edge/http/http_conn.h, a request gets a response before
+ * the edge closes its connection.
+ *
+ * A client retries a failed upload with the same signed URL, so one URL can have several uploads at once. Their number
+ * is limited, because each one reserves disk space for the whole file. A resumable upload (edge/http/http_tus.h)
+ * reserves none, and its next request ends the earlier ones. All functions run on the event loop thread. */
 #ifndef EDGE_HTTP_MEDIA_H
 #define EDGE_HTTP_MEDIA_H
 

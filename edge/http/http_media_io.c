@@ -162,6 +162,7 @@ static edge_media_end finish_piece(edge_http_media_io *m)
 
 static edge_media_end respond_piece(edge_http_media_io *m)
 {
+    edge_media_dir_drop(m->dir, &m->part); /* a client that retries a rejected upload at once needs its space */
     while (m->sent < m->reply.size) {
         ssize_t n = send(m->fd, m->reply.data + m->sent, m->reply.size - m->sent, MSG_NOSIGNAL);
         if (n < 0) {

@@ -218,7 +218,7 @@ test('a half-open request neither blocks the next one nor changes the finished f
     assert.equal(await offsetOf(link, at), 1000);
     const response = await patch(link, 1000, bytes.subarray(1000), { at });
     assert.deepEqual([response.status, response.headers.get('upload-offset')], [204, '3000']);
-    if (at === server) assert.equal(await stale.response, ''); // the same edge closes it
+    if (at === server) assert.match(await stale.response, /^HTTP\/1.1 423 /); // the same edge ends it
     stale.socket.end(Buffer.alloc(2000));
     await stale.response;
     await assertFile('cyd', link, bytes);

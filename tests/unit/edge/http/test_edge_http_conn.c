@@ -400,7 +400,7 @@ TEST_WITH(address_over_its_limit_gets_429_with_retry_after, setup, teardown)
     turn(f);
 }
 
-TEST_WITH(incomplete_body_times_out, setup, teardown)
+TEST_WITH(incomplete_body_times_out_with_a_response, setup, teardown)
 {
     fixture *f = *state;
     static const char half[] = POST "Content-Length: 3\r\n\r\no";
@@ -409,6 +409,8 @@ TEST_WITH(incomplete_body_times_out, setup, teardown)
     tick_after(f, EDGE_HTTP_CONN_BODY_MS - 1000);
     assert_int_equal(f->open, 1);
     tick_after(f, EDGE_HTTP_CONN_BODY_MS + EDGE_HTTP_CONN_SCAN_MS);
+    expect_answer(fd, "503 Service Unavailable\r\n");
+    tick_after(f, EDGE_HTTP_CONN_BODY_MS + 2 * EDGE_HTTP_CONN_SCAN_MS + EDGE_HTTP_CONN_LINGER_MS);
     assert_int_equal(f->open, 0);
     assert_int_equal(f->n_asked + f->n_gone, 0);
     close(fd);

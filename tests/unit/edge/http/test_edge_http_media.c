@@ -156,6 +156,26 @@ static size_t files(const fixture *f)
     return (size_t)atoi(n);
 }
 
+static void expect_status(fixture *f, int fd, const char *status)
+{
+    char start[16] = "";
+    while (recv(fd, start, strlen(status), 0) < 0) {
+        uv_run(&f->uv, UV_RUN_ONCE);
+    }
+    assert_string_equal(start, status);
+}
+
+static void finish_disk_work(fixture *f)
+{
+    for (int idle = 0; idle < 3; idle++) {
+        uv_run(&f->uv, UV_RUN_NOWAIT);
+        while (f->uv.active_reqs.count > 0) {
+            uv_run(&f->uv, UV_RUN_ONCE);
+            idle = 0;
+        }
+    }
+}
+
 static int begin_half(fixture *f)
 {
     mesh_buf up = { 0 };
@@ -167,9 +187,7 @@ static int begin_half(fixture *f)
     }
     assert_string_equal(go_on, "HTTP/1.1 100 Continue\r\n\r\n");
     assert_int_equal(send(fd, "half", 4, 0), 4);
-    for (int idle = 0; idle<3; idle = f->uv.active_reqs.count> 0 ? 0 : idle + 1) { /* until the disk work is done */
-        uv_run(&f->uv, f->uv.active_reqs.count > 0 ? UV_RUN_ONCE : UV_RUN_NOWAIT);
-    }
+    finish_disk_work(f);
     assert_int_equal(files(f), 1);
     mesh_buf_fini(&up);
     return fd;
@@ -189,9 +207,7 @@ TEST(incomplete_upload_is_deleted)
     edge_media_conns_tick(f->conns, now + EDGE_MEDIA_IDLE_MS - 1000);
     assert_int_equal(edge_media_conns_count(f->conns), 1);
     edge_media_conns_tick(f->conns, now + EDGE_MEDIA_IDLE_MS + 1000);
-    while (f->open > 0) {
-        uv_run(&f->uv, UV_RUN_ONCE);
-    }
+    expect_status(f, fd, "HTTP/1.1 503");
     assert_int_equal(files(f), 0);
     close(fd);
     fd = begin_half(f); /* the edge stops */
@@ -213,11 +229,7 @@ TEST(concurrent_uploads_per_url_are_limited)
         fds[i] = request(f, "PUT", &up, "Content-Length: 4\r\n", "");
     }
     int fd = request(f, "PUT", &up, "Content-Length: 4\r\n", "full");
-    char start[16] = "";
-    while (recv(fd, start, 12, 0) < 0) {
-        uv_run(&f->uv, UV_RUN_ONCE);
-    }
-    assert_string_equal(start, "HTTP/1.1 503");
+    expect_status(f, fd, "HTTP/1.1 503");
     close(fd);
     for (size_t i = 1; i < EDGE_MEDIA_UPLOADS_PER_URL; i++) {
         close(fds[i]); /* frees capacity for further uploads */
