@@ -16,6 +16,9 @@
 #define EDGE_HTTP_HEAD_MAX 32768 /* maximum bytes in a request head; fits a token and a browser's cookies */
 #define EDGE_HTTP_HEAD_LINES 100 /* maximum number of header lines */
 #define EDGE_HTTP_HEAD_FORWARDED 4
+#define EDGE_HTTP_HEAD_ORIGIN_MAX 512 /* maximum bytes in the Origin header, which responses repeat */
+/* Maximum bytes in a response head. By default, nginx takes a longer one for a failure of the edge. */
+#define EDGE_HTTP_HEAD_RESPONSE_MAX 4096
 #define EDGE_HTTP_HEAD_TOKEN_MAX EDGE_CALL_TOKEN_MAX
 
 typedef enum edge_method {
@@ -81,7 +84,7 @@ MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, 
  * - 102: file upload or download (edge/http/http_media.h).
  * - 200: static file lookup.
  * - 204: allowed CORS preflight.
- * - 400: malformed, or a token in the query string, where it would leak into logs.
+ * - 400: malformed, an Origin that is too long, or a token in the query string, where it would leak into logs.
  * - 403: the Origin is not allowed.
  * - 404, 405, 426, 501: as defined by HTTP.
  *

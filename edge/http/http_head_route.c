@@ -147,6 +147,9 @@ unsigned edge_http_head_route(edge_http_head *head, const char *origins)
         return refuse(head, 400,
                       "a token in the URL leaks into logs: send it in hello, or as the subprotocol entry token.<jwt>");
     }
+    if (head->origin.size > EDGE_HTTP_HEAD_ORIGIN_MAX) {
+        return refuse(head, 400, "the Origin header exceeds 512 bytes");
+    }
     head->origin_allowed = origin_allowed(head, origins);
     if (head->upgrade) {
         return ws_path ? route_upgrade(head) : refuse(head, 404, "the WebSocket endpoint is /v1/ws");

@@ -83,9 +83,28 @@ edge_media_part_of edge_http_media_response_span(const edge_http_head *head, con
 
 /* ---- responses ---- */
 
+/* Ends a response head that began at `start`. If the file's name makes the head too long, the first half of the name is
+ * left out, which keeps its extension. */
+static void end_with_name(const edge_media_signed_url *link, size_t start, mesh_buf *out)
+{
+    mesh_buf_puts(out, "Content-Disposition: ");
+    const size_t before = out->size;
+    edge_media_put_disposition(link->type, link->name, out);
+    if (out->size - start + strlen("\r\n\r\n") > EDGE_HTTP_HEAD_RESPONSE_MAX) {
+        const char *half = link->name + strlen(link->name) / 2;
+        while ((*half & 0xc0) == 0x80) {
+            half++;
+        }
+        out->size = before;
+        edge_media_put_disposition(link->type, half, out);
+    }
+    mesh_buf_puts(out, "\r\n\r\n");
+}
+
 void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_media_part_of part, edge_media_span span,
                                        uint64_t size, mesh_slice origin, mesh_buf *out)
 {
+    const size_t start = out->size;
     char etag[EDGE_MEDIA_ID + 3];
     put_etag(link->id, etag);
     mesh_buf_puts(out, part == EDGE_MEDIA_SOME     ? "HTTP/1.1 206 Partial Content\r\n"
@@ -97,11 +116,10 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
                         size);
     }
     char served[MESH_CONTENT_TYPE_MAX + 1];
-    mesh_buf_printf(out, "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\nContent-Disposition: ",
+    mesh_buf_printf(out, "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\n",
                     part == EDGE_MEDIA_SOME ? span.to - span.from : size, edge_media_served_type(link->type, served));
-    edge_media_put_disposition(link->type, link->name, out);
     mesh_buf_printf(out,
-                    "\r\nETag: %s\r\nAccept-Ranges: bytes\r\nCache-Control: private, max-age=%d, immutable\r\n"
+                    "ETag: %s\r\nAccept-Ranges: bytes\r\nCache-Control: private, max-age=%d, immutable\r\n"
                     "Content-Security-Policy: default-src 'none'; img-src 'self'; media-src 'self'; style-src "
                     "'unsafe-inline'; sandbox\r\nX-Content-Type-Options: nosniff\r\n"
                     "Referrer-Policy: no-referrer\r\nConnection: close\r\n",
@@ -110,7 +128,8 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
         mesh_buf_printf(out, "Access-Control-Allow-Origin: %.*s\r\n" EXPOSED, (int)origin.size,
                         (const char *)origin.data);
     }
-    mesh_buf_puts(out, "Vary: Origin\r\n\r\n");
+    mesh_buf_puts(out, "Vary: Origin\r\n");
+    end_with_name(link, start, out);
 }
 
 /* Appends a JSON response with further header lines. */

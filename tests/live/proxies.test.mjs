@@ -1,6 +1,6 @@
 // Runs the proxy configurations of docs/operations/tls-and-proxies.md with local addresses and ports. Checks that a
-// client can chat through each proxy, that the proxy skips an edge that is down, and that a shard that is down affects
-// only its own users.
+// client can chat through each proxy, that the proxy skips an edge that is down, and that a shard that is down or a
+// request that fails affects only its own users.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -296,4 +296,72 @@ test('behind each proxy, a shard that is down affects only its own users', async
     }),
   );
   for (const { reason } of results) assert.ifError(reason);
+});
+
+// Sends requests that the edge must end by itself, or whose response could be too long for a proxy. Returns the status
+// of each. The stalled ones take 30 s.
+async function statusesOfAwkwardRequests(proxy, to) {
+  const host = `chat.example:${to}`;
+  const ask = async (type, fields) => (await server.call(server.token(proxy), type, fields)).frame;
+  const file = { content_type: `image/${'x'.repeat(240)}`, size: 2 };
+  const upload = () => ask('upload', { to: 'ann', ...file });
+  const statusOf = async (line, headers, body = '') => {
+    const head = [`${line} HTTP/1.1`, `Host: ${host}`, 'Connection: close', ...headers].join('\r\n');
+    return Number((await talk(to, `${head}\r\n\r\n${body}`, '\r\n\r\n')).slice(9, 12));
+  };
+  const stall = (line, ...headers) => statusOf(line, [...headers, 'Content-Length: 2'], '{');
+  const tus = ['Tus-Resumable: 1.0.0', 'Content-Type: application/offset+octet-stream'];
+  await until(`${proxy} responds`, async () => (await statusOf('GET /healthz', [])) === 200);
+
+  const [put, patch, resumed, shared] = [await upload(), await upload(), await upload(), await upload()];
+  await fetch(server.url + shared.url, { method: 'PUT', body: 'ab' });
+  const attachments = [{ ...file, ref: shared.ref, name: '😀'.repeat(255) }];
+  const { chat, seq } = await ask('send', { to: 'ann', client_msg_id: 'long-name', attachments });
+  const download = await ask('download', { chat, seq, ref: shared.ref });
+  const statuses = {
+    stalledPut: stall(`PUT ${put.url}`),
+    stalledPatch: stall(`PATCH ${patch.url}`, ...tus, 'Upload-Offset: 0'),
+    replacedPatch: stall(`PATCH ${resumed.url}`, ...tus, 'Upload-Offset: 0'),
+    stalledBody: proxy === 'nginx' ? 'buffered' : stall('POST /v1/send'),
+    longName: statusOf(`GET ${download.url}`, [`Origin: https://${host}`]),
+    longOrigin: statusOf('OPTIONS /v1/send', [`Origin: https://${host}/${'x'.repeat(5000)}`]),
+  };
+  await until('the first byte is stored', async () => {
+    const { headers } = await fetch(server.url + resumed.url, {
+      method: 'HEAD',
+      headers: { 'Tus-Resumable': '1.0.0' },
+    });
+    return headers.get('upload-offset') === '1';
+  });
+  statuses.nextPatch = statusOf(`PATCH ${resumed.url}`, [...tus, 'Upload-Offset: 1', 'Content-Length: 1'], '}');
+  for (const name in statuses) statuses[name] = await statuses[name];
+  return statuses;
+}
+
+// With status 502, the proxy would report that the edge has failed, and nginx would exclude it for all users.
+test('behind each proxy, interrupted and oversized requests get a response from the edge', async () => {
+  const results = await Promise.allSettled(
+    ['nginx', 'haproxy', 'caddy'].map(async (proxy) => {
+      const to = await freePort(0);
+      await proxies[proxy](to, [server.port, server.port], async () => {
+        assert.deepEqual(
+          { proxy, ...(await statusesOfAwkwardRequests(proxy, to)) },
+          {
+            proxy,
+            stalledPut: 503,
+            stalledPatch: 503,
+            replacedPatch: 423,
+            stalledBody: proxy === 'nginx' ? 'buffered' : 503,
+            longName: 200,
+            longOrigin: 400,
+            nextPatch: 204,
+          },
+        );
+      });
+    }),
+  );
+  assert.deepEqual(
+    results.flatMap(({ reason }) => reason?.message ?? []),
+    [],
+  );
 });

@@ -260,3 +260,25 @@ TEST(offset_includes_the_bytes_that_a_dropped_connection_has_delivered)
     expect(&answer, "HTTP/1.1 200 OK\r\n");
     mesh_buf_fini(&up);
 }
+
+TEST(longest_name_type_and_origin_fit_into_the_head_of_a_download)
+{
+    edge_media_signed_url link = { .id = ID };
+    char origin[EDGE_HTTP_HEAD_ORIGIN_MAX];
+    memset(origin, 'o', sizeof origin);
+    memset(link.type, 't', sizeof link.type - 1);
+    memcpy(link.type, "image/", 6);
+    const size_t stem = sizeof link.name - sizeof ".png";
+    for (size_t i = 0; i < stem; i += 2) {
+        memcpy(link.name + i, "\xc3\xa9", 2);
+    }
+    memcpy(link.name + stem, ".png", sizeof ".png");
+    mesh_buf head = { 0 };
+    edge_http_media_response_put_file(&link, EDGE_MEDIA_SOME, (edge_media_span){ 1, UINT32_MAX }, UINT32_MAX,
+                                      (mesh_slice){ (const uint8_t *)origin, sizeof origin }, &head);
+    assert_in_range(head.size, 1, EDGE_HTTP_HEAD_RESPONSE_MAX);
+    mesh_buf_put(&head, "", 1);
+    assert_non_null(strstr((const char *)head.data, "filename*=UTF-8''%C3%A9"));
+    assert_non_null(strstr((const char *)head.data, "%C3%A9.png\r\n"));
+    mesh_buf_fini(&head);
+}
