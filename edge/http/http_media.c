@@ -12,9 +12,11 @@
 #include <unistd.h>
 
 #include "edge/http/http_tus.h"
+#include "edge/media/media_reservations.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
+#include "mesh/num.h"
 #include "mesh/stats.h"
 
 enum { STAT_TRANSFERS, STAT_UPLOADS, STAT_DOWNLOADS, STAT_REFUSED, STATS };
@@ -40,7 +42,7 @@ typedef struct transfer {
     /* A transfer is queued for a worker thread (is_queued), is running in a worker thread (is_working), or is
      * waiting for its socket (is_waiting). */
     bool is_queued, is_working, is_waiting;
-    bool reserves_space; /* an upload that has reserved disk space, or is about to */
+    bool reserves_space; /* a PUT that has reserved disk space, or is about to */
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
@@ -62,6 +64,7 @@ struct edge_media_conns {
     bool stopping;
     mesh_ms scan_at;
     mesh_stats *stats;
+    edge_media_reservations *reservations;
 };
 
 /* ---- worker threads ---- */
@@ -240,7 +243,10 @@ static void resume_upload(transfer *t)
 static void end_upload(transfer *t)
 {
     t->reserves_space = false;
-    mesh_stats_add(t->set->stats, STAT_UPLOADS, t->m.span.from == t->m.link.size);
+    if (t->m.span.from == t->m.link.size) {
+        mesh_stats_add(t->set->stats, STAT_UPLOADS, 1);
+        edge_media_reservations_forget(t->set->reservations, t->m.link.id);
+    }
     if (t->m.is_resumable) {
         respond_offset(t, t->m.span.from);
         return;
@@ -344,6 +350,9 @@ static void on_worked(uv_work_t *job, int status)
     edge_media_conns *set = t->set;
     t->is_working = false;
     set->jobs--;
+    if (t->m.is_resumable && t->m.part.fd >= 0) {
+        edge_media_reservations_renew(set->reservations, t->m.link.id, t->m.span.from, mesh_clock_now().mono);
+    }
     if (set->stopping) {
         close_now(t);
         end(t);
@@ -506,6 +515,7 @@ edge_media_conns *edge_media_conns_new(const edge_media_conns_conf *conf)
     edge_media_conns *set = mesh_alloc(sizeof *set);
     set->conf = *conf;
     set->stats = mesh_stats_new(STAT_INFOS, STATS);
+    set->reservations = edge_media_reservations_new(conf->uv, edge_media_get_dir(conf->media));
     TAILQ_INIT(&set->all);
     TAILQ_INIT(&set->ready);
     return set;
@@ -528,6 +538,7 @@ void edge_media_conns_destroy(edge_media_conns **conns_p)
     while (set->jobs > 0) {
         uv_run(set->conf.uv, UV_RUN_ONCE);
     }
+    edge_media_reservations_destroy(&set->reservations);
     mesh_stats_destroy(&set->stats);
     free(set);
     *conns_p = NULL;
@@ -549,9 +560,9 @@ static void time_out(transfer *t)
     }
 }
 
-mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
+static mesh_ms check_deadlines(edge_media_conns *set, mesh_ms now)
 {
-    if (set == NULL || set->count == 0) {
+    if (set->count == 0) {
         return MESH_NEVER;
     }
     if (now < set->scan_at) {
@@ -569,6 +580,14 @@ mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
     }
     set->scan_at = now + EDGE_MEDIA_SCAN_MS;
     return set->scan_at;
+}
+
+mesh_ms edge_media_conns_tick(edge_media_conns *set, mesh_ms now)
+{
+    if (set == NULL) {
+        return MESH_NEVER;
+    }
+    return mesh_earlier(check_deadlines(set, now), edge_media_reservations_tick(set->reservations, now));
 }
 
 void edge_media_conns_print_stats(edge_media_conns *set, const char *node, mesh_buf *out)

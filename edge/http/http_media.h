@@ -10,7 +10,9 @@
  *
  * A client retries a failed upload with the same signed URL, so one URL can have several uploads at once. Their number
  * is limited, because each one reserves disk space for the whole file. A resumable upload (edge/http/http_tus.h)
- * reserves none, and its next request ends the earlier ones. All functions run on the event loop thread. */
+ * reserves it once for all of its requests, and its next request ends the earlier ones.
+ *
+ * All functions run on the event loop thread. */
 #ifndef EDGE_HTTP_MEDIA_H
 #define EDGE_HTTP_MEDIA_H
 

@@ -56,7 +56,7 @@ static edge_media_end locate_piece(edge_http_media_io *m)
 static edge_media_end open_piece(edge_http_media_io *m)
 {
     if (m->is_resumable) {
-        return fail(m, edge_media_resume_open(m->dir, m->link.id, m->link.size - m->offset, &m->part));
+        return fail(m, edge_media_resume_open(m->dir, m->link.id, m->link.size, &m->part));
     }
     if (m->link.upload) {
         return fail(m, edge_media_dir_begin(m->dir, m->link.id, m->link.size, &m->part));

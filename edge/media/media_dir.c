@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -149,6 +150,18 @@ bool edge_media_dir_has_space(const edge_media_dir *dir, uint64_t size)
     return fstatvfs(dir->fd, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= dir->free_min + size;
 }
 
+bool edge_media_dir_reserve(const edge_media_dir *dir, int fd, uint64_t size, uint64_t missing)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* two threads must not count the same free space */
+    (void)pthread_mutex_lock(&lock);
+    bool fits = edge_media_dir_has_space(dir, missing);
+    if (fits && size > 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)size) != 0) {
+        fits = errno != ENOSPC && errno != EDQUOT;
+    }
+    (void)pthread_mutex_unlock(&lock);
+    return fits;
+}
+
 static mesh_err begin_part(const edge_media_dir *dir, const char *id, edge_media_part *part)
 {
     char end[sizeof PART + 16];
@@ -165,8 +178,7 @@ mesh_err edge_media_dir_begin(const edge_media_dir *dir, const char *id, uint64_
     if (err != MESH_OK) {
         return err;
     }
-    /* Reserve the space, so that concurrent uploads cannot overfill the disk. Not all file systems support this. */
-    if (size > 0 && fallocate(part->fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)size) != 0 && errno == ENOSPC) {
+    if (!edge_media_dir_reserve(dir, part->fd, size, size)) {
         edge_media_dir_drop(dir, part);
         return MESH_NO_SPACE;
     }

@@ -15,7 +15,8 @@
  *
  * edge_media_usage_sweep scans one subdirectory at a time and covers all of them every few hours. It deletes files and
  * their metadata by the rules of edge/media/media_retention.h. It also deletes partial uploads that have been idle for
- * an hour, which a crashed edge leaves behind, and resumable uploads that have expired.
+ * an hour, which a crashed edge leaves behind, and resumable uploads that have expired. A resumable upload that has
+ * been idle for an hour loses its reserved space.
  *
  * Several edges can use one directory on a shared file system. The functions below block on disk I/O, so after startup
  * they are called from the libuv thread pool. The threads share only the edge_media_dir, which is immutable. */
@@ -45,6 +46,7 @@ typedef struct edge_media_part { /* temporary file of an upload in progress */
     int fd;                      /* -1 if there is none */
     char name[EDGE_MEDIA_NAME_SIZE];
     mesh_slice sum; /* borrowed; what edge_media_dir_finish stores as <id>.sum, if anything */
+    uint64_t size;  /* of the complete file; set only for a resumable upload */
     bool is_kept;   /* the functions below close the file, but do not delete it */
 } edge_media_part;
 
@@ -81,6 +83,10 @@ void edge_media_dir_path(const char *id, const char *end, char name[EDGE_MEDIA_N
 /* Opens a file for writing, and creates it and its subdirectory if necessary. Returns -1 and sets errno on failure. */
 int edge_media_dir_create(const edge_media_dir *dir, const char *name, int flags);
 bool edge_media_dir_has_space(const edge_media_dir *dir, uint64_t size); /* for `size` more bytes, above free_min */
+/* Reserves space for a file to grow to `size` bytes, of which `missing` are not allocated yet. The size of the file
+ * stays the same. On a file system that cannot reserve space, only checks for it. Returns false if there is too little;
+ * a part of it may then be reserved. */
+bool edge_media_dir_reserve(const edge_media_dir *dir, int fd, uint64_t size, uint64_t missing);
 /* Syncs the subdirectory of a file. Errors: MESH_NOT_FOUND, MESH_NO_SPACE, MESH_IO. */
 MESH_MUST mesh_err edge_media_dir_sync(const edge_media_dir *dir, const char *id);
 /* Appends text to the file <id><end>, creating it if necessary, and syncs it. Errors: MESH_NO_SPACE, MESH_IO. */

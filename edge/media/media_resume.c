@@ -10,6 +10,7 @@
 
 #include "edge/media/media_sum.h"
 #include "mesh/file.h"
+#include "mesh/num.h"
 
 #define LOCK_ATTEMPTS 100
 #define LOCK_PAUSE_MS 2
@@ -87,14 +88,67 @@ mesh_err edge_media_resume_offset(const edge_media_dir *dir, const char *id, uin
     return edge_media_dir_sync(dir, id); /* the request that named the file may not have synced the name yet */
 }
 
-mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t missing, edge_media_part *part)
+static uint64_t allocated(const struct stat *st)
 {
+    return (uint64_t)st->st_blocks * 512;
+}
+
+/* Returns the space that the upload needs and has not reserved. Compressed bytes occupy less than their size. */
+static uint64_t unreserved(const edge_media_part *part, const struct stat *st)
+{
+    const uint64_t held = mesh_max(allocated(st), (uint64_t)st->st_size);
+    return part->size > held ? part->size - held : 0;
+}
+
+/* The file must be locked, because a failure truncates it to the size in `st`. That frees the blocks after its end. */
+static mesh_err reserve(const edge_media_dir *dir, const edge_media_part *part, const struct stat *st)
+{
+    if (edge_media_dir_reserve(dir, part->fd, part->size, unreserved(part, st))) {
+        return MESH_OK;
+    }
+    (void)!ftruncate(part->fd, st->st_size);
+    return MESH_NO_SPACE;
+}
+
+mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t size, edge_media_part *part)
+{
+    struct stat st;
     name_part(id, part);
-    if (!edge_media_dir_has_space(dir, missing)) {
+    part->size = size;
+    if (faccessat(dir->fd, part->name, F_OK, 0) != 0 && !edge_media_dir_has_space(dir, size)) {
         return MESH_NO_SPACE;
     }
     part->fd = edge_media_dir_create(dir, part->name, 0);
-    return part->fd >= 0 ? MESH_OK : mesh_file_error();
+    if (part->fd < 0) {
+        return mesh_file_error();
+    }
+    mesh_err err = lock(part->fd, &st);
+    if (err == MESH_OK) {
+        err = reserve(dir, part, &st);
+    }
+    (void)flock(part->fd, LOCK_UN);
+    return err;
+}
+
+/* Writes the bytes that the locked file lacks. */
+static mesh_err append(const edge_media_dir *dir, const edge_media_part *part, const struct stat *st, uint64_t at,
+                       mesh_slice bytes)
+{
+    uint64_t end = (uint64_t)st->st_size;
+    if (end < at) {
+        return MESH_NOT_FOUND;
+    }
+    if (unreserved(part, st) > 0 && reserve(dir, part, st) != MESH_OK) {
+        return MESH_NO_SPACE;
+    }
+    while (end < at + bytes.size) {
+        const ssize_t n = pwrite(part->fd, bytes.data + (end - at), at + bytes.size - end, (off_t)end);
+        if (n < 0 && errno != EINTR) {
+            return errno == ENOSPC || errno == EDQUOT ? MESH_NO_SPACE : MESH_IO;
+        }
+        end += n > 0 ? (uint64_t)n : 0;
+    }
+    return MESH_OK;
 }
 
 mesh_err edge_media_resume_write(const edge_media_dir *dir, const edge_media_part *part, uint64_t at, mesh_slice bytes)
@@ -103,16 +157,25 @@ mesh_err edge_media_resume_write(const edge_media_dir *dir, const edge_media_par
     if (bytes.size == 0) {
         return MESH_OK;
     }
-    mesh_err err = edge_media_dir_has_space(dir, bytes.size) ? lock(part->fd, &st) : MESH_NO_SPACE;
-    uint64_t end = err == MESH_OK ? (uint64_t)st.st_size : at;
-    err = end < at ? MESH_NOT_FOUND : err;
-    while (err == MESH_OK && end < at + bytes.size) {
-        const ssize_t n = pwrite(part->fd, bytes.data + (end - at), at + bytes.size - end, (off_t)end);
-        if (n < 0 && errno != EINTR) {
-            err = errno == ENOSPC || errno == EDQUOT ? MESH_NO_SPACE : MESH_IO;
-        }
-        end += n > 0 ? (uint64_t)n : 0;
+    mesh_err err = lock(part->fd, &st);
+    if (err == MESH_OK) {
+        err = append(dir, part, &st, at, bytes);
     }
     (void)flock(part->fd, LOCK_UN);
     return err;
+}
+
+void edge_media_resume_release(const edge_media_dir *dir, const char *id, uint64_t offset)
+{
+    edge_media_part part;
+    struct stat st;
+    name_part(id, &part);
+    part.fd = openat(dir->fd, part.name, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+    if (part.fd >= 0 && lock(part.fd, &st) == MESH_OK && (uint64_t)st.st_size <= offset &&
+        allocated(&st) >= (uint64_t)(st.st_size + st.st_blksize)) {
+        /* Truncating renews the mtime, so unreliable bytes must go now, unless they are those of the complete file. */
+        const bool is_unreliable = predates_boot(&st) && !is_stored(dir, id);
+        (void)!ftruncate(part.fd, is_unreliable ? 0 : st.st_size);
+    }
+    edge_media_dir_drop(dir, &part);
 }

@@ -8,8 +8,11 @@
  * stored byte therefore never changes, and neither does a complete file.
  *
  * Only a complete file is synced. A power failure can leave zeros in an unfinished one, so an upload that was last
- * written before this host started begins again at offset 0. Unfinished uploads reserve no space, since a request of
- * one byte could otherwise occupy the size of a whole file for a day.
+ * written before this host started begins again at offset 0.
+ *
+ * A request reserves space for the whole file, so that concurrent uploads cannot fill the disk with halves. The space
+ * stays reserved between requests, until edge/media/media_reservations.h or the sweep releases it. A write that finds
+ * it released reserves it again.
  *
  * Errors of all functions: MESH_AGAIN if another request keeps the file locked; MESH_NOT_FOUND if bytes that this
  * request relies on have been discarded; MESH_NO_SPACE; MESH_IO. */
@@ -21,12 +24,14 @@
 /* Sets *offset to the number of bytes that have arrived of a file of `size` bytes. If all have, completes the file
  * first, so an offset of `size` means that it is durable. */
 MESH_MUST mesh_err edge_media_resume_offset(const edge_media_dir *dir, const char *id, uint64_t size, uint64_t *offset);
-/* Opens the unfinished upload, or creates it, if the disk has room for `missing` more bytes. Close `part` with
- * edge_media_dir_drop, which keeps the file. */
-MESH_MUST mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t missing,
+/* Opens or creates the unfinished upload of a file of `size` bytes, and reserves its space. Close `part` with
+ * edge_media_dir_drop, which keeps the file and the space. */
+MESH_MUST mesh_err edge_media_resume_open(const edge_media_dir *dir, const char *id, uint64_t size,
                                           edge_media_part *part);
 /* Stores the bytes that belong at offset `at`. They must not extend beyond the file's size. */
 MESH_MUST mesh_err edge_media_resume_write(const edge_media_dir *dir, const edge_media_part *part, uint64_t at,
                                            mesh_slice bytes);
+/* Releases the space for the missing bytes of an upload, unless it has grown beyond `offset` or is locked. */
+void edge_media_resume_release(const edge_media_dir *dir, const char *id, uint64_t offset);
 
 #endif

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "edge/media/media_resume.h"
+
 #define LINE_MAX (2 * MESH_QID_MAX + MESH_ID_MAX + 4)
 #define TEXT_MAX (EDGE_MEDIA_USES * LINE_MAX)
 
@@ -224,10 +226,27 @@ static bool is_metadata(const char *end)
     return strcmp(end, EDGE_MEDIA_NAMED) == 0 || strcmp(end, EDGE_MEDIA_GONE) == 0 || strcmp(end, EDGE_MEDIA_SUM) == 0;
 }
 
+static bool is_idle(int subdir, const char *name, mesh_ms wall)
+{
+    struct stat st;
+    return fstatat(subdir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+           (mesh_ms)st.st_mtim.tv_sec * 1000 + EDGE_MEDIA_GRACE_MS < wall;
+}
+
+/* Releases the space that a crashed edge has reserved, if this entry is a resumable upload. */
+static void release_if_idle(const edge_media_dir *dir, int subdir, const char *name, mesh_ms wall)
+{
+    char id[EDGE_MEDIA_ID + 1];
+    snprintf(id, sizeof id, "%.32s", name);
+    if (edge_media_id_valid(id) && strcmp(name + EDGE_MEDIA_ID, EDGE_MEDIA_RESUMABLE) == 0 &&
+        is_idle(subdir, name, wall)) {
+        edge_media_resume_release(dir, id, UINT64_MAX);
+    }
+}
+
 static bool should_delete(const edge_media_dir *dir, int subdir, const char *name, mesh_ms wall)
 {
     char id[EDGE_MEDIA_ID + 1];
-    struct stat st;
     snprintf(id, sizeof id, "%.32s", name);
     if (!edge_media_id_valid(id)) {
         return false; /* not a parley file */
@@ -237,8 +256,7 @@ static bool should_delete(const edge_media_dir *dir, int subdir, const char *nam
         return edge_media_id_is_settled(id, wall);
     }
     if (strncmp(end, EDGE_MEDIA_PART, sizeof EDGE_MEDIA_PART - 1) == 0) {
-        return fstatat(subdir, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-               (mesh_ms)st.st_mtim.tv_sec * 1000 + EDGE_MEDIA_GRACE_MS < wall;
+        return is_idle(subdir, name, wall);
     }
     if (*end != '\0' && !is_metadata(end)) {
         return false;
@@ -257,6 +275,7 @@ size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned subdir, mesh_m
     size_t n = 0;
     for (const struct dirent *entry; (entry = readdir(list)) != NULL;) {
         if (!should_delete(dir, dirfd(list), entry->d_name, wall)) {
+            release_if_idle(dir, dirfd(list), entry->d_name, wall);
             continue;
         }
         const char *end = entry->d_name + EDGE_MEDIA_ID;

@@ -5,8 +5,10 @@
 
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "edge/media/media_reservations.h"
 #include "mesh/alloc.h"
 #include "mesh/ip_filter.h"
 
@@ -281,4 +283,32 @@ TEST(longest_name_type_and_origin_fit_into_the_head_of_a_download)
     assert_non_null(strstr((const char *)head.data, "filename*=UTF-8''%C3%A9"));
     assert_non_null(strstr((const char *)head.data, "%C3%A9.png\r\n"));
     mesh_buf_fini(&head);
+}
+
+TEST(resumable_upload_keeps_its_space_until_it_has_stalled)
+{
+    fixture *f = begin();
+    fake_clock_stop(mesh_clock_now());
+    const int dir = edge_media_get_dir(f->media)->fd;
+    mesh_buf up = { 0 }, answer = { 0 };
+    struct stat st;
+    edge_media_put_upload(f->media, ID, "", "image/png", SIZE, mesh_clock_now().wall, &up);
+    int fd = request(f, "PATCH", &up,
+                     "Tus-Resumable: 1.0.0\r\nUpload-Offset: 0\r\nContent-Length: 2\r\n"
+                     "Content-Type: application/offset+octet-stream\r\n",
+                     "ab");
+    talk(f, fd, NULL, 0, &answer);
+    expect(&answer, "HTTP/1.1 204 ");
+    mesh_buf_fini(&up);
+
+    const mesh_ms end = mesh_clock_now().mono + EDGE_MEDIA_RESERVATIONS_MS;
+    assert_int_equal(edge_media_conns_tick(f->conns, end - 1), end);
+    finish_disk_work(f);
+    assert_int_equal(fstatat(dir, "1f/" ID EDGE_MEDIA_RESUMABLE, &st, 0), 0);
+    assert_true(st.st_blocks >= SIZE / 512);
+    edge_media_conns_tick(f->conns, end);
+    finish_disk_work(f);
+    assert_int_equal(fstatat(dir, "1f/" ID EDGE_MEDIA_RESUMABLE, &st, 0), 0);
+    assert_true(st.st_blocks < SIZE / 512);
+    assert_int_equal(st.st_size, 2);
 }

@@ -1,6 +1,7 @@
 /* Tests file storage in a directory: incomplete uploads, garbage collection, a full disk and incorrect clocks. */
 #include "edge/media/media_clock.h"
 #include "edge/media/media_damage.h"
+#include "edge/media/media_reservations.h"
 #include "edge/media/media_resume.h"
 #include "edge/media/media_usage.h"
 #include "mesh/alloc.h"
@@ -11,6 +12,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -516,4 +518,142 @@ TEST(resumable_upload_starts_again_after_a_failed_sync)
     assert_int_equal(edge_media_resume_offset(&p->dir, ID, 3, &offset), MESH_IO);
     assert_int_equal(edge_media_resume_offset(&p->dir, ID, 3, &offset), MESH_OK);
     assert_int_equal(offset, 0);
+}
+
+/* ---- space for resumable uploads ---- */
+
+#define MIB ((uint64_t)1024 * 1024)
+
+static const char *const UPLOADS[] = { ID, "6b2c36af9098423e2de53e654019f91a", "6b2c36af9098423e2de53e654019f91b",
+                                       "6b2c36af9098423e2de53e654019f91c" };
+static uint64_t disk_size = UINT32_MAX; /* of a disk that has only these uploads on it */
+
+static uint64_t space_of(int dir, const char *id)
+{
+    char name[EDGE_MEDIA_NAME_SIZE];
+    struct stat st;
+    edge_media_dir_path(id, EDGE_MEDIA_RESUMABLE, name);
+    return fstatat(dir, name, &st, 0) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+}
+
+/* Writes one byte of an upload of 1 MiB, in a request of its own. */
+static mesh_err send_byte(const place *p, const char *id, uint64_t at)
+{
+    edge_media_part part;
+    mesh_err err = edge_media_resume_open(&p->dir, id, MIB, &part);
+    if (err == MESH_OK) {
+        err = edge_media_resume_write(&p->dir, &part, at, (mesh_slice){ (const uint8_t *)"x", 1 });
+    }
+    edge_media_dir_drop(&p->dir, &part);
+    return err;
+}
+
+static uint64_t offset_of(const place *p)
+{
+    uint64_t offset;
+    assert_int_equal(edge_media_resume_offset(&p->dir, ID, MIB, &offset), MESH_OK);
+    return offset;
+}
+
+int fstatvfs(int fd, struct statvfs *fs)
+{
+    *fs = (struct statvfs){ .f_frsize = 1, .f_bavail = disk_size };
+    for (size_t i = 0; i < sizeof UPLOADS / sizeof *UPLOADS; i++) {
+        fs->f_bavail -= space_of(fd, UPLOADS[i]);
+    }
+    return 0;
+}
+
+static void enlarge_disk(void *unused)
+{
+    (void)unused;
+    disk_size = UINT32_MAX;
+}
+
+static place *begin_with_room_for_two(void)
+{
+    disk_size = 5 * MIB / 2;
+    fixture_keep(&disk_size, enlarge_disk);
+    return begin();
+}
+
+TEST(resumable_uploads_that_fit_continue_and_the_others_store_nothing)
+{
+    place *p = begin_with_room_for_two();
+    for (uint64_t at = 0; at < 2; at++) {
+        assert_int_equal(send_byte(p, UPLOADS[0], at), MESH_OK);
+        assert_int_equal(send_byte(p, UPLOADS[1], at), MESH_OK);
+        assert_int_equal(send_byte(p, UPLOADS[2], 0), MESH_NO_SPACE);
+        assert_int_equal(send_byte(p, UPLOADS[3], 0), MESH_NO_SPACE);
+    }
+    assert_int_equal(space_of(p->dir.fd, UPLOADS[2]) + space_of(p->dir.fd, UPLOADS[3]), 0);
+    assert_int_equal(offset_of(p), 2);
+}
+
+TEST(open_request_needs_its_space_again_after_a_release)
+{
+    place *p = begin_with_room_for_two();
+    edge_media_part part;
+    const mesh_slice byte = { (const uint8_t *)"x", 1 };
+    assert_int_equal(edge_media_resume_open(&p->dir, ID, MIB, &part), MESH_OK);
+    edge_media_resume_release(&p->dir, ID, 0);
+    assert_int_equal(send_byte(p, UPLOADS[1], 0), MESH_OK);
+    assert_int_equal(send_byte(p, UPLOADS[2], 0), MESH_OK);
+    assert_int_equal(edge_media_resume_write(&p->dir, &part, 0, byte), MESH_NO_SPACE);
+    edge_media_resume_release(&p->dir, UPLOADS[1], 1);
+    assert_int_equal(edge_media_resume_write(&p->dir, &part, 0, byte), MESH_OK);
+    assert_true(space_of(p->dir.fd, ID) >= MIB);
+    edge_media_dir_drop(&p->dir, &part);
+}
+
+TEST(upload_that_has_grown_through_another_edge_keeps_its_space)
+{
+    place *p = begin();
+    assert_int_equal(send_byte(p, ID, 0), MESH_OK);
+    assert_int_equal(send_byte(p, ID, 1), MESH_OK);
+    edge_media_resume_release(&p->dir, ID, 1);
+    assert_true(space_of(p->dir.fd, ID) >= MIB);
+    edge_media_resume_release(&p->dir, ID, 2);
+    assert_true(space_of(p->dir.fd, ID) < MIB);
+    assert_int_equal(offset_of(p), 2);
+}
+
+TEST(sweep_releases_the_space_that_a_crashed_edge_has_reserved)
+{
+    place *p = begin();
+    const struct timespec written[2] = { { .tv_sec = MADE / 1000 }, { .tv_sec = MADE / 1000 } };
+    assert_int_equal(send_byte(p, ID, 0), MESH_OK);
+    assert_int_equal(utimensat(p->dir.fd, "1f/" ID EDGE_MEDIA_RESUMABLE, written, 0), 0);
+    assert_int_equal(sweep(p, MADE + HOUR), 0);
+    assert_true(space_of(p->dir.fd, ID) >= MIB);
+    assert_int_equal(sweep(p, MADE + HOUR + 1), 0);
+    assert_true(space_of(p->dir.fd, ID) < MIB);
+}
+
+TEST(release_does_not_renew_bytes_from_before_the_start_of_the_host)
+{
+    place *p = begin();
+    const struct timespec written[2] = { { .tv_sec = 1 }, { .tv_sec = 1 } };
+    assert_int_equal(send_byte(p, ID, 0), MESH_OK);
+    assert_int_equal(utimensat(p->dir.fd, "1f/" ID EDGE_MEDIA_RESUMABLE, written, 0), 0);
+    edge_media_resume_release(&p->dir, ID, 1);
+    assert_int_equal(offset_of(p), 0);
+}
+
+TEST(edge_tracks_a_limited_number_of_reservations_and_releases_them_when_it_stops)
+{
+    place *p = begin();
+    edge_media_reservations *reservations = edge_media_reservations_new(NULL, &p->dir);
+    for (unsigned i = 1; i < EDGE_MEDIA_RESERVATIONS_MAX; i++) {
+        char id[EDGE_MEDIA_ID + 1];
+        snprintf(id, sizeof id, "%032x", i);
+        edge_media_reservations_renew(reservations, id, 0, 0);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(send_byte(p, UPLOADS[i], 0), MESH_OK);
+        edge_media_reservations_renew(reservations, UPLOADS[i], 1, 0);
+    }
+    edge_media_reservations_destroy(&reservations);
+    assert_true(space_of(p->dir.fd, UPLOADS[0]) < MIB);
+    assert_true(space_of(p->dir.fd, UPLOADS[1]) >= MIB);
 }
