@@ -65,6 +65,7 @@ struct edge_media_conns {
     mesh_ms scan_at;
     mesh_stats *stats;
     edge_media_reservations *reservations;
+    edge_media_verified *recent;
 };
 
 /* ---- worker threads ---- */
@@ -486,6 +487,7 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *addres
     t->set = set;
     t->address = address;
     t->m.dir = edge_media_get_dir(set->conf.media);
+    t->m.recent = set->recent;
     t->m.fd = fd;
     t->m.part.fd = t->m.file.fd = -1;
     mesh_buf_put(&t->request, request.data, request.size);
@@ -516,6 +518,7 @@ edge_media_conns *edge_media_conns_new(const edge_media_conns_conf *conf)
     set->conf = *conf;
     set->stats = mesh_stats_new(STAT_INFOS, STATS);
     set->reservations = edge_media_reservations_new(conf->uv, edge_media_get_dir(conf->media));
+    set->recent = edge_media_verified_new();
     TAILQ_INIT(&set->all);
     TAILQ_INIT(&set->ready);
     return set;
@@ -539,6 +542,7 @@ void edge_media_conns_destroy(edge_media_conns **conns_p)
         uv_run(set->conf.uv, UV_RUN_ONCE);
     }
     edge_media_reservations_destroy(&set->reservations);
+    edge_media_verified_destroy(&set->recent);
     mesh_stats_destroy(&set->stats);
     free(set);
     *conns_p = NULL;

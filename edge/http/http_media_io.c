@@ -66,12 +66,21 @@ static edge_media_end open_piece(edge_http_media_io *m)
     return health == EDGE_MEDIA_INTACT ? EDGE_MEDIA_DONE : fail(m, note_health(m, health));
 }
 
+/* Verifies the block at m->verified. Earlier results do not count for a file that has since been found damaged. */
+static edge_media_health verify_block(edge_http_media_io *m)
+{
+    if (m->is_recorded) {
+        return edge_media_sum_verify(&m->file, &m->verified);
+    }
+    return edge_media_verified_check(m->recent, m->link.id, &m->file, &m->verified, mesh_clock_now().mono);
+}
+
 static edge_media_end verify_piece(edge_http_media_io *m)
 {
     if (!m->is_recorded) {
         m->verified = m->span.from;
     }
-    const edge_media_health health = edge_media_sum_verify(&m->file, &m->verified);
+    const edge_media_health health = verify_block(m);
     if (health == EDGE_MEDIA_INTACT && m->is_recorded && m->verified < m->file.size) {
         return EDGE_MEDIA_MORE;
     }
@@ -175,7 +184,7 @@ static edge_media_end respond_piece(edge_http_media_io *m)
 
 static edge_media_end send_piece(edge_http_media_io *m)
 {
-    if (m->span.from == m->verified && note_health(m, edge_media_sum_verify(&m->file, &m->verified)) != MESH_OK) {
+    if (m->span.from == m->verified && note_health(m, verify_block(m)) != MESH_OK) {
         return EDGE_MEDIA_LOST;
     }
     const uint64_t to = mesh_min(m->span.to, m->verified);

@@ -8,7 +8,8 @@
  * - FINISH: sync the upload and give it its final name.
  * - VERIFY: verify the first block of a download, or the whole file if it is recorded as damaged.
  * - RESPOND: write the response head, or the whole response if there is no file to send.
- * - SEND: send the file, and verify each block first. At a damaged block, the connection is closed.
+ * - SEND: send the file, and verify each block first, unless a recent download has. At a damaged block, the connection
+ *   is closed.
  * - LINGER: wait for the peer to close, as in edge/http/http_conn.h.
  * - CLOSE: close the files and delete an incomplete upload unless it is resumable. */
 #ifndef EDGE_HTTP_MEDIA_IO_H
@@ -17,7 +18,7 @@
 #include "edge/http/http_body.h"
 #include "edge/http/http_media_response.h"
 #include "edge/media/media_signed_url.h"
-#include "edge/media/media_sum.h"
+#include "edge/media/media_verified.h"
 
 #define EDGE_MEDIA_PIECE (1024u * 1024) /* maximum bytes per step */
 
@@ -44,7 +45,8 @@ typedef enum edge_media_end {                      /* result of one step */
 
 typedef struct edge_http_media_io {
     const edge_media_dir *dir;
-    int fd; /* the socket, nonblocking */
+    edge_media_verified *recent; /* shared by all transfers */
+    int fd;                      /* the socket, nonblocking */
     edge_media_stage stage;
     edge_media_signed_url link;
     /* The first bytes of the upload, which arrived together with the request head. Borrowed until they are written. */

@@ -3,11 +3,13 @@
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "edge/media/media_damage.h"
 #include "edge/media/media_reservations.h"
 #include "mesh/alloc.h"
 #include "mesh/ip_filter.h"
@@ -311,4 +313,66 @@ TEST(resumable_upload_keeps_its_space_until_it_has_stalled)
     assert_int_equal(fstatat(dir, "1f/" ID EDGE_MEDIA_RESUMABLE, &st, 0), 0);
     assert_true(st.st_blocks < SIZE / 512);
     assert_int_equal(st.st_size, 2);
+}
+
+/* ---- recent verifications ---- */
+
+static void expect_download(fixture *f, const char *status)
+{
+    mesh_buf down = { 0 }, answer = { 0 };
+    edge_media_put_download(f->media, ID, "", "image/png", "cat.png", mesh_clock_now().wall, &down);
+    talk(f, request(f, "GET", &down, "", ""), NULL, 0, &answer);
+    mesh_buf_fini(&down);
+    expect(&answer, status);
+}
+
+static fixture *begin_with_downloaded_file(void)
+{
+    fixture *f = begin();
+    fake_clock_stop((mesh_time){ 1, edge_media_id_created_at(ID) });
+    mesh_buf up = { 0 }, answer = { 0 };
+    edge_media_put_upload(f->media, ID, "", "image/png", 3, mesh_clock_now().wall, &up);
+    talk(f, request(f, "PUT", &up, "Content-Length: 3\r\n", "cat"), NULL, 0, &answer);
+    mesh_buf_fini(&up);
+    expect(&answer, "HTTP/1.1 200 ");
+    expect_download(f, "HTTP/1.1 200 ");
+    return f;
+}
+
+/* Overwrites the second last byte, until the file's ctime shows it. In a sum, that is a digit of the last hash. */
+static void alter(const fixture *f, const char *name)
+{
+    struct stat before, after;
+    int fd = openat(edge_media_get_dir(f->media)->fd, name, O_WRONLY | O_CLOEXEC);
+    assert_int_equal(fstat(fd, &before), 0);
+    do {
+        assert_int_equal(pwrite(fd, "?", 1, before.st_size - 2), 1);
+        assert_int_equal(fstat(fd, &after), 0);
+    } while (after.st_ctim.tv_sec == before.st_ctim.tv_sec && after.st_ctim.tv_nsec == before.st_ctim.tv_nsec);
+    close(fd);
+}
+
+TEST(block_is_not_hashed_again_while_its_verification_is_recent)
+{
+    fixture *f = begin_with_downloaded_file();
+    alter(f, "1f/" ID EDGE_MEDIA_SUM);
+    fake_clock_advance(EDGE_MEDIA_VERIFIED_MS - 1);
+    expect_download(f, "HTTP/1.1 200 ");
+    fake_clock_advance(1);
+    expect_download(f, "HTTP/1.1 503 ");
+}
+
+TEST(recent_verification_does_not_hide_a_write)
+{
+    fixture *f = begin_with_downloaded_file();
+    alter(f, "1f/" ID);
+    expect_download(f, "HTTP/1.1 503 ");
+}
+
+TEST(recent_verification_does_not_clear_a_record_of_damage)
+{
+    fixture *f = begin_with_downloaded_file();
+    alter(f, "1f/" ID EDGE_MEDIA_SUM);
+    assert_int_equal(edge_media_damage_note(edge_media_get_dir(f->media), ID, EDGE_MEDIA_ALTERED), EDGE_MEDIA_ALTERED);
+    expect_download(f, "HTTP/1.1 503 ");
 }

@@ -4,6 +4,7 @@
 #include "edge/media/media_reservations.h"
 #include "edge/media/media_resume.h"
 #include "edge/media/media_usage.h"
+#include "edge/media/media_verified.h"
 #include "mesh/alloc.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
@@ -656,4 +657,36 @@ TEST(edge_tracks_a_limited_number_of_reservations_and_releases_them_when_it_stop
     edge_media_reservations_destroy(&reservations);
     assert_true(space_of(p->dir.fd, UPLOADS[0]) < MIB);
     assert_true(space_of(p->dir.fd, UPLOADS[1]) >= MIB);
+}
+
+/* ---- recent verifications ---- */
+
+static edge_media_health read_start(edge_media_verified *cache, const char *id, const edge_media_reader *reader)
+{
+    uint64_t at = 0;
+    const edge_media_health health = edge_media_verified_check(cache, id, reader, &at, 0);
+    assert_int_equal(at, reader->size);
+    return health;
+}
+
+TEST(oldest_verification_is_forgotten_at_the_limit)
+{
+    place *p = begin();
+    edge_media_reader reader;
+    edge_media_verified *cache = edge_media_verified_new();
+    char id[EDGE_MEDIA_ID + 1];
+    put(p, "cat");
+    assert_int_equal(edge_media_sum_open(&p->dir, ID, &reader), EDGE_MEDIA_INTACT);
+    assert_int_equal(read_start(cache, ID, &reader), EDGE_MEDIA_INTACT);
+    for (unsigned i = EDGE_MEDIA_VERIFIED_MAX; i > 0; i--) {
+        snprintf(id, sizeof id, "%032x", i);
+        assert_int_equal(read_start(cache, id, &reader), EDGE_MEDIA_INTACT);
+    }
+    reader.sum.data[reader.sum.size - 2] ^= 1; /* from now on, hashing the block fails */
+    snprintf(id, sizeof id, "%032x", EDGE_MEDIA_VERIFIED_MAX);
+    assert_int_equal(read_start(cache, id, &reader), EDGE_MEDIA_INTACT);
+    assert_int_equal(read_start(cache, ID, &reader), EDGE_MEDIA_ALTERED);
+    assert_int_equal(read_start(cache, ID, &reader), EDGE_MEDIA_ALTERED);
+    edge_media_sum_close(&reader);
+    edge_media_verified_destroy(&cache);
 }
