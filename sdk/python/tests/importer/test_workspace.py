@@ -1,7 +1,7 @@
 """What users can do in the chats of an imported Slack workspace."""
 
 import pytest
-from importer.exports import say, workspace
+from importer.exports import say, stream_channel, workspace
 from live_server import until
 
 from parley_server import ParleyError
@@ -25,12 +25,29 @@ def test_admins_follow_the_export_and_the_operators_changes_remain(site, run):
 
 
 @pytest.mark.parametrize("size", [0, 1000])
-def test_members_invite_pin_and_see_each_other(site, run, size):
+def test_members_invite_pin_see_each_other_and_are_mentioned_by_all(site, run, size):
     members = ["UA", "UB", *(f"U{n}" for n in range(size))]
     run("slack", workspace(HELLO, members=members), "--jobs", 32)
     assert len(list(site.items("members", chat="slack:C1", as_="UB"))) == len(members)
     site.request("chat.add", chat="slack:C1", as_="UB", members=["UC"])
     site.request("message.pin", chat="slack:C1", as_="UB", seq=site.texts()[0]["seq"])
+    site.request("send", chat="slack:C1", as_="UA", body="@all", mention_all=True)
+    until(lambda: [chat.get("mentions") for chat in site.items("chats", as_="UB")] == [1])
+
+
+@pytest.mark.parametrize("source", ["slack", "stream"])
+def test_a_channel_gets_the_rule_for_all_unless_the_operator_has_set_it(site, run, source):
+    export, chat = workspace(HELLO), "slack:C1"
+    if source == "stream":
+        export, chat = {"export.json": stream_channel("team:hq", "ab", "a")}, "stream:team:hq"
+    run(source, export)
+    assert "mention_all" not in site.request("chat.get", chat=chat)["rules"]
+    site.request("chat.convert", chat=chat, channel=True)
+    run(source, export)
+    assert site.request("chat.get", chat=chat)["rules"]["mention_all"] == "admin"
+    site.request("chat.rules", chat=chat, mention_all="member")
+    run(source, export)
+    assert site.request("chat.get", chat=chat)["rules"]["mention_all"] == "member"
 
 
 def test_a_chat_has_an_owner_after_its_creator_has_left(site, run):

@@ -41,6 +41,17 @@ def update_rules(target: Target, chat: Chat, summary: Json, stored: Stored) -> N
         target.stage.report.drop("rules", chat.label, reason)
 
 
+def extend_mention_all(target: Target, chat: Chat, summary: Json) -> None:
+    """Without this rule, `@all` reaches only a channel's staff. As in a group, admins may use it."""
+    if not summary.get("channel") or chat.legacy or "mention_all" in summary["rules"]:
+        return
+    if target.has_threads:  # the rule is from the same release
+        set_rule(target, summary, "mention_all", "admin")
+    else:
+        reason = "@all will mention only admins; upgrade parley, then set mention_all with chat.rules"
+        target.stage.report.drop("rules", chat.label, reason)
+
+
 def set_rule(target: Target, summary: Json, rule: str, value: str) -> None:
     if summary["rules"].get(rule, "members") != value:
         target.request("chat.rules", chat=summary["chat"], **{rule: value})

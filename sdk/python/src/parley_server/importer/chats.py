@@ -7,7 +7,7 @@ from itertools import islice
 from .. import ParleyError
 from .attachments import Copier, Postponed
 from .batch import actor
-from .chat_settings import set_rule, update_description, update_rules
+from .chat_settings import extend_mention_all, set_rule, update_description, update_rules
 from .history import History
 from .members import GROUP_MAX, find_removals, list_members, update_members
 from .model import MARKER, THREADS_VERSION, VERSION, Chat, Json
@@ -111,12 +111,14 @@ def _update_group(target: Target, copier: Copier, chat: Chat, summary: Json, sto
     if chat.described:
         update_description(target, chat, summary)
         update_rules(target, chat, summary, stored)
+    extend_mention_all(target, chat, summary)
     if summary.get("channel") or not is_open:  # an open channel would subscribe former authors
         set_rule(target, summary, "join", "members")
     stored.last_seq = target.request("history", chat=summary["chat"], limit=1)["last_seq"]
     History(target, chat, summary, stored).update(copier)
     if joins_last:
         update_members(target, chat, summary, stored, only_remove=False)
+        extend_mention_all(target, chat, summary)  # the new members may have turned the group into a channel
     if is_open:
         set_rule(target, summary, "join", "anyone")
 
