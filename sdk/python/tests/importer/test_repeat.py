@@ -4,7 +4,8 @@ import signal
 import subprocess
 import sys
 
-from importer.exports import COMMAND, generated, ms, reaction, say, ts, workspace, write_zip
+import pytest
+from importer.exports import COMMAND, generated, ms, reaction, say, stream_channel, ts, workspace, write_zip
 
 from parley_server.importer.target import Target
 
@@ -76,6 +77,66 @@ def test_a_later_export_is_a_delta(site, run):
     assert site.snapshot() == before
     run("slack", first)
     assert site.bodies() == ["hi", "root", "typo", None, "Bob has left"]
+
+
+@pytest.fixture
+def requests(monkeypatch):
+    """The type and the fields of each request that the importer sends."""
+    sent, send = [], Target.request
+
+    def request(self, type, **fields):
+        sent.append((type, fields))
+        return send(self, type, **fields)
+
+    monkeypatch.setattr(Target, "request", request)
+    return sent
+
+
+def take_reactions(requests):
+    sent = [(fields.get("as"), fields["reaction"]) for type, fields in requests if type == "message.react"]
+    requests.clear()
+    return sent
+
+
+def test_a_channel_gets_only_the_reactions_that_differ(site, run, requests, monkeypatch):
+    def export(*reactions):
+        old = say(1, "UA", "old", reactions=[reaction("tada", "UA", "UB")])
+        return workspace([old, say(2, "UA", "new", reactions=reactions)], members=["UA", "UB", "UD"])
+
+    monkeypatch.setattr("parley_server.importer.reactions._RECENT_MESSAGES", 1)
+    run("slack", workspace([], members=["UA", "UB", "UD"]))
+    site.request("chat.convert", chat="slack:C1", channel=True)
+    first = export(reaction("+1", "UB", "UC"), reaction("eyes", "UC"))
+    run("slack", first)
+    assert len(take_reactions(requests)) == 5
+    assert "Imported nothing" in run("slack", first).out
+    assert [fields["as_"] for type, fields in requests if type == "history" and "as_" in fields] == ["UB"]
+    assert take_reactions(requests) == []
+
+    run("slack", export(reaction("+1", "UB", "UC"), reaction("eyes", "UC", "UA")))
+    assert take_reactions(requests) == [("UC", "👀"), ("UA", "👀")]
+    replaced = export(reaction("+1", "UB", "UD"), reaction("eyes", "UC", "UA"))
+    run("slack", replaced)
+    assert take_reactions(requests) == [("UB", "👍"), ("UD", "👍")]
+    run("slack", replaced)
+    assert take_reactions(requests) == []
+
+
+def test_the_reactions_of_a_stream_channel_are_not_sent_again(site, run, requests):
+    export = stream_channel("team:hq", "ab", "a")
+    run("stream", {"export.json": export})
+    site.request("chat.convert", chat="stream:team:hq", channel=True)
+    export["messages"][0]["reactions"] = [{"type": "like", "user_id": user} for user in "abc"]
+    for count in (3, 0):
+        run("stream", {"export.json": export})
+        assert len(take_reactions(requests)) == count
+
+
+def test_the_reaction_of_a_third_party_in_a_direct_chat_is_not_sent_again(site, run, requests):
+    export = DIRECT | {"D1/2020-09-13.json": [say(1, "UB", "psst", reactions=[reaction("+1", "UA", "UBOT")])]}
+    for count in (2, 0):
+        run("slack", export)
+        assert len(take_reactions(requests)) == count
 
 
 def test_a_partial_or_damaged_export_deletes_nothing(site, run):

@@ -12,6 +12,7 @@ from .attachments import Copier, Postponed
 from .batch import Batch, actor
 from .differences import differences
 from .model import Chat, Json, Message
+from .reactions import Reactions
 from .stage import parts_of
 from .stored import Stored, StoredMessage
 from .target import Target
@@ -120,15 +121,15 @@ class History:
                     self._change("removed reaction", "message.react", stored, user, **fields)
 
     def _add_reactions(self) -> None:
+        current = Reactions(self._target, self._chat, self._summary, self._stored)
         for id, reactions in self._stage.reactions(self._chat):
-            stored = self._stored.find(id)
-            known = set(self._stored.reactions_to(stored.seq) if stored else ())
-            for user, reaction, ts_ms in reactions:
-                if not stored:
-                    self._drop("reaction", f"{id} {user} {reaction}", "its message is missing")
-                elif (user, reaction) not in known:
+            if stored := self._stored.find(id):
+                for user, reaction, ts_ms in current.missing(stored.seq, reactions):
                     fields = {"reaction": reaction, "ts_ms": max(ts_ms, stored.ts_ms)}
                     self._change("reaction", "message.react", stored, user, **fields)
+            else:
+                for user, reaction, _ in reactions:
+                    self._drop("reaction", f"{id} {user} {reaction}", "its message is missing")
             self._target.progress(len(reactions))
 
     def _update_pins(self) -> None:

@@ -20,6 +20,7 @@ CREATE TABLE messages (
 CREATE INDEX by_id ON messages (id, part);
 CREATE TABLE reactions (seq, user, reaction, PRIMARY KEY (seq, user, reaction)) WITHOUT ROWID;
 CREATE TABLE counts (seq, reaction, count);
+CREATE INDEX by_seq ON counts (seq);
 """
 
 
@@ -87,6 +88,14 @@ class Stored:
 
     def reaction_counts(self) -> Iterator[Row]:
         return self._db.rows("SELECT seq, reaction, count FROM counts")
+
+    def counts_at(self, seq: int) -> list[Row]:
+        return self._db.run("SELECT reaction, count FROM counts WHERE seq = ?", seq)
+
+    def first_of_last_with_reactions(self, count: int) -> int:
+        """Returns the lowest seq of the last `count` messages that have reactions, or 0 if there are none."""
+        rows = self._db.run("SELECT DISTINCT seq FROM counts ORDER BY seq DESC LIMIT ?", count)
+        return int(rows[-1][0]) if rows else 0
 
     def close(self) -> None:
         self._db.close()
