@@ -14,6 +14,7 @@
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/import_author.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/encryption/keyring.h"
@@ -24,6 +25,9 @@
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 {
     fsm->entry.notice_work++;
+    if (!store_chain_admit(fsm, marks)) {
+        return;
+    }
     if (marks->purge_step > 0) {
         store_delete_chat_step(fsm, marks);
     } else if (marks->keys_drop.len > 0) {
@@ -52,10 +56,16 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
+/* Returns true if the notice belongs to a chain (store/apply/common/chain.h). Below level 13, no step has an ID. */
+static bool is_chained(const Mesh__Marks *marks)
+{
+    return marks->step_id != 0 || marks->sweep != NULL || marks->erasing != NULL || marks->purge_step != 0 ||
+           marks->keys_drop.len > 0;
+}
+
 /* Applies the queued notices whose recipient is on this shard. The following kinds stay queued and go through the
  * outbox, even for a recipient on this shard:
- * - a notice that continues a long task, because the next step must wait for a later Raft log entry. The tasks are
- *   scanning a user's chats, erasing a user, and deleting a chat or encryption keys.
+ * - a notice of a chain, because the next step must wait for a later Raft log entry
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a notice about a channel, a thread, or being blocked or unblocked, because it must pass through the user's router
  */
@@ -64,9 +74,9 @@ static void apply_local(store_fsm *fsm)
     size_t kept = 0;
     for (size_t i = 0; i < fsm->entry.n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
-        if (marks->sweep == NULL && marks->erasing == NULL && marks->purge_step == 0 && marks->person[0] == '\0' &&
-            marks->channel_notice == NULL && marks->thread_state == NULL && marks->keys_drop.len == 0 &&
-            store_fsm_owns_id(fsm, marks->to) && !store_blocks_leave_is_early(fsm, marks)) {
+        if (!is_chained(marks) && marks->person[0] == '\0' && marks->channel_notice == NULL &&
+            marks->thread_state == NULL && store_fsm_owns_id(fsm, marks->to) &&
+            !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {
             fsm->notices[kept++] = marks;

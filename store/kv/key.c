@@ -543,6 +543,16 @@ void store_key_cold_job(store_key *key, mesh_slot slot, const char *chat, uint64
     put_number(key, job);
 }
 
+void store_key_chain_step(store_key *key, mesh_slot slot, const char *owner, uint64_t step_id)
+{
+    numbered(key, STORE_TABLE_CHAIN_STEP, slot, owner, step_id);
+}
+
+void store_key_chain_start(store_key *key, mesh_slot slot, const char *owner, const char *origin)
+{
+    pair(key, STORE_TABLE_CHAIN_START, slot, owner, origin);
+}
+
 void store_key_cold_trash(store_key *key, mesh_slot slot, const char *segment)
 {
     store_key_cold_eras(key, slot);

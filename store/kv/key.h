@@ -137,6 +137,10 @@ void store_key_cold_damage(store_key *key, mesh_slot slot, const char *segment);
 void store_key_owner(store_key *key, unsigned store); /* a Mesh__OwnerStore */
 void store_key_outbox(store_key *key, uint64_t index);
 
+/* Chains of steps (store/apply/common/chain.h). `owner` and `origin` are users or chats. */
+void store_key_chain_step(store_key *key, mesh_slot slot, const char *owner, uint64_t step_id);
+void store_key_chain_start(store_key *key, mesh_slot slot, const char *owner, const char *origin);
+
 /* Returns the number stored in the last 8 bytes of a key. */
 uint64_t store_key_number(mesh_slice key);
 /* Returns the ID in a key that consists of a table, a slot, an ID and a number. Returns NULL if the key has another

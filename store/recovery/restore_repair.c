@@ -513,25 +513,31 @@ static void add_end(repairer *m, uint64_t end)
     m->n_ends++;
 }
 
-/* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
- * request does. */
-static void queue_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member, bool authored)
+static void queue_marks(repairer *m, Mesh__Marks marks)
 {
-    Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Marks *list[1] = { &marks };
     Mesh__Entry envelope = MESH__ENTRY__INIT;
-    envelope.chat = marks.to = (char *)(uintptr_t)user;
+    envelope.chat = marks.to;
     envelope.n_marks = 1;
     envelope.marks = list;
-    marks.chat = (char *)(uintptr_t)chat;
-    marks.read_seq = member->read_seq;
-    marks.read_count = member->read_count;
-    marks.authored = authored; /* restores the row of an imported author instead of the read position */
     mesh_buf_clear(&m->value);
     mesh_wire_pack(&envelope, &m->value);
     Store__OutboxItem *item = add_item(m);
     item->marks.len = m->value.size;
     item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
+}
+
+/* Queues an outbox item that reports the member's read position from the chat's shard to the user's shard, as a `read`
+ * request does. */
+static void queue_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member, bool authored)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = (char *)(uintptr_t)user;
+    marks.chat = (char *)(uintptr_t)chat;
+    marks.read_seq = member->read_seq;
+    marks.read_count = member->read_count;
+    marks.authored = authored; /* restores the row of an imported author instead of the read position */
+    queue_marks(m, marks);
 }
 
 /* Advances the read position in the chat's member row to `seq`, the position in the user's state feed. Does nothing if
@@ -612,6 +618,16 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
 
 /* ---- both passes ---- */
 
+/* Queues a step of a chain again (store/apply/common/chain.h). If its slot has just moved, the step is in the outbox of
+ * the previous shard, whose backup may lack it. */
+static mesh_err on_step(repairer *m, const char *owner, const char *step_id, const ProtobufCMessage *stored)
+{
+    (void)owner;
+    (void)step_id;
+    queue_marks(m, *(const Mesh__Marks *)stored);
+    return MESH_OK;
+}
+
 static mesh_err repair_shard(repairer *m)
 {
     mesh_buf_clear(&m->user);
@@ -619,6 +635,9 @@ static mesh_err repair_shard(repairer *m)
     mesh_err err = each_row(m, STORE_TABLE_USER_CHAT, &store__user_chat_row__descriptor, on_position);
     err = err == MESH_OK ? end_user(m) : err;
     err = err == MESH_OK ? each_row(m, STORE_TABLE_MEMBER, &store__member_row__descriptor, on_member) : err;
+    if (err == MESH_OK) {
+        err = each_row(m, STORE_TABLE_CHAIN_STEP, &mesh__marks__descriptor, on_step);
+    }
     if (err == MESH_OK) {
         end_chat(m);
         flush_redeliveries(m);

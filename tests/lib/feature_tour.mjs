@@ -126,4 +126,8 @@ export async function tourFeatures(cluster, phase) {
     await attempt(owner, 'chat.rules', { chat, disappear_s: 86400 });
     await call(owner, 'message.delete', { chat, seq: await post(owner, { reply_to: await post(owner) }) });
   }
+
+  // Level 13 numbers the steps of a deletion.
+  const doomed = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
+  await call(owner, 'chat.delete', { chat: doomed.chat });
 }

@@ -2,6 +2,7 @@
 #include "store/apply/chat/cold_jobs.h"
 
 #include "store/apply/cold/cold_block.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/notice.h"
 
 void store_cold_jobs_add(store_fsm *fsm, const store_chat *chat, uint64_t first_seq, const Mesh__Marks *step)
@@ -31,7 +32,7 @@ static void resume(store_fsm *fsm, const Store__ColdJobRow *row)
     const mesh_slice packed = { row->marks.data, row->marks.len };
     const Mesh__Marks *step = store_row_unpack(packed, &mesh__marks__descriptor, fsm->arena);
     if (step != NULL) {
-        store_notice_enqueue(fsm, step);
+        store_chain_queue(fsm, step);
     } else {
         fsm->error = MESH_CORRUPT;
     }

@@ -8,6 +8,7 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/common/bans.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/model/admin.h"
@@ -28,7 +29,7 @@ static void queue_step(store_fsm *fsm, const store_chat *chat, mesh_slice at)
     marks.purge_step = chat->purge_steps + 1;
     marks.purge_at = (ProtobufCBinaryData){ at.size, mesh_arena_alloc(fsm->arena, at.size) };
     memcpy(marks.purge_at.data, at.data, at.size);
-    store_notice_enqueue(fsm, &marks);
+    store_chain_queue(fsm, &marks);
 }
 
 static store_key prefix_of(const store_chat *chat, char table)
@@ -270,7 +271,7 @@ void store_delete_chat_step(store_fsm *fsm, const Mesh__Marks *marks)
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
     fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
     if (err != MESH_OK || !chat->deleted || marks->purge_step <= chat->purge_steps) {
-        return; /* the outbox can deliver a step twice, so ignore a step that has already run */
+        return; /* a restart has cancelled the step, or it is a repeat from below level 13 */
     }
     chat->purge_steps = marks->purge_step;
     /* This shard may hold copies of the chat's entries, so schedule the job that removes their content. Repeat this in

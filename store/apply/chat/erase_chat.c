@@ -1,5 +1,5 @@
 /* Deletes an erased user's content from a chat, in batches. The user's shard starts the work with an internal message
- * (a notice) to the chat. Each batch queues another such notice in the outbox, which triggers the next batch. */
+ * (a notice) to the chat. The batches are the steps of a chain (store/apply/common/chain.h). */
 #include "store/apply/chat/erase_chat.h"
 
 #include <stdio.h>
@@ -14,6 +14,7 @@
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/block_users.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
@@ -29,10 +30,38 @@ typedef struct budget { /* How much erasure work the current log entry may still
     size_t rows, bytes, texts, copies;
 } budget;
 
+static store_chain_start start_of(const Mesh__Marks *marks)
+{
+    return (store_chain_start){ .owner = marks->to, .origin = marks->user, .number = marks->erasing->number };
+}
+
+static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    Mesh__Marks done = MESH__MARKS__INIT;
+    done.to = marks->user;
+    done.chat = marks->to;
+    done.erasing = marks->erasing;
+    store_chain_finish(fsm, start_of(marks));
+    store_notice_enqueue(fsm, &done);
+}
+
+/* Returns true if the notice is the one with which the user's shard starts the work. */
+static bool is_start(const Mesh__Marks *marks)
+{
+    return marks->step_id == 0 && marks->erasing->from == 0 && marks->erasing->by[0] == '\0';
+}
+
 void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
 {
     if (marks->user[0] == '\0') {
         store_erase_user_apply_notice(fsm, marks);
+        return;
+    }
+    store_chain_state state = is_start(marks) ? store_chain_begin(fsm, start_of(marks)) : STORE_CHAIN_NEW;
+    if (state == STORE_CHAIN_FINISHED) {
+        report_done(fsm, marks);
+    }
+    if (state != STORE_CHAIN_NEW) {
         return;
     }
     store_erase_job *job = mesh_arena_alloc(fsm->arena, sizeof *job);
@@ -182,16 +211,7 @@ static void queue_continuation(store_fsm *fsm, const Mesh__Marks *marks, Mesh__E
 {
     Mesh__Marks again = *marks;
     again.erasing = &rest;
-    store_notice_enqueue(fsm, &again);
-}
-
-static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
-{
-    Mesh__Marks done = MESH__MARKS__INIT;
-    done.to = marks->user;
-    done.chat = marks->to;
-    done.erasing = marks->erasing;
-    store_notice_enqueue(fsm, &done);
+    store_chain_queue(fsm, &again);
 }
 
 /* ---- the messages of a banned user or an erased subscriber ---- */

@@ -4,7 +4,8 @@
  *
  * A notice for a recipient on this shard is applied immediately. Any other notice goes through the outbox to the Raft
  * log of the recipient's shard. A duplicate or late notice has no effect, because notices carry numbers that only
- * increase. For example, a receipt has a seq, and a name or a block has a change counter. */
+ * increase. For example, a receipt has a seq, and a name or a block has a change counter. A notice that continues a
+ * long task must be queued with store_chain_queue (store/apply/common/chain.h). */
 #ifndef STORE_NOTICE_H
 #define STORE_NOTICE_H
 

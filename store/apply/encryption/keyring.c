@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "store/apply/common/chain.h"
 #include "store/apply/common/notice.h"
 
 store_keyring store_keyring_load(store_fsm *fsm, mesh_arena *arena, char *user)
@@ -132,7 +133,7 @@ static void schedule_step(const store_keyring *ring, mesh_slice from)
     marks.to = ring->user;
     marks.keys_drop.len = from.size;
     marks.keys_drop.data = memcpy(mesh_arena_alloc_uninit(ring->arena, from.size), from.data, from.size);
-    store_notice_enqueue(ring->fsm, &marks);
+    store_chain_queue(ring->fsm, &marks);
 }
 
 void store_keyring_drop(const store_keyring *ring, uint64_t set)

@@ -52,6 +52,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
           "How far the leader's clock has jumped ahead, while it is not trusted"),
     COUNTER(STORE_M_STATE_CHANGES, "state_changes_total", "Changes to user state feeds"),
     COUNTER(STORE_M_MARKS_OWED, "marks_owed_total", "Notices, such as receipts, queued for the outbox"),
+    COUNTER(STORE_M_REPEATED_STEPS, "repeated_steps_total", "Steps of long tasks that arrived again and were skipped"),
     COUNTER(STORE_M_CHANNEL_NOTICES, "channel_notices_total", "Notices sent to channel subscribers"),
     GAUGE(STORE_M_PASSES_DUE, "channel_passes_due", "Channels whose notification pass is running or waiting to start"),
     COUNTER(STORE_M_DISAPPEARED, "disappeared_messages_total", "Disappearing messages deleted by their timer"),

@@ -25,8 +25,8 @@
 #define STORE_USER_INVITED_MAX 4000
 /* maximum distinct chat retention periods tracked per inbox; see store/apply/user/inbox_retention.h */
 #define STORE_USER_RULES 4
-/* Maximum scans of a user's chats that are protected from duplicate notices. Danger: this value affects how log entries
- * are applied. */
+/* Maximum scans of a user's chats that level 12 protects from duplicate notices. Danger: this value affects how log
+ * entries are applied. */
 #define STORE_USER_SCANS 256
 #define STORE_USER_BLOCKS_MAX 10000 /* maximum users ever blocked by one user; more fail with FAULT_INVALID */
 /* Limits on current contacts, and on current plus removed ones. Removed contacts are kept so that devices learn of the

@@ -278,11 +278,22 @@ static void notice_for_chat(store_prediction *p, const Mesh__Marks *marks)
     }
 }
 
+static void chain_step(store_prediction *p, const Mesh__Marks *marks)
+{
+    mesh_slot slot;
+    store_key key;
+    if (marks->step_id != 0 && store_prediction_owns(p, marks->to, &slot)) {
+        store_key_chain_step(&key, slot, marks->to, marks->step_id);
+        store_prediction_row(p, &key);
+    }
+}
+
 void store_predict_user_append(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__Entry *entry = msg->append->entry;
     for (size_t i = 0; i < entry->n_marks; i++) {
         const Mesh__Marks *marks = entry->marks[i];
+        chain_step(p, marks);
         if (marks->user[0] != '\0') {
             notice_for_chat(p, marks);
         } else if (marks->chat[0] != '\0' || marks->sweep != NULL) {

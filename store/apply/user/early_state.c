@@ -2,7 +2,7 @@
 #include "store/apply/user/early_state.h"
 
 #include "mesh/version.h"
-#include "store/apply/common/notice.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
 
@@ -38,7 +38,7 @@ void store_early_state_begin(store_fsm *fsm, store_user *user)
         sweep.hide = settings->hide;
         marks.to = user->id;
         marks.sweep = &sweep;
-        store_notice_enqueue(fsm, &marks);
+        store_chain_queue(fsm, &marks);
     }
 }
 

@@ -5,6 +5,8 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
@@ -30,7 +32,7 @@ static void schedule_next_batch(store_fsm *fsm, const store_user *user)
     erasing.number = user->erasing->number;
     marks.to = user->id;
     marks.erasing = &erasing;
-    store_notice_enqueue(fsm, &marks);
+    store_chain_queue(fsm, &marks);
 }
 
 static void enter(store_user *user, store_erase_phase phase)
@@ -175,10 +177,13 @@ void store_erase_user_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
     if (user->erasing == NULL || user->erasing->number != marks->erasing->number) {
         return; /* the notice belongs to an earlier erasure */
     }
-    if (marks->chat[0] != '\0') {
+    bool is_report = marks->chat[0] != '\0';
+    if (is_report) {
         chat_done(fsm, user, marks->chat);
     }
-    if (fsm->error == MESH_OK) {
+    /* In any other phase a step is already queued, and a repeated report would fork the chain. */
+    bool forks = is_report && user->erasing->phase != STORE_ERASE_IN_CHATS && fsm->level >= STORE_GROUP_LEVEL_V1_3;
+    if (fsm->error == MESH_OK && !forks) {
         run_batch(fsm, user);
     }
 }

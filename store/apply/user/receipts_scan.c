@@ -1,16 +1,13 @@
 /* Sends an update to each of a user's chats: a read receipt, a delivery receipt, the user's setting for hiding read
- * receipts, the user's new name, changed keys, or a ban. One Raft log entry handles one batch of chats. It then queues
- * a notice in the outbox, addressed to the same user, and that notice starts the next batch. The outbox is durable, so
- * the scan resumes after any crash.
- *
- * The outbox can deliver that notice twice. Each copy would continue the scan to its end, and under overload the copies
- * would multiply. From STORE_GROUP_LEVEL_V1_2 on, the user's row therefore lists the steps that have yet to run. */
+ * receipts, the user's new name, changed keys, or a ban. The scan is a chain (store/apply/common/chain.h), whose
+ * steps each handle one batch of chats. */
 #include <stdio.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
@@ -75,10 +72,10 @@ static uint64_t estimate_work(const store_user *user, const Mesh__Sweep *sweep)
            mesh_min(chats, sweep->upto - sweep->from) * STORE_WORK_NOTICE;
 }
 
-/* Returns the number for a new step, or 0 if the step cannot be recorded. */
+/* At level 12 only, the user's row lists the queued steps. Returns the number for a new step, or 0 if it has none. */
 static uint64_t record_step(store_fsm *fsm, store_user *user)
 {
-    if (fsm->level < STORE_GROUP_LEVEL_V1_2 || user->is_placeholder || user->n_queued_steps >= STORE_USER_SCANS) {
+    if (fsm->level != STORE_GROUP_LEVEL_V1_2 || user->is_placeholder || user->n_queued_steps >= STORE_USER_SCANS) {
         return 0;
     }
     user->queued_steps = mesh_realloc(user->queued_steps, (user->n_queued_steps + 1) * sizeof *user->queued_steps);
@@ -87,7 +84,7 @@ static uint64_t record_step(store_fsm *fsm, store_user *user)
     return user->scan_steps;
 }
 
-/* Returns false if the step has already run. */
+/* Returns false if a step from level 12 has already run. */
 static bool take_step(store_fsm *fsm, store_user *user, uint64_t step)
 {
     for (size_t i = 0; i < user->n_queued_steps; i++) {
@@ -108,7 +105,7 @@ static void queue_continuation(store_fsm *fsm, store_user *user, const Mesh__Swe
     rest.step = record_step(fsm, user);
     marks.to = user->id;
     marks.sweep = &rest;
-    store_notice_enqueue(fsm, &marks);
+    store_chain_queue(fsm, &marks);
     if (sweep->after[0] == '\0') { /* the request that starts the scan pays for all steps */
         store_fsm_expect_work(fsm, estimate_work(user, sweep));
     }

@@ -2,8 +2,8 @@
 #include "store/apply/user/user_ban.h"
 
 #include "mesh/version.h"
+#include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
-#include "store/apply/common/notice.h"
 
 bool store_user_ban_is_current(const Mesh__UserBan *ban, uint64_t now_ms)
 {
@@ -44,7 +44,7 @@ static void revoke_invite_links(store_fsm *fsm, const store_user *user)
     sweep.banned = true;
     marks.to = user->id;
     marks.sweep = &sweep;
-    store_notice_enqueue(fsm, &marks);
+    store_chain_queue(fsm, &marks);
 }
 
 void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request)

@@ -521,3 +521,33 @@ TEST_WITH(imported_author_without_a_row_for_the_chat_gets_it_back, restore_fixtu
     store_kv_close(&kv);
     mesh_arena_destroy(&arena);
 }
+
+TEST_WITH(step_that_is_in_no_outbox_is_queued_again, restore_fixture_setup, restore_fixture_teardown)
+{
+    Mesh__Marks step = MESH__MARKS__INIT;
+    ProtobufCMessage *message;
+    store_key key;
+    step.to = (char *)(uintptr_t)id_of("chat", 0);
+    step.purge_step = 2;
+    step.step_id = 7;
+    restore_fixture_open_shards();
+    store_key_chain_step(&key, mesh_ring_slot(restore_fixture_ring, step.to), step.to, step.step_id);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &step);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
+    mesh_arena *arena = mesh_arena_new();
+    store_kv *kv = open_made("store1");
+    assert_non_null(get(kv, &key, &mesh__marks__descriptor, arena));
+    store_key_outbox(&key, INDEX + 1);
+    const Store__OutboxRow *row = get(kv, &key, &store__outbox_row__descriptor, arena);
+    assert_non_null(row);
+    mesh_slice packed = { row->items[0]->marks.data, row->items[0]->marks.len };
+    assert_int_equal(mesh_wire_unpack(&mesh__entry__descriptor, packed, arena, &message), MESH_OK);
+    const Mesh__Marks *queued = ((const Mesh__Entry *)message)->marks[0];
+    assert_string_equal(queued->to, step.to);
+    assert_int_equal(queued->purge_step, step.purge_step);
+    assert_int_equal(queued->step_id, step.step_id);
+    store_kv_close(&kv);
+    mesh_arena_destroy(&arena);
+}

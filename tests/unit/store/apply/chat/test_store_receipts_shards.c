@@ -129,16 +129,50 @@ static unsigned rename_bob(const cast *c, char *name, unsigned lost_confirmation
     return c->p->deliveries;
 }
 
-TEST(repeated_delivery_does_not_fork_a_scan)
+/* Like rename_bob, for a ban. Even the first step of its scan goes through the outbox. */
+static unsigned ban_bob(const cast *c, unsigned lost_confirmations)
 {
-    enum { LOST = 6 };
+    Mesh__Revoke revoke = MESH__REVOKE__INIT;
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    MESH_MSG(msg, REVOKE, revoke, &revoke);
+    msg.key = revoke.user = fixture_qualify(c->bobs, c->bob);
+    revoke.ban = &ban;
+    c->p->deliveries = 0;
+    c->p->lost = lost_confirmations;
+    assert_int_not_equal(fixture_call(c->bobs, &msg)->body_case, MESH__MSG__BODY_FAULT);
+    pair_settle(c->p);
+    return c->p->deliveries;
+}
+
+enum { LOST = 6 };
+
+static cast cast_with_many_chats(void)
+{
     cast c = cast_new();
     for (unsigned i = 0; i < STORE_SCAN_CHATS * 9 / 2; i++) {
         char name[16];
-        snprintf(name, sizeof name, "u%u", i);
-        fixture_send_direct(pair_of(c.p, fixture_direct(c.anns, name, c.bob)), name, c.bob, "hello");
+        snprintf(name, sizeof name, "g%u", i);
+        harness *r = pair_of(c.p, fixture_qualify(c.bobs, name));
+        ASSERT_KIND(fixture_create(r, c.bob, name, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     }
     pair_settle(c.p);
+    return c;
+}
+
+TEST(repeated_delivery_does_not_fork_a_scan)
+{
+    cast c = cast_with_many_chats();
+    unsigned needed = rename_bob(&c, (char[]){ "Bob" }, 0);
+    assert_int_equal(rename_bob(&c, (char[]){ "Robert" }, LOST), needed + LOST);
+    needed = ban_bob(&c, 0);
+    assert_int_equal(ban_bob(&c, LOST), needed + LOST);
+    pair_destroy(c.p);
+}
+
+TEST(repeated_delivery_does_not_fork_a_scan_at_level_12)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V1_2);
+    cast c = cast_with_many_chats();
     unsigned needed = rename_bob(&c, (char[]){ "Bob" }, 0);
     assert_int_equal(rename_bob(&c, (char[]){ "Robert" }, LOST), needed + LOST);
     pair_destroy(c.p);

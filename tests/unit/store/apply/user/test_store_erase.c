@@ -1,5 +1,6 @@
 /* Tests user erasure: no row on either shard keeps the user's texts or name, even after restarts and slot moves. */
 #include "store/apply/user/erase.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/presence.h"
 #include "tests/fixtures/store/two_shards.h"
@@ -147,6 +148,65 @@ TEST(erasure_continues_after_restarts)
     c.p->lost = 5; /* these notices arrive twice */
     pair_settle(c.p);
     pair_restart(c.p, 1);
+    pair_settle(c.p);
+    assert_erased(&c);
+    pair_destroy(c.p);
+}
+
+/* The user's shard sends the start again if it was restored from an earlier backup, and then waits for the report. */
+TEST(repeated_start_of_a_finished_erasure_only_repeats_the_report)
+{
+    cast c = cast_new();
+    harness *r = c.p->shards[1];
+    Mesh__Erasing erasing = MESH__ERASING__INIT;
+    Mesh__Marks start = MESH__MARKS__INIT, *list = &start;
+    Mesh__Entry envelope = MESH__ENTRY__INIT;
+    write_messages(&c, 1);
+    erasing.number = erase(c.p->shards[0], c.ann, false)->number;
+    pair_settle(c.p);
+    envelope.chat = start.to = fixture_qualify(r, c.group[1]);
+    start.user = fixture_qualify(r, c.ann);
+    start.erasing = &erasing;
+    envelope.n_marks = 1;
+    envelope.marks = &list;
+    size_t first = r->n_seen, deliveries = 0;
+    ASSERT_KIND(fixture_append(r, &envelope, 0, c.group[1]), APPENDED);
+    for (size_t i = first; i < r->n_seen; i++) {
+        if (r->seen[i].msg->body_case == MESH__MSG__BODY_DELIVER) {
+            const Mesh__Entry *sent = r->seen[i].msg->deliver->entry;
+            assert_int_equal(sent->n_marks, 1);
+            assert_string_equal(sent->marks[0]->to, start.user);
+            assert_int_equal(sent->marks[0]->erasing->number, erasing.number);
+            deliveries++;
+        }
+    }
+    assert_int_equal(deliveries, 1);
+    pair_destroy(c.p);
+}
+
+TEST(repeated_report_of_a_chat_runs_no_step_in_the_inbox)
+{
+    cast c = cast_new();
+    harness *r = c.p->shards[0];
+    Mesh__Erasing erasing = MESH__ERASING__INIT;
+    Mesh__Marks report = MESH__MARKS__INIT, *list = &report;
+    Mesh__Entry envelope = MESH__ENTRY__INIT;
+    store_user *user;
+    pair_settle(c.p);
+    erasing.number = erase(r, c.ann, false)->number;
+    envelope.chat = report.to = fixture_qualify(r, c.ann);
+    report.chat = fixture_qualify(r, c.group[1]);
+    report.erasing = &erasing;
+    envelope.n_marks = 1;
+    envelope.marks = &list;
+    unsigned rounds = 0;
+    do {
+        assert_true(rounds < 100);
+        pair_step(c.p, rounds++ % 2);
+        assert_int_equal(store_users_get(r->core->fsm->users, report.to, &user), MESH_OK);
+    } while (user->erasing->phase != STORE_ERASE_IN_INBOX);
+    ASSERT_KIND(fixture_append(r, &envelope, 0, c.ann), APPENDED);
+    assert_false(erase(r, c.ann, true)->done);
     pair_settle(c.p);
     assert_erased(&c);
     pair_destroy(c.p);
