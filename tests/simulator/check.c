@@ -482,6 +482,7 @@ void sim_check(sim *s)
     check_pipelined(s);
     sim_check_replicas_wait(s);
     sim_check_replicas(s);
+    sim_check_chains(s);
     if (sim_check_read(&k)) {
         for (size_t i = 0; i < k.n_chats; i++) {
             check_chat *chat = &k.chats[i];

@@ -365,6 +365,9 @@ void sim_watch_end(sim_client *c);
  * conditions that are evaluated often. */
 unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const char *name);
 
+/* check_chains.c */
+void sim_check_chains(sim *s);
+
 /* check_replica.c */
 void sim_check_replicas_wait(sim *s); /* waits, with a timeout, until the replicas of each shard are in sync */
 

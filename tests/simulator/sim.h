@@ -206,6 +206,8 @@ void sim_check_logs(sim *s, mesh_ms ms);
 void sim_check_user_erased(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
 /* Counts the rows on running stores that contain `text`. Raft logs are not searched. */
 size_t sim_rows_with(sim *s, const char *text);
+/* Counts the rows of a table on the shard's leader. Returns 0 if there is no leader. */
+size_t sim_leader_rows(sim *s, uint32_t shard, char table);
 /* The next two functions work like `parley cluster`: the operator sends a command to the leader every 200 ms until it
  * has taken effect. Both return false if another operation is in progress on the shard. sim_remove_store also returns
  * false if a disk of the shard is damaged or a store is not a voter, because the removal could then cost the shard its
