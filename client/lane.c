@@ -41,6 +41,7 @@ static bool is_read_only(Client__Request__BodyCase kind)
     case CLIENT__REQUEST__BODY_UNREAD:
     case CLIENT__REQUEST__BODY_USER_SEARCH:
     case CLIENT__REQUEST__BODY_CHAT_PEEK:
+    case CLIENT__REQUEST__BODY_CHAT_THREADS:
         return true;
     default:
         return false;
@@ -71,7 +72,8 @@ client_lane client_lane_of(const Client__Request *request)
     if (chat[0]) {
         bool direct = strncmp(chat, DIRECT_PREFIX, strlen(DIRECT_PREFIX)) == 0;
         client_lane of_chat = lane(direct ? CLIENT_LANE_DIRECT : CLIENT_LANE_GROUP, chat);
-        of_chat.seq = seq_field(body);
+        /* A chat has one unread mark, so requests for different messages must not overtake each other. */
+        of_chat.seq = request->body_case != CLIENT__REQUEST__BODY_CHAT_UNREAD ? seq_field(body) : 0;
         return of_chat;
     }
     if (request->body_case == CLIENT__REQUEST__BODY_SEND) {

@@ -92,6 +92,8 @@ typedef enum edge_request_flag {
     /* ---- Threads ---- */                                                                                            \
     X(THREADS, threads, edge_handle_threads, READ, READ, 0, "threads", "",                                             \
       "List the threads that the user follows, with their unread counts, the latest reply first.")                     \
+    X(CHAT_THREADS, chat_threads, edge_handle_chat_threads, READ, READ, 0, "active_threads", "chat",                   \
+      "List the recently active threads of a chat, the latest reply first.")                                           \
     X(THREAD_FOLLOW, thread_follow, edge_handle_thread_follow, OWN, WRITE, 0, "done", "chat thread",                   \
       "Follow a thread, or unfollow it.")                                                                              \
     X(THREAD_READ, thread_read, edge_handle_thread_read, OWN, WRITE, 0, "done", "chat thread seq",                     \
@@ -156,7 +158,7 @@ typedef enum edge_request_flag {
     X(CHAT_ARCHIVE, chat_archive, edge_handle_chat_archive, OWN, WRITE, 0, "done", "chat",                             \
       "Archive a chat until a new message arrives, or unarchive it.")                                                  \
     X(CHAT_UNREAD, chat_unread, edge_handle_chat_unread, OWN, WRITE, 0, "done", "chat",                                \
-      "Mark a chat as unread, or clear that mark.")                                                                    \
+      "Mark a chat as unread, optionally from the message `seq` on, or clear that mark.")                              \
     X(CHAT_TAG, chat_tag, edge_chat_filter_set_tags, OWN, WRITE, 0, "done", "chat",                                    \
       "Replace the user's private tags of a chat, by which `chats` can filter.")                                       \
     X(DRAFT, draft, edge_handle_draft, OWN, WRITE, 0, "done", "chat",                                                  \

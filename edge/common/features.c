@@ -25,6 +25,8 @@ static const struct feature {
     { "push_secret", 0, STORE_GROUP_LEVEL_V1_2 },
     { "threads", EDGE_FEATURE_THREADS | EDGE_FEATURE_EDITS, STORE_GROUP_LEVEL_V1_2 },
     { "search_filters", 0, STORE_GROUP_LEVEL_V1_3 },
+    { "active_threads", 0, STORE_GROUP_LEVEL_V1_3 },
+    { "unread_seq", 0, STORE_GROUP_LEVEL_V1_3 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

@@ -50,9 +50,54 @@ void edge_handle_chat_archive(const edge_ctx *ctx, const Client__ChatArchive *ar
     set_chat(ctx, archive->chat, MESH__STATE_OP__STATE_ARCHIVE, !archive->off);
 }
 
+/* The user's store keeps the state, but only the chat's store knows the message that the request names. Requests a page
+ * with that message, which fails if it has another ID. */
+static void find_message(const edge_ctx *ctx, const Client__Request *request, const char *chat, uint64_t seq,
+                         uint64_t message_id, edge_on_response *next)
+{
+    Mesh__History history = MESH__HISTORY__INIT;
+    history.user = ctx->session->user;
+    history.chat = edge_upstream_qualify(ctx, chat);
+    history.around = seq;
+    history.limit = 1;
+    MESH_MSG(msg, HISTORY, history, &history);
+    edge_target_add(ctx, &msg, history.chat, seq, message_id);
+    edge_multi_step_start(ctx, request, &msg, history.chat, MESH__MSG__BODY_PAGE, next);
+}
+
+static bool on_unread_message(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Client__ChatUnread *unread = edge_multi_step_request(ctx, saved)->chat_unread;
+    if (response->page->n_entries == 0 || response->page->entries[0]->seq != unread->seq) {
+        edge_ctx_error(ctx, FAULT_NOT_FOUND, "seq: the chat has no such message, or you may not read it");
+        return true;
+    }
+    Mesh__StateSet to = MESH__STATE_SET__INIT;
+    to.op = MESH__STATE_OP__STATE_UNREAD;
+    to.chat = edge_upstream_qualify(ctx, unread->chat);
+    to.number = 1;
+    to.unread_seq = unread->seq;
+    edge_handle_state_set(ctx, &to);
+    return true;
+}
+
 void edge_handle_chat_unread(const edge_ctx *ctx, const Client__ChatUnread *unread)
 {
-    set_chat(ctx, unread->chat, MESH__STATE_OP__STATE_UNREAD, !unread->off);
+    const char *error = edge_field_check_id(ctx, "chat", unread->chat);
+    if (unread->off || unread->seq == 0) {
+        set_chat(ctx, unread->chat, MESH__STATE_OP__STATE_UNREAD, !unread->off);
+    } else if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
+    } else if (edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, "seq") &&
+               edge_target_accept_era(ctx, unread->cursor_era)) {
+        Client__Request request = CLIENT__REQUEST__INIT;
+        request.body_case = CLIENT__REQUEST__BODY_CHAT_UNREAD;
+        request.chat_unread = (Client__ChatUnread *)(uintptr_t)unread;
+        find_message(ctx, &request, unread->chat, unread->seq, unread->message_id, on_unread_message);
+    }
 }
 
 static void set_draft(const edge_ctx *ctx, const Client__Draft *draft, bool replies)
@@ -75,20 +120,12 @@ static bool on_reply_target(const edge_ctx *ctx, const Mesh__Msg *response, mesh
     return true;
 }
 
-/* The user's store keeps the draft, but only the chat's store knows the ID of the message that it replies to. */
 static void check_reply_target(const edge_ctx *ctx, const Client__Draft *draft)
 {
-    Mesh__History history = MESH__HISTORY__INIT;
-    history.user = ctx->session->user;
-    history.chat = edge_upstream_qualify(ctx, draft->chat);
-    history.around = draft->reply_to;
-    history.limit = 1;
-    MESH_MSG(msg, HISTORY, history, &history);
-    edge_target_add(ctx, &msg, history.chat, draft->reply_to, draft->reply_to_id);
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_DRAFT;
     request.draft = (Client__Draft *)(uintptr_t)draft;
-    edge_multi_step_start(ctx, &request, &msg, history.chat, MESH__MSG__BODY_PAGE, on_reply_target);
+    find_message(ctx, &request, draft->chat, draft->reply_to, draft->reply_to_id, on_reply_target);
 }
 
 /* A draft whose reply target is gone is saved without it, because a rejection would lose the user's text. */

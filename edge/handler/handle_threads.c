@@ -1,4 +1,4 @@
-/* Handlers for `thread.follow`, `thread.read` and `threads`. */
+/* Handlers for `thread.follow`, `thread.read`, `threads` and `chat.threads`. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,6 +144,51 @@ void edge_handle_threads(const edge_ctx *ctx, const Client__Threads *threads)
         edge_request *r = edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_THREAD_LIST);
         if (r != NULL) {
             r->on_response = on_threads;
+        }
+    }
+}
+
+/* `saved` is the chat's ID, as the client sent it. */
+static bool on_chat_threads(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    if (response->body_case == MESH__MSG__BODY_FAULT) {
+        return false;
+    }
+    const Mesh__ThreadList *from = response->thread_list;
+    Client__ActiveThreads list = CLIENT__ACTIVE_THREADS__INIT;
+    list.chat = mesh_arena_strdup(ctx->turn->arena, (const char *)saved.data);
+    list.n_threads = from->n_threads;
+    list.threads = mesh_arena_alloc(ctx->turn->arena, (list.n_threads + 1) * sizeof *list.threads);
+    for (size_t i = 0; i < list.n_threads; i++) {
+        Client__ActiveThread *item = list.threads[i] = mesh_arena_alloc(ctx->turn->arena, sizeof *item);
+        client__active_thread__init(item);
+        item->thread = from->threads[i]->thread;
+        item->last_seq = from->threads[i]->last_seq;
+        item->last_ms = from->threads[i]->last_ms;
+    }
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_ACTIVE_THREADS;
+    event.active_threads = &list;
+    edge_ctx_reply(ctx, &event);
+    return true;
+}
+
+void edge_handle_chat_threads(const edge_ctx *ctx, const Client__ChatThreads *threads)
+{
+    Mesh__ChatThreads to = MESH__CHAT_THREADS__INIT;
+    to.user = ctx->session->user;
+    to.chat = edge_upstream_qualify(ctx, threads->chat);
+    to.limit = threads->limit == 0 ? EDGE_PAGE_DEFAULT : threads->limit;
+    if (to.chat == NULL) {
+        edge_upstream_invalid(ctx, edge_field_check_id(ctx, "chat", threads->chat));
+    } else if (to.limit > MESH_ACTIVE_THREADS_MAX) {
+        edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", to.limit, MESH_ACTIVE_THREADS_MAX));
+    } else if (edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, "chat.threads")) {
+        MESH_MSG(msg, CHAT_THREADS, chat_threads, &to);
+        edge_request *r = edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_THREAD_LIST);
+        if (r != NULL) {
+            r->on_response = on_chat_threads;
+            mesh_buf_put(&r->saved, threads->chat, strlen(threads->chat) + 1);
         }
     }
 }

@@ -96,6 +96,7 @@ static const struct {
     { &client__search__descriptor, "limit", EDGE_SEARCH_LIMIT_MAX },
     { &client__chats__descriptor, "limit", EDGE_CHATS_MAX },
     { &client__threads__descriptor, "limit", MESH_THREADS_MAX },
+    { &client__chat_threads__descriptor, "limit", MESH_ACTIVE_THREADS_MAX },
     { &client__heads__descriptor, "chats", EDGE_CHATS_MAX },
     { &client__chat_rules__descriptor, "slow_s", EDGE_SLOW_S_MAX },
     { &client__chat_rules__descriptor, "disappear_s", MESH_DISAPPEAR_S_MAX },

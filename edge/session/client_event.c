@@ -502,6 +502,7 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->pinned = from->pinned;
     to->archived = from->archived;
     to->marked_unread = from->marked_unread;
+    to->unread_seq = from->unread_seq;
     to->n_tags = from->n_tags;
     to->tags = from->tags;
     mesh_slice draft = { from->draft.data, from->draft.len };

@@ -99,6 +99,8 @@ bool mesh_content_timer_valid(uint32_t disappear_s); /* 0, which sets no timer, 
 
 /* The threads that one user can follow. Danger: this value affects how log entries are applied. */
 #define MESH_THREADS_MAX 500
+/* The threads that a chat lists as active. Danger: this value affects how log entries are applied. */
+#define MESH_ACTIVE_THREADS_MAX 100
 
 /* End-to-end encryption. Danger: these values affect how log entries are applied. */
 #define MESH_CONTENT_ENCRYPTED "application/vnd.parley.encrypted"

@@ -68,6 +68,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_CHAT_NOTIFY] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_THREAD_REQUEST] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_THREADS] = { ROW(EDGE, FORWARD) },
+    [MESH__MSG__BODY_CHAT_THREADS] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_OWNER_CHECK] = { ROW(EDGE, RELAY_TO_MAP), .keyless = true },
 
     /* The router handles these edge messages itself. */

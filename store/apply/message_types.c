@@ -18,6 +18,7 @@
 #include "store/apply/apply_shard.h"
 #include "store/apply/apply_slot_move.h"
 #include "store/apply/channel/notices.h"
+#include "store/apply/chat/active_threads.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/apply_create.h"
@@ -112,6 +113,9 @@ static uint32_t outbox_done_level(const Mesh__Msg *msg)
 static uint32_t state_set_level(const Mesh__Msg *msg)
 {
     const Mesh__Settings *settings = msg->state_set->settings;
+    if (msg->state_set->unread_seq != 0) {
+        return STORE_GROUP_LEVEL_V1_3;
+    }
     if (settings != NULL && settings->wishes != NULL &&
         settings->wishes->preview_choice != MESH__PREVIEW_CHOICE__PREVIEW_NONE) {
         return STORE_GROUP_LEVEL_V1;
@@ -502,6 +506,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_THREADS] = {
         .kind = STORE_KIND_READ, .read = store_read_threads, .validate = store_validate_threads,
         .predict = store_predict_read_threads, .priority = STORE_PRIORITY_READ },
+    [MESH__MSG__BODY_CHAT_THREADS] = {
+        .kind = STORE_KIND_READ, .read = store_active_threads_read, .validate = store_validate_chat_threads,
+        .predict = store_predict_read_chat_threads, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_UNREAD_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_unread, .validate = store_validate_unread_ask,
         .predict = store_predict_read_unread, .priority = STORE_PRIORITY_READ },
@@ -626,7 +633,7 @@ size_t store_message_type_extra_count(const Mesh__Msg *msg)
 store_priority store_message_type_priority(const Mesh__Msg *msg)
 {
     bool is_running_session = msg->body_case == MESH__MSG__BODY_ATTACH && !msg->attach->fresh;
-    /* Forwarding, drafts and downloads look up one message. */
+    /* Forwarding, drafts, unread marks and downloads look up one message. */
     bool is_lookup = msg->body_case == MESH__MSG__BODY_HISTORY && msg->history->limit == 1 &&
                      !store_search_criteria_is_search(msg->history);
     return is_running_session || is_lookup ? STORE_PRIORITY_ESSENTIAL : store_message_type_of(msg)->priority;

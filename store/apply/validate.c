@@ -367,6 +367,11 @@ bool store_validate_threads(const Mesh__Msg *msg)
            (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 
+bool store_validate_chat_threads(const Mesh__Msg *msg)
+{
+    return user_and_chat(msg->key, msg->chat_threads->user, msg->chat_threads->chat);
+}
+
 bool store_validate_channel_pass(const Mesh__Msg *msg)
 {
     const Mesh__ChannelPass *m = msg->channel_pass;

@@ -62,6 +62,7 @@ store_field_validator store_validate_read;
 store_field_validator store_validate_chat_notify;
 store_field_validator store_validate_thread_request;
 store_field_validator store_validate_threads;
+store_field_validator store_validate_chat_threads;
 store_field_validator store_validate_channel_pass;
 store_field_validator store_validate_report;
 store_field_validator store_validate_report_done;

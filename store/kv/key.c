@@ -415,6 +415,11 @@ void store_key_thread_count(store_key *key, mesh_slot slot, const char *user)
     one(key, STORE_TABLE_THREAD_COUNT, slot, user);
 }
 
+void store_key_active_threads(store_key *key, mesh_slot slot, const char *chat)
+{
+    prefix(key, STORE_TABLE_ACTIVE_THREADS, slot, chat); /* the deletion of a chat expects the zero byte */
+}
+
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device)
 {
     pair(key, STORE_TABLE_TARGET, slot, user, device);

@@ -104,6 +104,7 @@ void store_key_followed(store_key *key, mesh_slot slot, const char *user, const 
 void store_key_followed_in(store_key *key, mesh_slot slot, const char *user, const char *chat);
 void store_key_thread_floor(store_key *key, mesh_slot slot, const char *user, const char *chat);
 void store_key_thread_count(store_key *key, mesh_slot slot, const char *user);
+void store_key_active_threads(store_key *key, mesh_slot slot, const char *chat);
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
 void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number);

@@ -350,6 +350,7 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
             state->others_missed[i] = mesh_min(state->others_missed[i], i % 2 == 0 ? end + 1 : end);
         }
         state->mentions = mentions;
+        state->unread_seq = state->unread_seq <= end ? state->unread_seq : 0;
         size_t kept = 0;
         for (size_t i = 0; i < state->n_hidden; i++) {
             if (state->hidden[i] <= end) {

@@ -45,6 +45,7 @@ export const READS = [
   read('chat.get', group),
   read('unread'),
   read('threads'),
+  read('chat.threads', group),
   read('members', group),
   read('heads', (f) => ({ chats: f.chats.slice(0, 20) })),
   read('chat.peek', (f) => ({ invite: f.invite })),

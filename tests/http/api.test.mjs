@@ -288,6 +288,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('thread.follow', { chat, thread: seq });
   await call('thread.read', { chat, thread: seq, seq });
   await call('threads', {});
+  await call('chat.threads', { chat });
   await call('chat.mute', { chat, until_ms: 4102444800000 });
   await call('draft', { chat, body: 'and' });
   await call('settings', { hide_read: true });

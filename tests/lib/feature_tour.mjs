@@ -83,6 +83,8 @@ export async function tourFeatures(cluster, phase) {
     await attempt(owner, 'message.delete', { chat, seq: (await attempt(owner, 'send', reply)).seq ?? seq + 1000 });
     await attempt(admin, 'thread.read', { chat, thread: seq, seq: (await attempt(owner, 'send', reply)).seq ?? seq });
     await attempt(owner, 'thread.follow', { chat, thread: seq, off: true });
+    // Below level 13, `seq` is rejected or ignored.
+    await attempt(member, 'chat.unread', { chat, seq });
     await call(owner, 'chat.update', { chat, metadata: { phase } });
     await attempt(owner, 'card.set', { avatar: 'small', large_avatar: `large ${phase}` });
     await attempt(owner, 'message.edit', { chat, seq, metadata: { phase, edited: true } });

@@ -263,7 +263,11 @@ static void act_state(plan *p)
         sim_chat_archive(c, chat, plan_pick(p, 2));
         break;
     case 3:
-        sim_chat_unread(c, chat, plan_pick(p, 2));
+        if (plan_pick(p, 3) == 0) {
+            sim_chat_unread_from(c, chat, seq, 0);
+        } else {
+            sim_chat_unread(c, chat, plan_pick(p, 2));
+        }
         break;
     case 4:
     case 5:

@@ -77,6 +77,48 @@ TEST(chat_settings_sync_to_other_devices)
     scenario_end(&s);
 }
 
+static uint32_t outcome(const sim_op *op)
+{
+    WITHIN(op->by->s, 1000, op->state != OP_WAITING);
+    return op->state == OP_DONE ? FAULT_NONE : op->code;
+}
+
+TEST(unread_mark_names_a_message_until_it_is_cleared)
+{
+    sim *s = scenario_new(2, 2, 78);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge2");
+    const char *chat = first_word(s, ann);
+    const uint64_t id = scenario_acked(s, sim_send(ann, "bob", "and"), 1000)->message_id;
+    WITHIN(s, 1000, bob->n_got == 2);
+    assert_int_equal(outcome(sim_read(bob, chat, 2)), FAULT_NONE);
+    assert_int_equal(outcome(sim_chat_unread_from(bob, chat, 3, 0)), FAULT_NOT_FOUND);
+    assert_int_equal(outcome(sim_chat_unread_from(bob, chat, 1, id)), FAULT_NOT_FOUND);
+    assert_false(sim_state(laptop, chat)->marked_unread);
+    enum { READ, READ_ALL, OFF, PLAIN_MARK, WAYS };
+    for (unsigned way = 0; way < WAYS; way++) {
+        sim_chat_unread_from(bob, chat, 2, id);
+        WITHIN(s, 1000, sim_state(laptop, chat)->unread_seq == 2);
+        sim_chat_unread_from(bob, chat, 1, 0);
+        WITHIN(s, 1000, sim_state(laptop, chat)->unread_seq == 1);
+        const sim_op *list = sim_chats(laptop, 0);
+        assert_int_equal(outcome(list), FAULT_NONE);
+        const Client__Summary *summary = list->answer->chats->chats[0];
+        assert_true(summary->unread == 0 && summary->read_seq == 2 && sim_state(ann, chat)->others_read_seq == 2);
+        if (way == READ) {
+            sim_read(bob, chat, 2);
+        } else if (way == READ_ALL) {
+            sim_read_all(bob);
+        } else {
+            sim_chat_unread(bob, chat, way == OFF);
+        }
+        WITHIN(s, 1000, sim_state(laptop, chat)->unread_seq == 0);
+        assert_int_equal(sim_state(laptop, chat)->marked_unread, way == PLAIN_MARK);
+    }
+    scenario_end(&s);
+}
+
 /* Updates of per-user state are not acked. Here the last update is lost between router and edge. The edge detects the
  * loss, because the router periodically reports the sequence number of the latest update (state_seq). */
 TEST(lost_state_update_is_recovered_by_the_head_check)

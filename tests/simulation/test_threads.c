@@ -2,11 +2,14 @@
  * shards, so that every change has to travel. */
 #include "scenario.h"
 
+#include "mesh/version.h"
 #include "store/apply/chat/followers.h"
+#include "store/apply/common/search_index.h"
 #include "store/apply/user/followed.h"
 #include "store/core/core_state.h"
 #include "store/kv/scan.h"
 #include "store/push/pusher.h"
+#include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"
 
 #define SETTLE_MS 20000
@@ -500,6 +503,150 @@ TEST(a_user_with_too_many_threads_loses_the_oldest_read_ones)
     assert_false(sim_thread(w.bob, w.chat, first)->following);
     sim_run(w.s, 3000);
     assert_false(listed(&w, w.bob)->following);
+    end(&w);
+}
+
+/* ---- active threads ---- */
+
+/* `expected` has the root and the last reply of each thread, as in "2:5 3:4". */
+static void assert_active(const world *w, sim_client *c, const char *expected)
+{
+    const Client__ActiveThreads *list = done(sim_chat_threads(c, w->chat, 0))->active_threads;
+    char text[256] = "";
+    for (size_t i = 0; i < list->n_threads; i++) {
+        size_t at = strlen(text);
+        snprintf(text + at, sizeof text - at, "%s%u:%u", i > 0 ? " " : "", (unsigned)list->threads[i]->thread,
+                 (unsigned)list->threads[i]->last_seq);
+    }
+    assert_string_equal(list->chat, w->chat);
+    assert_string_equal(text, expected);
+}
+
+TEST(active_threads_are_ordered_by_their_last_reply_that_is_not_deleted)
+{
+    world w = new_thread((sim_conf){ .seed = 1650 });
+    done(sim_post(w.ann, w.chat, "another root")); /* 3 */
+    done(sim_reply(w.ann, w.chat, 3, "a quote"));
+    assert_active(&w, w.cyd, "");
+    const Client__Sent *first = done(sim_thread_reply(w.ann, w.chat, 2, "", "reply"))->ack; /* 5 */
+    done(sim_thread_reply(w.ann, w.chat, 3, "", "reply"));
+    assert_active(&w, w.cyd, "3:6 2:5");
+    done(sim_reply(w.bob, w.chat, 5, "also in the chat"));
+    move_to(w.s, w.chat, USER_SHARD);
+    assert_active(&w, w.cyd, "2:7 3:6");
+    done(sim_change_message(w.cyd, SIM_HIDE, w.chat, 7, ""));
+    assert_active(&w, w.ann, "2:7 3:6");
+    erase(&w, "bob", "default/bob"); /* deletes the root 2 as well */
+    assert_active(&w, w.cyd, "3:6 2:5");
+    assert_int_equal(done(sim_chat_threads(w.cyd, w.chat, 0))->active_threads->threads[1]->last_ms, first->ts_ms);
+    done(sim_change_message(w.ann, SIM_DELETE, w.chat, 6, ""));
+    assert_active(&w, w.cyd, "2:5");
+    delete_chat(&w);
+    assert_int_equal(refusal(sim_chat_threads(w.ann, w.chat, 0)), FAULT_NOT_FOUND);
+    WITHIN(w.s, SETTLE_MS, rows_in(w.s, "store2", STORE_TABLE_ACTIVE_THREADS, "") == 0);
+    end(&w);
+}
+
+TEST(active_threads_show_only_replies_that_a_current_member_may_read)
+{
+    world w = new_cluster((sim_conf){ .seed = 1651 });
+    use_chat(&w, sim_create(w.ann, "a group", "bob", true));
+    w.root = done(sim_post(w.bob, w.chat, "root"))->ack->seq;
+    reply(&w, "");
+    assert_int_equal(refusal(sim_chat_threads(w.cyd, w.chat, 0)), FAULT_NOT_FOUND);
+    done(sim_add(w.ann, w.chat, "cyd"));
+    assert_active(&w, w.cyd, "");
+    reply(&w, "");
+    assert_active(&w, w.cyd, "2:5");
+    done(sim_leave(w.bob, w.chat));
+    assert_active(&w, w.bob, "");
+    end(&w);
+}
+
+TEST(a_subscriber_sees_the_active_threads_of_a_channel_in_cold_storage)
+{
+    sim_bucket *bucket = sim_bucket_new(1652);
+    world w = new_cluster((sim_conf){ .seed = 1652, .bucket = bucket, .no_search_index = true });
+    use_chat(&w, sim_create_channel(w.ann, "news"));
+    w.root = done(sim_post(w.ann, w.chat, "root"))->ack->seq;
+    reply(&w, "");
+    for (int i = 0; i < 2 * STORE_SEARCH_INDEX_ENTRIES; i++) {
+        done(sim_post(w.ann, w.chat, "post"));
+    }
+    sim_run(w.s, SETTLE_MS);
+    sim_cold_offload_all(w.s);
+    assert_true(sim_cold_blocks(w.s) > 0);
+    done(sim_add(w.ann, w.chat, "bob"));
+    const unsigned fetches = bucket->jobs[STORE_COLD_GET];
+    assert_active(&w, w.bob, "2:3");
+    assert_int_equal(bucket->jobs[STORE_COLD_GET], fetches);
+    end(&w);
+    sim_bucket_destroy(&bucket);
+}
+
+TEST(a_thread_is_active_until_its_last_reply_expires)
+{
+    world w = new_badge((sim_conf){ .keep_days = 1, .seed = 1653 });
+    sim_age(w.s, 0);
+    sim_pass_hours(w.s, 13);
+    reply(&w, "");
+    sim_pass_hours(w.s, 13);
+    sim_run(w.s, SETTLE_MS);
+    assert_active(&w, w.cyd, "2:4");
+    sim_pass_hours(w.s, 13);
+    sim_run(w.s, SETTLE_MS);
+    assert_active(&w, w.cyd, "");
+    assert_int_equal(rows_in(w.s, "store1", STORE_TABLE_ACTIVE_THREADS, ""), 0);
+    end(&w);
+}
+
+TEST(a_chat_keeps_only_the_most_recently_active_threads)
+{
+    world w = new_badge((sim_conf){ .seed = 1654 });
+    for (int i = 0; i < MESH_ACTIVE_THREADS_MAX; i++) {
+        w.root = done(sim_post(w.ann, w.chat, "root"))->ack->seq;
+        reply(&w, "");
+    }
+    const Client__ActiveThreads *list = done(sim_chat_threads(w.cyd, w.chat, MESH_ACTIVE_THREADS_MAX))->active_threads;
+    assert_int_equal(list->n_threads, MESH_ACTIVE_THREADS_MAX);
+    assert_int_equal(list->threads[MESH_ACTIVE_THREADS_MAX - 1]->thread, 4);
+    w.root = 2;
+    reply(&w, "");
+    list = done(sim_chat_threads(w.cyd, w.chat, 1))->active_threads;
+    assert_true(list->n_threads == 1 && list->threads[0]->thread == 2);
+    assert_int_equal(refusal(sim_chat_threads(w.cyd, w.chat, MESH_ACTIVE_THREADS_MAX + 1)), FAULT_INVALID);
+    end(&w);
+}
+
+static world old_thread(sim_conf conf)
+{
+    conf.old_node = "router1";
+    conf.old_level = STORE_GROUP_LEVEL_V1_2;
+    conf.has_operator = true;
+    return new_thread(conf);
+}
+
+static void finalize(const world *w)
+{
+    sim_kill(w->s, "router1");
+    sim_upgrade(w->s, "router1");
+    sim_start(w->s, "router1");
+    sim_run(w->s, SETTLE_MS);
+    sim_finalize(w->s, 0);
+    sim_run(w->s, 3000);
+}
+
+TEST(a_thread_from_before_finalize_is_active_from_its_next_reply)
+{
+    world w = old_thread((sim_conf){ .seed = 1655 });
+    reply(&w, "");
+    assert_int_equal(refusal(sim_chat_threads(w.cyd, w.chat, 0)), FAULT_UNSUPPORTED);
+    assert_int_equal(refusal(sim_chat_unread_from(w.cyd, w.chat, w.root, 0)), FAULT_UNSUPPORTED);
+    assert_int_equal(rows_in(w.s, "store1", STORE_TABLE_ACTIVE_THREADS, ""), 0);
+    finalize(&w);
+    assert_active(&w, w.cyd, "");
+    reply(&w, "");
+    assert_active(&w, w.cyd, "2:4");
     end(&w);
 }
 

@@ -237,6 +237,7 @@ static void check_threads(world w)
     COLD(w.s, sim_thread_reply(w.cyd, group, 8, "", "a reply to the reply"));
     COLD(w.s, thread_history(w.ann, group, 2));
     COLD(w.s, sim_threads(w.ann));
+    COLD(w.s, sim_chat_threads(w.ann, group, 0));
     COLD(w.s, sim_thread_read(w.ann, group, 2, 10));
     COLD(w.s, sim_thread_follow(w.bob, group, 2, true));
 }

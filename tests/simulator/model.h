@@ -138,6 +138,7 @@ void sim_model_check_threads(const model *m, size_t user, const sim_client *c); 
 /* Checks the response to `threads`, and adds it to `sums`. */
 void sim_model_check_thread_list(const model *m, size_t user, sim_client *c, Client__UnreadTotals *sums);
 void sim_model_check_timeline(const model *m, size_t user, sim_client *c, const Client__Summary *summary);
+void sim_model_check_active_threads(const model *m, size_t user, sim_client *c, const char *id);
 /* Has every user read everything, and checks that no badge remains. Afterwards the model's counts are out of date. */
 void sim_model_check_reading_everything(const model *m);
 

@@ -77,6 +77,7 @@ static void check_new_device(const model *m, size_t user, sim_client *c)
         }
         sim_model_check_history(m, user, c, summary);
         sim_model_check_timeline(m, user, c, summary);
+        sim_model_check_active_threads(m, user, c, summary->chat);
         sim_model_check_summary(m, user, summary);
         sim_model_check_badges(m, user, c, summary->chat);
         sim_add_to_totals(&sums, summary);

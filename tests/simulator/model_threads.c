@@ -4,7 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "mesh/fault.h"
+#include "mesh/msg/content_check.h"
 #include "mesh/num.h"
+#include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000
 #define PAGE 15
@@ -134,6 +137,53 @@ void sim_model_check_thread_list(const model *m, size_t user, sim_client *c, Cli
     for (size_t i = 0; i < list->n_threads; i++) {
         sums->threads += list->threads[i]->unread > 0;
         sums->thread_mentions += list->threads[i]->mentions;
+    }
+}
+
+/* ---- active threads ---- */
+
+static bool is_live_reply(const model_chat *chat, uint64_t seq, uint64_t root)
+{
+    return root != 0 && chat->entries[root].tracked && is_counted(chat, seq, root) && !chat->entries[seq].deleted_seq;
+}
+
+static bool is_last_reply(const model_chat *chat, uint64_t seq)
+{
+    uint64_t root = chat->entries[seq].thread, last = chat->head;
+    while (last > seq && !is_live_reply(chat, last, root)) {
+        last--;
+    }
+    return last == seq && is_live_reply(chat, seq, root);
+}
+
+void sim_model_check_active_threads(const model *m, size_t user, sim_client *c, const char *id)
+{
+    const model_chat *chat = sim_model_chat(m, id);
+    const sim_op *op = sim_chat_threads(c, id, MESH_ACTIVE_THREADS_MAX);
+    (void)SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING);
+    bool predates_finalize = m->s->conf.old_node && op->code == FAULT_UNSUPPORTED;
+    if (predates_finalize || !answered(op)) {
+        return;
+    }
+    const Client__ActiveThreads *list = op->answer->active_threads;
+    size_t n = 0;
+    for (uint64_t seq = chat->head; seq > 0 && (chat->members & MODEL_BIT(user)); seq--) {
+        if (!is_last_reply(chat, seq) || !sim_model_may_read(chat, user, seq)) {
+            continue;
+        }
+        const Client__ActiveThread *is = n < list->n_threads ? list->threads[n] : NULL;
+        const Client__Sent *sent = sim_sent(chat->entries[seq].op);
+        if (!is || is->thread != chat->entries[seq].thread || is->last_seq != seq ||
+            (sent && is->last_ms != sent->ts_ms)) {
+            sim_violation(m->s, "model: active thread %zu of %s lacks the reply %" PRIu64 " for %s", n, id, seq,
+                          c->user);
+            return;
+        }
+        n++;
+    }
+    if (n != list->n_threads) {
+        sim_violation(m->s, "model: %s has %zu active threads for %s; the model has %zu", id, list->n_threads, c->user,
+                      n);
     }
 }
 

@@ -59,6 +59,17 @@ sim_op *sim_threads(sim_client *c)
     return sim_ask(c, &request, true);
 }
 
+sim_op *sim_chat_threads(sim_client *c, const char *chat, unsigned limit)
+{
+    Client__ChatThreads threads = CLIENT__CHAT_THREADS__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    threads.chat = (char *)chat;
+    threads.limit = limit;
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_THREADS;
+    request.chat_threads = &threads;
+    return sim_ask(c, &request, true);
+}
+
 sim_op *sim_timeline(sim_client *c, const char *chat, bool forward, uint64_t from, unsigned limit)
 {
     Client__History history = CLIENT__HISTORY__INIT;

@@ -70,6 +70,7 @@ typedef struct sim_conf {
     bool archives;          /* add an archiver (tests/simulator/archive.h) */
     const char *old_node;   /* a node that states old_level until sim_upgrade is called */
     uint32_t old_level;     /* 0 means STORE_GROUP_LEVEL_MIN */
+    bool follow_addressees; /* turn on that tenant policy */
     bool no_search_index;   /* building it would fetch cold blocks */
     sim_bucket *bucket;     /* the cold store (tests/simulator/cold.h), or NULL */
 } sim_conf;
@@ -358,6 +359,7 @@ sim_op *sim_thread_reply(sim_client *c, const char *chat, uint64_t to, const cha
 sim_op *sim_thread_follow(sim_client *c, const char *chat, uint64_t thread, bool off);
 sim_op *sim_thread_read(sim_client *c, const char *chat, uint64_t thread, uint64_t seq);
 sim_op *sim_threads(sim_client *c);
+sim_op *sim_chat_threads(sim_client *c, const char *chat, unsigned limit);
 sim_op *sim_timeline(sim_client *c, const char *chat, bool forward, uint64_t from, unsigned limit); /* history.main */
 /* These return a thread's state from the device's last notice, or from a list. Without one, all fields are zero. */
 const Client__ThreadState *sim_thread(const sim_client *c, const char *chat, uint64_t thread);
@@ -382,6 +384,7 @@ sim_op *sim_chat_mute(sim_client *c, const char *chat, uint64_t until_ms);
 sim_op *sim_chat_pin(sim_client *c, const char *chat, bool off);
 sim_op *sim_chat_archive(sim_client *c, const char *chat, bool off);
 sim_op *sim_chat_unread(sim_client *c, const char *chat, bool off);
+sim_op *sim_chat_unread_from(sim_client *c, const char *chat, uint64_t seq, uint64_t message_id);
 sim_op *sim_draft(sim_client *c, const char *chat, const char *body);
 sim_op *sim_read_all(sim_client *c);
 sim_op *sim_hide_read(sim_client *c, bool hide);

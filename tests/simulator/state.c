@@ -257,6 +257,18 @@ sim_op *sim_chat_unread(sim_client *c, const char *chat, bool off)
     return sim_ask(c, &request, true);
 }
 
+sim_op *sim_chat_unread_from(sim_client *c, const char *chat, uint64_t seq, uint64_t message_id)
+{
+    Client__ChatUnread unread = CLIENT__CHAT_UNREAD__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    unread.chat = (char *)(uintptr_t)chat;
+    unread.seq = seq;
+    unread.message_id = message_id;
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_UNREAD;
+    request.chat_unread = &unread;
+    return sim_ask(c, &request, true);
+}
+
 sim_op *sim_draft(sim_client *c, const char *chat, const char *body)
 {
     Client__Draft draft = CLIENT__DRAFT__INIT;

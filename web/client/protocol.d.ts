@@ -382,6 +382,23 @@ export interface ThreadList {
   inboxSeq?: number;
 }
 
+/** A thread with a recent reply. */
+export interface ActiveThread {
+  /** seq of the thread's first message */
+  thread: number;
+  /** position of the last reply that is not deleted */
+  lastSeq: number;
+  /** time of that reply */
+  lastMs: number;
+}
+
+/** Response to `chat.threads`. */
+export interface ActiveThreads {
+  chat: string;
+  /** the one with the latest reply comes first */
+  threads?: ActiveThread[];
+}
+
 /**
  * Selects who may see the user's online state or last-seen time. `known` means the user's contacts and everyone
  * the user has written to. Shown.except lists at most 100 users as exceptions. With `known` or `contacts`, those
@@ -991,6 +1008,8 @@ export interface ChatState {
    * of numbers is the first and last seq of a range.
    */
   othersMissed?: number[];
+  /** with marked_unread: the first message to show as unread, if the user chose one */
+  unreadSeq?: number;
 }
 
 /**

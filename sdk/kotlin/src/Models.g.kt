@@ -1076,6 +1076,39 @@ class ThreadList(json: Json) : Model(json) {
     val inboxSeq: Long get() = json.long("inbox_seq")
 }
 
+/** A thread with a recent reply. */
+class ActiveThread(json: Json) : Model(json) {
+    constructor(
+        thread: Long? = null,
+        lastSeq: Long? = null,
+        lastMs: Long? = null,
+    ) : this(jsonOf(
+        Field("thread", thread),
+        Field("last_seq", lastSeq),
+        Field("last_ms", lastMs),
+    ))
+    /** seq of the thread's first message */
+    val thread: Long get() = json.long("thread")
+    /** position of the last reply that is not deleted */
+    val lastSeq: Long get() = json.long("last_seq")
+    /** time of that reply */
+    val lastMs: Long get() = json.long("last_ms")
+}
+
+/** Response to `chat.threads`. */
+class ActiveThreads(json: Json) : Model(json) {
+    constructor(
+        chat: String? = null,
+        threads: List<ActiveThread>? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("threads", threads),
+    ))
+    val chat: String get() = json.string("chat")
+    /** the one with the latest reply comes first */
+    val threads: List<ActiveThread> get() = json.list<Json>("threads").map { ActiveThread(it) }
+}
+
 class Shown(json: Json) : Model(json) {
     constructor(
         to: Circle? = null,
@@ -2376,6 +2409,7 @@ class ChatState(json: Json) : Model(json) {
         restriction: Restriction? = null,
         hidden: List<Long>? = null,
         othersMissed: List<Long>? = null,
+        unreadSeq: Long? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("read_seq", readSeq),
@@ -2395,6 +2429,7 @@ class ChatState(json: Json) : Model(json) {
         Field("restriction", restriction),
         Field("hidden", hidden),
         Field("others_missed", othersMissed),
+        Field("unread_seq", unreadSeq),
     ))
     constructor(
         chat: String? = null,
@@ -2432,6 +2467,45 @@ class ChatState(json: Json) : Model(json) {
         Field("left", left),
         Field("restriction", restriction),
         Field("hidden", hidden),
+    ))
+    constructor(
+        chat: String? = null,
+        readSeq: Long? = null,
+        readCount: Long? = null,
+        othersDeliveredSeq: Long? = null,
+        othersReadSeq: Long? = null,
+        mentions: Long? = null,
+        mutedUntilMs: Long? = null,
+        pinned: Boolean? = null,
+        archived: Boolean? = null,
+        markedUnread: Boolean? = null,
+        tags: List<String>? = null,
+        draft: String? = null,
+        draftReplyTo: Long? = null,
+        request: Boolean? = null,
+        left: Boolean? = null,
+        restriction: Restriction? = null,
+        hidden: List<Long>? = null,
+        othersMissed: List<Long>? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("read_seq", readSeq),
+        Field("read_count", readCount),
+        Field("others_delivered_seq", othersDeliveredSeq),
+        Field("others_read_seq", othersReadSeq),
+        Field("mentions", mentions),
+        Field("muted_until_ms", mutedUntilMs),
+        Field("pinned", pinned),
+        Field("archived", archived),
+        Field("marked_unread", markedUnread),
+        Field("tags", tags),
+        Field("draft", draft),
+        Field("draft_reply_to", draftReplyTo),
+        Field("request", request),
+        Field("left", left),
+        Field("restriction", restriction),
+        Field("hidden", hidden),
+        Field("others_missed", othersMissed),
     ))
     val chat: String get() = json.string("chat")
     /** position up to which the user has read */
@@ -2479,6 +2553,8 @@ class ChatState(json: Json) : Model(json) {
      * pair of numbers is the first and last seq of a range.
      */
     val othersMissed: List<Long> get() = json.list("others_missed")
+    /** with marked_unread: the first message to show as unread, if the user chose one */
+    val unreadSeq: Long get() = json.long("unread_seq")
 }
 
 /**
@@ -4502,6 +4578,19 @@ class ChatUnreadRequest(json: Json) : Request<Done>("chat.unread", json) {
     constructor(
         chat: String? = null,
         off: Boolean? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        cursorEra: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("off", off),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("cursor_era", cursorEra),
+    ))
+    constructor(
+        chat: String? = null,
+        off: Boolean? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("off", off),
@@ -4509,6 +4598,13 @@ class ChatUnreadRequest(json: Json) : Request<Done>("chat.unread", json) {
     override fun readResponse(frame: Json) = Done(frame)
     val chat: String get() = json.string("chat")
     val off: Boolean get() = json.bool("off")
+    /**
+     * The first message to show as unread. It changes no count and no read position, and is ignored with `off`.
+     * Set it only if `welcome` lists the feature "unread_seq".
+     */
+    val seq: Long get() = json.long("seq")
+    val messageId: String get() = json.decimal("message_id")
+    val cursorEra: String get() = json.decimal("cursor_era")
 }
 
 /** Saves a draft of at most 4,000 code points for all of the user's devices. An empty draft deletes it. */
@@ -5312,6 +5408,24 @@ class ThreadsRequest(json: Json) : Request<ThreadList>("threads", json) {
     /** `next` of the previous page */
     val before: String get() = json.string("before")
     /** 1..500, default 50; a user follows at most 500 threads */
+    val limit: Long get() = json.long("limit")
+}
+
+/**
+ * Lists the recently active threads of a chat, whether or not the user follows them. Send it only if
+ * `welcome` lists the feature "active_threads".
+ */
+class ChatThreadsRequest(json: Json) : Request<ActiveThreads>("chat.threads", json) {
+    constructor(
+        chat: String? = null,
+        limit: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("limit", limit),
+    ))
+    override fun readResponse(frame: Json) = ActiveThreads(frame)
+    val chat: String get() = json.string("chat")
+    /** 1..100, default 50 */
     val limit: Long get() = json.long("limit")
 }
 

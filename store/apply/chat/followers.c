@@ -6,6 +6,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/active_threads.h"
 #include "store/apply/chat/reply.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -31,7 +32,7 @@ typedef struct thread {
     bool tracked;
     uint64_t version; /* of this event; 0 until it needs one */
     Store__FollowersRow row;
-    uint64_t seqs[STORE_FOLLOWERS_REPLIES];
+    uint64_t seqs[STORE_FOLLOWERS_REPLIES], times_ms[STORE_FOLLOWERS_REPLIES];
     size_t n;
     follower followers[STORE_FOLLOWERS_MAX];
 } thread;
@@ -272,6 +273,7 @@ static bool load(thread *t, store_fsm *fsm, const store_chat *chat, uint64_t roo
     t->row = row != NULL ? *row : (Store__FollowersRow)STORE__FOLLOWERS_ROW__INIT;
     for (size_t i = 0; i < t->row.n_seqs; i++) {
         t->seqs[i] = t->row.seqs[i];
+        t->times_ms[i] = i < t->row.n_times_ms ? t->row.times_ms[i] : 0;
     }
     for (t->n = 0; t->n < t->row.n_followers; t->n++) {
         const Store__Follower *f = t->row.followers[t->n];
@@ -304,11 +306,46 @@ static void save(thread *t)
     }
     Store__FollowersRow row = t->row;
     row.seqs = t->seqs;
+    row.times_ms = t->times_ms;
+    row.n_times_ms = row.n_seqs;
+    while (row.n_times_ms > 0 && row.times_ms[row.n_times_ms - 1] == 0) {
+        row.n_times_ms--;
+    }
     row.followers = list;
     row.n_followers = t->n;
     store_key key;
     store_key_followers(&key, t->chat->slot, t->chat->id, t->root);
     store_rows_pack(t->fsm->rows, &key, &row, STORE_ROW_ENTRY);
+}
+
+/* ---- the chat's active threads ---- */
+
+static void list_reply(thread *t, size_t place, const Mesh__Entry *reply)
+{
+    t->times_ms[place] = 0;
+    if (t->fsm->level >= STORE_GROUP_LEVEL_V1_3) {
+        t->times_ms[place] = reply->ts_ms;
+        store_active_threads_put(t->fsm, t->chat, t->root, reply->seq, reply->ts_ms);
+    }
+}
+
+/* If the reply was the thread's last one, the latest remaining reply takes its place. */
+static void unlist_reply(thread *t, size_t place)
+{
+    if (t->times_ms[place] == 0) {
+        return;
+    }
+    t->times_ms[place] = 0;
+    uint64_t last_seq = 0, last_ms = 0;
+    for (size_t i = 0; i < t->row.n_seqs; i++) {
+        if (t->times_ms[i] != 0 && t->seqs[i] > last_seq) {
+            last_seq = t->seqs[i];
+            last_ms = t->times_ms[i];
+        }
+    }
+    if (last_seq < t->seqs[place]) {
+        store_active_threads_put(t->fsm, t->chat, t->root, last_seq, last_ms);
+    }
 }
 
 /* ---- replies and their changes ---- */
@@ -355,6 +392,7 @@ void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh
     t.row.n_seqs = mesh_min(t.row.replies, STORE_FOLLOWERS_REPLIES);
     t.row.last_seq = t.seqs[place] = reply->seq;
     t.row.last_ms = reply->ts_ms;
+    list_reply(&t, place, reply);
     if (reply->stream == MESH__STREAM_STATE__STREAM_NONE) {
         t.row.alert_id = version_of(&t);
         t.row.alert_seq = reply->seq;
@@ -395,6 +433,9 @@ void store_followers_on_change(store_fsm *fsm, const store_chat *chat, const Mes
         t.row.alert_id = version_of(&t);
         t.row.alert_seq = message->seq;
     }
+    if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED && change->n_users == 0) {
+        unlist_reply(&t, place);
+    }
     for (follower *f = t.followers; f < t.followers + t.n; f++) {
         if (set_has(&f->unread, place)) {
             apply_change(f, place, change);
@@ -411,6 +452,9 @@ void store_followers_on_expiry(store_fsm *fsm, const store_chat *chat, const Mes
         return;
     }
     size_t place = place_of(&t, entry->seq);
+    if (place != NO_PLACE) {
+        unlist_reply(&t, place);
+    }
     if (entry->seq >= t.row.last_seq) {
         store_key key;
         while (t.n > 0) {

@@ -103,6 +103,9 @@ static void thread_of(store_prediction *p, const store_chat *chat, const Mesh__E
     const uint64_t root = message->thread != 0 ? message->thread : seq;
     const Mesh__Entry *first = root == seq ? message : target(p, chat, root, "");
     store_predict_chat_followers(p, chat, root, user);
+    store_key key;
+    store_key_active_threads(&key, chat->slot, chat->id);
+    store_prediction_row(p, &key);
     if (first != NULL) {
         thread_member(p, chat, first->sender);
         store_predict_member_access(p, chat, first->sender);

@@ -317,6 +317,16 @@ void store_predict_read_who(store_prediction *p, const Mesh__Msg *msg)
     }
 }
 
+void store_predict_read_chat_threads(store_prediction *p, const Mesh__Msg *msg)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->chat_threads->chat);
+    if (chat != NULL) {
+        store_key key;
+        store_key_active_threads(&key, chat->slot, chat->id);
+        store_prediction_row(p, &key);
+    }
+}
+
 void store_predict_read_file(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__FileAsk *ask = msg->file_ask;

@@ -9,6 +9,7 @@ store_predictor store_predict_read_heads;
 store_predictor store_predict_read_channel;
 store_predictor store_predict_read_members;
 store_predictor store_predict_read_who;
+store_predictor store_predict_read_chat_threads;
 store_predictor store_predict_read_file;
 store_predictor store_predict_read_user_chats;
 store_predictor store_predict_read_state;

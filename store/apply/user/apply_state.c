@@ -37,6 +37,17 @@ static void set_archived(store_fsm *fsm, const store_key *key, Store__UserChatRo
     }
 }
 
+static void set_unread(const store_fsm *fsm, const Mesh__StateSet *set, store_state_item *item)
+{
+    Mesh__ChatState *chat = item->row.chat;
+    bool on = set->number != 0;
+    uint64_t seq = on ? set->unread_seq : 0;
+    set_flag(&chat->marked_unread, on, &item->changed);
+    item->changed = item->changed || chat->unread_seq != seq;
+    chat->unread_seq = seq;
+    chat->marked_ms = on ? fsm->stamp : 0;
+}
+
 static void set_draft(const Mesh__StateSet *set, store_state_item *item)
 {
     Mesh__ChatState *chat = item->row.chat;
@@ -85,8 +96,7 @@ static mesh_fault set_chat(store_fsm *fsm, store_user *user, const Mesh__StateSe
         set_archived(fsm, &key, &row, on);
         break;
     case MESH__STATE_OP__STATE_UNREAD:
-        set_flag(&chat->marked_unread, on, &item->changed);
-        chat->marked_ms = on ? fsm->stamp : 0;
+        set_unread(fsm, set, item);
         break;
     case MESH__STATE_OP__STATE_TAGS:
         set_tags(set, item);

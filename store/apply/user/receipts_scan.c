@@ -20,7 +20,7 @@ static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *ch
     store_state_item *item = store_state_feed_chat(fsm, user, chat);
     if (item != NULL && item->row.chat->marked_unread) {
         item->row.chat->marked_unread = false;
-        item->row.chat->marked_ms = 0;
+        item->row.chat->marked_ms = item->row.chat->unread_seq = 0;
         item->changed = true;
     }
 }

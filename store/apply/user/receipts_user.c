@@ -171,7 +171,7 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     /* Clear "marked as unread" only if the user read the chat after setting that flag. */
     if (chat->marked_unread && marks->read_ms >= chat->marked_ms) {
         chat->marked_unread = false;
-        chat->marked_ms = 0;
+        chat->marked_ms = chat->unread_seq = 0;
         item->changed = true;
     }
     if (!read_in_row(fsm, user, marks, chat, &position)) {

@@ -831,6 +831,29 @@ final class ThreadList extends Model {
   int get inboxSeq => json['inbox_seq'] as int? ?? 0;
 }
 
+/// A thread with a recent reply.
+final class ActiveThread extends Model {
+  ActiveThread({int? thread, int? lastSeq, int? lastMs})
+    : super(writeFields({'thread': thread, 'last_seq': lastSeq, 'last_ms': lastMs}));
+  const ActiveThread.fromJson(super.json);
+  /// seq of the thread's first message
+  int get thread => json['thread'] as int? ?? 0;
+  /// position of the last reply that is not deleted
+  int get lastSeq => json['last_seq'] as int? ?? 0;
+  /// time of that reply
+  int get lastMs => json['last_ms'] as int? ?? 0;
+}
+
+/// Response to `chat.threads`.
+final class ActiveThreads extends Model {
+  ActiveThreads({String? chat, List<ActiveThread>? threads})
+    : super(writeFields({'chat': chat, 'threads': threads}));
+  const ActiveThreads.fromJson(super.json);
+  String get chat => json['chat'] as String? ?? '';
+  /// the one with the latest reply comes first
+  List<ActiveThread> get threads => readModels(json['threads'], ActiveThread.fromJson);
+}
+
 final class Shown extends Model {
   Shown({Circle? to, List<String>? except})
     : super(writeFields({'to': to, 'except': except}));
@@ -1660,6 +1683,7 @@ final class ChatState extends Model {
       Restriction? restriction,
       List<int>? hidden,
       List<int>? othersMissed,
+      int? unreadSeq,
   })
     : super(writeFields({
       'chat': chat,
@@ -1680,6 +1704,7 @@ final class ChatState extends Model {
       'restriction': restriction,
       'hidden': hidden,
       'others_missed': othersMissed,
+      'unread_seq': unreadSeq,
   }));
   const ChatState.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1722,6 +1747,8 @@ final class ChatState extends Model {
   /// In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair
   /// of numbers is the first and last seq of a range.
   List<int> get othersMissed => readList(json['others_missed']);
+  /// with marked_unread: the first message to show as unread, if the user chose one
+  int get unreadSeq => json['unread_seq'] as int? ?? 0;
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.
@@ -3161,13 +3188,18 @@ final class ChatArchiveRequest extends Request<Done> {
 
 /// Marks a chat as unread. Reading the chat clears the mark.
 final class ChatUnreadRequest extends Request<Done> {
-  ChatUnreadRequest({String? chat, bool? off})
-    : super(writeFields({'chat': chat, 'off': off}));
+  ChatUnreadRequest({String? chat, bool? off, int? seq, String? messageId, String? cursorEra})
+    : super(writeFields({'chat': chat, 'off': off, 'seq': seq, 'message_id': messageId, 'cursor_era': cursorEra}));
   const ChatUnreadRequest.fromJson(super.json);
   @override String get type => 'chat.unread';
   @override Done readResponse(Json frame) => Done.fromJson(frame);
   String get chat => json['chat'] as String? ?? '';
   bool get off => json['off'] as bool? ?? false;
+  /// The first message to show as unread. It changes no count and no read position, and is ignored with `off`. Set
+  /// it only if `welcome` lists the feature "unread_seq".
+  int get seq => json['seq'] as int? ?? 0;
+  String get messageId => json['message_id'] as String? ?? '0';
+  String get cursorEra => json['cursor_era'] as String? ?? '0';
 }
 
 /// Saves a draft of at most 4,000 code points for all of the user's devices. An empty draft deletes it.
@@ -3670,6 +3702,19 @@ final class ThreadsRequest extends Request<ThreadList> {
   /// `next` of the previous page
   String get before => json['before'] as String? ?? '';
   /// 1..500, default 50; a user follows at most 500 threads
+  int get limit => json['limit'] as int? ?? 0;
+}
+
+/// Lists the recently active threads of a chat, whether or not the user follows them. Send it only if `welcome`
+/// lists the feature "active_threads".
+final class ChatThreadsRequest extends Request<ActiveThreads> {
+  ChatThreadsRequest({String? chat, int? limit})
+    : super(writeFields({'chat': chat, 'limit': limit}));
+  const ChatThreadsRequest.fromJson(super.json);
+  @override String get type => 'chat.threads';
+  @override ActiveThreads readResponse(Json frame) => ActiveThreads.fromJson(frame);
+  String get chat => json['chat'] as String? ?? '';
+  /// 1..100, default 50
   int get limit => json['limit'] as int? ?? 0;
 }
 

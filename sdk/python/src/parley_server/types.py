@@ -1159,6 +1159,38 @@ class ChatTagArguments(TypedDict, total=False):
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
 
+class ChatThreadsArguments(TypedDict, total=False):
+    """The fields of `chat.threads`."""
+    chat: Required[str]
+    """ID of the chat."""
+    limit: int | None
+    """1..100, default 50."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class ActiveThread(TypedDict, total=False):
+    """A thread with a recent reply."""
+    thread: Required[int]
+    """seq of the thread's first message."""
+    last_seq: Required[int]
+    """Position of the last reply that is not deleted."""
+    last_ms: Required[int]
+    """Time of that reply."""
+
+
+class ActiveThreads(TypedDict, total=False):
+    """Response to `chat.threads`."""
+    chat: Required[str]
+    """ID of the chat."""
+    threads: list[ActiveThread]
+    """The one with the latest reply comes first."""
+
+
 class ChatUninviteArguments(TypedDict, total=False):
     """The fields of `chat.uninvite`."""
     chat: Required[str]
@@ -1179,6 +1211,12 @@ class ChatUnreadArguments(TypedDict, total=False):
     """ID of the chat."""
     off: bool | None
     """Reverses the request."""
+    seq: int | None
+    """The first message to show as unread. It changes no count and no read position, and is ignored with `off`. Set it only if `welcome` lists the feature \"unread_seq\"."""
+    message_id: str | None
+    """ID of the message `seq`; `not_found` if it has another ID, as it can after a restore from backup."""
+    cursor_era: str | None
+    """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2644,6 +2682,8 @@ class ChatState(TypedDict, total=False):
     """The latest mute or ban that a moderator imposed on the user, or lifted. It stays here after its until_ms."""
     others_missed: list[int]
     """In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair of numbers is the first and last seq of a range."""
+    unread_seq: int
+    """With marked_unread: the first message to show as unread, if the user chose one."""
 
 
 class Settings(TypedDict, total=False):

@@ -192,14 +192,19 @@ export interface Requests<M = protocol.Metadata> {
     request: { chat: string; tags?: Array<string>; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
+  /** List the recently active threads of a chat, the latest reply first. */
+  'chat.threads': {
+    request: { chat: string; limit?: number; as?: string; asName?: string; strict?: boolean };
+    response: ActiveThreadsData & IgnoredData & { id?: number; type: "active.threads" };
+  };
   /** Revoke an invite link. */
   'chat.uninvite': {
     request: { chat: string; inviteId: string; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
-  /** Mark a chat as unread, or clear that mark. */
+  /** Mark a chat as unread, optionally from the message `seq` on, or clear that mark. */
   'chat.unread': {
-    request: { chat: string; off?: boolean; as?: string; asName?: string; strict?: boolean };
+    request: { chat: string; off?: boolean; seq?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** Change the name or avatar of a group. */
@@ -487,6 +492,8 @@ export interface Webhooks<M = protocol.Metadata> {
 export type EventVariant = { type: "message"; kind: string; sender: string; messageId: string; tsMs: number } | { type: "read"; user: string } | { type: "reported"; user: string } | { type: "undelivered"; user: string } | { type: "joined"; user: string } | { type: "left"; user: string } | { type: "stream"; user: string };
 type AboutServerData = { accounts?: boolean; loginOnly?: boolean };
 type AccountData = { user: string; token: string; untilMs: number };
+type ActiveThreadData = { thread: number; lastSeq: number; lastMs: number };
+type ActiveThreadsData = { chat: string; threads?: Array<ActiveThreadData> };
 type AttachmentFields = { ref: string; name?: string; contentType?: string; size?: number; width?: number; height?: number; preview?: boolean };
 type BackupEntryData = { session?: string; size?: number; storedMs?: number };
 type BackupKeyData = { session?: string; index?: number; data?: string };

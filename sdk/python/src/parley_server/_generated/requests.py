@@ -182,12 +182,16 @@ class Requests(ABC):
         """Replace the user's private tags of a chat, by which `chats` can filter. An API key needs the `manage` permission."""
         return cast(types.Done, self.request("chat.tag", **known("chat.tag", types.ChatTagArguments, fields)))
 
+    def chat_threads(self, **fields: Unpack[types.ChatThreadsArguments]) -> types.ActiveThreads:
+        """List the recently active threads of a chat, the latest reply first. An API key needs the `read` permission."""
+        return cast(types.ActiveThreads, self.request("chat.threads", **known("chat.threads", types.ChatThreadsArguments, fields)))
+
     def chat_uninvite(self, **fields: Unpack[types.ChatUninviteArguments]) -> types.Done:
         """Revoke an invite link. An API key needs the `manage` permission."""
         return cast(types.Done, self.request("chat.uninvite", **known("chat.uninvite", types.ChatUninviteArguments, fields)))
 
     def chat_unread(self, **fields: Unpack[types.ChatUnreadArguments]) -> types.Done:
-        """Mark a chat as unread, or clear that mark. An API key needs the `manage` permission."""
+        """Mark a chat as unread, optionally from the message `seq` on, or clear that mark. An API key needs the `manage` permission."""
         return cast(types.Done, self.request("chat.unread", **known("chat.unread", types.ChatUnreadArguments, fields)))
 
     def chat_update(self, **fields: Unpack[types.ChatUpdateArguments]) -> types.Sent:
@@ -638,12 +642,16 @@ class AsyncRequests(ABC):
         """Replace the user's private tags of a chat, by which `chats` can filter. An API key needs the `manage` permission."""
         return cast(types.Done, await self.request("chat.tag", **known("chat.tag", types.ChatTagArguments, fields)))
 
+    async def chat_threads(self, **fields: Unpack[types.ChatThreadsArguments]) -> types.ActiveThreads:
+        """List the recently active threads of a chat, the latest reply first. An API key needs the `read` permission."""
+        return cast(types.ActiveThreads, await self.request("chat.threads", **known("chat.threads", types.ChatThreadsArguments, fields)))
+
     async def chat_uninvite(self, **fields: Unpack[types.ChatUninviteArguments]) -> types.Done:
         """Revoke an invite link. An API key needs the `manage` permission."""
         return cast(types.Done, await self.request("chat.uninvite", **known("chat.uninvite", types.ChatUninviteArguments, fields)))
 
     async def chat_unread(self, **fields: Unpack[types.ChatUnreadArguments]) -> types.Done:
-        """Mark a chat as unread, or clear that mark. An API key needs the `manage` permission."""
+        """Mark a chat as unread, optionally from the message `seq` on, or clear that mark. An API key needs the `manage` permission."""
         return cast(types.Done, await self.request("chat.unread", **known("chat.unread", types.ChatUnreadArguments, fields)))
 
     async def chat_update(self, **fields: Unpack[types.ChatUpdateArguments]) -> types.Sent:

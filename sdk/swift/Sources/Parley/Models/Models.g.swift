@@ -977,6 +977,38 @@ public struct ThreadList: ParleyModel {
   public var inboxSeq: Int { json.get("inbox_seq", or: 0) }
 }
 
+/// A thread with a recent reply.
+public struct ActiveThread: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(thread: Int? = nil, lastSeq: Int? = nil, lastMs: Int? = nil) {
+    json = JSONObject()
+    json.set("thread", thread)
+    json.set("last_seq", lastSeq)
+    json.set("last_ms", lastMs)
+  }
+  /// seq of the thread's first message
+  public var thread: Int { json.get("thread", or: 0) }
+  /// position of the last reply that is not deleted
+  public var lastSeq: Int { json.get("last_seq", or: 0) }
+  /// time of that reply
+  public var lastMs: Int { json.get("last_ms", or: 0) }
+}
+
+/// Response to `chat.threads`.
+public struct ActiveThreads: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(chat: String? = nil, threads: [ActiveThread]? = nil) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("threads", threads)
+  }
+  public var chat: String { json.get("chat", or: "") }
+  /// the one with the latest reply comes first
+  public var threads: [ActiveThread] { json.get("threads", or: []) }
+}
+
 public struct Shown: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
@@ -1886,7 +1918,8 @@ public struct ChatState: ParleyModel {
     left: Bool? = nil,
     restriction: Restriction? = nil,
     hidden: [Int]? = nil,
-    othersMissed: [Int]? = nil
+    othersMissed: [Int]? = nil,
+    unreadSeq: Int? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -1907,6 +1940,7 @@ public struct ChatState: ParleyModel {
     json.set("restriction", restriction)
     json.set("hidden", hidden)
     json.set("others_missed", othersMissed)
+    json.set("unread_seq", unreadSeq)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position up to which the user has read
@@ -1948,6 +1982,8 @@ public struct ChatState: ParleyModel {
   /// In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair
   /// of numbers is the first and last seq of a range.
   public var othersMissed: [Int] { json.get("others_missed", or: []) }
+  /// with marked_unread: the first message to show as unread, if the user chose one
+  public var unreadSeq: Int { json.get("unread_seq", or: 0) }
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.
@@ -3647,13 +3683,27 @@ public struct ChatUnreadRequest: ParleyRequest {
   public var type: String { "chat.unread" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(chat: String? = nil, off: Bool? = nil) {
+  public init(
+    chat: String? = nil,
+    off: Bool? = nil,
+    seq: Int? = nil,
+    messageId: String? = nil,
+    cursorEra: String? = nil
+  ) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("off", off)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+    json.set("cursor_era", cursorEra)
   }
   public var chat: String { json.get("chat", or: "") }
   public var off: Bool { json.get("off", or: false) }
+  /// The first message to show as unread. It changes no count and no read position, and is ignored with `off`. Set
+  /// it only if `welcome` lists the feature "unread_seq".
+  public var seq: Int { json.get("seq", or: 0) }
+  public var messageId: String { json.get("message_id", or: "0") }
+  public var cursorEra: String { json.get("cursor_era", or: "0") }
 }
 
 /// Saves a draft of at most 4,000 code points for all of the user's devices. An empty draft deletes it.
@@ -4250,6 +4300,23 @@ public struct ThreadsRequest: ParleyRequest {
   /// `next` of the previous page
   public var before: String { json.get("before", or: "") }
   /// 1..500, default 50; a user follows at most 500 threads
+  public var limit: Int { json.get("limit", or: 0) }
+}
+
+/// Lists the recently active threads of a chat, whether or not the user follows them. Send it only if `welcome`
+/// lists the feature "active_threads".
+public struct ChatThreadsRequest: ParleyRequest {
+  public typealias Response = ActiveThreads
+  public var type: String { "chat.threads" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(chat: String? = nil, limit: Int? = nil) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("limit", limit)
+  }
+  public var chat: String { json.get("chat", or: "") }
+  /// 1..100, default 50
   public var limit: Int { json.get("limit", or: 0) }
 }
 
