@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { threads } from '../../web/client/threads/index.js';
 import { tempDir, until } from '../lib/cluster.mjs';
@@ -53,6 +54,47 @@ for (const { name, Client } of CLIENTS) {
     assert.ok(stored.messages[1].threadOnly && !JSON.stringify(stored).includes('secret'));
     await ann.readThread(chat, thread);
     await eventually(async () => !(await ann.unreadTotals()).threads);
+  });
+
+  test(`the ${name} client lists active threads, with the counts of the followed ones`, async () => {
+    const [ann, bob] = [await connect({}, Client), await connect({}, Client)];
+    const { chat, thread: other } = await threadOf(ann, bob);
+    const { seq: thread } = await bob.send({ chat, body: 'own root' });
+    assert.deepEqual(await bob.activeThreads(chat), []);
+    const own = await ann.replyInThread({ chat, thread, body: 'for bob' });
+    const last = await ann.replyInThread({ chat, thread: other, body: 'not for bob' });
+    await eventually(() => bob.thread(chat, thread)?.unread === 1);
+    const item = { chat, thread: other, following: false, readSeq: last.seq, unread: 0, mentions: 0 };
+    const expected = [{ ...item, lastSeq: last.seq, lastMs: last.tsMs }, bob.thread(chat, thread)];
+    assert.equal(expected[1].lastSeq, own.seq);
+    assert.deepEqual(await bob.activeThreads(chat), expected);
+    assert.deepEqual(await bob.activeThreads(chat, { limit: 1 }), expected.slice(0, 1));
+    await assert.rejects(bob.activeThreads(chat, { limit: 101 }), { name: 'invalid' });
+  });
+
+  test(`the ${name} client marks a chat as unread from a message on`, async () => {
+    const [ann, bob] = [await connect({}, Client), await connect()];
+    const laptop = await connect({ file: null }, PLAIN.Client, ann.user);
+    const { chat, thread: seq } = await threadOf(bob, ann);
+    await eventually(() => ann.chat(chat)?.unread === 1);
+    await ann.read(chat);
+    const shows = (...expected) =>
+      eventually(() =>
+        [ann, laptop].every((client) => {
+          const { markedUnread, unreadSeq, unread, readSeq } = client.chat(chat) ?? {};
+          return isDeepStrictEqual([markedUnread, unreadSeq, unread, readSeq], [...expected, 0, seq]);
+        }),
+      );
+    await ann.markUnread(chat, true, seq);
+    await shows(true, seq);
+    await assert.rejects(ann.markUnread(chat, true, seq + 1), { name: 'not_found' });
+    await shows(true, seq);
+    await ann.markUnread(chat);
+    await shows(true, undefined);
+    await laptop.markUnread(chat, true, seq);
+    await shows(true, seq);
+    await ann.read(chat);
+    await shows(false, undefined);
   });
 
   for (const encrypted of [false, true]) {

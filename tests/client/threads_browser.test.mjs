@@ -41,17 +41,19 @@ test('tabs share the followed threads, and one without the option keeps every re
   }
   const [leader, follower, plain] = [await openTab(true), await openTab(true), await openTab(false)];
   for (const page of [leader, follower])
-    await shows(page, { timeline: 'root', panel: 'root 1 1: one', badge: 'true 1 1', list: 'root 1' });
+    await shows(page, { timeline: 'root', panel: 'root 1 1: one', badge: 'true 1 1', list: 'root 1', active: '1 1' });
   await shows(plain, { timeline: 'root,one', badge: 'false 0 0' });
 
   await bob.edit(chat, thread, 'new');
   await follower.evaluate((place) => client.replyInThread({ ...place, body: 'two' }), { chat, thread });
   await shows(leader, { timeline: 'new', panel: 'new 2 0: one,two', badge: 'true 0 0', list: 'new 0' });
-  await shows(plain, { timeline: 'new,one,two' });
+  await shows(plain, { timeline: 'new,one,two', active: '3 0' });
 
   await plain.close();
   await leader.close();
-  await bob.replyInThread({ chat, thread, body: 'three' });
-  await shows(follower, { timeline: 'new', panel: 'new 3 1: one,two,three', badge: 'true 1 0' });
+  const { seq } = await bob.replyInThread({ chat, thread, body: 'three' });
+  await shows(follower, { timeline: 'new', panel: 'new 3 1: one,two,three', badge: 'true 1 0', active: '4 1' });
+  await bob.remove(chat, seq);
+  await shows(follower, { active: '3 0' });
   assert.deepEqual(problems, []);
 });

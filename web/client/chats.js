@@ -452,7 +452,7 @@ export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
   if (type === 'chat.pin') chat.own = { ...chat.own, pinned: !fields.off };
   if (type === 'chat.archive') chat.own = { ...chat.own, archived: !fields.off };
   if (type === 'chat.tag') chat.own = { ...chat.own, tags: fields.tags };
-  if (type === 'chat.unread') chat.own = { ...chat.own, markedUnread: !fields.off };
+  if (type === 'chat.unread') chat.own = { ...chat.own, markedUnread: !fields.off, unreadSeq: fields.seq };
   if (type === 'draft') chat.own = { ...chat.own, draft: fields.body, draftReplyTo: fields.replyTo };
   if (type === 'chat.answer') chat.request = false;
 }
@@ -508,6 +508,7 @@ export function toPublicChat(record, items, contacts) {
     archived: own.archived ?? false,
     tags: own.tags ?? [],
     markedUnread: own.markedUnread ?? false,
+    ...(own.markedUnread && own.unreadSeq && { unreadSeq: own.unreadSeq }),
     mutedUntilMs: own.mutedUntilMs ?? 0,
     draft: own.draft ?? '',
     draftReplyTo: own.draftReplyTo ?? 0,

@@ -1,6 +1,7 @@
 // The public Client class, with the methods and events declared in index.d.ts. Each browser tab has its own Client, and
 // all tabs share one engine that does the work (tabs.js). The Client keeps a copy of the chat list so that a page can
 // render synchronously. It inherits the methods that only build a request from request_methods.js.
+import { activeItem } from './active_threads.js';
 import { addressOf } from './address.js';
 import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
 import { ChatFiles } from './chat_files.js';
@@ -520,6 +521,12 @@ export class BaseClient extends RequestMethods {
   threadRoot(chat, thread) {
     // A leader tab of release 1.1.0 has only `find`.
     return this.#call(this.threadsAvailable ? 'threadRoot' : 'find', chat, thread);
+  }
+  /** @param {string} chat @param {{limit?: number}} [options] */
+  async activeThreads(chat, options) {
+    /** @type {import('./protocol.js').ActiveThreads} */
+    const { threads = [] } = await this.#call('ask', 'chat.threads', { ...options, chat });
+    return threads.map((active) => activeItem(chat, active, this.thread(chat, active.thread)));
   }
 
   // ---- streamed messages ----

@@ -83,7 +83,7 @@ export interface Options {
 
 /** The export of `@parley/client/threads`, or a function that loads that module and passes its arguments on. */
 export type ThreadsProvider = (context: never) => Promise<unknown>;
-/** A thread that the user follows. `thread` is the `seq` of its root. */
+/** A thread that the user follows, or one from `activeThreads()`. `thread` is the `seq` of its root. */
 export type Thread = Required<ThreadState>;
 
 /**
@@ -242,6 +242,8 @@ export interface Chat<M = Metadata> {
   pinned: boolean;
   archived: boolean;
   markedUnread: boolean;
+  /** With `markedUnread`: the first message to show as unread, if the user chose one. No count depends on it. */
+  unreadSeq?: number;
   /** The user's private tags. Set them with `tagChat()`. */
   tags: string[];
   mutedUntilMs: number;
@@ -855,8 +857,17 @@ export declare class Client<M extends Metadata = Metadata> {
   readThread(chat: string, thread: number, seq?: number): Promise<void>;
   /** Returns a thread's root from the device or the server, or undefined if the user cannot read it. */
   threadRoot(chat: string, thread: number): Promise<Message<M> | undefined>;
-  /** Marks a chat as unread on all of the user's devices, or removes the mark if `on` is false. */
-  markUnread(chat: string, on?: boolean): Promise<void>;
+  /**
+   * Requests a chat's recently active threads, the latest reply first. `lastSeq` is the last reply that is not deleted.
+   * An item has counts only if it is also in `threads`. `limit` is at most 100, and 50 by default. A server without the
+   * feature `active_threads` causes `unsupported`.
+   */
+  activeThreads(chat: string, options?: { limit?: number }): Promise<Thread[]>;
+  /**
+   * Marks a chat as unread on all of the user's devices, or removes the mark if `on` is false. `seq` becomes the chat's
+   * `unreadSeq`. It causes `unsupported` on a server without the feature `unread_seq`.
+   */
+  markUnread(chat: string, on?: boolean, seq?: number): Promise<void>;
   /**
    * Mutes a chat until `untilMs` (ms since the Unix epoch). 0 unmutes it. This applies to all of the user's devices.
    */

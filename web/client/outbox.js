@@ -41,8 +41,13 @@ const valueKeyOf = ({ type, fields }) =>
   [type.replace(/^contact\..*/, 'contact'), ...LAST_WRITE_WINS[type].map((name) => fields[name])].join(' ');
 /** @param {OutboxItem} item */
 const weightOf = ({ fields }) => 1 + Math.floor((fields.body?.length ?? 0) / FOLLOWER_LENGTH);
-/** A reply also follows its thread, so an unfollow must not overtake it. @param {OutboxItem} item */
-const subjectOf = ({ type, fields }) => fields.seq ?? (type === 'thread.follow' ? 'send' : type);
+/**
+ * A chat has one unread mark, whichever message it names. A reply also follows its thread, so an unfollow must not
+ * overtake it.
+ * @param {OutboxItem} item
+ */
+const subjectOf = ({ type, fields }) =>
+  type === 'chat.unread' ? type : (fields.seq ?? (type === 'thread.follow' ? 'send' : type));
 /**
  * Identifies an item. The ID alone does not, because messages to different chats may have the same one.
  * @param {Pick<OutboxItem, 'id' | 'fields'>} item

@@ -182,9 +182,9 @@ export class RequestMethods extends ChannelMethods {
   readAll() {
     return this.#client.set('read.all', {});
   }
-  /** @param {string} chat @param {boolean} [on] */
-  markUnread(chat, on = true) {
-    return this.#client.set('chat.unread', { chat, off: !on });
+  /** @param {string} chat @param {boolean} [on] @param {number} [seq] */
+  markUnread(chat, on = true, seq = 0) {
+    return this.#client.set('chat.unread', { chat, off: !on, ...(on && seq && { seq }) });
   }
   /** @param {string} chat @param {number} untilMs */
   muteChat(chat, untilMs) {

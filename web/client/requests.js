@@ -41,8 +41,10 @@ const SLOW_RESPONSE = /^(history|chats|search|members|threads|refresh|keys\..*)$
  * @param {Frame} frame
  */
 function featureOf(frame) {
-  const { type, threadOnly, stream, metadataOnly } = frame;
+  const { type, seq, threadOnly, stream, metadataOnly } = frame;
   if (type === 'search') return SEARCH_FILTERS.some((name) => frame[name]) && 'search_filters';
+  if (type === 'chat.threads') return 'active_threads';
+  if (type === 'chat.unread') return seq && 'unread_seq';
   return threadOnly || type.startsWith('thread') ? 'threads' : (stream || metadataOnly) && 'streams';
 }
 

@@ -6,7 +6,7 @@
  * @typedef {import('./protocol.js').MessageAt} MessageAt
  */
 
-const WITH_SEQ = /^((message|thread)\.\w+|read|report|stream\.stop)$/;
+const WITH_SEQ = /^((message|thread)\.\w+|read|report|stream\.stop|chat\.unread)$/;
 const WITH_REPLY = /^(send|draft)$/;
 
 /**

@@ -2,7 +2,14 @@
 import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { Client } from '../../../web/client/index.js';
-import { ParleyProvider, useMessages, useThread, useThreadRoot, useThreads } from '../../../web/client/react/index.js';
+import {
+  ParleyProvider,
+  useActiveThreads,
+  useMessages,
+  useThread,
+  useThreadRoot,
+  useThreads,
+} from '../../../web/client/react/index.js';
 import { threads } from '../../../web/client/threads/index.js';
 
 const textsOf = ({ messages, pending }) =>
@@ -16,12 +23,14 @@ function Row({ chat, thread, unread }) {
 
 function Page({ chat, thread }) {
   const list = useThreads();
+  const active = useActiveThreads(chat);
   const panel = useThread(chat, thread);
   return (
     <>
       <p id="timeline">{textsOf(useMessages(chat))}</p>
       <p id="panel">{`${panel.root?.body} ${panel.root?.replies} ${panel.followed?.unread}: ${textsOf(panel)}`}</p>
       <p id="badge">{`${list.available} ${list.unread} ${list.mentions}`}</p>
+      <p id="active">{active.map((item) => `${item.lastSeq - thread} ${item.unread}`).join()}</p>
       <p id="list">
         {list.threads.map((item) => (
           <Row key={`${item.chat} ${item.thread}`} {...item} />

@@ -68,6 +68,8 @@ export declare function useThread<M extends Metadata = Metadata>(
 ): ThreadMessages<M>;
 /** Returns the followed threads, the number of those with unread replies, and the unread mentions in them. */
 export declare function useThreads(): { available: boolean; threads: Thread[]; unread: number; mentions: number };
+/** Returns a chat's recently active threads, the latest reply first. It is empty until the server has responded. */
+export declare function useActiveThreads(chat: ChatId, options?: { limit?: number }): Thread[];
 /** Returns the root of a thread once it is loaded, for a row in a list of threads. */
 export declare function useThreadRoot<M extends Metadata = Metadata>(
   chat: string,

@@ -2,8 +2,9 @@
 'use client';
 import { createContext, createElement, useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
 import { Conversation, pendingIn } from './conversation.js';
+import { activeItem } from '../active_threads.js';
 import { openChat, typeIn } from '../open_chats.js';
-import { presenceStore, rootStore, typingStore } from './subscriptions.js';
+import { activeThreadsStore, presenceStore, rootStore, typingStore } from './subscriptions.js';
 
 /**
  * @typedef {import('../index.js').Client} Client
@@ -128,6 +129,18 @@ export function useThreads() {
     const unread = threads.filter((item) => item.unread > 0).length;
     return { available, threads, unread, mentions: threads.reduce((sum, item) => sum + item.mentions, 0) };
   }, [available, threads]);
+}
+
+/** @type {typeof import('./index.js').useActiveThreads} */
+export function useActiveThreads(chat, { limit } = {}) {
+  const client = useClient();
+  const active = useStore(useMemo(() => activeThreadsStore(client, chat, limit), [client, chat, limit]));
+  const followed = useClientState(EVENTS.threads, ({ threads }) => threads);
+  useEffect(() => (chat ? openChat(client, chat) : undefined), [client, chat]); // a channel sends posts only while open
+  return useMemo(() => {
+    const own = new Map(followed.filter((item) => item.chat === chat).map((item) => [item.thread, item]));
+    return active.map((item) => activeItem(item.chat, item, own.get(item.thread)));
+  }, [chat, active, followed]);
 }
 
 /** @type {typeof import('./index.js').useThreadRoot<any>} */

@@ -1,4 +1,5 @@
-// Typing indicators, presence and the roots of threads as external stores for React.
+// Typing indicators, presence, the roots of threads and a chat's active threads as external stores for React.
+import { isNoAccess } from '../errors.js';
 import { watchUsers } from '../watched_users.js';
 
 /** @typedef {import('../index.js').Client} Client */
@@ -91,6 +92,59 @@ export function rootStore(client, chat, thread) {
       ];
       load();
       return () => {
+        for (const remove of removers) remove();
+      };
+    },
+  };
+}
+
+/**
+ * @param {Client} client @param {string | null | undefined} chat @param {number} [limit]
+ * @returns {Store<import('../index.js').Thread[]>}
+ */
+export function activeThreadsStore(client, chat, limit) {
+  /** @type {import('../index.js').Thread[]} */
+  let threads = [];
+  return {
+    initial: threads,
+    snapshot: () => threads,
+    subscribe(changed) {
+      if (!chat) return () => {};
+      let isSubscribed = true;
+      let isLoading = false;
+      let isOutdated = false;
+      const set = (/** @type {typeof threads} */ list) => {
+        threads = list;
+        changed();
+      };
+      // One request runs at a time, so a burst of replies causes at most one more.
+      const load = async () => {
+        isOutdated = true;
+        if (isLoading) return;
+        isLoading = true;
+        while (isOutdated && isSubscribed && client.connection.live) {
+          isOutdated = false;
+          const list = await client.activeThreads(chat, { limit }).catch((error) => (isNoAccess(error) ? [] : threads));
+          if (isSubscribed) set(list);
+        }
+        isLoading = false;
+      };
+      const removers = [
+        client.on('message', (entry) => {
+          if (entry.chat === chat && (entry.thread || /^(added|removed|left)$/.test(entry.kind ?? ''))) load();
+        }),
+        client.on('changed', (message) => {
+          if (message.chat === chat && (message.deletedReplies || (message.thread && message.deleted))) load();
+        }),
+        client.on('gap', (gap) => {
+          if (gap.chat === chat) load();
+        }),
+        client.on('connection', () => void load()),
+        client.on('reset', () => set([])),
+      ];
+      load();
+      return () => {
+        isSubscribed = false;
         for (const remove of removers) remove();
       };
     },
