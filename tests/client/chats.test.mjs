@@ -216,3 +216,20 @@ test("another user's encrypted edit does not change a quote", () => {
   const quoteAfter = (sender) => applyToMessage(reply, { ...edit, sender }, 'ann').quote.body;
   assert.deepEqual(['bob', 'eve'].map(quoteAfter), ['edited', 'original']);
 });
+
+test('a queued unread mark shows its message until the chat is read', () => {
+  const chat = newChat('g');
+  const mark = { type: 'chat.unread', fields: { chat: 'g', off: false, seq: 5 } };
+  assert.equal(look(chat, [mark]).unreadSeq, 5);
+  assert.ok(!('unreadSeq' in look(chat, [mark, { type: 'read', fields: { chat: 'g', seq: 5 } }])));
+  assert.ok(!('unreadSeq' in look(chat, [mark, { type: 'chat.unread', fields: { chat: 'g', off: false } }])));
+});
+
+test('an unread mark does not overtake one that waits for cold storage', () => {
+  const outbox = new Outbox(() => undefined);
+  const mark = (n) => outbox.put({ id: `${n}`, n, type: 'chat.unread', fields: { chat: 'g', seq: n }, atMs: 0 });
+  mark(1);
+  outbox.slow(outbox.next()[0]);
+  mark(2);
+  assert.deepEqual(outbox.next(), []);
+});

@@ -174,6 +174,8 @@ test('a backend replies in threads, and lists, reads and unfollows them for a us
   await backend.call('thread.follow', { chat, thread: 3, off: true, as: 'asker' });
   await until('one thread is unread', async () => (await threads({ unread: true })) === '4');
   assert.equal(await threads(), '4,2');
+  const active = await backend.call('chat.threads', { chat, limit: 2, as: 'asker' });
+  assert.equal(active.threads.map(({ thread, lastSeq }) => `${thread}:${lastSeq}`).join(), '4:7,3:6');
   assert.equal((await backend.call('unread', { as: 'asker' })).threads, 1);
   assert.deepEqual(
     (await list('user.export', { user: 'helper' }, 'kind')).filter((kind) => kind !== 'created'),

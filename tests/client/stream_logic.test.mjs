@@ -127,6 +127,17 @@ test('a request whose text an older edge would lose is not resent to it', () => 
   assert.deepEqual(actions, ['send', 'message.edit', 'read', 'unsupported', 'unsupported', 'read']);
 });
 
+test('active threads and an unread mark with a seq need their features', () => {
+  const actions = [];
+  const requests = new Requests(({ frame }) => actions.push(frame.name ?? frame.type), Number);
+  requests.add(1, { type: 'chat.threads' });
+  requests.add(2, { type: 'chat.unread', seq: 2 });
+  requests.add(3, { type: 'chat.unread' });
+  requests.features = ['threads'];
+  requests.send(0);
+  assert.deepEqual(actions, ['unsupported', 'unsupported', 'chat.unread']);
+});
+
 test('the backend loses no text at an older edge', async (t) => {
   const stored = [];
   t.mock.method(globalThis, 'fetch', async (_, { body }) => {

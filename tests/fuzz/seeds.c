@@ -400,12 +400,21 @@ static void put_store_thread(const mesh_samples *m, mesh_buf *out)
     list.corr = 11;
     list.epoch = 1;
     list.key = threads.user;
+    Mesh__ChatThreads of_chat = MESH__CHAT_THREADS__INIT;
+    of_chat.user = threads.user;
+    of_chat.chat = "default/g:1";
+    of_chat.limit = 10;
+    MESH_MSG(active, CHAT_THREADS, chat_threads, &of_chat);
+    active.corr = 12;
+    active.epoch = 1;
+    active.key = of_chat.chat;
     seeds_empty_stores(out);
     chunk_from_router(out, &m->lease);
     chunk_from_router(out, &m->attach);
     seeds_log_group(chunk_from_router, out);
     seeds_log_thread(chunk_from_router, out);
     chunk_from_router(out, &list);
+    chunk_from_router(out, &active);
     seeds_put_buf(out);
 }
 

@@ -135,6 +135,7 @@ def test_threads_are_listed_read_and_unfollowed_for_a_user(connect):
     client.thread_follow(chat=chat, thread=3, off=True, as_=user)
     until(lambda: threads(unread=True) == [4])
     assert (threads(), client.unread(as_=user)["threads"]) == ([4, 2], 1)
+    assert [one["thread"] for one in client.chat_threads(chat=chat, limit=2, as_=user)["threads"]] == [4, 3]
     assert [one["body"] for one in client.iter_user_export(user=user) if "body" in one] == ["a", "b", "c"]
 
 

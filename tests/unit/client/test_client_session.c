@@ -116,7 +116,15 @@ TEST_WITH(a_request_that_names_a_seq_carries_the_era_of_the_cursor, client_steps
     assert_int_equal(client_session_delete(f->s, "c", 5, false, NULL), MESH_OK);
     assert_int_equal(client_session_reply(f->s, "d", 8, "yes", NULL), MESH_OK);
     assert_int_equal(client_session_send(f->s, "e", NULL, NULL, "plain", NULL), MESH_OK);
+    Client__ChatUnread unread = CLIENT__CHAT_UNREAD__INIT;
+    Client__Request mark = CLIENT__REQUEST__INIT;
+    unread.chat = (char *)"f";
+    unread.seq = 3;
+    mark.body_case = CLIENT__REQUEST__BODY_CHAT_UNREAD;
+    mark.chat_unread = &unread;
+    assert_int_equal(client_session_request(f->s, &mark, NULL), MESH_OK);
     take(f);
+    assert_int_equal(f->requests[3]->chat_unread->cursor_era, 77);
     assert_int_equal(f->requests[0]->message_delete->cursor_era, 77);
     assert_int_equal(f->requests[1]->send->cursor_era, 77);
     assert_int_equal(f->requests[2]->send->cursor_era, 0);
