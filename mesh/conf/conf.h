@@ -133,6 +133,7 @@ typedef struct mesh_hook_conf {
     /* If a message is still undelivered after this many seconds, the webhook receives an `undelivered` event. 0
      * disables the event. */
     uint32_t undelivered_s;
+    uint32_t undelivered_threads;     /* if 1, thread-only replies cause that event too */
     char tenant[MESH_TENANT_MAX + 1]; /* tenant whose events the webhook receives; empty for all tenants */
 } mesh_hook_conf;
 
@@ -147,20 +148,21 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_LOOKUPS,
     MESH_TENANT_UPLOADS, /* uploads, in MiB */
     /* Policies; each is 0 or 1 */
-    MESH_TENANT_BACKEND_CREATES,  /* only the backend may create chats */
-    MESH_TENANT_BACKEND_ENCRYPTS, /* only the backend may turn on end-to-end encryption */
-    MESH_TENANT_BACKEND_STREAMS,  /* only the backend may stream messages */
-    MESH_TENANT_CHANGE_NAME,      /* users may change their display name */
-    MESH_TENANT_EMOJI_ONLY,       /* a reaction must be an emoji */
-    MESH_TENANT_CUSTOM_EVENTS,    /* users may send custom events */
-    MESH_TENANT_DISAPPEARING,     /* users may turn on disappearing messages */
-    MESH_TENANT_GROUP_PRESENCE,   /* the members of a small group see each other's presence */
-    MESH_TENANT_LIST_SUBSCRIBERS, /* a channel's subscribers may list each other */
-    MESH_TENANT_RECREATE_CHATS,   /* a deleted chat may start again */
-    MESH_TENANT_PUSH_PREVIEWS,    /* push notifications show previews unless the user opts out */
-    MESH_TENANT_PUSH_PER_CHAT,    /* each chat gets its own push notification */
-    MESH_TENANT_PUSH_CHAT_IDS,    /* push payloads include the chat ID and seq */
-    MESH_TENANT_USER_SEARCH,      /* 1 if users may search for each other */
+    MESH_TENANT_BACKEND_CREATES,   /* only the backend may create chats */
+    MESH_TENANT_BACKEND_ENCRYPTS,  /* only the backend may turn on end-to-end encryption */
+    MESH_TENANT_BACKEND_STREAMS,   /* only the backend may stream messages */
+    MESH_TENANT_CHANGE_NAME,       /* users may change their display name */
+    MESH_TENANT_EMOJI_ONLY,        /* a reaction must be an emoji */
+    MESH_TENANT_CUSTOM_EVENTS,     /* users may send custom events */
+    MESH_TENANT_DISAPPEARING,      /* users may turn on disappearing messages */
+    MESH_TENANT_GROUP_PRESENCE,    /* the members of a small group see each other's presence */
+    MESH_TENANT_LIST_SUBSCRIBERS,  /* a channel's subscribers may list each other */
+    MESH_TENANT_RECREATE_CHATS,    /* a deleted chat may start again */
+    MESH_TENANT_PUSH_PREVIEWS,     /* push notifications show previews unless the user opts out */
+    MESH_TENANT_PUSH_PER_CHAT,     /* each chat gets its own push notification */
+    MESH_TENANT_PUSH_CHAT_IDS,     /* push payloads include the chat ID and seq */
+    MESH_TENANT_USER_SEARCH,       /* 1 if users may search for each other */
+    MESH_TENANT_FOLLOW_ADDRESSEES, /* users follow a thread whose root mentions them, or that answers them */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 

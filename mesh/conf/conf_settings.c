@@ -262,6 +262,9 @@ const mesh_setting mesh_conf_settings[] = {
       "With off, they remove it." },
     { "store.group_presence", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, the members of a group with at most 10 members see each other's presence." },
+    { "store.follow_addressees", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
+      "If on, users also follow a thread when its root mentions them, or when a reply answers their message. New "
+      "configs set it to on." },
     INT("store.last_seen_step_s", ROUTER | STORE, 0, "60", 1, 86400,
         "Granularity of the last-seen times that other users see, in seconds."),
     INT("store.lease_ms", STORE, 0, "2500", 500, 60000,
@@ -476,6 +479,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "cold.pass_rate", "1.2.0" },
     { "store.read_threads", "1.2.0" },
     { "store.retention_scan_s", "1.2.0" },
+    { "store.follow_addressees", "1.2.0" },
     { "media.scan_rate", "1.2.0" },
     { NULL, NULL },
 };

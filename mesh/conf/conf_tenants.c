@@ -34,6 +34,7 @@ static const struct {
     [MESH_TENANT_PUSH_CHAT_IDS] = { "push_chat_ids", "push.chat_ids" },
     [MESH_TENANT_RECREATE_CHATS] = { "recreate_chats", "cluster.recreate_chats" },
     [MESH_TENANT_LIST_SUBSCRIBERS] = { "list_subscribers", "cluster.list_subscribers" },
+    [MESH_TENANT_FOLLOW_ADDRESSEES] = { "follow_addressees", "store.follow_addressees" },
 };
 
 static const mesh_setting *setting_of(mesh_tenant_limit limit)

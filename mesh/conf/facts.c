@@ -75,6 +75,7 @@ static void print_webhooks(const mesh_conf *conf, mesh_role role, mesh_buf *out)
         mesh_buf_printf(&all, "%s %s %s %u %d %u %u %u %u %u\n", h->name, h->url, h->tenant, h->events,
                         (int)h->before_default, h->before_ms, h->before_chats, h->before_profiles,
                         h->before_custom_events, h->undelivered_s);
+        mesh_buf_puts(&all, h->undelivered_threads != 0 ? "threads\n" : "");
         if (role == (h == mesh_conf_moderation_hook(conf) ? MESH_EDGE : MESH_PUSH)) {
             char name[MESH_NODE_NAME_MAX + 32];
             snprintf(name, sizeof name, "hook.%s.secret_file", h->name);
@@ -91,7 +92,10 @@ static void print_tenants(const mesh_conf *conf, mesh_buf *out)
     for (size_t i = 0; i < conf->n_tenants; i++) {
         mesh_buf_puts(&all, conf->tenants[i].name);
         for (size_t limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
-            mesh_buf_printf(&all, " %" PRId64 ",", conf->tenants[i].limits[limit]);
+            /* Release 1.2.0 lacks the later limits, and its nodes must report the same for the same config. */
+            if (limit < MESH_TENANT_FOLLOW_ADDRESSEES || conf->tenants[i].limits[limit] != MESH_TENANT_UNSET) {
+                mesh_buf_printf(&all, " %" PRId64 ",", conf->tenants[i].limits[limit]);
+            }
         }
     }
     print_fingerprint("setting", "the tenant section", mesh_buf_slice(&all), out);

@@ -6,6 +6,7 @@
 
 #include "mesh/log.h"
 #include "store/apply/admission/restrictions.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/post_limits.h"
@@ -119,6 +120,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__Begin begin;
     form.recreate = store_recreate_is_wanted(core->fsm, msg, store_message_type_of(msg)->posts);
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
+    form.follow_addressees = store_followers_wants_addressees(core->fsm, msg, store_message_type_of(msg)->posts);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
         attach.marks = attach.receipts;
@@ -142,7 +144,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
         begin = *msg->begin;
         begin.apps_known = true;
         form.begin = &begin;
-    } else if (form.group_presence == msg->group_presence && form.recreate == msg->recreate) {
+    } else if (form.group_presence == msg->group_presence && form.recreate == msg->recreate &&
+               form.follow_addressees == msg->follow_addressees) {
         return packed;
     }
     mesh_buf_clear(&core->scratch);

@@ -85,6 +85,12 @@ export async function tourFeatures(cluster, phase) {
     await attempt(owner, 'thread.follow', { chat, thread: seq, off: true });
     // Below level 13, `seq` is rejected or ignored.
     await attempt(member, 'chat.unread', { chat, seq });
+    // From level 13 on, this unfollow holds, and the deletion makes the first reply the thread's last one again.
+    const root = await post(admin, { mentions: [member] });
+    await attempt(admin, 'thread.follow', { chat, thread: root, off: true });
+    const answered = (await attempt(owner, 'send', { ...reply, reply_to: root, mentions: [] })).seq ?? root;
+    const answer = await attempt(admin, 'send', { ...reply, reply_to: answered });
+    await attempt(admin, 'message.delete', { chat, seq: answer.seq ?? seq + 1000 });
     await call(owner, 'chat.update', { chat, metadata: { phase } });
     await attempt(owner, 'card.set', { avatar: 'small', large_avatar: `large ${phase}` });
     await attempt(owner, 'message.edit', { chat, seq, metadata: { phase, edited: true } });

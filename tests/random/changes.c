@@ -186,6 +186,13 @@ static void act_on_thread(plan *p, sim_client *c, const Client__Message *message
     const char *mentioned = plan_pick(p, 2) ? plan_client(p)->user : "";
     unsigned n = plan_pick(p, 20);
     if (n < 3 || !entry) {
+        if (plan_pick(p, 4) == 0) {
+            sim_client *leaver = plan_pick(p, 2) ? author_of(p, message) : plan_client(p);
+            if (sim_find(leaver, message->chat, message->seq)) {
+                sim_thread_follow(leaver, message->chat, message->seq, true);
+                sim_run(p->s, 100);
+            }
+        }
         sim_thread_reply(c, message->chat, message->seq, mentioned, new_text(p));
         return;
     }

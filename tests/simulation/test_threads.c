@@ -2,6 +2,7 @@
  * shards, so that every change has to travel. */
 #include "scenario.h"
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/common/search_index.h"
@@ -473,17 +474,78 @@ TEST(only_the_newest_replies_count)
     end(&w);
 }
 
-TEST(a_full_thread_drops_its_idlest_follower)
+static sim_client *add_user(const world *w, int number)
 {
-    world w = new_badge((sim_conf){ .seed = 1617 });
-    for (int i = 0; i < STORE_FOLLOWERS_MAX - 1; i++) {
-        char user[16];
-        snprintf(user, sizeof user, "user%d", i);
-        done(sim_add(w.ann, w.chat, user));
-        assert_true(sim_thread(w.bob, w.chat, w.root)->following);
-        reply(&w, user);
+    char user[16];
+    snprintf(user, sizeof user, "user%d", number);
+    done(sim_add(w->ann, w->chat, user));
+    return connect_user(w->s, user);
+}
+
+/* Adds n users from the number `from` on, and mentions them in one reply. */
+static void mention_new_users(const world *w, int from, int n)
+{
+    char users[MESH_MENTIONS_MAX][16], *mentions[MESH_MENTIONS_MAX];
+    for (int i = 0; i < n; i++) {
+        mentions[i] = users[i];
+        snprintf(users[i], sizeof users[i], "user%d", from + i);
+        done(sim_add(w->ann, w->chat, users[i]));
     }
-    assert_not_following(&w, w.bob);
+    Client__Send send = CLIENT__SEND__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    send.chat = (char *)w->chat;
+    send.body = send.client_msg_id = users[0];
+    send.reply_to = w->root;
+    send.thread_only = true;
+    send.mentions = mentions;
+    send.n_mentions = (size_t)n;
+    request.body_case = CLIENT__REQUEST__BODY_SEND;
+    request.send = &send;
+    done(sim_ask(w->ann, &request, true));
+}
+
+/* The order is the idlest follower, then the idlest with an unread mention. The root's author stays. */
+TEST(a_full_thread_drops_those_who_expect_an_answer_last)
+{
+    world w = new_thread((sim_conf){ .seed = 1617 });
+    reply(&w, "cyd");
+    sim_client *first = add_user(&w, 0), *second = add_user(&w, 1);
+    done(sim_thread_follow(first, w.chat, w.root, false));
+    done(sim_thread_follow(second, w.chat, w.root, false));
+    mention_new_users(&w, 2, 1);
+    for (int i = 3; i < STORE_FOLLOWERS_MAX - 3; i += MESH_MENTIONS_MAX) {
+        mention_new_users(&w, i, (int)mesh_min(MESH_MENTIONS_MAX, (size_t)(STORE_FOLLOWERS_MAX - 3 - i)));
+    }
+    sim_client *last = add_user(&w, STORE_FOLLOWERS_MAX);
+    assert_true(listed(&w, first)->following);
+    done(sim_thread_follow(last, w.chat, w.root, false));
+    assert_not_following(&w, first);
+    assert_true(listed(&w, second)->following);
+    reply(&w, second->user);
+    reply(&w, last->user);
+    reply(&w, w.cyd->user); /* now user2 has the oldest unread mention */
+    reply(&w, first->user);
+    sim_run(w.s, 3000);
+    assert_false(listed(&w, connect_user(w.s, "user2"))->following);
+    assert_true(listed(&w, w.bob)->following && listed(&w, w.cyd)->following && listed(&w, first)->following);
+    end(&w);
+}
+
+TEST(a_chat_remembers_only_the_latest_early_unfollows_of_a_user)
+{
+    world w = new_thread((sim_conf){ .seed = 1646 });
+    for (int i = 0; i < STORE_FOLLOWERS_DECLINED; i++) {
+        done(sim_post(w.bob, w.chat, "root"));
+    }
+    for (uint64_t root = w.root; root <= w.root + STORE_FOLLOWERS_DECLINED; root++) {
+        done(sim_thread_follow(w.bob, w.chat, root, true));
+    }
+    reply(&w, "");
+    assert_badge(&w, w.bob, 1, 0);
+    done(sim_read_all(w.bob));
+    w.root++;
+    reply(&w, "");
+    assert_stored(&w, w.bob, false, 0, 0);
     end(&w);
 }
 
@@ -647,6 +709,81 @@ TEST(a_thread_from_before_finalize_is_active_from_its_next_reply)
     assert_active(&w, w.cyd, "");
     reply(&w, "");
     assert_active(&w, w.cyd, "2:4");
+    end(&w);
+}
+
+/* ---- who follows ---- */
+
+TEST(with_the_policy_the_users_in_the_roots_mentions_follow_from_the_first_reply)
+{
+    for (int on = 0; on < 2; on++) {
+        world w = new_thread((sim_conf){ .follow_addressees = on, .seed = 1641 });
+        w.root = done(sim_mention(w.bob, w.chat, "cyd", "root"))->ack->seq;
+        assert_stored(&w, w.cyd, false, 0, 0);
+        reply(&w, "");
+        assert_stored(&w, w.cyd, on, (uint32_t)on, 0);
+        done(sim_thread_follow(w.cyd, w.chat, w.root, true));
+        reply(&w, "");
+        assert_stored(&w, w.cyd, false, 0, 0);
+        end(&w);
+    }
+}
+
+TEST(with_the_policy_an_answer_makes_the_author_of_a_reply_follow)
+{
+    for (int on = 0; on < 2; on++) {
+        world w = new_thread((sim_conf){ .follow_addressees = on, .seed = 1642 });
+        uint64_t quote = done(sim_reply(w.cyd, w.chat, w.root, "a quote"))->ack->seq;
+        reply(&w, "");
+        done(sim_thread_follow(w.bob, w.chat, w.root, true));
+        assert_stored(&w, w.cyd, false, 0, 0);
+        done(sim_thread_reply(w.ann, w.chat, quote, "", "an answer"));
+        reply(&w, "");
+        assert_stored(&w, w.cyd, on, on ? 2 : 0, 0);
+        assert_stored(&w, w.bob, false, 0, 0);
+        end(&w);
+    }
+}
+
+TEST(an_unfollow_before_the_first_reply_holds_until_a_mention)
+{
+    world w = new_thread((sim_conf){ .follow_addressees = true, .seed = 1643 });
+    w.root = done(sim_mention(w.bob, w.chat, "cyd", "root"))->ack->seq;
+    done(sim_thread_follow(w.bob, w.chat, w.root, true));
+    done(sim_thread_follow(w.cyd, w.chat, w.root, true));
+    uint64_t quote = done(sim_reply(w.cyd, w.chat, w.root, "still only a quote"))->ack->seq;
+    move_to(w.s, w.chat, USER_SHARD);
+    done(sim_thread_reply(w.ann, w.chat, quote, "", "the first reply"));
+    reply(&w, "");
+    assert_stored(&w, w.bob, false, 0, 0);
+    assert_stored(&w, w.cyd, false, 0, 0);
+    reply(&w, "bob");
+    assert_badge(&w, w.bob, 1, 1);
+    erase(&w, "cyd", "default/cyd");
+    assert_int_equal(rows_in(w.s, "store2", STORE_TABLE_THREAD_MEMBER, ""), 2); /* of ann and bob */
+    end(&w);
+}
+
+TEST(an_unfollow_before_the_first_reply_holds_in_a_direct_chat)
+{
+    world w = new_cluster((sim_conf){ .seed = 1644 });
+    use_chat(&w, sim_send(w.ann, "bob", "root"));
+    w.root = 1;
+    done(sim_thread_follow(w.bob, w.chat, w.root, false));
+    done(sim_thread_follow(w.bob, w.chat, w.root, true));
+    reply(&w, "");
+    assert_stored(&w, w.bob, false, 0, 0);
+    end(&w);
+}
+
+TEST(the_policy_and_early_unfollows_have_no_effect_before_finalize)
+{
+    world w = old_thread((sim_conf){ .follow_addressees = true, .seed = 1645 });
+    w.root = done(sim_mention(w.bob, w.chat, "cyd", "root"))->ack->seq;
+    done(sim_thread_follow(w.bob, w.chat, w.root, true));
+    reply(&w, "");
+    assert_badge(&w, w.bob, 1, 0);
+    assert_stored(&w, w.cyd, false, 0, 0);
     end(&w);
 }
 

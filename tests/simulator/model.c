@@ -189,7 +189,10 @@ static void replay_send(const model *m, model_chat *chat, uint64_t seq, const Cl
         e->thread = quoted->thread ? quoted->thread : e->reply_to;
         model_entry *root = &chat->entries[e->thread];
         root->replies++;
-        root->tracked = !root->tracked && e->thread_only && !e->silent ? seq : root->tracked;
+        if (!root->tracked && e->thread_only && !e->silent) {
+            root->tracked = seq;
+            root->addressees = root->deleted_seq ? 0 : root->mentions;
+        }
     }
 }
 

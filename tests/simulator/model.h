@@ -9,6 +9,7 @@
  * - Metadata has the first MODEL_KEYS letters as keys, and digits as values. Only patches set it.
  * - Only chat.create sets a timer, and all timers run out before the check.
  * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
+ *   They may unfollow any message.
  * - Owners stay in their groups, and users neither leave direct chats nor block each other. */
 #ifndef TESTS_MODEL_H
 #define TESTS_MODEL_H
@@ -59,7 +60,8 @@ typedef struct model_entry {
     model_users mentions, hidden, reacted[MODEL_REACTIONS];
     model_users hidden_outside; /* former members who deleted the message for themselves, which creates no entry */
     uint64_t reply_to, thread;
-    uint64_t tracked; /* the first thread-only reply in the thread that this message starts, or 0 */
+    uint64_t tracked;       /* the first thread-only reply in the thread that this message starts, or 0 */
+    model_users addressees; /* the users whom this message mentioned at that time */
     /* The reply's quote has no text, because at least one member is not allowed to read the quoted message. */
     bool quote_closed;
     unsigned replies;

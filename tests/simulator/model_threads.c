@@ -28,13 +28,43 @@ static bool is_counted(const model_chat *chat, uint64_t seq, uint64_t root)
     return chat->entries[seq].thread == root && !chat->entries[seq].silent && seq >= chat->entries[root].tracked;
 }
 
-/* Returns the users whom the reply makes followers, if they are in the chat. */
-static model_users participants(const model *m, const model_chat *chat, const model_entry *reply, bool first)
+/* Returns true if the request is an unfollow that certainly preceded the thread's first reply, in the user's current
+ * membership. */
+static bool is_early_unfollow(const model_chat *chat, size_t user, uint64_t root, const sim_op *op)
+{
+    const Client__ThreadFollow *follow = op->request->thread_follow;
+    return op->request->body_case == CLIENT__REQUEST__BODY_THREAD_FOLLOW && follow->off && follow->thread == root &&
+           strcmp(follow->chat, chat->id) == 0 && op->state == OP_DONE && chat->joined[user] <= root &&
+           op->answered < chat->entries[chat->entries[root].tracked].op->asked;
+}
+
+static bool has_declined(const model *m, const model_chat *chat, size_t user, uint64_t root)
+{
+    const sim_op *op = m->connected[user]->ops;
+    while (op && !is_early_unfollow(chat, user, root, op)) {
+        op = op->next;
+    }
+    return op != NULL;
+}
+
+/* Returns true if the reply makes the user a follower, provided that the user is in the chat. */
+static bool takes_part(const model *m, const model_chat *chat, size_t user, const model_entry *reply, bool first)
 {
     const Client__Send *send = reply->op->request->send;
-    bool direct = chat->entries[1].text != NULL;
-    model_users users = MODEL_BIT(reply->sender) | sim_model_users(m, send->mentions, send->n_mentions);
-    return users | (!first ? 0 : direct ? MODEL_EVERYONE : MODEL_BIT(chat->entries[reply->thread].sender));
+    const model_entry *root = &chat->entries[reply->thread];
+    bool direct = chat->entries[1].text != NULL, addressees = m->s->conf.follow_addressees;
+    model_users offered = 0;
+    if (first) {
+        offered = (direct ? MODEL_EVERYONE : MODEL_BIT(root->sender)) | (addressees ? root->addressees : 0);
+    }
+    if (addressees && reply->reply_to != reply->thread) {
+        offered |= MODEL_BIT(chat->entries[reply->reply_to].sender);
+    }
+    if (first && has_declined(m, chat, user, reply->thread)) {
+        offered = 0;
+    }
+    return (offered | MODEL_BIT(reply->sender) | sim_model_users(m, send->mentions, send->n_mentions)) &
+           MODEL_BIT(user);
 }
 
 static Client__ThreadState follow_by_replies(const model *m, const model_chat *chat, size_t user, uint64_t root)
@@ -47,7 +77,7 @@ static Client__ThreadState follow_by_replies(const model *m, const model_chat *c
         if (!is_counted(chat, seq, root)) {
             continue;
         }
-        if (!due.following && seq >= chat->joined[user] && (participants(m, chat, e, first) & MODEL_BIT(user))) {
+        if (!due.following && seq >= chat->joined[user] && takes_part(m, chat, user, e, first)) {
             due.following = true;
             due.read_seq = due.last_seq;
         }
@@ -58,7 +88,8 @@ static Client__ThreadState follow_by_replies(const model *m, const model_chat *c
 }
 
 /* Reads commute with everything else. The acks do not show where among the replies a thread.follow took effect, so the
- * model then accepts the connected device's answer to whether the user follows, and from where. */
+ * model then accepts the connected device's answer to whether the user follows, and from where. An early
+ * unfollow is no reason to follow, but a delayed duplicate of it can end a later follow. */
 static void apply_requests(const model *m, const model_chat *chat, size_t user, uint64_t root, Client__ThreadState *due)
 {
     const Client__ThreadState *shown = sim_thread(m->connected[user], chat->id, root);
@@ -67,6 +98,9 @@ static void apply_requests(const model *m, const model_chat *chat, size_t user, 
         if (r->body_case == CLIENT__REQUEST__BODY_THREAD_READ && op->state == OP_DONE &&
             r->thread_read->thread == root && strcmp(r->thread_read->chat, chat->id) == 0) {
             due->read_seq = mesh_max(due->read_seq, r->thread_read->seq);
+        } else if (is_early_unfollow(chat, user, root, op)) {
+            due->following = due->following && shown->following;
+            due->read_seq = shown->read_seq;
         } else if (r->body_case == CLIENT__REQUEST__BODY_THREAD_FOLLOW && r->thread_follow->thread == root &&
                    strcmp(r->thread_follow->chat, chat->id) == 0) {
             due->following = shown->following || (due->following && !r->thread_follow->off);

@@ -278,6 +278,8 @@ static mesh_conf *make_conf(sim *s)
     assert(!err);
     err = mesh_conf_set(s->mesh, "store.search_index", s->conf.no_search_index ? "off" : "on");
     assert(!err);
+    err = mesh_conf_set(s->mesh, "store.follow_addressees", s->conf.follow_addressees ? "on" : "off");
+    assert(!err);
     set_number(s, "edge.user_search", 1);
     set_number(s, "edge.new_chats", s->conf.new_chats);
     set_number(s, "edge.invitations", s->conf.invitations);

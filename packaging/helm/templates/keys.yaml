@@ -10,6 +10,9 @@ kind: Secret
     {{- with include "parley.maxOpenFiles" . }}
     parley/max-open-files: {{ quote . }}
     {{- end }}
+    {{- with include "parley.followAddressees" . }}
+    parley/follow-addressees: {{ quote . }}
+    {{- end }}
 # `helm template` generates new keys every time. The API server must refuse them.
 immutable: true
 data:

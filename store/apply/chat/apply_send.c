@@ -280,9 +280,8 @@ static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_post_limits_record(fsm, chat, send->user);
     }
     store_notices_posted(fsm, chat, entry);
-    const char *root_author = store_reply_count(fsm, chat, entry);
-    if (root_author != NULL) {
-        store_followers_on_reply(fsm, chat, entry, root_author);
+    if (entry->thread != 0) {
+        store_followers_on_reply(fsm, chat, entry, store_reply_count(fsm, chat, entry), msg->follow_addressees);
     }
     store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
     store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);

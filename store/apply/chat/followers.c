@@ -8,6 +8,7 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/active_threads.h"
 #include "store/apply/chat/reply.h"
+#include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 
@@ -30,7 +31,9 @@ typedef struct thread {
     const store_chat *chat;
     uint64_t root;
     bool tracked;
-    uint64_t version; /* of this event; 0 until it needs one */
+    uint64_t version;         /* of this event; 0 until it needs one */
+    const Mesh__Entry *reply; /* the event, if it is a new reply */
+    const char *author;       /* of the root; empty if that has expired, or if the event cannot drop a follower */
     Store__FollowersRow row;
     uint64_t seqs[STORE_FOLLOWERS_REPLIES], times_ms[STORE_FOLLOWERS_REPLIES];
     size_t n;
@@ -183,6 +186,31 @@ static follower *find(thread *t, const char *user)
     return f;
 }
 
+static bool mentions(const Mesh__Entry *entry, const char *user)
+{
+    size_t i = 0;
+    while (i < entry->n_mentions && strcmp(entry->mentions[i], user) != 0) {
+        i++;
+    }
+    return i < entry->n_mentions;
+}
+
+/* A full thread drops a follower with the lowest priority. Those who wait for an answer are often away, so activity
+ * alone would drop them first. */
+static unsigned priority_of(const thread *t, const follower *f)
+{
+    if (t->fsm->level < STORE_GROUP_LEVEL_V1_3) {
+        return 0;
+    }
+    if (strcmp(f->user, t->author) == 0) {
+        return 3;
+    }
+    if (t->reply != NULL && (strcmp(f->user, t->reply->sender) == 0 || mentions(t->reply, f->user))) {
+        return 2;
+    }
+    return set_size(&f->mentions) > 0 ? 1 : 0;
+}
+
 static void make_room(thread *t)
 {
     for (size_t i = t->n; i-- > 0;) {
@@ -194,8 +222,13 @@ static void make_room(thread *t)
         return;
     }
     follower *idlest = t->followers;
-    for (size_t i = 1; i < t->n; i++) {
-        idlest = t->followers[i].active < idlest->active ? &t->followers[i] : idlest;
+    unsigned lowest = priority_of(t, idlest);
+    for (follower *f = t->followers + 1; f < t->followers + t->n; f++) {
+        unsigned priority = priority_of(t, f);
+        if (priority < lowest || (priority == lowest && f->active < idlest->active)) {
+            idlest = f;
+            lowest = priority;
+        }
     }
     unfollow(t, idlest);
 }
@@ -228,6 +261,41 @@ static void follow(thread *t, const char *user)
     }
     t->followers[t->n++] =
         (follower){ .user = user, .active = version_of(t), .read_seq = t->row.last_seq, .changed = true };
+}
+
+/* Records an unfollow before the thread's first reply. The user's row holds it, because a row for the thread would turn
+ * quotes into replies that count. */
+static void decline(thread *t, const char *user)
+{
+    if (t->fsm->level < STORE_GROUP_LEVEL_V1_3 || t->root > t->chat->head_seq || !is_present(t, user)) {
+        return;
+    }
+    store_key key;
+    const Store__ThreadMemberRow *old = membership(t, user, &key);
+    Store__ThreadMemberRow row = STORE__THREAD_MEMBER_ROW__INIT;
+    uint64_t roots[STORE_FOLLOWERS_DECLINED];
+    row.since = old != NULL ? old->since : version_of(t);
+    row.declined = roots;
+    roots[row.n_declined++] = t->root;
+    for (size_t i = 0; old != NULL && i < old->n_declined && row.n_declined < STORE_FOLLOWERS_DECLINED; i++) {
+        if (old->declined[i] != t->root) {
+            roots[row.n_declined++] = old->declined[i];
+        }
+    }
+    store_rows_pack(t->fsm->rows, &key, &row, STORE_ROW_ENTRY);
+}
+
+/* Like follow, but respects an unfollow from before the first reply, if this is that reply. */
+static void offer(thread *t, const char *user)
+{
+    store_key key;
+    const Store__ThreadMemberRow *row = t->row.replies == 0 ? membership(t, user, &key) : NULL;
+    for (size_t i = 0; row != NULL && i < row->n_declined; i++) {
+        if (row->declined[i] == t->root) {
+            return;
+        }
+    }
+    follow(t, user);
 }
 
 static void mark_read(follower *f, size_t place)
@@ -270,6 +338,8 @@ static bool load(thread *t, store_fsm *fsm, const store_chat *chat, uint64_t roo
     t->root = root;
     t->tracked = row != NULL;
     t->version = 0;
+    t->reply = NULL;
+    t->author = "";
     t->row = row != NULL ? *row : (Store__FollowersRow)STORE__FOLLOWERS_ROW__INIT;
     for (size_t i = 0; i < t->row.n_seqs; i++) {
         t->seqs[i] = t->row.seqs[i];
@@ -355,31 +425,52 @@ bool store_followers_is_busy(const store_fsm *fsm, const Mesh__Entry *message)
     return message->thread != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_2 && store_notice_budget_spent(fsm);
 }
 
-static bool mentions(const Mesh__Entry *entry, const char *user)
+bool store_followers_wants_addressees(const store_fsm *fsm, const Mesh__Msg *msg, bool posts)
 {
-    size_t i = 0;
-    while (i < entry->n_mentions && strcmp(entry->mentions[i], user) != 0) {
-        i++;
-    }
-    return i < entry->n_mentions;
+    return posts && msg->send->reply_to != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_3 &&
+           mesh_conf_tenant_of(fsm->conf, msg->key, MESH_TENANT_FOLLOW_ADDRESSEES) != 0;
 }
 
-static void follow_participants(thread *t, const Mesh__Entry *reply, const char *root_author)
+/* Returns NULL if the entry has expired, or is cold (store_cold_miss_is_pending). */
+static const Mesh__Entry *entry_at(const thread *t, uint64_t seq)
+{
+    Mesh__Entry *entry;
+    mesh_err err = store_entry_read_row(t->fsm, t->fsm->arena, t->chat->id, seq, STORE_ON_COLD_FAIL, &entry);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        t->fsm->error = MESH_CORRUPT;
+    }
+    return err == MESH_OK ? entry : NULL;
+}
+
+/* Every reply answers the root, so only the first one addresses its author. Otherwise an unfollow would never last. */
+static void follow_addressees(thread *t, const Mesh__Entry *root)
+{
+    for (size_t i = 0; t->row.replies == 0 && root != NULL && i < root->n_mentions; i++) {
+        offer(t, root->mentions[i]);
+    }
+    const Mesh__Entry *answered = t->reply->quote->seq != t->root ? entry_at(t, t->reply->quote->seq) : NULL;
+    if (answered != NULL) {
+        offer(t, answered->sender);
+    }
+}
+
+static void follow_participants(thread *t)
 {
     if (t->row.replies == 0 && t->chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         for (size_t i = 0; i < t->chat->n_members; i++) {
-            follow(t, t->chat->members[i]->user);
+            offer(t, t->chat->members[i]->user);
         }
-    } else if (t->row.replies == 0 && root_author[0] != '\0') {
-        follow(t, root_author);
+    } else if (t->row.replies == 0 && t->author[0] != '\0') {
+        offer(t, t->author);
     }
-    follow(t, reply->sender);
-    for (size_t i = 0; i < reply->n_mentions; i++) {
-        follow(t, reply->mentions[i]);
+    follow(t, t->reply->sender);
+    for (size_t i = 0; i < t->reply->n_mentions; i++) {
+        follow(t, t->reply->mentions[i]);
     }
 }
 
-void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *reply, const char *root_author)
+void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *reply, const Mesh__Entry *root,
+                              bool addressees)
 {
     thread t;
     if (reply->silent || mesh_content_is_imported(reply) ||
@@ -387,7 +478,12 @@ void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh
         return;
     }
     t.row.last_seq = t.tracked ? t.row.last_seq : t.root;
-    follow_participants(&t, reply, root_author);
+    t.reply = reply;
+    t.author = root != NULL ? root->sender : "";
+    if (addressees && fsm->level >= STORE_GROUP_LEVEL_V1_3) {
+        follow_addressees(&t, root);
+    }
+    follow_participants(&t);
     size_t place = t.row.replies++ % STORE_FOLLOWERS_REPLIES;
     t.row.n_seqs = mesh_min(t.row.replies, STORE_FOLLOWERS_REPLIES);
     t.row.last_seq = t.seqs[place] = reply->seq;
@@ -492,6 +588,35 @@ void store_followers_on_leave(store_fsm *fsm, const store_chat *chat, const char
     }
 }
 
+size_t store_followers_list_unread(store_fsm *fsm, const store_chat *chat, uint64_t root, const uint64_t *seqs,
+                                   size_t n, store_followers_unread list[STORE_FOLLOWERS_MAX])
+{
+    thread t;
+    reply_set wanted = { { 0 } };
+    size_t n_listed = 0;
+    if (!load(&t, fsm, chat, root)) {
+        return 0;
+    }
+    for (size_t i = 0; i < n; i++) {
+        size_t place = place_of(&t, seqs[i]);
+        if (place != NO_PLACE) {
+            set_put(&wanted, place, true);
+        }
+    }
+    for (const follower *f = t.followers; f < t.followers + t.n; f++) {
+        uint64_t last = 0;
+        for (size_t place = 0; place < t.row.n_seqs; place++) {
+            if (set_has(&wanted, place) && set_has(&f->unread, place)) {
+                last = mesh_max(last, t.seqs[place]);
+            }
+        }
+        if (last != 0) {
+            list[n_listed++] = (store_followers_unread){ f->user, last };
+        }
+    }
+    return n_listed;
+}
+
 /* ---- requests ---- */
 
 /* Checks that the user may follow the thread. If it is not tracked yet, starts it at its first message. */
@@ -519,6 +644,17 @@ static mesh_fault open_thread(thread *t, const char *user)
     return FAULT_NONE;
 }
 
+/* A full thread needs the root's author to choose whom to drop. Returns false if the root must be recalled first. */
+static bool find_author(thread *t)
+{
+    if (t->n < STORE_FOLLOWERS_MAX || t->fsm->level < STORE_GROUP_LEVEL_V1_3) {
+        return true;
+    }
+    const Mesh__Entry *root = entry_at(t, t->root);
+    t->author = root != NULL ? root->sender : "";
+    return !store_cold_miss_is_pending(t->fsm);
+}
+
 /* A request is answered with a notice even if it changes nothing. That corrects a user's shard that disagrees, as it
  * may after a restore or a salvage. Only a shard that has already dropped the thread needs no confirmation. */
 static mesh_fault apply_request(store_fsm *fsm, const Mesh__ThreadRequest *request)
@@ -535,6 +671,9 @@ static mesh_fault apply_request(store_fsm *fsm, const Mesh__ThreadRequest *reque
         mesh_fault fault = err == MESH_OK ? open_thread(&t, request->user) : FAULT_NOT_FOUND;
         if (fault != FAULT_NONE) {
             return fault;
+        }
+        if (!find_author(&t)) {
+            return FAULT_UNAVAILABLE;
         }
         follow(&t, request->user);
         tracked = true;
@@ -553,6 +692,10 @@ static mesh_fault apply_request(store_fsm *fsm, const Mesh__ThreadRequest *reque
     }
     if (tracked && (f != NULL || t.n < t.row.n_followers)) {
         save(&t);
+    }
+    bool is_users_unfollow = request->op == MESH__THREAD_OP__THREAD_UNFOLLOW && request->version == 0;
+    if (is_users_unfollow && err == MESH_OK && t.row.replies == 0) {
+        decline(&t, request->user);
     }
     return FAULT_NONE;
 }

@@ -118,14 +118,11 @@ static void touch_quoted(store_fsm *fsm, const store_chat *chat, uint64_t seq)
     }
 }
 
-const char *store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+const Mesh__Entry *store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     Store__ThreadRow row = STORE__THREAD_ROW__INIT;
     Mesh__Entry *first;
     store_key key;
-    if (entry->thread == 0) {
-        return NULL;
-    }
     store_key_reply(&key, chat->slot, chat->id, entry->thread, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
     mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, entry->thread, STORE_ON_COLD_FAIL, &first);
@@ -139,5 +136,5 @@ const char *store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh
     if (!recent && entry->quote->seq != entry->thread) {
         touch_quoted(fsm, chat, entry->quote->seq);
     }
-    return err == MESH_OK ? first->sender : "";
+    return err == MESH_OK ? first : NULL;
 }

@@ -9,9 +9,8 @@
  * sender may not see it; FAULT_DENIED if the sender may not mention everyone; FAULT_UNAVAILABLE (see fsm->error). */
 mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const store_member *by, const Mesh__Send *send,
                                Mesh__Entry *entry);
-/* Adds a stored entry to its thread, if it is a reply. Returns the author of the thread's first message, "" if that has
- * expired, or NULL if the entry is no reply. */
-const char *store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
+/* Adds a stored reply to its thread. Returns the thread's first message in fsm->arena, or NULL if that has expired. */
+const Mesh__Entry *store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
 /* Sets entry->mentions to those of the `users` who are current members or subscribers. Other IDs are dropped. */
 void store_reply_mention(store_fsm *fsm, const store_chat *chat, char *const *users, size_t n, Mesh__Entry *entry);

@@ -96,9 +96,15 @@ void store_predict_chat_followers(store_prediction *p, const store_chat *chat, u
     thread_member(p, chat, user);
 }
 
-/* The thread that starts with `message` at `seq`, or that has it as a reply. */
-static void thread_of(store_prediction *p, const store_chat *chat, const Mesh__Entry *message, uint64_t seq,
-                      const char *user)
+static void new_follower(store_prediction *p, const store_chat *chat, const char *user)
+{
+    thread_member(p, chat, user);
+    store_predict_member_access(p, chat, user);
+}
+
+/* The thread that starts with `message` at `seq`, or that has it as a reply. Returns its root, if that is warm. */
+static const Mesh__Entry *thread_of(store_prediction *p, const store_chat *chat, const Mesh__Entry *message,
+                                    uint64_t seq, const char *user)
 {
     const uint64_t root = message->thread != 0 ? message->thread : seq;
     const Mesh__Entry *first = root == seq ? message : target(p, chat, root, "");
@@ -107,9 +113,9 @@ static void thread_of(store_prediction *p, const store_chat *chat, const Mesh__E
     store_key_active_threads(&key, chat->slot, chat->id);
     store_prediction_row(p, &key);
     if (first != NULL) {
-        thread_member(p, chat, first->sender);
-        store_predict_member_access(p, chat, first->sender);
+        new_follower(p, chat, first->sender);
     }
+    return first;
 }
 
 void store_predict_chat_thread(store_prediction *p, const Mesh__Msg *msg)
@@ -176,7 +182,11 @@ void store_predict_chat_send(store_prediction *p, const Mesh__Msg *msg)
     copy_of(p, chat, send->reply_to);
     const Mesh__Entry *quoted = target(p, chat, send->reply_to, "");
     if (quoted != NULL) {
-        thread_of(p, chat, quoted, send->reply_to, send->user);
+        const Mesh__Entry *root = thread_of(p, chat, quoted, send->reply_to, send->user);
+        new_follower(p, chat, quoted->sender);
+        for (size_t i = 0; root != NULL && i < root->n_mentions; i++) {
+            new_follower(p, chat, root->mentions[i]);
+        }
         for (size_t i = 0; i < send->n_mentions; i++) {
             thread_member(p, chat, send->mentions[i]);
         }

@@ -284,6 +284,18 @@ test('only a new installation derives store.max_open_files', async () => {
   assert.equal(await filesAfter('upgrade'), undefined);
 });
 
+test('only a new installation turns on store.follow_addressees', async () => {
+  const policyAfter = async (verb, values) => {
+    await helm(verb, 'follows', { mode: 'single', ...values });
+    const config = await kubectl('get configmap follows-parley -o jsonpath={.data.cluster\\.conf}');
+    return /^ +follow_addressees = "?(\w+)/m.exec(config)?.[1];
+  };
+  assert.equal(await policyAfter('install'), 'on');
+  assert.equal(await policyAfter('upgrade', { settings: { store: { follow_addressees: false } } }), 'off');
+  await kubectl('annotate secret follows-parley-keys parley/follow-addressees-');
+  assert.equal(await policyAfter('upgrade'), undefined);
+});
+
 test('a restored volume outlives its job, a new volume size and the release', async () => {
   await kubectl('create secret generic own-keys --from-literal hash.key=0');
   await helm('install', 'new', { ...options, restore });
