@@ -500,6 +500,9 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
         if ((conf->hooks[i].events & MESH_HOOK_STREAM) != 0) {
             report_new_setting(&(downgrade){ "1.0.0", problem, arg }, "the webhook event `stream`");
         }
+        if (conf->hooks[i].undelivered_threads != 0) {
+            report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "the webhook setting undelivered_threads");
+        }
     }
 }
 

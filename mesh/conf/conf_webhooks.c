@@ -60,6 +60,9 @@ bool mesh_conf_url_valid(const char *url)
 static bool purpose_valid(const mesh_hook_conf *hook)
 {
     bool moderates = hook->before_default != MESH_MODERATION_NONE;
+    if (hook->undelivered_threads != 0 && hook->undelivered_s == 0) {
+        return false;
+    }
     return moderates ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
                      : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0 &&
                            hook->before_profiles == 0 && hook->before_custom_events == 0;
@@ -115,7 +118,7 @@ const char *mesh_conf_webhooks_problem(mesh_err err)
     default:
         return "invalid webhook: the name must be 1 to 32 characters from [a-z0-9-]; url (http:// or https://) and "
                "secret_file are required; set either events or undelivered (or both), or else before_default without "
-               "a tenant";
+               "a tenant; undelivered_threads requires undelivered";
     }
 }
 
@@ -199,10 +202,18 @@ static bool number_field(uint32_t *to, uint32_t min, uint32_t max, const char *v
     return true;
 }
 
-const char *const mesh_conf_webhooks_keys[] = {
-    "url",          "secret_file",          "events",          "undelivered",    "tenant", "before_ms",
-    "before_chats", "before_custom_events", "before_profiles", "before_default", NULL
-};
+const char *const mesh_conf_webhooks_keys[] = { "url",
+                                                "secret_file",
+                                                "events",
+                                                "undelivered",
+                                                "tenant",
+                                                "before_ms",
+                                                "before_chats",
+                                                "before_custom_events",
+                                                "before_profiles",
+                                                "before_default",
+                                                "undelivered_threads",
+                                                NULL };
 
 bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known)
 {
@@ -218,6 +229,9 @@ bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const cha
     }
     if (is(key, "undelivered")) {
         return number_field(&hook->undelivered_s, MESH_UNDELIVERED_S_MIN, MESH_UNDELIVERED_S_MAX, value);
+    }
+    if (is(key, "undelivered_threads")) {
+        return number_field(&hook->undelivered_threads, 0, 1, value);
     }
     if (is(key, "tenant")) {
         return mesh_tenant_valid(value) && copy_field(hook->tenant, sizeof hook->tenant, value);
@@ -249,6 +263,7 @@ const char *mesh_conf_webhooks_expected(const char *key)
     return is(key, "events")
                ? "expected a space-separated list from `message changed joined left chat read reported stream`"
            : is(key, "undelivered")          ? "expected 10 to 2592000 seconds"
+           : is(key, "undelivered_threads")  ? "expected 0 or 1"
            : is(key, "before_ms")            ? "expected 50 to 5000 milliseconds"
            : is(key, "before_chats")         ? "expected 0 or 1"
            : is(key, "before_profiles")      ? "expected 0 or 1"
@@ -286,6 +301,7 @@ void mesh_conf_webhooks_dump(const mesh_hook_conf *hook, FILE *to)
     }
     if (hook->undelivered_s != 0) {
         (void)fprintf(to, "        undelivered = %u\n", hook->undelivered_s);
+        (void)fprintf(to, "%s", hook->undelivered_threads != 0 ? "        undelivered_threads = 1\n" : "");
     }
     if ((hook->events & ~MESH_HOOK_UNDELIVERED) != 0) {
         dump_events(to, hook->events);

@@ -278,6 +278,7 @@ static json_t *event_of_news(const Mesh__HookJob *job, const Mesh__HookNews *new
     put_string(event, "reason", news->reason);
     put_string(event, "text", news->text);
     put_number(event, "text_from", news->known_bytes);
+    put_number(event, "thread", news->thread);
     if (news->kind == MESH__HOOK_KIND__HOOK_REPORTED || news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED) {
         put_about(event, job, news->seq);
     }

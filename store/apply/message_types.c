@@ -277,12 +277,16 @@ static uint32_t revoke_level(const Mesh__Msg *msg)
 
 static uint32_t hooks_level(const Mesh__Msg *msg)
 {
+    uint32_t level = 0;
     for (size_t i = 0; i < msg->hooks->n_hooks; i++) {
+        if (msg->hooks->hooks[i]->undelivered_threads) {
+            return STORE_GROUP_LEVEL_V1_3;
+        }
         if (msg->hooks->hooks[i]->tenant[0] != '\0') {
-            return STORE_GROUP_LEVEL_APPS;
+            level = STORE_GROUP_LEVEL_APPS;
         }
     }
-    return 0;
+    return level;
 }
 
 /* clang-format off */

@@ -122,7 +122,8 @@ struct store_core {
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_held *held;
     store_leader_reads reads;
-    bool hooks_logged; /* this leader has written the list of webhooks to the Raft log */
+    /* The shard's level when this leader wrote the list of webhooks to the Raft log; 0 if it has not. */
+    uint32_t hooks_logged_level;
     /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
      * the ring itself. */
     uint64_t ring_logged;

@@ -101,7 +101,7 @@ static void reset(store_core *core)
     core->ready = false;
     core->ring_pending = false;
     core->ring_logged = 0;
-    core->hooks_logged = false;
+    core->hooks_logged_level = 0;
     core->done_since = MESH_NEVER;
     core->due = (store_due_schedule){ 0 };
     core->passes = (store_channel_passes){ 0 };

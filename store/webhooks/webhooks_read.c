@@ -1,15 +1,16 @@
 /* Reports webhook delivery status for `parley hooks` and the metrics. Also detects whether the webhooks in the config
  * file differ from the list recorded in the Raft log, so that the leader can record the new list. */
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/webhooks/webhooks_state.h"
 
 #include <string.h>
 
-static bool is_same(const store_webhook *known, const mesh_hook_conf *hook)
+static bool is_same(const store_webhook *known, const Mesh__Hook *hook)
 {
-    return known != NULL && known->kinds == hook->events && known->undelivered_s == hook->undelivered_s &&
-           strcmp(known->tenant, hook->tenant) == 0;
+    return known != NULL && known->kinds == hook->kinds && known->undelivered_s == hook->undelivered_s &&
+           known->undelivered_threads == (bool)hook->undelivered_threads && strcmp(known->tenant, hook->tenant) == 0;
 }
 
 bool store_webhooks_differ(const store_webhooks *h, mesh_arena *arena, Mesh__Hooks *log)
@@ -24,13 +25,14 @@ bool store_webhooks_differ(const store_webhooks *h, mesh_arena *arena, Mesh__Hoo
         if (hook->before_default != MESH_MODERATION_NONE) {
             continue;
         }
-        differ = differ || !is_same(store_webhook_queue_find(h->fsm, hook->name), hook);
         Mesh__Hook *item = log->hooks[log->n_hooks++] = mesh_arena_alloc(arena, sizeof *item);
         mesh__hook__init(item);
         item->name = (char *)(uintptr_t)hook->name;
         item->kinds = hook->events;
         item->undelivered_s = hook->undelivered_s;
         item->tenant = (char *)(uintptr_t)hook->tenant;
+        item->undelivered_threads = hook->undelivered_threads != 0 && h->fsm->level >= STORE_GROUP_LEVEL_V1_3;
+        differ = differ || !is_same(store_webhook_queue_find(h->fsm, hook->name), item);
     }
     return differ || log->n_hooks != h->fsm->n_hooks;
 }

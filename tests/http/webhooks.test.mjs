@@ -20,6 +20,7 @@ const first = createSecret();
 let cluster, backend, untrusted, ann, bob, examplePort;
 // a message that causes an `undelivered` event after 10 s; sent before the first test to shorten the wait
 let undelivered;
+let undeliveredReply; // the same in a thread
 
 // How the moderation webhook fails for a message with each of these texts, ignoring trailing spaces.
 const failures = {
@@ -31,8 +32,8 @@ const failures = {
   garbage: (to) => to.socket.end('not HTTP\r\n\r\n'),
 };
 
-async function sendAs(token, body) {
-  const message = { to: 'kim', client_msg_id: randomBytes(8).toString('hex'), body };
+async function sendAs(token, body, to = 'kim') {
+  const message = { to, client_msg_id: randomBytes(8).toString('hex'), body };
   return (await callApi(cluster, token, 'send', message)).frame;
 }
 
@@ -130,6 +131,7 @@ hook
         secret_file = hook.key
         events = "message changed joined left read reported"
         undelivered = 10
+        undelivered_threads = 1
     moderation
         url = "http://127.0.0.1:${backend.port}/before"
         secret_file = hook.key
@@ -151,6 +153,8 @@ hook
   bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
   undelivered = await ann.send({ to: 'nob' }, 'are you there?');
+  const { chat, seq } = await sendAs(cluster.token('customer'), 'where is my order?', 'ann');
+  undeliveredReply = { ...(await ann.send({ chat, reply_to: seq, thread_only: true }, 'on its way')), thread: seq };
 });
 
 after(async () => {
@@ -463,6 +467,16 @@ test('the backend receives an undelivered event for an offline recipient', async
   assert.equal(
     backend.events(chat).some(({ user }) => user === 'ann'),
     false,
+  );
+});
+
+test('with undelivered_threads, an answer in a thread causes an undelivered event for its follower', async () => {
+  const { chat, seq, thread } = undeliveredReply;
+  const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
+  await until('the undelivered event arrives', () => missed().length > 0, 60000);
+  assert.deepEqual(
+    missed().map((event) => [event.user, event.seq, event.thread, event.quote.body]),
+    [['customer', seq, thread, 'on its way']],
   );
 });
 

@@ -5,15 +5,24 @@
  * A message is overdue once it is older than the delay. The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first
  * unchecked message. When that message becomes overdue, the check reports every member who lacks an overdue message. A
  * member is not reported again until one of their devices has caught up or they write. Each report is recorded in a
- * STORE_WEBHOOK_QUEUE_REPORTED row, so that a failover or restart does not repeat the event. */
+ * STORE_WEBHOOK_QUEUE_REPORTED row, so that a failover or restart does not repeat the event.
+ *
+ * With the setting `undelivered_threads`, a thread-only reply is awaited too, but only by the followers who have not
+ * read it. */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/followers.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
+
+/* A check ends at this number of threads, because it loads the followers of each. Danger: this value affects how log
+ * entries are applied. */
+#define THREADS_MAX 100
 
 /* The result of scanning a chat for overdue messages. A message is overdue once it is older than the delay in the
  * webhook's `undelivered` setting. */
@@ -22,7 +31,35 @@ typedef struct late {
     const store_member *by; /* author of `last` */
     uint64_t last_others;   /* seq of the newest overdue message from an author other than `by`; 0 if none */
     Mesh__HookNews next;    /* where the next check starts; seq is 0 if nothing is left */
+    /* The overdue thread-only replies, and the roots of their threads. */
+    uint64_t replies[STORE_WEBHOOK_QUEUE_SCAN], threads[THREADS_MAX];
+    size_t n_replies, n_threads;
 } late;
+
+typedef struct awaited {    /* what one check knows about one member */
+    uint64_t wrote;         /* seq of the member's latest message; 0 if the check has found none */
+    uint64_t reply, thread; /* the newest overdue reply that the member has not read, and its root; 0 if none */
+} awaited;
+
+/* `entry` is the reply `seq`, or the end of its stream. */
+static mesh_err add_reply(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry, uint64_t seq, late *l)
+{
+    if (entry->ends_stream) {
+        mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, STORE_ON_COLD_SKIP, &entry);
+        if (err != MESH_OK) {
+            return err == MESH_NOT_FOUND ? MESH_OK : err;
+        }
+    }
+    size_t i = 0;
+    while (i < l->n_threads && l->threads[i] != entry->thread) {
+        i++;
+    }
+    if (i == l->n_threads) {
+        l->threads[l->n_threads++] = entry->thread;
+    }
+    l->replies[l->n_replies++] = seq;
+    return MESH_OK;
+}
 
 /* Scans the chat from seq onward and records the overdue messages in *l. Skips entries that retention has deleted. */
 static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, uint64_t seq, late *l)
@@ -39,7 +76,7 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
         if (err != MESH_OK) {
             return err;
         }
-        if (n >= STORE_WEBHOOK_QUEUE_SCAN || bytes >= STORE_WEBHOOK_QUEUE_BYTES ||
+        if (n >= STORE_WEBHOOK_QUEUE_SCAN || bytes >= STORE_WEBHOOK_QUEUE_BYTES || l->n_threads == THREADS_MAX ||
             !store_webhook_queue_is_due(hook, entry->ts_ms, fsm->stamp)) {
             l->next.seq = seq;
             l->next.ts_ms = entry->ts_ms;
@@ -54,6 +91,11 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
             l->last = message;
         } else if (message > l->last_others && by != l->by) { /* a stream that ended after later messages */
             l->last_others = message;
+        }
+        uint64_t reply = store_webhook_queue_awaited_reply(hook, entry);
+        err = reply != 0 ? add_reply(fsm, chat, entry, reply, l) : MESH_OK;
+        if (err != MESH_OK) {
+            return err;
         }
     }
     return MESH_OK;
@@ -79,26 +121,52 @@ bool store_webhook_undelivered_is_resolved(const store_chat *chat, const Mesh__H
     return member == NULL || received_upto(chat, member) >= news->seq;
 }
 
+/* Returns true if the reported message is a reply that is no longer unread. A user without a device receives nothing,
+ * and reading a thread does not move the user's position in the chat. */
+static bool is_read_in_thread(store_fsm *fsm, const store_chat *chat, const Mesh__HookNews *reported)
+{
+    store_followers_unread list[STORE_FOLLOWERS_MAX];
+    if (reported->thread == 0) {
+        return false;
+    }
+    size_t n = store_followers_list_unread(fsm, chat, reported->thread, &reported->seq, 1, list), i = 0;
+    while (i < n && strcmp(list[i].user, reported->user) != 0) {
+        i++;
+    }
+    return i == n;
+}
+
+/* `thread` is 0 unless the message `seq` is a thread-only reply. */
 static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, const char *user,
-                              uint64_t seq)
+                              uint64_t seq, uint64_t thread)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     Mesh__HookNews *reported;
     store_key key;
     store_key_webhook_update(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, user, 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &reported);
-    if (err != MESH_OK || (reported != NULL && !store_webhook_undelivered_is_resolved(chat, reported))) {
+    if (err != MESH_OK || (reported != NULL && !store_webhook_undelivered_is_resolved(chat, reported) &&
+                           !is_read_in_thread(fsm, chat, reported))) {
         return err;
     }
     row.user = (char *)(uintptr_t)user;
     row.seq = seq;
+    row.thread = thread;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, NULL);
+    row.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
+    store_webhook_queue_put(fsm, chat, row);
     return MESH_OK;
 }
 
-/* Sets wrote[i] if member i has written since the newest overdue message, which counts as a receipt of it. */
-static mesh_err find_writers(store_fsm *fsm, const store_chat *chat, uint64_t from, bool *wrote)
+/* `members` runs parallel to chat->members. Returns NULL if the user is not among them. */
+static awaited *awaited_by(const store_chat *chat, awaited *members, const char *user)
+{
+    size_t after = store_chat_index_after(chat, user);
+    return after > 0 && strcmp(chat->members[after - 1]->user, user) == 0 ? &members[after - 1] : NULL;
+}
+
+/* Records the members' own messages from seq `from` on, each of which counts as a receipt of the earlier ones. */
+static mesh_err find_writers(store_fsm *fsm, const store_chat *chat, uint64_t from, awaited *members)
 {
     size_t bytes = 0;
     for (uint64_t seq = from;
@@ -110,29 +178,51 @@ static mesh_err find_writers(store_fsm *fsm, const store_chat *chat, uint64_t fr
         if (err != MESH_OK && err != MESH_NOT_FOUND) {
             return err;
         }
-        bool is_message = err == MESH_OK && store_webhook_queue_is_receipt(entry);
-        const store_member *by = is_message ? store_chat_member(chat, entry->sender) : NULL;
+        bool is_message = err == MESH_OK && store_webhook_queue_is_receipt(fsm, entry);
+        awaited *by = is_message ? awaited_by(chat, members, entry->sender) : NULL;
         bytes += err == MESH_OK ? entry->body.len : 0;
-        for (size_t i = 0; by != NULL && i < chat->n_members; i++) {
-            wrote[i] |= chat->members[i] == by;
+        if (by != NULL) {
+            by->wrote = mesh_max(by->wrote, seq);
         }
     }
     return MESH_OK;
+}
+
+static void find_followers(store_fsm *fsm, const store_chat *chat, const late *l, awaited *members)
+{
+    store_followers_unread list[STORE_FOLLOWERS_MAX];
+    for (size_t t = 0; t < l->n_threads; t++) {
+        size_t n = store_followers_list_unread(fsm, chat, l->threads[t], l->replies, l->n_replies, list);
+        for (size_t i = 0; i < n; i++) {
+            awaited *member = awaited_by(chat, members, list[i].user);
+            if (member != NULL && list[i].seq > member->reply) {
+                member->reply = list[i].seq;
+                member->thread = l->threads[t];
+            }
+        }
+    }
 }
 
 static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const store_webhook *hook,
                               const Mesh__HookNews *due, late *l)
 {
     mesh_err err = find_late(fsm, chat, hook, due->seq, l);
-    bool *wrote = mesh_arena_alloc(fsm->arena, chat->n_members + 1);
+    awaited *members = mesh_arena_alloc(fsm->arena, (chat->n_members + 1) * sizeof *members);
     if (err == MESH_OK && l->last > 0 && fsm->level >= STORE_GROUP_LEVEL_V1_1) {
-        err = find_writers(fsm, chat, l->last, wrote);
+        err = find_writers(fsm, chat, l->last, members);
     }
-    for (size_t i = 0; i < chat->n_members && err == MESH_OK && l->last > 0; i++) {
+    if (err == MESH_OK && l->n_replies > 0) {
+        find_followers(fsm, chat, l, members);
+        err = find_writers(fsm, chat, l->replies[0], members);
+    }
+    for (size_t i = 0; i < chat->n_members && err == MESH_OK; i++) {
         const store_member *member = chat->members[i];
-        uint64_t last = member == l->by ? l->last_others : l->last;
-        if (!wrote[i] && last > received_upto(chat, member)) {
-            err = report_member(fsm, chat, hook, member->user, last);
+        const awaited *a = &members[i];
+        uint64_t in_timeline = a->wrote >= l->last ? 0 : member == l->by ? l->last_others : l->last;
+        uint64_t in_thread = a->wrote >= a->reply ? 0 : a->reply;
+        uint64_t last = mesh_max(in_timeline, in_thread);
+        if (last > 0 && last > received_upto(chat, member)) {
+            err = report_member(fsm, chat, hook, member->user, last, last == in_thread ? a->thread : 0);
         }
     }
     return err;

@@ -28,6 +28,7 @@ static void set_list(store_fsm *fsm, const Mesh__Hooks *list)
         (void)snprintf(hooks[i].name, sizeof hooks[i].name, "%s", list->hooks[i]->name);
         hooks[i].kinds = list->hooks[i]->kinds;
         hooks[i].undelivered_s = list->hooks[i]->undelivered_s;
+        hooks[i].undelivered_threads = list->hooks[i]->undelivered_threads;
         (void)snprintf(hooks[i].tenant, sizeof hooks[i].tenant, "%s", list->hooks[i]->tenant);
         hooks[i].ok_ms = before != NULL ? before->ok_ms : list->hooks[i]->ok_ms;
     }
@@ -46,6 +47,7 @@ static void save_list(store_fsm *fsm)
         hooks[i].name = fsm->hooks[i].name;
         hooks[i].kinds = fsm->hooks[i].kinds;
         hooks[i].undelivered_s = fsm->hooks[i].undelivered_s;
+        hooks[i].undelivered_threads = fsm->hooks[i].undelivered_threads;
         hooks[i].tenant = fsm->hooks[i].tenant;
         hooks[i].ok_ms = fsm->hooks[i].ok_ms;
         list[i] = &hooks[i];
@@ -191,6 +193,17 @@ uint64_t store_webhook_queue_awaited(const store_fsm *fsm, const Mesh__Entry *en
     return is_new_message(entry) ? entry->seq : 0;
 }
 
+uint64_t store_webhook_queue_awaited_reply(const store_webhook *hook, const Mesh__Entry *entry)
+{
+    if (!hook->undelivered_threads || !entry->thread_only || entry->deleted || mesh_stream_entry_is_start(entry)) {
+        return 0;
+    }
+    if (entry->ends_stream) {
+        return entry->ref_seq;
+    }
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->silent && !entry->imported ? entry->seq : 0;
+}
+
 /* Records a new message, so that its delivery is checked later for the `undelivered` event. */
 static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
@@ -199,7 +212,7 @@ static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__E
     Mesh__HookNews *before;
     store_key key;
     if (hook == NULL || !store_webhook_queue_covers_chat(hook, chat->id) ||
-        store_webhook_queue_awaited(fsm, entry) == 0) {
+        (store_webhook_queue_awaited(fsm, entry) == 0 && store_webhook_queue_awaited_reply(hook, entry) == 0)) {
         return;
     }
     store_key_webhook_update(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
@@ -212,9 +225,10 @@ static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__E
     }
 }
 
-bool store_webhook_queue_is_receipt(const Mesh__Entry *entry)
+bool store_webhook_queue_is_receipt(const store_fsm *fsm, const Mesh__Entry *entry)
 {
-    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->system && !entry->silent && !entry->thread_only;
+    return entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->system && !entry->silent &&
+           (!entry->thread_only || fsm->level >= STORE_GROUP_LEVEL_V1_3);
 }
 
 /* A user who writes has caught up, even without a device, so the next message may cause `undelivered` again. */
@@ -223,7 +237,7 @@ static void rearm_undelivered(store_fsm *fsm, const store_chat *chat, const Mesh
     const store_webhook *hook = store_webhook_queue_undelivered(fsm);
     Mesh__HookNews *reported;
     store_key key;
-    if (hook == NULL || !store_webhook_queue_is_receipt(entry) || fsm->level < STORE_GROUP_LEVEL_V1_1) {
+    if (hook == NULL || !store_webhook_queue_is_receipt(fsm, entry) || fsm->level < STORE_GROUP_LEVEL_V1_1) {
         return;
     }
     store_key_webhook_update(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, entry->sender, 0);
@@ -284,14 +298,19 @@ void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__Hoo
     row.kind = kind;
     row.user = (char *)(uintptr_t)user;
     row.seq = seq;
-    row.ts_ms = fsm->stamp;
     if (report != NULL) {
         row.reason = report->reason;
         row.text = report->text;
     }
+    store_webhook_queue_put(fsm, chat, row);
+}
+
+void store_webhook_queue_put(store_fsm *fsm, const store_chat *chat, Mesh__HookNews row)
+{
+    row.ts_ms = fsm->stamp;
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
-        if (receives(fsm, i, chat, kind)) {
+        if (receives(fsm, i, chat, row.kind)) {
             event_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
             schedule(fsm, &fsm->hooks[i], chat->id);

@@ -49,11 +49,13 @@ typedef struct store_webhook_pending {
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
 /* Queue an event for the webhooks that subscribe to it. store_webhook_queue_entry handles chat entries, and
- * store_webhook_queue_event handles reads, reports, undelivered messages and subscribers who join or leave.
+ * store_webhook_queue_event handles reads, reports and subscribers who join or leave.
  * `report` is NULL except for HOOK_REPORTED. */
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                                uint64_t seq, const Mesh__Report *report);
+/* Like store_webhook_queue_event, for an event that lacks only its time. */
+void store_webhook_queue_put(store_fsm *fsm, const store_chat *chat, Mesh__HookNews row);
 /* Queues a `stream` event for the piece that the caller adds to `message` next. The row holds offsets, and no text. */
 void store_webhook_queue_piece(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message);
 /* Returns true if any webhook receives this kind of event from the chat. */
@@ -82,10 +84,12 @@ bool store_webhook_queue_is_roster(const Mesh__HookNews *news);
 /* Returns the seq of the message whose `undelivered` delay starts with this entry, or 0. A stream's starts at its end.
  */
 uint64_t store_webhook_queue_awaited(const store_fsm *fsm, const Mesh__Entry *entry);
+/* The same for a thread-only reply, which only its followers await. Always 0 without hook->undelivered_threads. */
+uint64_t store_webhook_queue_awaited_reply(const store_webhook *hook, const Mesh__Entry *entry);
 
 store_fsm_handler store_apply_webhooks;
 store_fsm_handler store_apply_webhook_done;
 /* Returns true if the entry shows that its sender has received the earlier ones. */
-bool store_webhook_queue_is_receipt(const Mesh__Entry *entry);
+bool store_webhook_queue_is_receipt(const store_fsm *fsm, const Mesh__Entry *entry);
 
 #endif

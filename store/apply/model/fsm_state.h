@@ -81,6 +81,7 @@ typedef struct store_webhook {
     uint32_t kinds;
     uint64_t ok_ms;
     uint32_t undelivered_s;           /* delay of the `undelivered` event; 0 if not subscribed */
+    bool undelivered_threads;         /* thread-only replies cause that event too */
     char tenant[MESH_TENANT_MAX + 1]; /* only chats of this tenant; empty for all tenants */
 } store_webhook;
 

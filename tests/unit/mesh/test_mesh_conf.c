@@ -71,6 +71,7 @@ static const char demo[] = "# a cluster\n"
                            "        events = \"read message\"\n"
                            "        tenant = acme-2\n"
                            "        undelivered = 300\n"
+                           "        undelivered_threads = 1\n"
                            "    judge\n"
                            "        url = \"https://app.example/before\"\n"
                            "        secret_file = hook.key\n"
@@ -110,6 +111,7 @@ TEST(complete_config_is_parsed)
     assert_string_equal(mesh_conf_hook(conf, 0)->secret_file, "hook.key");
     assert_int_equal(mesh_conf_hook(conf, 0)->events, 1u << 1 | 1u << 6 | MESH_HOOK_UNDELIVERED);
     assert_int_equal(mesh_conf_hook(conf, 0)->undelivered_s, 300);
+    assert_int_equal(mesh_conf_hook(conf, 0)->undelivered_threads, 1);
     assert_string_equal(mesh_conf_hook(conf, 0)->tenant, "acme-2");
     assert_ptr_equal(mesh_conf_moderation_hook(conf), mesh_conf_hook(conf, 1));
     assert_int_equal(mesh_conf_moderation_hook(conf)->before_default, MESH_MODERATION_REFUSE);
@@ -393,6 +395,8 @@ TEST(invalid_webhooks_are_rejected)
     assert_rejected(KEY "hook\n    a\n        before_chats = \"\"\n", "before_chats: invalid value");
     assert_rejected(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: invalid value");
     assert_rejected(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: invalid value");
+    assert_rejected(KEY "hook\n    a\n        undelivered_threads = 2\n", "undelivered_threads: invalid value");
+    assert_rejected(KEY "hook\n    a\n        undelivered_threads = 1\n" BEFORE, "undelivered_threads requires");
     assert_rejected(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: invalid value");
     assert_rejected(KEY "hook\n    a\n        undelivered = 60s\n",
                     "undelivered: invalid value: expected 10 to 2592000 seconds");

@@ -1,5 +1,6 @@
 /* Tests the `undelivered` webhook event, which reports that a user has not received a message in time. The event is not
  * repeated until the user has caught up. */
+#include "mesh/version.h"
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
@@ -8,14 +9,21 @@
 
 #define MISSED_S 60
 
-static harness *add_undelivered(harness *r)
+static harness *add_hook(harness *r, bool threads)
 {
-    const mesh_hook_conf hook = {
-        .name = "app", .url = "http://backend.test/", .secret_file = "none", .undelivered_s = MISSED_S
-    };
+    const mesh_hook_conf hook = { .name = "app",
+                                  .url = "http://backend.test/",
+                                  .secret_file = "none",
+                                  .undelivered_s = MISSED_S,
+                                  .undelivered_threads = threads };
     assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
     fixture_push_up(r, FIXTURE_P1, 21);
     return r;
+}
+
+static harness *add_undelivered(harness *r)
+{
+    return add_hook(r, false);
 }
 
 static harness *with_undelivered(void)
@@ -235,5 +243,153 @@ TEST(silent_message_is_no_receipt)
     send.silent = true;
     ASSERT_KIND(fixture_call(r, &msg), SENT);
     expect_undelivered(r, "default/bob", 2);
+    fixture_destroy(r);
+}
+
+/* ---- threads ---- */
+
+static Mesh__Send thread_reply(harness *r, const char *user, uint64_t root)
+{
+    Mesh__Send send = fixture_send_body(r, user, fixture_qualify(r, "g1"), NULL, fixture_id(r), "answer");
+    send.reply_to = root;
+    send.thread_only = true;
+    return send;
+}
+
+static uint64_t answer(harness *r, const char *user, uint64_t root)
+{
+    Mesh__Send send = thread_reply(r, user, root);
+    const Mesh__Msg *response = change_send_more(r, &send);
+    ASSERT_KIND(response, SENT);
+    return response->sent->seq;
+}
+
+/* The question has the seq 2. Ann asks it, bob can answer it, and cat has read it and does not follow. */
+static harness *with_question(bool threads)
+{
+    harness *r = add_hook(fixture_ready(), threads);
+    fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "question");
+    ASSERT_KIND(fixture_read(r, "cat", "default/g1", 2), DONE);
+    return r;
+}
+
+static void expect_none(harness *r)
+{
+    fixture_clear_seen(r);
+    fixture_sleep(r, 2 * MISSED_S * 1000);
+    assert_null(fixture_find_webhook_job(r));
+}
+
+static void read_thread(harness *r, const char *user, uint64_t seq)
+{
+    Mesh__ThreadRequest request = MESH__THREAD_REQUEST__INIT;
+    request.user = fixture_qualify(r, user);
+    request.chat = fixture_qualify(r, "g1");
+    request.op = MESH__THREAD_OP__THREAD_READ;
+    request.thread = 2;
+    request.seq = seq;
+    MESH_MSG(msg, THREAD_REQUEST, thread_request, &request);
+    msg.key = request.chat;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+TEST(answer_in_a_thread_is_a_receipt_and_by_default_causes_no_event)
+{
+    harness *r = with_question(false);
+    answer(r, "bob", 2);
+    expect_none(r);
+    fixture_destroy(r);
+}
+
+TEST(answer_in_a_thread_allows_the_next_event)
+{
+    harness *r = with_question(false);
+    expect_undelivered(r, "default/bob", 2);
+    answer(r, "bob", 2);
+    fixture_post_text(r, "ann", "g1", "another question");
+    ASSERT_KIND(fixture_read(r, "cat", "default/g1", 4), DONE);
+    expect_undelivered(r, "default/bob", 4);
+    fixture_destroy(r);
+}
+
+TEST(with_undelivered_threads_a_follower_is_reported_once_until_the_thread_is_read)
+{
+    harness *r = with_question(true);
+    answer(r, "bob", 2);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
+    assert_int_equal(job->hook_job->n_news, 1);
+    assert_string_equal(job->hook_job->news[0]->user, "default/ann");
+    assert_int_equal(job->hook_job->news[0]->seq, 3);
+    assert_int_equal(job->hook_job->news[0]->thread, 2);
+    fixture_respond_webhook(r, job, true, "");
+    uint64_t second = answer(r, "bob", 2);
+    expect_none(r);
+    read_thread(r, "ann", second);
+    expect_undelivered(r, "default/ann", answer(r, "bob", 2));
+    fixture_destroy(r);
+}
+
+TEST(reply_that_is_read_deleted_or_followed_by_an_own_message_causes_no_event)
+{
+    harness *r = with_question(true);
+    read_thread(r, "ann", answer(r, "bob", 2));
+    expect_none(r);
+    ASSERT_KIND(change_do(r, "bob", "g1", MESH__CHANGE_OP__CHANGE_DELETE, answer(r, "bob", 2)), SENT);
+    expect_none(r);
+    ASSERT_KIND(fixture_read(r, "ann", "default/g1", answer(r, "bob", 2)), DONE);
+    expect_none(r);
+    answer(r, "bob", 2);
+    fixture_sleep(r, MISSED_S * 1000 / 2);
+    fixture_post_text(r, "ann", "g1", "thanks");
+    fixture_sleep(r, MISSED_S * 1000 * 3 / 4);
+    assert_null(fixture_find_webhook_job(r));
+    fixture_destroy(r);
+}
+
+TEST(streamed_reply_is_reported_after_its_end)
+{
+    harness *r = with_question(true);
+    Mesh__Send send = thread_reply(r, "bob", 2);
+    send.stream = true;
+    const Mesh__Sent *start = change_send_more(r, &send)->sent;
+    for (uint32_t index = 1; index <= 4; index++) {
+        ASSERT_KIND(change_stream(r, "bob", start, index, "a"), DONE);
+        fixture_sleep(r, 20000);
+        assert_null(fixture_find_webhook_job(r));
+    }
+    ASSERT_KIND(change_stream(r, "bob", start, 0, NULL), DONE);
+    expect_undelivered(r, "default/ann", start->seq);
+    fixture_destroy(r);
+}
+
+TEST(check_continues_after_its_limit_of_threads)
+{
+    enum { THREADS = 101 };
+    harness *r = with_question(true);
+    for (uint64_t root = 3; root < 2 + THREADS; root++) {
+        fixture_post_text(r, "bob", "g1", "root");
+        ASSERT_KIND(fixture_read(r, "ann", "default/g1", root), DONE);
+        ASSERT_KIND(fixture_read(r, "cat", "default/g1", root), DONE);
+        fixture_clear_seen(r);
+    }
+    for (uint64_t root = 3; root < 2 + THREADS; root++) {
+        answer(r, "bob", root);
+        fixture_clear_seen(r);
+    }
+    expect_undelivered(r, "default/ann", answer(r, "bob", 2));
+    fixture_destroy(r);
+}
+
+TEST(threads_affect_the_event_only_after_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V1_2);
+    harness *r = with_question(true);
+    answer(r, "bob", 2);
+    expect_undelivered(r, "default/bob", 2);
+    expect_none(r);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V1_3);
+    fixture_sleep(r, 1000);
+    expect_undelivered(r, "default/ann", answer(r, "bob", 2));
     fixture_destroy(r);
 }
