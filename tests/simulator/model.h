@@ -61,7 +61,7 @@ typedef struct model_entry {
     model_users hidden_outside; /* former members who deleted the message for themselves, which creates no entry */
     uint64_t reply_to, thread;
     uint64_t tracked;       /* the first thread-only reply in the thread that this message starts, or 0 */
-    model_users addressees; /* the users whom this message mentioned at that time */
+    model_users addressees; /* this message's mentions at that time */
     /* The reply's quote has no text, because at least one member is not allowed to read the quoted message. */
     bool quote_closed;
     unsigned replies;

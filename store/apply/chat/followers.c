@@ -644,7 +644,7 @@ static mesh_fault open_thread(thread *t, const char *user)
     return FAULT_NONE;
 }
 
-/* A full thread needs the root's author to choose whom to drop. Returns false if the root must be recalled first. */
+/* A full thread needs the root's author to choose a follower to drop. Returns false if the root is cold. */
 static bool find_author(thread *t)
 {
     if (t->n < STORE_FOLLOWERS_MAX || t->fsm->level < STORE_GROUP_LEVEL_V1_3) {
