@@ -1,6 +1,7 @@
 // Runs the guides' JavaScript samples against a real server. The tests of the other SDKs compile theirs.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { threads } from '../../web/client/threads/index.js';
 import { until } from '../lib/cluster.mjs';
 import { guideSamples } from '../lib/guide_samples.mjs';
 import { Real } from './lib/real.mjs';
@@ -65,4 +66,16 @@ test('the samples for files send a file and load it', async (t) => {
   await until('gil has the message', () => gil.told.includes('The plan'));
   const { messages } = await gil.history(chat);
   assert.equal(await (await samples.loadDocument(gil, messages.at(-1))).text(), '%PDF');
+});
+
+test('the samples for threads reply, and show the active threads', async (t) => {
+  const [samples, printed] = await setUp(t);
+  const [hal, ida] = await Promise.all(['hal', 'ida'].map((user) => real.enter(user, { threads })));
+  t.after(() => Promise.all([hal.close(), ida.close()]));
+  const { chat } = await hal.createGroup('team', ['ida']);
+  await samples.answerInThread(ida, chat, (await hal.send({ chat, body: 'Who takes the release?' })).seq);
+  await until('hal has an unread thread', () => hal.threadUnread.threads === 1);
+  await samples.printActiveThreads(hal, chat);
+  assert.deepEqual(printed, [['Who takes the release?', 'On it']]);
+  assert.equal(hal.threadUnread.threads, 0);
 });
