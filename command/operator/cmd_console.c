@@ -31,7 +31,8 @@
 #define IDLE_S 5 /* a connection without traffic is then closed */
 #define KEY_BYTES 16
 #define SECRET_SIZE (2 * KEY_BYTES + 1)
-#define REQUEST_MS 5000            /* how long to retry a request to a shard */
+#define REQUEST_MS 5000 /* how long to retry a request to a shard */
+#define PHOTO_PATH "/report/photo"
 #define CLOSE_PATH "/report/close" /* the only path that changes anything, and the only one for POST */
 
 /* Defines `name` as the contents of a file, NUL-terminated. */
@@ -86,6 +87,7 @@ typedef struct console {
      * in no URL, because other users can read a URL in the browser's command line. */
     char code[SECRET_SIZE];
     bool moderates;
+    const char *data;  /* the data directory */
     cmd_user requests; /* owns op */
 } console;
 
@@ -211,14 +213,17 @@ static unsigned reject(mesh_buf *out, unsigned status, const char *name)
     return status;
 }
 
-/* Handles GET /report/context and POST /report/close. */
-static unsigned review(console *c, struct MHD_Connection *connection, bool closes, mesh_buf *out)
+/* Handles GET /report/context, GET /report/photo and POST /report/close. */
+static unsigned review(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
 {
     static const char *const errors[] = {
         [CMD_REVIEW_NO_REPORT] = "noReport",     [CMD_REVIEW_UNAVAILABLE] = "unavailable",
         [CMD_REVIEW_OLD_STORE] = "oldStore",     [CMD_REVIEW_NOT_BANNED] = "notBanned",
         [CMD_REVIEW_NOT_DELETED] = "notDeleted", [CMD_REVIEW_NOT_CLOSED] = "notClosed",
+        [CMD_REVIEW_NO_PHOTO] = "noPhoto",
     };
+    const bool closes = strcmp(path, CLOSE_PATH) == 0, is_photo = strcmp(path, PHOTO_PATH) == 0;
+    uint64_t file = 0;
     cmd_report_ref ref = { .chat = (char *)(uintptr_t)argument(connection, "chat") };
     if (!is_from_own_page(connection)) {
         return reject(out, 403, "otherSite");
@@ -230,15 +235,23 @@ static unsigned review(console *c, struct MHD_Connection *connection, bool close
         return reject(out, 403, "readOnly");
     }
     if (!mesh_qid_chat_valid(ref.chat) || !parse_number(argument(connection, "seq"), &ref.seq) ||
-        !parse_number(argument(connection, "id"), &ref.id)) {
+        !parse_number(argument(connection, "id"), &ref.id) ||
+        (is_photo && !parse_number(argument(connection, "file"), &file))) {
         return reject(out, 400, "noReport");
     }
     cmd_user *u = fresh_requests(c);
-    bool bans = strcmp(argument(connection, "ban"), "on") == 0;
-    bool deletes = strcmp(argument(connection, "delete"), "on") == 0;
-    cmd_review_result result =
-        closes ? cmd_report_review_close(u, &ref, bans, deletes) : cmd_report_review_context(u, &ref, out);
-    return result == CMD_REVIEW_OK ? 200 : reject(out, result == CMD_REVIEW_NO_REPORT ? 404 : 503, errors[result]);
+    cmd_review_result result;
+    if (closes) {
+        bool bans = strcmp(argument(connection, "ban"), "on") == 0;
+        bool deletes = strcmp(argument(connection, "delete"), "on") == 0;
+        result = cmd_report_review_close(u, &ref, bans, deletes);
+    } else if (is_photo) {
+        result = cmd_report_review_photo(u, &ref, c->data, file, out);
+    } else {
+        result = cmd_report_review_context(u, &ref, out);
+    }
+    const bool is_missing = result == CMD_REVIEW_NO_REPORT || result == CMD_REVIEW_NO_PHOTO;
+    return result == CMD_REVIEW_OK ? 200 : reject(out, is_missing ? 404 : 503, errors[result]);
 }
 
 /* ---- HTTP ---- */
@@ -257,8 +270,8 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
         put_metrics(c, out);
     } else if (strcmp(path, "/reports") == 0) {
         put_reports(c, out);
-    } else if (strcmp(path, "/report/context") == 0 || strcmp(path, CLOSE_PATH) == 0) {
-        return review(c, connection, strcmp(path, CLOSE_PATH) == 0, out);
+    } else if (strcmp(path, "/report/context") == 0 || strcmp(path, PHOTO_PATH) == 0 || strcmp(path, CLOSE_PATH) == 0) {
+        return review(c, connection, path, out);
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
     } else if (!find_user(connection, &user)) {
@@ -289,7 +302,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     (void)body;
     (void)body_size;
     (void)request;
-    static const char policy[] = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; "
+    static const char policy[] = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self' blob:; "
                                  "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
     const page_file *file = find_file(path);
     const char *allowed = strcmp(path, CLOSE_PATH) == 0 ? "POST" : "GET";
@@ -384,6 +397,7 @@ int cmd_console_run(int argc, char **argv)
     c.requests.timeout_ms = REQUEST_MS;
     c.requests.corr = (uint64_t)mesh_clock_now().wall << 8;
     c.moderates = moderate != NULL;
+    c.data = dir;
     status = serve(&c, (uint16_t)number);
     cmd_cluster_close(&c.requests.cluster);
     return status;

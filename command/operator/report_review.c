@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "command/operator/report_photo.h"
 #include "command/operator/reports.h"
 #include "mesh/clock.h"
 #include "mesh/num.h"
@@ -29,8 +30,11 @@ char *cmd_report_review_as_admin(cmd_report_admin *admin, char *chat, Mesh__Msg 
 
 typedef struct open_report {
     const cmd_report_ref *ref;
-    bool found, is_message;
+    size_t attachment; /* the index of the requested photo */
+    bool found, is_message, is_thread_only, has_photo;
+    uint64_t thread;
     mesh_qid sender;
+    char photo[EDGE_MEDIA_ID + 1];
 } open_report;
 
 static bool is_reported(const cmd_report_ref *ref, const Mesh__Entry *entry)
@@ -43,6 +47,9 @@ static bool on_report(void *arg, const Mesh__ReportItem *item)
     open_report *report = arg;
     report->found = is_reported(report->ref, item->entry);
     report->is_message = item->entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT;
+    report->is_thread_only = item->entry->thread_only;
+    report->thread = item->entry->thread;
+    report->has_photo = cmd_report_photo_id(item->entry, report->attachment, report->photo);
     (void)snprintf(report->sender.s, sizeof report->sender.s, "%s", item->entry->sender);
     return !report->found;
 }
@@ -60,19 +67,21 @@ static cmd_review_result find(cmd_user *u, open_report *report)
 /* ---- the conversation ---- */
 
 typedef struct context {
-    const cmd_report_ref *ref;
+    const open_report *report;
+    uint64_t thread; /* 0 for the whole chat */
     json_t *messages;
+    bool has_root, has_gap;
 } context;
 
 static void on_page(void *arg, const Mesh__Msg *answer)
 {
-    const context *c = arg;
+    context *c = arg;
     const Mesh__Entry *messages[CONTEXT_ENTRIES];
     size_t n = 0, at = SIZE_MAX;
     size_t entries = answer->body_case == MESH__MSG__BODY_PAGE ? answer->page->n_entries : 0;
     for (size_t i = 0; i < entries && n < CONTEXT_ENTRIES; i++) {
         const Mesh__Entry *entry = answer->page->entries[i];
-        at = is_reported(c->ref, entry) ? n : at;
+        at = is_reported(c->report->ref, entry) ? n : at;
         if (at == n || entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
             messages[n++] = entry;
         }
@@ -80,9 +89,45 @@ static void on_page(void *arg, const Mesh__Msg *answer)
     if (at == SIZE_MAX) {
         return;
     }
-    for (size_t i = at - mesh_min(at, CMD_REPORT_CONTEXT); i < n && i <= at + CMD_REPORT_CONTEXT; i++) {
+    const size_t first = at - mesh_min(at, CMD_REPORT_CONTEXT);
+    c->has_root = messages[first]->seq == c->thread;
+    c->has_gap = first > 0 && messages[first - 1]->seq != c->thread;
+    for (size_t i = first; i < n && i <= at + CMD_REPORT_CONTEXT; i++) {
         json_array_append_new(c->messages, cmd_reports_message(messages[i]));
     }
+}
+
+static void on_root(void *arg, const Mesh__Msg *answer)
+{
+    const context *c = arg;
+    if (answer->body_case == MESH__MSG__BODY_PAGE && answer->page->n_entries > 0 &&
+        answer->page->entries[0]->seq == c->thread) {
+        json_array_insert_new(c->messages, 0, cmd_reports_message(answer->page->entries[0]));
+    }
+}
+
+static bool read_around(cmd_user *u, context *c, uint64_t seq, uint32_t limit, cmd_user_callback *take)
+{
+    cmd_report_admin admin = { 0 };
+    Mesh__History history = MESH__HISTORY__INIT;
+    MESH_MSG(msg, HISTORY, history, &history);
+    history.chat = c->report->ref->chat;
+    history.user = cmd_report_review_as_admin(&admin, history.chat, &msg);
+    history.around = seq;
+    history.thread = c->thread;
+    history.limit = limit;
+    history.messages_only = c->report->is_message;
+    mesh_fault fault = cmd_user_request(u, &msg, take, c);
+    return fault == FAULT_NONE || fault == FAULT_NOT_FOUND;
+}
+
+static bool read_context(cmd_user *u, context *c)
+{
+    if (!read_around(u, c, c->report->ref->seq, CONTEXT_ENTRIES, on_page)) {
+        return false;
+    }
+    const bool lacks_root = c->thread != 0 && !c->has_root && json_array_size(c->messages) > 0;
+    return !lacks_root || read_around(u, c, c->thread, 1, on_root);
 }
 
 cmd_review_result cmd_report_review_context(cmd_user *u, const cmd_report_ref *ref, mesh_buf *out)
@@ -92,23 +137,30 @@ cmd_review_result cmd_report_review_context(cmd_user *u, const cmd_report_ref *r
     if (result != CMD_REVIEW_OK) {
         return result;
     }
-    cmd_report_admin admin = { 0 };
-    Mesh__History history = MESH__HISTORY__INIT;
-    MESH_MSG(msg, HISTORY, history, &history);
-    history.user = cmd_report_review_as_admin(&admin, ref->chat, &msg);
-    history.chat = ref->chat;
-    history.around = ref->seq;
-    history.limit = CONTEXT_ENTRIES;
-    history.messages_only = report.is_message;
-    context c = { ref, json_array() };
-    mesh_fault fault = cmd_user_request(u, &msg, on_page, &c);
-    if (fault != FAULT_NONE && fault != FAULT_NOT_FOUND) {
-        json_decref(c.messages);
+    context chat = { .report = &report, .messages = json_array() };
+    context thread = { .report = &report, .thread = report.thread, .messages = json_array() };
+    const bool is_read =
+        (report.is_thread_only || read_context(u, &chat)) && (report.thread == 0 || read_context(u, &thread));
+    json_t *root = json_pack("{so so sI sb}", "messages", chat.messages, "thread", thread.messages, "root",
+                             (json_int_t)report.thread, "thread_gap", thread.has_gap);
+    if (!is_read) {
+        json_decref(root);
         return CMD_REVIEW_UNAVAILABLE;
     }
-    json_t *root = json_pack("{so}", "messages", c.messages);
     cmd_json_put(&root, out);
     return CMD_REVIEW_OK;
+}
+
+cmd_review_result cmd_report_review_photo(cmd_user *u, const cmd_report_ref *ref, const char *data, size_t index,
+                                          mesh_buf *out)
+{
+    open_report report = { .ref = ref, .attachment = index };
+    cmd_review_result result = find(u, &report);
+    if (result != CMD_REVIEW_OK) {
+        return result;
+    }
+    const bool is_read = report.has_photo && cmd_report_photo_read(u->cluster.conf, data, report.photo, out);
+    return is_read ? CMD_REVIEW_OK : CMD_REVIEW_NO_PHOTO;
 }
 
 /* ---- actions ---- */

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "command/operator/report_photo.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/wire.h"
@@ -114,15 +115,20 @@ typedef struct report_list {
 
 json_t *cmd_reports_message(const Mesh__Entry *entry)
 {
-    json_t *files = json_array();
+    json_t *files = json_array(), *photos = json_array();
     for (size_t i = 0; i < entry->n_attachments; i++) {
+        char id[EDGE_MEDIA_ID + 1];
         json_array_append_new(files, json_string(entry->attachments[i]->name));
+        if (cmd_report_photo_id(entry, i, id)) {
+            json_array_append_new(
+                photos, json_pack("{sI sb}", "file", (json_int_t)i, "preview", entry->attachments[i]->preview));
+        }
     }
-    return json_pack("{ss sI so sI ss ss so so sb sb sb}", "chat", entry->chat, "seq", (json_int_t)entry->seq, "id",
+    return json_pack("{ss sI so sI ss ss so so so sb sb sb}", "chat", entry->chat, "seq", (json_int_t)entry->seq, "id",
                      json_sprintf("%" PRIu64, entry->id), "ts_ms", (json_int_t)entry->ts_ms, "sender", entry->sender,
                      "sender_name", entry->sender_name, "body", cmd_json_stringn(entry->body.data, entry->body.len),
-                     "files", files, "deleted", entry->deleted, "encrypted", mesh_content_is_ciphertext(entry),
-                     "edited", entry->edited_ms != 0);
+                     "files", files, "photos", photos, "deleted", entry->deleted, "encrypted",
+                     mesh_content_is_ciphertext(entry), "edited", entry->edited_ms != 0);
 }
 
 static bool put_item(void *arg, const Mesh__ReportItem *item)

@@ -6,7 +6,7 @@ import { formatTime, t } from './texts.js';
  * @typedef {import('./dom.js').Child} Child
  * @typedef {{ user: string, name?: string, reason: string, text?: string, versions?: string[], ts_ms: number }} Reporter
  * @typedef {{ chat: string, seq: number, id: string, ts_ms: number, sender: string, sender_name: string, body: string,
- *   files: string[], deleted: boolean, encrypted: boolean, edited: boolean }} Message
+ *   files: string[], photos: { file: number, preview: boolean }[], deleted: boolean, encrypted: boolean, edited: boolean }} Message
  * @typedef {Message & { chat_name?: string, reporters: Reporter[] }} Report
  */
 

@@ -1,10 +1,11 @@
 // The list of reports, and the dialog in which the operator reviews and closes one.
 import { $, element, setText } from './dom.js';
 import { messageOf, reportOf, userOf } from './reports.js';
-import { explain, request } from './server.js';
+import { explain, request, requestFile } from './server.js';
 import { formatNumber, t } from './texts.js';
 
 /** @typedef {import('./reports.js').Report} Report */
+/** @typedef {import('./reports.js').Message} Message */
 
 const dialog = /** @type {HTMLDialogElement} */ ($('review'));
 const decision = /** @type {HTMLFormElement} */ ($('decision'));
@@ -53,15 +54,50 @@ function showForms() {
   if (!code) codeInput.focus();
 }
 
+/** @param {Report} report @param {number} file The index of an attachment. */
+async function photoOf(report, file) {
+  const photo = new Image();
+  try {
+    photo.alt = report.files[file] || t.photo;
+    photo.src = await requestFile(`/report/photo?${queryOf(report)}&file=${file}`, code);
+    await photo.decode();
+    return photo;
+  } catch (error) {
+    const why = photo.src ? t.unknownFormat : explain(error);
+    return element('p', { class: 'console-absent' }, element('bdi', {}, photo.alt), `: ${why}`);
+  } finally {
+    URL.revokeObjectURL(photo.src);
+  }
+}
+
+/** Also shows the thumbnails, because the sender chooses them, and they may differ from their files. @param {Report} report */
+async function loadPhotos(report) {
+  const photos = [];
+  for (const { file, preview } of report.photos) {
+    const caption = element('figcaption', { class: 'console-note' }, preview ? t.thumbnail : t.photo);
+    photos.push(element('figure', {}, await photoOf(report, file), caption));
+    if (report !== current) return;
+    $('photos').replaceChildren(...photos);
+  }
+}
+
+/** @param {Report} report @param {Message[]} messages */
+const itemsOf = (report, messages) =>
+  messages.map((message) =>
+    message.seq === report.seq
+      ? element('li', { class: 'console-reported' }, ...messageOf(message, t.reported))
+      : element('li', {}, ...messageOf(message)),
+  );
+
 /** @param {Report} report */
 async function loadContext(report) {
   setText($('context-state'), t.loading);
   let state;
-  /** @type {import('./reports.js').Message[]} */
-  let messages = [];
+  /** @type {{ messages: Message[], thread: Message[], root?: number, thread_gap?: boolean }} */
+  let context = { messages: [], thread: [] };
   try {
-    ({ messages } = JSON.parse(await request(`/report/context?${queryOf(report)}`, { code })));
-    state = messages.length > 0 ? '' : t.messageGone;
+    context = JSON.parse(await request(`/report/context?${queryOf(report)}`, { code }));
+    state = context.messages.length + context.thread.length > 0 ? '' : t.messageGone;
   } catch (error) {
     state = explain(error);
   }
@@ -69,13 +105,14 @@ async function loadContext(report) {
   if (state === t.errors.wrongCode) code = '';
   showForms();
   setText($('context-state'), state);
-  $('context').replaceChildren(
-    ...messages.map((message) =>
-      message.seq === report.seq
-        ? element('li', { class: 'console-reported' }, ...messageOf(message, t.reported))
-        : element('li', {}, ...messageOf(message)),
-    ),
-  );
+  $('context').replaceChildren(...itemsOf(report, context.messages));
+  const thread = itemsOf(report, context.thread);
+  const hasRoot = thread.length > 0 && context.thread[0].seq === context.root;
+  if (hasRoot) thread[0].classList.add('console-root');
+  if (context.thread_gap) thread.splice(hasRoot ? 1 : 0, 0, element('li', { class: 'console-absent' }, t.earlierReplies));
+  $('thread').replaceChildren(...thread);
+  $('thread-title').hidden = thread.length === 0;
+  if (code) loadPhotos(report);
 }
 
 /** @param {Report} report */
@@ -84,7 +121,8 @@ function open(report) {
   decision.reset();
   $('review-report').replaceChildren(...reportOf(report));
   $('ban-user').replaceChildren(...userOf(report.sender, report.sender_name));
-  for (const id of ['context', 'context-state', 'decision-state']) $(id).replaceChildren();
+  for (const id of ['photos', 'context', 'thread', 'context-state', 'decision-state']) $(id).replaceChildren();
+  $('thread-title').hidden = true;
   $('read-only').hidden = !isReadOnly;
   setText($('close-command'), `parley reports ${report.chat} ${report.seq} --done`);
   dialog.showModal();
