@@ -19,7 +19,7 @@ import { guard, html, nothing, repeat } from './lit.js';
 import { daysOf, linesOf } from './lines.js';
 import { isRemoved } from './menus.js';
 import { aliasOf } from './names.js';
-import { hoverBar, hoverBarKey } from './navigation/hover_bar.js';
+import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
 import { isLoneEmoji } from './text/parser.js';
 import { reactionChips } from './text/reactions.js';
@@ -152,7 +152,9 @@ function timerMark(expiresMs) {
 const bubble = ({
   classes,
   seq,
+  root,
   sender,
+  author,
   trust,
   origin,
   quote,
@@ -169,7 +171,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} aria-busy=${isBusy || nothing}>${sender}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said">${author}: </span>`}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -211,6 +213,7 @@ function stored(model, chat, message, isNext, root) {
   const isEmoji =
     !(custom || extra || status || files || quote || forwarded || isAction) && isLoneEmoji(message.body ?? '');
   const alias = aliasOf(message);
+  const author = authorLabel(names, me, message);
   const from =
     !isMine &&
     !isNext &&
@@ -220,7 +223,9 @@ function stored(model, chat, message, isNext, root) {
     return bubble({
       classes,
       seq,
-      sender: from || undefined,
+      root,
+      sender: from,
+      author,
       text: body(model, idOf(model, message), textOf(message), { time: link ? '' : withMark }),
       link,
       time,
@@ -231,7 +236,9 @@ function stored(model, chat, message, isNext, root) {
     seq,
     time,
     mark,
-    sender: from || undefined,
+    root,
+    sender: from,
+    author,
     expiresMs,
     trust: trustMark(chat, message),
     origin: [forwarded && t.forwardedFrom(authorLabel(names, me, forwarded)), isInChatToo && t.sentToChat].map(
@@ -257,7 +264,7 @@ function stored(model, chat, message, isNext, root) {
         ? reactionChips(model, message, isRemoved(model, 'react', chat, message))
         : undefined,
     link,
-    after: hoverBar(model, chat, message),
+    after: hoverBar(model, chat, message, root),
   });
 }
 
@@ -335,6 +342,7 @@ function waiting(model, item, root) {
       isPhoto && 'photo',
       !hasText && !problem && !upload && 'bare',
     ],
+    author: t.You,
     quote: replied && quoted(model, replied),
     text: hasText
       ? body(model, id, fields.body ?? '', { time: isInline ? `${time}${MARK_SPACE}` : '', message: fields })

@@ -33,6 +33,27 @@ class State {
   interactions = 0;
 }
 
+/** A control that opens a panel gets the focus back, unless it is in the panel that is being replaced. @param {Model} model */
+function noteOpener(model) {
+  const { focused } = model.dom;
+  if (!focused?.closest('#panel')) model.state(State).opener = focused;
+}
+
+/**
+ * Moves the focus out of a panel that has closed: to its opener, or else to a thread's root, or else to the chat.
+ * @param {Model} model
+ * @param {string} panel
+ */
+function returnFocus(model, panel) {
+  const state = model.state(State);
+  const [root] = model.dom.all(`#messages [data-seq="${panel.replace('thread-', '')}"] .more`);
+  for (const target of [state.opener, root, isWide(model) ? model.dom.byId('text') : null, model.dom.byId('messages')]) {
+    target?.focus({ preventScroll: target === root });
+    if (target && target !== document.body && target === model.dom.focused) break;
+  }
+  state.opener = null;
+}
+
 /** @returns {Place} */
 const here = () => history.state ?? {};
 
@@ -75,7 +96,10 @@ export function openChat(model, id, at = 0) {
  * @param {string} chat
  * @param {import('./view_model.js').Panel} panel
  */
-export const openChatAndPanel = (model, chat, panel) => go(model, { chat, panel }, !model.panel);
+export function openChatAndPanel(model, chat, panel) {
+  noteOpener(model);
+  go(model, { chat, panel }, !model.panel);
+}
 
 /**
  * Shows the placeholder chat for an unknown user ID.
@@ -103,7 +127,7 @@ export async function createAndOpen(model, make) {
 /** @param {Model} model @param {import('./view_model.js').Panel} panel '' closes the panel. */
 export function openPanel(model, panel) {
   if (panel === model.panel) return;
-  if (!model.panel) model.state(State).opener = model.dom.focused;
+  if (panel) noteOpener(model);
   if (model.isEmbedded) return showPlace(model, { chat: model.openId, panel });
   // Closing the panel normally goes back in the browser history. But if the user opened the search from the chat list
   // and then opened a result, the previous history entry is the chat list. Going back would close the chat too, so
@@ -160,7 +184,7 @@ function showPlace(model, { chat = '', nobody = '', panel = '' }, at = 0) {
     if (isUserBusy(model)) return; // a chat can open long after a reload or a request
     // Move the keyboard focus. The render has finished by now, so the target elements exist.
     if (panel && panel !== had) (model.dom.byId('find') ?? model.dom.byId('panel-title'))?.focus();
-    else if (had && !panel && !isOther && state.opener?.isConnected) state.opener.focus();
+    else if (had && !panel && !isOther) returnFocus(model, had);
     else if ((chat || nobody) && !panel && isWide(model)) model.dom.byId('text')?.focus();
   });
 }

@@ -85,7 +85,11 @@ export interface BubbleParts {
   expiresMs?: number;
   time: string;
   seq?: number;
+  /** The root of the thread, if the bubble is in the thread panel. */
+  root?: number;
   sender?: Content;
+  /** For screen readers, if no sender is shown. */
+  author: string;
   /** The mark of an unencrypted message or an unverified sender. */
   trust?: Content;
   /** Says that the message was forwarded, or that a thread's reply is also in the chat. */

@@ -1,5 +1,6 @@
 // The buttons that appear next to a message under the mouse pointer. Keyboard and screen reader users can reach only
 // one of them, the button that opens the message menu. That is enough, because the menu has the same actions.
+// The arrow keys move between these buttons, so each has its message as its description.
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { actionsOf, canReact, canReply, openMessageMenu } from '../menus.js';
@@ -7,6 +8,9 @@ import { t } from '../texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */
+
+/** A message can be both in the chat and in the thread panel. @param {number} seq @param {number} [root] */
+export const bubbleId = (seq, root) => `message-${root}-${seq}`;
 
 const buttonOf = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault();
@@ -36,8 +40,9 @@ export const hoverBarKey = (model, chat) =>
  * @param {Model} model
  * @param {Chat} chat
  * @param {import('../../client/index.js').Message} message
+ * @param {number} root The root of the thread, if the message is in the thread panel; otherwise 0.
  */
-export function hoverBar(model, chat, message) {
+export function hoverBar(model, chat, message, root) {
   const ids = actionsOf(model, chat, message).map(({ id }) => id);
   if (ids.length === 0) return nothing;
   const run = (/** @type {string} */ id) => (/** @type {Event} */ e) =>
@@ -46,6 +51,6 @@ export function hoverBar(model, chat, message) {
       ?.run();
   return html`<div class="hover-bar"><div>${ids.includes('react') ? shortcut('to-react', t.react, icon('smile-plus'), run('react')) : nothing}${
     ids.includes('reply') ? shortcut('to-reply', t.reply, icon('reply'), run('reply')) : nothing
-  }<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} title=${t.options} aria-haspopup="menu"
+  }<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} aria-describedby=${bubbleId(message.seq, root)} title=${t.options} aria-haspopup="menu"
     @click=${(/** @type {Event} */ e) => openMessageMenu(model, buttonOf(e), message.seq)}>${icon('ellipsis')}</button></div></div>`;
 }
