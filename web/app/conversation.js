@@ -1,6 +1,6 @@
 // The open chat: header, message list, infinite scrolling and sending read receipts.
 import { openSearch } from './threads/open_search.js';
-import { unreadThreadsBar } from './threads/start.js';
+import { threadBar } from './threads/start.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { composerBar, composer, resizeTextarea } from './composer.js';
@@ -192,7 +192,7 @@ function conversation(model) {
     return html`<div id="conversation" class="conversation empty">${model.isEmbedded ? nowPlaying(model) : nothing}<slot name="empty"><p class="nothing">${t.chooseChat}</p></slot></div>`;
   }
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
-    ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}${unreadThreadsBar(model)}
+    ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}${threadBar(model)}
     <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
     ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${chat.pending ? nothing : model.encryption.value?.chatNotices(chat)}

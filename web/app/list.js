@@ -72,8 +72,9 @@ const sign = (picture, words) => html`<span class="sign" role="img" aria-label=$
  * @param {Model} model
  * @param {Chat} chat
  * @param {boolean} isStop
+ * @param {boolean} isMentioned True if one of the chat's threads has an unread mention of the user.
  */
-function row(model, chat, isStop) {
+function row(model, chat, isStop, isMentioned) {
   const isOpen = chat.id === model.openId;
   const name = model.titleOf(chat);
   const state = model.presenceOf(chat.peer)?.state;
@@ -82,7 +83,7 @@ function row(model, chat, isStop) {
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(model, chat)}</div></div>
     <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
       ${lockSign(chat)}${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
-      ${chat.mentions ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
+      ${isMentioned ? html`<span class="badge in-thread" role="img" aria-label=${t.mentionsYouInThread} title=${t.mentionsYouInThread}>${icon('message-square-text')}@</span>` : nothing}${threadBadges({ mentions: chat.mentions })}${badge(chat)}
     </div></div></button>`;
 }
 
@@ -212,9 +213,10 @@ function rowList(model) {
   const ids = rows.map(idOf);
   const stop = [focused, model.openId].find((id) => ids.includes(id)) ?? ids[0]; // the only chat that Tab reaches
   const today = new Date().toDateString();
-  const deps = rows.map((chat) => [chat.id === stop, today, ...rowDeps(model, chat)]);
+  const mentioned = new Set(unreadThreads(model).map(({ chat, mentions }) => mentions && chat));
+  const deps = rows.map((chat) => [chat.id === stop, mentioned.has(chat.id), today, ...rowDeps(model, chat)]);
   const item = (/** @type {Chat} */ chat, /** @type {number} */ i) =>
-    html`<li class=${chat.id === model.openId ? 'open' : ''} aria-posinset=${above + i + 1} aria-setsize=${shown.length}>${guard(deps[i], () => row(model, chat, chat.id === stop))}</li>`;
+    html`<li class=${chat.id === model.openId ? 'open' : ''} aria-posinset=${above + i + 1} aria-setsize=${shown.length}>${guard(deps[i], () => row(model, chat, chat.id === stop, mentioned.has(chat.id)))}</li>`;
   queueMicrotask(() => part.attach(model.dom.byId('chats')));
   return html`<ul id="chats" class="chats" aria-label=${t.chats} .style=${style} @scroll=${() => part.measure()} @keydown=${(/** @type {KeyboardEvent} */ e) => moved(model, e)}
     @focusin=${(/** @type {Event} */ e) => setFocused(model, /** @type {HTMLElement} */ (e.target).dataset.chat)} @focusout=${() => setFocused(model)}>${guard([style, ...deps.flat()], () => repeat(rows, idOf, item))}</ul>`;

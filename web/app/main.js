@@ -22,6 +22,7 @@ import * as unknownUsers from './people/unknown_user.js';
 import { browserStorage } from './storage.js';
 import './text/extras.js';
 import { direction, language, selectLanguage, setTranslations, t } from './texts.js';
+import { openRoot } from './threads/start.js';
 import { tenantOf } from './token.js';
 import { topicLine } from './topic.js';
 import { welcome } from './welcome.js';
@@ -41,7 +42,7 @@ function mount(host, view) {
 }
 
 const page =
-  () => html`${offlineNote(model)}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
+  () => html`${offlineNote(model)}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''} ${openRoot(model) ? 'in-thread' : ''}"><header class="said"><h1>parley</h1></header>
   <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${model.encryption.value?.sidebarNotice()}${newChatForm(model)}${list}</nav><main>${chat}</main>
   <p id="notice" class="notice" role="status">${model.toast}</p></div>`;
 

@@ -4,6 +4,7 @@ import { openRoot, threadViews } from './threads/start.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { openPanel } from './open.js';
+import { viewsOf } from './text.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { isComposing } from './text/keys.js';
 import { t } from './texts.js';
@@ -41,11 +42,9 @@ const frame = (
 export function panel(model) {
   const { chat, panel: name } = model;
   // Load the group info as soon as a group is open, so that it is ready before the user asks for it.
-  if ((chat?.kind === 'group' || name === 'group') && !groupModule.value)
-    groupModule.load().then((loaded) => loaded && model.changed());
+  if (chat?.kind === 'group' || name === 'group') viewsOf(model, groupModule);
   groupModule.value?.followModeration(model);
-  if (name === 'search' && !searchModule.value) searchModule.load().then((loaded) => loaded && model.changed());
-  if (name === 'search') return frame(model, t.search, searchModule.value?.searchPanel(model));
+  if (name === 'search') return frame(model, t.search, viewsOf(model, searchModule)?.searchPanel(model));
   if (name === 'group' && chat?.kind === 'group')
     return frame(model, chat.channel ? t.aboutChannel : t.aboutGroup, groupModule.value?.groupInfo(model, chat));
   if (name === 'group' && chat) return frame(model, t.aboutChat, groupModule.value?.directInfo(model, chat));

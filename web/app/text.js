@@ -20,6 +20,17 @@ export const composerBox = (model) => model.dom.byId(composerId(model));
  */
 export const withSender = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
 
+/**
+ * Returns a part that loads on demand, if it has loaded. Otherwise loads it, and renders again.
+ * @template T
+ * @param {Model} model
+ * @param {import('./text/on_demand.js').OnDemand<T>} part
+ */
+export function viewsOf(model, part) {
+  if (!part.value) part.load().then((loaded) => loaded && model.changed());
+  return part.value;
+}
+
 // ---- avatars ----
 
 const HUES = 8;

@@ -3,7 +3,8 @@
 // The arrow keys move between these buttons, so each has its message as its description.
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
-import { actionsOf, canReact, canReply, openMessageMenu } from '../menus.js';
+import { actionsOf, canReact, openMessageMenu } from '../menus.js';
+import { postingRestriction } from '../people.js';
 import { t } from '../texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -15,14 +16,8 @@ export const bubbleId = (seq, root) => `message-${root}-${seq}`;
 const buttonOf = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault();
 
-/**
- * @param {string} name
- * @param {string} label
- * @param {unknown} picture
- * @param {(e: Event) => void} run
- */
-const shortcut = (name, label, picture, run) =>
-  html`<button class="shortcut ${name}" type="button" tabindex="-1" aria-hidden="true" title=${label} @mousedown=${keepFocus} @click=${run}>${picture}</button>`;
+/** @type {Record<string, unknown>} The icons of the actions that have a button. */
+const SHORTCUTS = { react: icon('smile-plus'), reply: icon('reply'), thread: icon('message-square-text') };
 
 /**
  * Returns a value that changes whenever the bar must show a different set of buttons.
@@ -32,7 +27,7 @@ const shortcut = (name, label, picture, run) =>
 export const hoverBarKey = (model, chat) =>
   JSON.stringify([
     canReact(model, chat),
-    canReply(model, chat),
+    !postingRestriction(model, chat),
     model.selectActions && [chat.role, chat.rules, chat.metadata],
   ]);
 
@@ -43,14 +38,17 @@ export const hoverBarKey = (model, chat) =>
  * @param {number} root The root of the thread, if the message is in the thread panel; otherwise 0.
  */
 export function hoverBar(model, chat, message, root) {
-  const ids = actionsOf(model, chat, message).map(({ id }) => id);
-  if (ids.length === 0) return nothing;
+  const actions = actionsOf(model, chat, message);
+  if (actions.length === 0) return nothing;
   const run = (/** @type {string} */ id) => (/** @type {Event} */ e) =>
     actionsOf(model, model.chat ?? chat, message, buttonOf(e))
       .find((action) => action.id === id)
       ?.run();
-  return html`<div class="hover-bar"><div>${ids.includes('react') ? shortcut('to-react', t.react, icon('smile-plus'), run('react')) : nothing}${
-    ids.includes('reply') ? shortcut('to-reply', t.reply, icon('reply'), run('reply')) : nothing
-  }<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} aria-describedby=${bubbleId(message.seq, root)} title=${t.options} aria-haspopup="menu"
+  const shortcut = (/** @type {string} */ id) => {
+    const action = actions.find((one) => one.id === id);
+    if (!action) return nothing;
+    return html`<button class="shortcut to-${id}" type="button" tabindex="-1" aria-hidden="true" title=${action.label} @mousedown=${keepFocus} @click=${run(id)}>${SHORTCUTS[id]}</button>`;
+  };
+  return html`<div class="hover-bar"><div>${Object.keys(SHORTCUTS).map(shortcut)}<button class="more" type="button" tabindex="-1" aria-label=${t.messageOptions} aria-describedby=${bubbleId(message.seq, root)} title=${t.options} aria-haspopup="menu"
     @click=${(/** @type {Event} */ e) => openMessageMenu(model, buttonOf(e), message.seq)}>${icon('ellipsis')}</button></div></div>`;
 }

@@ -65,6 +65,7 @@ export default {
   muted: 'muted',
   pinned: 'pinned',
   mentionsYou: 'mentions you',
+  mentionsYouInThread: 'mentions you in a thread',
   inListNow: (/** @type {string} */ chat) => `${chat} was added to your chats.`,
   newChat: 'The new chat',
 

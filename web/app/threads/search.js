@@ -1,6 +1,7 @@
 // The search panel: shows the chats and messages that match a query, in all chats or in the open one.
 import { marks } from '../../client/marks.js';
 import { truncate } from '../../client/text.js';
+import { addStyles } from '../elements/styles.js';
 import { icon } from '../icons.js';
 import { guard, html, live, nothing, repeat } from '../lit.js';
 import { sanitizeName } from '../names.js';
@@ -17,6 +18,13 @@ import { MessageSearch } from './message_search.js';
 const PAGE = 50; // results per page
 const BEFORE = 40; // characters of a snippet before the first match
 const SHOWN = 160; // total characters of a snippet
+
+const STYLES = `
+.find { padding: .7rem .9rem .2rem; }
+.find fieldset { display: flex; gap: 1rem; border: 0; margin: .3rem 0 0; padding: 0; }
+.find label { display: flex; align-items: center; gap: .4rem; min-height: 40px; }
+.find [type=radio] { width: auto; margin: 0; accent-color: var(--strong); }
+.found-file { display: block; overflow-wrap: anywhere; font-size: .92rem; }`;
 
 class State {
   words = '';
@@ -79,6 +87,7 @@ export function marked(words, text) {
  * @param {Message} message
  */
 export function foundMessage(model, { words, scope }, chat, message) {
+  addStyles(STYLES);
   const { sender, tsMs = 0, body = '', attachments = [] } = message;
   const who = authorLabel(model.names, model.me, message);
   const title = scope ? who : model.fullTitleOf(chat);
@@ -140,6 +149,7 @@ function submit(e) {
 
 /** @param {Model} model */
 export function searchPanel(model) {
+  addStyles(STYLES);
   const state = model.state(State);
   const { chat } = model;
   const { search } = state;

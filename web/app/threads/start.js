@@ -1,12 +1,13 @@
 // The parts of threads that every chat needs: opening the panel, the summary under a root, and the unread badges. The
-// panel and the list of threads load on demand. `model.panel` is "thread-12" while the thread of message 12 is open.
+// panel, the bar and the list of threads load on demand. `model.panel` is "thread-12" while the thread of message 12 is
+// open.
 import { offerFocus } from '../focus.js';
 import { formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { isRemoved } from '../menus.js';
 import { isWide, openPanel } from '../open.js';
-import { showToast } from '../text.js';
+import { showToast, viewsOf } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
 
@@ -17,11 +18,8 @@ import { t } from '../texts.js';
 /** @type {OnDemand<typeof import('./thread.js')>} */
 export const threadModule = new OnDemand((query) => importModule(() => import('./thread.js'), query));
 
-/** Returns the views if they have loaded. Otherwise loads them, and renders again. @param {Model} model */
-export function threadViews(model) {
-  if (!threadModule.value) threadModule.load().then((loaded) => loaded && model.changed());
-  return threadModule.value;
-}
+/** @param {Model} model */
+export const threadViews = (model) => viewsOf(model, threadModule);
 
 /**
  * The thread that the user has selected in a <parley-chat-list>. It waits for the page to show its chat.
@@ -72,12 +70,11 @@ export function threadSummary(model, chat, root) {
 export const unreadThreads = ({ hasThreads, client }, id) =>
   hasThreads ? client.threads.filter(({ chat, unread }) => unread && (id ?? chat) === chat) : [];
 
-/** Leads to the chat's unread threads, because an embedding page may have no list of threads. @param {Model} model */
-export function unreadThreadsBar(model) {
-  const unread = unreadThreads(model, model.openId).filter(({ thread }) => thread !== openRoot(model));
-  if (!model.isEmbedded || unread.length === 0) return nothing;
-  return html`<button id="unread-threads" class="pinned" type="button" @click=${() => openThread(model, unread[0].thread)}>${icon('message-square-text')} ${t.unreadThreads(unread.length)}</button>`;
-}
+/** @type {OnDemand<typeof import('./bar.js')>} */
+const barModule = new OnDemand((query) => importModule(() => import('./bar.js'), query));
+
+/** Renders the bar above the messages that leads to the chat's threads. @param {Model} model */
+export const threadBar = (model) => (model.hasThreads && model.chat ? viewsOf(model, barModule)?.bar(model) : nothing);
 
 /** @param {Model} model */
 export function startThreads(model) {

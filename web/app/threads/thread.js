@@ -1,5 +1,6 @@
 // The thread panel: a root and all replies to it. This is the entry point of the code for threads that loads on demand.
 import { isInView } from '../conversation.js';
+import { addStyles } from '../elements/styles.js';
 import { isSameDay } from '../format.js';
 import { linesOf } from '../lines.js';
 import { html, nothing } from '../lit.js';
@@ -21,12 +22,25 @@ export { threadList } from './thread_list.js';
 /** @typedef {import('../../client/index.js').Chat} Chat */
 /** @typedef {import('../../client/index.js').Message} Message */
 
+const STYLES = `
+.panel:has(> .thread) { width: clamp(22rem, 45cqi, 26rem); }
+.thread { position: relative; flex: 1; min-height: 0; display: flex; flex-direction: column; background: var(--wall); }
+.thread .messages { align-content: start; }
+.thread .divider { display: flex; align-items: center; gap: .6rem; margin: .8rem 0; color: var(--soft); font-size: .8rem; }
+.thread .divider::after { content: ''; flex: 1; border-top: 1px solid var(--line); }
+.thread .wide { margin: 0 0 .6rem; background: var(--paper); color: var(--ink); }
+.thread .composer { gap: .3rem; }
+.thread .composer > :is(.record, [type=submit]) { flex: none; width: 44px; margin: 0; padding: 0; }
+.thread .composer textarea:placeholder-shown ~ .record ~ [type=submit]:not(:focus) { display: none; }
+.thread .also-to-chat { margin-top: calc(-.6rem - env(safe-area-inset-bottom)); padding-bottom: env(safe-area-inset-bottom); box-sizing: content-box; }`;
+
 /** Created when a model first shows the panel. */
 class State {
   hadEnd = true; // whether the newest reply was among the loaded ones at the last render
 
   /** @param {Model} model */
   constructor(model) {
+    addStyles(STYLES);
     this.replies = new Replies(model);
     this.replies.isPinned = () => threadAnchor(model).isPinned;
     this.replies.inView = () => Number(threadAnchor(model).rows[0]?.row.dataset.seq ?? 0);

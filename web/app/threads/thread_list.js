@@ -1,22 +1,22 @@
 // The Threads view of the chat list: the threads that the user follows, by latest reply.
 import { addStyles } from '../elements/styles.js';
-import { authorLabel, formatTimestamp, textOf } from '../format.js';
+import { formatTimestamp } from '../format.js';
 import { html, nothing, repeat } from '../lit.js';
 import { openChatAndPanel } from '../open.js';
-import { avatarOf, withSender } from '../text.js';
+import { avatarOf } from '../text.js';
 import { t } from '../texts.js';
-import { hasVanished } from '../timeline.js';
+import { threadPreview } from './preview.js';
 import { openRoot, selectedThreads, threadBadges } from './start.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Thread} Thread */
 
-const PAGE = 20; // rows, each of which may need a request for its root
+const PAGE = 20; // rows, each of which may need requests for its root and its newest reply
 
 const STYLES = `
 #threads li { height: auto; content-visibility: visible; }
 #threads::before, #threads::after { content: none; }
-#threads .preview { display: -webkit-box; -webkit-line-clamp: 2; -webkit-box-orient: vertical; white-space: normal; overflow-wrap: anywhere; }
+#threads .newest { color: var(--ink); }
 #threads #more-threads { display: block; min-height: 44px; text-align: center; color: var(--link); }`;
 
 class State {
@@ -35,12 +35,11 @@ function open(model, item) {
 function row(model, item) {
   const chat = model.client.chat(item.chat);
   if (!chat) return nothing;
-  const root = model.messageAt(chat.id, item.thread);
-  const preview = root && !hasVanished(root) && withSender(authorLabel(model.names, model.me, root), textOf(root));
+  const { root, reply } = threadPreview(model, item);
   const isOpen = chat.id === model.openId && item.thread === openRoot(model);
   return html`<li class=${isOpen ? 'open' : ''}><button type="button" part="thread" aria-current=${isOpen ? 'true' : nothing} @click=${() => open(model, item)}>
     ${avatarOf(model, chat)}
-    <div class="middle"><div class="title" dir="auto">${model.titleOf(chat)}</div><div class="preview" dir="auto">${preview || t.thread}</div></div>
+    <div class="middle"><div class="title" dir="auto">${model.titleOf(chat)}</div><div class="preview" dir="auto">${root}</div><div class="preview newest" dir="auto">${reply}</div></div>
     <div class="side"><time>${formatTimestamp(item.lastMs)}</time><div class="signs">${threadBadges(item)}</div></div></button></li>`;
 }
 

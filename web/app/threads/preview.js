@@ -1,0 +1,33 @@
+// The two lines by which a list shows a thread: its root and its newest reply, each with its author.
+import { authorLabel, textOf } from '../format.js';
+import { withSender } from '../text.js';
+import { t } from '../texts.js';
+import { hasVanished } from '../timeline.js';
+
+/** @typedef {import('../view_model.js').Model} Model */
+
+class State {
+  /** @type {Map<string, number>} "CHAT ROOT" -> the seq of the reply that was last shown. */
+  shown = new Map();
+}
+
+/** @param {Model} model @param {import('../../client/index.js').Message | null} [message] */
+export const previewOf = (model, message) =>
+  message && !hasVanished(message) ? withSender(authorLabel(model.names, model.me, message), textOf(message)) : '';
+
+/**
+ * Starts to load the messages that are missing, and renders again when they arrive.
+ * @param {Model} model
+ * @param {{chat: string, thread: number, lastSeq: number}} item
+ */
+export function threadPreview(model, { chat, thread, lastSeq }) {
+  const { shown } = model.state(State);
+  const key = `${chat} ${thread}`;
+  const before = shown.get(key) ?? lastSeq;
+  if (before < lastSeq) model.pins.delete(`${chat} ${before}`); // the cache would otherwise keep every reply
+  shown.set(key, Math.max(before, lastSeq));
+  return {
+    root: previewOf(model, model.messageAt(chat, thread)) || t.thread,
+    reply: lastSeq > thread ? previewOf(model, model.messageAt(chat, lastSeq)) : t.replyCount(0),
+  };
+}
