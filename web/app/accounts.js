@@ -49,9 +49,9 @@ export async function request(type, fields, { token, waits = () => {} } = {}) {
   }
 }
 
-/** Asks the server whether password login and sign-up are enabled. */
+/** Asks the server whether password login and sign-up are enabled. `accounts` is undefined if it does not respond. */
 export const fetchLoginOptions = () =>
   post('about', {}).then(
     ({ accounts = false, login_only = false }) => ({ accounts, signUp: accounts && !login_only }),
-    () => ({ accounts: false, signUp: false }),
+    () => ({ accounts: undefined, signUp: false }),
   );

@@ -13,11 +13,13 @@ import { t } from './texts.js';
 /** @typedef {import('./accounts.js').ApiError} Refusal */
 
 export const PASSWORD_MIN = 8;
+const ACCOUNTS_SETTING = 'cluster\n    accounts = on';
 
 let problem = '';
 let isBusy = false;
 let isNew = false; // the form is in sign-up mode
-let accounts = false;
+/** @type {boolean | undefined} The server has passwords. Undefined if it has not responded. */
+let accounts;
 let signUp = false; // the server allows sign-up
 /** @type {unknown} */
 let invitation = nothing;
@@ -105,8 +107,11 @@ const passwordForm = () => html`<form id="login-form" novalidate @submit=${submi
   </form>
   <details><summary>${t.withToken}</summary><form id="token-form" @submit=${submitToken}>${tokenField()}<button type="submit">${t.logIn}</button></form></details>`;
 
+const passwordHint = () =>
+  html`<div id="passwords-off" class="passwords-off"><p>${t.passwordsOff}</p><pre dir="ltr">${ACCOUNTS_SETTING}</pre></div>`;
+
 const tokenForm = () =>
-  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${errorText()}<button type="submit">${t.logIn}</button></form>`;
+  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${errorText()}<button type="submit">${t.logIn}</button></form>${accounts === false ? passwordHint() : nothing}`;
 
 function draw() {
   showBadge(0);

@@ -25,6 +25,7 @@ import { direction, language, selectLanguage, setTranslations, t } from './texts
 import { openRoot } from './threads/start.js';
 import { tenantOf } from './token.js';
 import { topicLine } from './topic.js';
+import { startUpgrades, upgradeOffer } from './upgrade.js';
 import { welcome } from './welcome.js';
 
 // ---- rendering ----
@@ -42,7 +43,7 @@ function mount(host, view) {
 }
 
 const page =
-  () => html`${offlineNote(model)}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''} ${openRoot(model) ? 'in-thread' : ''}"><header class="said"><h1>parley</h1></header>
+  () => html`${offlineNote(model)}${upgradeOffer()}<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''} ${openRoot(model) ? 'in-thread' : ''}"><header class="said"><h1>parley</h1></header>
   <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${model.encryption.value?.sidebarNotice()}${newChatForm(model)}${list}</nav><main>${chat}</main>
   <p id="notice" class="notice" role="status">${model.toast}</p></div>`;
 
@@ -64,16 +65,6 @@ function ended(problem) {
   for (const dialog of model.dom.all('dialog')) dialog.close();
   render(null, model.dom.byId('popup')); // it may contain the recovery key
   showForm(reloadAs, { problem, user: model.me });
-}
-
-/** Installs the service worker. An upgrade of the server causes a reconnect, so each one also looks for a new release. */
-async function updateWorker() {
-  try {
-    const registration = await navigator.serviceWorker.register('worker.js');
-    if (registration.active) await registration.update();
-  } catch {
-    // Service workers need HTTPS or localhost.
-  }
 }
 
 /** @param {import('./login.js').Login} login */
@@ -98,7 +89,7 @@ async function start(login) {
   startSound(model);
   startBadge(model);
   followKeyboard();
-  model.listen('connection', ({ live }) => void (live && updateWorker()));
+  startUpgrades();
   await client.connect();
   startLinks(model, tenantOf(login.token));
   startSettings();

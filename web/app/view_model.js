@@ -161,6 +161,10 @@ export class Model {
     const { chats } = this.client;
     return this.#hasEncrypted.get([chats], () => chats.some(({ encrypted }) => encrypted));
   }
+  /** Says why a part of the app has not loaded. A server that responds has probably been upgraded, and lacks the file. */
+  get loadProblem() {
+    return this.client.connection.state === 'online' ? t.notLoaded : t.problems.offline;
+  }
   /** Returns a loaded message of the open chat or of its open thread. */
   find(/** @type {number} */ seq) {
     return this.timeline.find(seq) ?? this.thread.find(seq) ?? this.pins.get(`${this.openId} ${seq}`) ?? undefined;
@@ -640,7 +644,7 @@ export class Model {
   async fileUrl({ chat, seq, attachments = this.find(seq)?.attachments }, ref) {
     if (!attachments?.find((file) => file.ref === ref)?.key) return this.client.fileUrl(chat, seq, ref);
     const ui = await this.encryption.load();
-    if (!ui) throw new Error(t.problems.offline);
+    if (!ui) throw new Error(this.loadProblem);
     return ui.files.url(chat, seq, ref);
   }
 

@@ -23,7 +23,7 @@ export function startEncryption(model) {
 export const withEncryption = (model, run) =>
   model.encryption
     .load()
-    .then((ui) => (ui ? run(ui) : showToast(model, t.problems.offline)))
+    .then((ui) => (ui ? run(ui) : showToast(model, model.loadProblem)))
     .catch((error) => showError(model, error));
 
 /** Returns the item for the chat's menu. @param {Model} model @param {Chat} chat */

@@ -387,5 +387,5 @@ const viewer = new OnDemand((query) => importModule(() => import('./viewer.js'),
 export async function view(model, { ref }, { seq }, source) {
   const loaded = await viewer.load();
   if (loaded) loaded.openViewer(model, seq, ref, source);
-  else showToast(model, t.fileNotShown);
+  else showToast(model, model.loadProblem);
 }

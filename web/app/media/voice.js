@@ -76,7 +76,7 @@ class Recorder {
   async #record(microphone, mimeType) {
     const model = this.#model;
     const loaded = await library.load();
-    if (!loaded) return showToast(model, t.recordingFailed);
+    if (!loaded) return showToast(model, model.loadProblem);
     if (model.signal.aborted) return;
     // The microphone must not stay on without its bar, for example after the user has opened another chat.
     const onSample = () => (this.#sendButton ? model.changed() : this.recording?.stop());

@@ -2,7 +2,6 @@
 import { model } from '../model.js';
 import { tabStorage } from '../storage.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
 import { startOffer } from './offer.js';
 
 /** The key in sessionStorage that names the section to open after a reload. */
@@ -22,7 +21,7 @@ addEventListener('beforeinstallprompt', (e) => {
 export const openSettings = (section) =>
   import('./screen.js').then(
     ({ show }) => show(section),
-    () => showToast(model, t.problems.offline),
+    () => showToast(model, model.loadProblem),
   );
 
 export function startSettings() {

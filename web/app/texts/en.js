@@ -43,6 +43,9 @@ export default {
   triesIn: (/** @type {number} */ seconds) => (seconds > 0 ? `Retrying in ${seconds} s` : 'Reconnecting…'),
   sentLater: 'Messages will be sent when you’re back online.',
   noConnection: 'No connection.',
+  notLoaded: 'Couldn’t load this feature. Reload the page.',
+  upgraded: 'A new version is available.',
+  reload: 'Reload',
   beginsLater: 'The chat will be created when you’re back online.',
 
   // ---- chat list ----
@@ -679,6 +682,7 @@ export default {
   yourToken: 'Access token',
   pasteToken: 'Paste the output of “parley token”',
   withToken: 'Log in with a token',
+  passwordsOff: 'Passwords are turned off. To turn them on, add this setting to cluster.conf and restart the server:',
   notToken: 'This isn’t a valid token.',
   wrongUser: 'Usernames can only contain A-Z, a-z, 0-9 and punctuation, without spaces',
   shortPassword: (/** @type {number} */ n) => `Your password must be at least ${n} characters.`,

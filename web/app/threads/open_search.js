@@ -1,7 +1,6 @@
 // Opens the search panel, whose code loads on demand.
 import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { t } from '../texts.js';
 
 /** @type {OnDemand<typeof import('./search.js')>} */
 export const searchModule = new OnDemand((query) => importModule(() => import('./search.js'), query));
@@ -13,5 +12,5 @@ export const searchModule = new OnDemand((query) => importModule(() => import('.
 export async function openSearch(model, inChat, words = '') {
   const search = searchModule.value ?? (await searchModule.load());
   if (search) search.showSearch(model, inChat, words);
-  else showToast(model, t.problems.offline);
+  else showToast(model, model.loadProblem);
 }

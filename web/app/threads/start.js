@@ -35,7 +35,7 @@ export async function openThread(model, root, at = 0) {
   model.threadPlace = at;
   openPanel(model, `thread-${root}`);
   model.changed();
-  if (!(await threadModule.load())) showToast(model, t.problems.offline);
+  if (!(await threadModule.load())) showToast(model, model.loadProblem);
   setTimeout(() => isWide(model) && offerFocus(model, model.dom.byId('thread-text')));
 }
 
