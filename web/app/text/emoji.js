@@ -99,7 +99,7 @@ export async function expandShortcode(model, e) {
 export async function pickEmoji(model, at, onPick) {
   const library = await emojiLibrary(model).load();
   if (library) library.openPicker(at, onPick);
-  else showToast(model, t.emojiNotLoaded);
+  else showToast(model, model.client.connection.live ? t.notLoaded : t.emojiNotLoaded);
 }
 
 /** @param {Model} model @param {Event} e */

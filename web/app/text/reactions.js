@@ -53,7 +53,7 @@ class State {
 async function reactorsOf(model, message) {
   const state = model.state(State);
   const { findReactors } = (await finder.load()) ?? {};
-  if (!findReactors) throw Object.assign(new Error('the download failed'), { name: 'offline' });
+  if (!findReactors) throw new Error(model.loadProblem);
   const readPage = async (/** @type {Record<string, number>} */ where) => {
     const page = /** @type {{messages?: Message[]}} */ (
       /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
