@@ -183,6 +183,15 @@ export class Model {
     return threadOnly && this.hasThreads;
   }
 
+  /**
+   * Returns true if the server has a feature that is newer than release 1.2.0, and the client can use it. A page's own
+   * client may be of an earlier release, which lacks activeThreads() and would ignore the new options.
+   * @param {string} feature
+   */
+  supports(feature) {
+    return 'activeThreads' in this.client && Boolean(this.client.connection.server?.features?.includes(feature));
+  }
+
   /** @param {string} feature */
   has(feature) {
     return !this.disabled.has(feature);

@@ -26,6 +26,8 @@ export class MessageSearch {
   words = '';
   /** The ID of the only chat to search, or ''. */
   scope = '';
+  /** @type {import('../../client/index.js').SearchFilters} Has only the filters that are set. */
+  filters = {};
   /** @type {Message[]} Newest first. There can be more than `limit`. */
   found = [];
   /** @type {Chat[]} The chats whose title matches, best first. */
@@ -54,20 +56,26 @@ export class MessageSearch {
     model.onClose(() => this.start(''));
   }
 
+  get isFiltered() {
+    return Object.keys(this.filters).length > 0;
+  }
   get hasMore() {
     return this.found.length > this.limit || !(this.remote.isDone || this.remote.isOffline);
   }
 
   /** Replaces the running search. @param {string} words */
-  start(words, scope = '') {
+  start(words, scope = '', filters = {}) {
     clearTimeout(this.#timer);
     this.remote.controller.abort();
-    Object.assign(this, { words, scope, limit: this.#page, problem: '' });
+    Object.assign(this, { words, scope, filters, limit: this.#page, problem: '' });
+    const { isFiltered } = this;
+    const { since = 0, until = Infinity } = this.filters;
+    const canMatch = (termsOf(words).length > 0 || isFiltered) && since < until;
     // The server cannot search an encrypted chat, and the query would reveal some of its words.
-    this.remote = progress(termsOf(words).length > 0 && !(scope && this.#model.client.chat(scope)?.encrypted));
-    this.chats = words && !scope ? this.#findChats() : [];
+    this.remote = progress(canMatch && !(scope && this.#model.client.chat(scope)?.encrypted));
+    this.chats = words && !scope && !isFiltered ? this.#findChats() : [];
     this.#firstPage = undefined;
-    if (!words) this.found = [];
+    if (isFiltered ? !canMatch : !words) this.found = [];
     else this.#onDevice = this.#searchDevice(true);
     if (this.remote.isBusy) this.#timer = window.setTimeout(() => this.finish(), TYPING_MS);
   }
@@ -130,18 +138,18 @@ export class MessageSearch {
   /** @param {boolean} isFirst True to replace the results of the previous query. */
   async #searchDevice(isFirst) {
     const mine = this.remote;
-    const options = { limit: this.limit + 1, ...(this.scope && { chat: this.scope }) };
+    const options = { ...this.filters, limit: this.limit + 1, ...(this.scope && { chat: this.scope }) };
     const messages = await this.#model.client.search(this.words, options).catch(() => []);
     if (mine !== this.remote) return;
     if (isFirst) this.found = [];
-    this.#merge([...this.#findLastMessages(), ...messages]);
+    this.#merge([...(this.isFiltered ? [] : this.#findLastMessages()), ...messages]);
   }
 
   /** Adds the server's results as they arrive, until `limit` is reached or the search is complete. */
   async searchServer() {
     const { client } = this.#model;
     const { remote: mine, scope, words } = this;
-    const options = { limit: this.#page, chat: scope || undefined, after: mine.after, signal: mine.controller.signal };
+    const options = { ...this.filters, limit: this.#page, chat: scope || undefined, after: mine.after, signal: mine.controller.signal };
     const wantsMore = () => {
       if (mine.isDone || mine.count >= this.limit || !this.#isShown()) return false;
       mine.isOffline = !client.connection.live;

@@ -11,6 +11,7 @@ import { plainText } from '../text/parser.js';
 import { t } from '../texts.js';
 import { authorLabel, formatTimestamp } from '../format.js';
 import { MessageSearch } from './message_search.js';
+import { SearchFilters } from './search_filters.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */
@@ -24,6 +25,7 @@ const STYLES = `
 .find fieldset { display: flex; gap: 1rem; border: 0; margin: .3rem 0 0; padding: 0; }
 .find label { display: flex; align-items: center; gap: .4rem; min-height: 40px; }
 .find [type=radio] { width: auto; margin: 0; accent-color: var(--strong); }
+.find-choices { display: flex; flex-wrap: wrap; align-items: center; justify-content: space-between; gap: 0 .6rem; }
 .found-file { display: block; overflow-wrap: anywhere; font-size: .92rem; }`;
 
 class State {
@@ -33,14 +35,17 @@ class State {
   /** @param {Model} model */
   constructor(model) {
     this.search = new MessageSearch(model, PAGE, () => model.panel === 'search');
+    this.filters = new SearchFilters(model);
   }
 }
 
-/** Starts a new search if the words or the scope have changed. */
+/** Starts a new search if the words, the scope or the filters have changed. */
 function refresh(/** @type {Model} */ model) {
-  const { words, isHere, search } = model.state(State);
+  const { words, isHere, search, filters } = model.state(State);
   const scope = isHere ? model.openId : '';
-  if (words.trim() !== search.words || scope !== search.scope) search.start(words.trim(), scope);
+  const { options } = filters;
+  const isSame = JSON.stringify([words.trim(), scope, options]) === JSON.stringify([search.words, search.scope, search.filters]);
+  if (!isSame) search.start(words.trim(), scope, options);
 }
 
 /** @param {Model} model @param {{words?: string, isHere?: boolean}} change */
@@ -55,6 +60,7 @@ function setQuery(model, change) {
 /** @param {Model} model @param {boolean} inChat True to search only the open chat. */
 export function showSearch(model, inChat, words = '') {
   model.state(State).search.start(''); // force a new search, because messages may have arrived since the last one
+  if (words) model.state(State).filters.clear(); // these words have had results without filters
   setQuery(model, { isHere: inChat, words: words || undefined });
   openPanel(model, 'search');
 }
@@ -86,7 +92,7 @@ export function marked(words, text) {
  * @param {import('../../client/index.js').Chat} chat
  * @param {Message} message
  */
-export function foundMessage(model, { words, scope }, chat, message) {
+export function foundMessage(model, { words, scope, isFiltered }, chat, message) {
   addStyles(STYLES);
   const { sender, tsMs = 0, body = '', attachments = [] } = message;
   const who = authorLabel(model.names, model.me, message);
@@ -94,7 +100,7 @@ export function foundMessage(model, { words, scope }, chat, message) {
   const isPlain = scope || (chat.kind === 'direct' && sender !== model.me);
   const files = attachments
     .map(({ name = '', preview }) => (preview ? '' : sanitizeName(name)))
-    .filter((name) => marks(name, words).length > 0)
+    .filter((name) => name && (isFiltered || marks(name, words).length > 0))
     .map((name) => html`<span class="found-file">${icon('paperclip')} <bdi>${marked(words, name)}</bdi></span>`);
   // For a long message, plainText() returns only the start. If that lacks the match, use the raw body.
   const plain = plainText(body, message.contentType, message.stream);
@@ -129,15 +135,15 @@ function rest(search) {
 }
 
 /** @param {MessageSearch} search */
-function count({ words, scope, remote, found, chats, limit, hasMore }) {
-  if (!words) return t.findsWords;
+function count({ words, scope, remote, found, chats, limit, hasMore, isFiltered }) {
+  if (!words && !isFiltered) return t.findsWords;
   if (remote.isBusy) return t.looking;
   if (found.length + chats.length === 0) return hasMore ? t.nothingYet : scope ? t.nothingHere : t.noResults;
   return t.foundCount(Math.min(found.length, limit), hasMore);
 }
 
 /**
- * Moves the focus to the first result on Enter.
+ * Moves the focus to the first result on Enter. A form with several fields needs a submit button for that.
  * @param {Event} e
  */
 function submit(e) {
@@ -157,13 +163,13 @@ export function searchPanel(model) {
   refresh(model); // Search again if the open chat, and with it the search scope, has changed.
   if (search.remote.isOffline && model.client.connection.live) search.searchServer();
   const drawn = (/** @type {Message} */ message) =>
-    guard([message, state.words, state.isHere, model.names.version], () => result(model, message));
+    guard([message, state.words, state.isHere, search.isFiltered, model.names.version], () => result(model, message));
   const choice = (/** @type {boolean} */ here, /** @type {string} */ label) =>
     html`<label><input type="radio" name="scope" .checked=${live(state.isHere === here)} @change=${() => setQuery(model, { isHere: here })}>${label}</label>`;
-  return html`<form class="find" role="search" @submit=${submit}>
+  return html`<form class="find" role="search" novalidate @submit=${submit}><button hidden></button>
       <input id="find" type="search" placeholder=${t.search} aria-label=${t.searchFor} autocomplete="off" enterkeyhint="search" .value=${live(state.words)}
         @input=${(/** @type {Event} */ e) => setQuery(model, { words: /** @type {HTMLInputElement} */ (e.target).value })}>
-      <fieldset ?hidden=${!chat}><legend class="said">${t.where}</legend>${choice(false, t.inAll)}${choice(true, t.inThis)}</fieldset>
+      <div class="find-choices"><fieldset ?hidden=${!chat}><legend class="said">${t.where}</legend>${choice(false, t.inAll)}${choice(true, t.inThis)}</fieldset>${state.filters.button()}</div>${state.filters.view()}
       <p id="find-count" class="note" role="status">${count(search)}</p><p class="problem" role="alert">${search.problem || (search.remote.isIncomplete ? t.searchIncomplete : '')}</p>
     </form>
     <div class="inside"><ul class="results" aria-label=${t.found}>${search.chats.slice(0, PAGE).map((chat) => chatFound(model, chat))}${repeat(search.found.slice(0, search.limit), ({ chat: id, seq }) => `${id} ${seq}`, drawn)}</ul>${rest(search)}</div>`;
