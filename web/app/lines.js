@@ -17,9 +17,13 @@ import { aliasOf } from './names.js';
 
 /**
  * Returns the first message that was unread when the chat was opened.
- * @param {Pick<import('./types.js').LinesInput, 'messages' | 'atStart' | 'seen' | 'readSeq' | 'me'>} chat
+ * @param {Pick<import('./types.js').LinesInput, 'messages' | 'atStart' | 'seen' | 'readSeq' | 'unreadSeq' | 'me'>} chat
  */
-function firstUnread({ messages, atStart, seen, readSeq = Infinity, me }) {
+function firstUnread({ messages, atStart, seen, readSeq = Infinity, unreadSeq, me }) {
+  if (unreadSeq) {
+    const isLoaded = atStart || messages[0]?.seq <= unreadSeq;
+    return messages.find(({ seq, metadataOnly }) => isLoaded && seq >= unreadSeq && !metadataOnly);
+  }
   /** @param {Message} message */
   const isRead = ({ seq, count, kind, sender, users }) =>
     seq <= readSeq || !count || (kind === 'text' ? sender === me : kind === 'added' && users?.includes(me));
@@ -47,10 +51,10 @@ const keyOf = ({ sender, clientMsgId, seq }, me) => (sender === me && clientMsgI
  * @param {import('./types.js').LinesInput} chat
  * @returns {Line[]}
  */
-export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, me, readBy }) {
+export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, unreadSeq, me, readBy }) {
   /** @type {Line[]} */
   const lines = [];
-  const isNew = firstUnread({ messages, atStart, seen, readSeq, me });
+  const isNew = firstUnread({ messages, atStart, seen, readSeq, unreadSeq, me });
   const keys = new Set();
   /** @type {Message | undefined} */
   let before;

@@ -196,6 +196,9 @@ export const canReact = (model, { kind, role, rules, restriction }) =>
 /** @param {Model} model @param {Chat} chat */
 export const canReply = (model, chat) => model.has('replies') && !postingRestriction(model, chat);
 
+/** @param {Chat} chat */
+const isGuest = ({ channel, role }) => channel && role === 'none';
+
 /**
  * @param {Model} model
  * @param {Chat} chat
@@ -252,6 +255,15 @@ function messageItems(model, chat, message, at) {
         icon: 'message-square-text',
         run: () => openThread(model, message.thread || seq),
       },
+    model.supports('unread_seq') &&
+      !panel &&
+      !message.threadOnly &&
+      !isGuest(chat) && {
+        id: 'mark-unread',
+        label: t.markUnreadFrom,
+        icon: 'message-square-dot',
+        run: () => markUnread(model, chat, seq),
+      },
     isMine &&
       model.has('receipts') &&
       !message.threadOnly &&
@@ -298,11 +310,11 @@ export function openMessageMenu(model, at, seq, how = {}) {
 
 // ---- chat menu ----
 
-/** @param {Model} model @param {Chat} chat */
-function markUnread(model, { id }) {
+/** @param {Model} model @param {Chat} chat @param {number} [seq] The first message to show as unread. */
+function markUnread(model, { id }, seq) {
   // Close the chat first, because an open chat would be marked as read again immediately.
   if (model.openId === id) openChat(model, '');
-  model.client.markUnread(id).catch((error) => showError(model, error));
+  model.client.markUnread(id, true, seq).catch((error) => showError(model, error));
 }
 
 /** @param {Model} model @param {Chat} chat */
@@ -329,7 +341,7 @@ function chatItems(model, chat, at) {
     openSearch(model, true);
   };
   const searchItem = model.has('search') && { id: 'search', label: t.search, icon: 'search', run: search };
-  if (chat.channel && chat.role === 'none') return [searchItem];
+  if (isGuest(chat)) return [searchItem];
   return [
     searchItem,
     !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, id) },

@@ -444,6 +444,7 @@ export function messageList(model, chat) {
     pending,
     seen,
     readSeq: model.readSeq,
+    unreadSeq: model.unreadSeq,
     me,
     readBy: hasRead ? readBy.count : 0,
   });

@@ -70,6 +70,8 @@ export interface LinesInput {
   seen: number;
   /** The seq of the last read message at the time the chat was opened. */
   readSeq?: number;
+  /** The message from which the user has marked the chat as unread. It takes precedence over `seen`. */
+  unreadSeq?: number;
   me: string;
   readBy: number;
 }

@@ -81,6 +81,8 @@ export class Model {
   // opened. Infinity if there is no divider.
   seen = Infinity;
   readSeq = 0; // seq of the last read message at the time the chat was opened
+  unreadSeq = 0; // the divider's message, if the user has chosen one; it outlasts the chat's mark, which reading clears
+  #markedSeq = 0; // the open chat's `unreadSeq`, as last seen
   /** @type {string[]} */
   typing = [];
   readBy = { seq: 0, count: 0 };
@@ -298,6 +300,7 @@ export class Model {
     });
     this.listen('chats', (chats) => {
       for (const chat of chats) this.#learnChat(chat);
+      this.#followMark();
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
       // #catchUp() loads the chat's last message if it is missing. Defer that check, because a `message` event may be
@@ -356,6 +359,13 @@ export class Model {
     if (kind === 'direct') this.names.learnCached(peer, isOwnName ? title : '', (last?.tsMs ?? 0) + 1);
   }
 
+  /** Moves the divider if the user marks the open chat as unread, on any device. */
+  #followMark() {
+    const seq = this.chat?.unreadSeq ?? 0;
+    if (seq && seq !== this.#markedSeq) this.unreadSeq = seq;
+    this.#markedSeq = seq;
+  }
+
   /** @param {Message} message */
   #onMessage(message) {
     this.names.learnFrom(message);
@@ -412,6 +422,7 @@ export class Model {
     const chat = client.chat(id);
     this.seen = chat?.unread ? (chat.last?.count ?? 0) - chat.unread : Infinity;
     this.readSeq = chat?.readSeq ?? 0;
+    this.unreadSeq = this.#markedSeq = chat?.unreadSeq ?? 0;
     if (isSame && at) return void (await this.goTo(at));
     if (isSame && !chat?.unread) return;
     this.#releaseChat ??= openChat(client, id, PAGE);
@@ -434,26 +445,26 @@ export class Model {
   // Loads the open chat's messages around seq `at`. If `at` is 0, starts at the first unread message, or else at the
   // saved scroll position, or else at the end.
   async #begin(at = 0) {
-    const { chat } = this;
+    const { chat, unreadSeq } = this;
     this.timeline = new Timeline();
     this.isMissing = this.isEndMissing = this.isMoving = false;
     // If the server cannot serve this chat right now, load nothing. #catchUp() loads the messages once the chat is
     // available again.
     if (chat?.unavailable && !chat.last) return;
     if (at) return void (await this.goTo(at));
-    const isNew = this.seen < Infinity;
+    const isNew = this.seen < Infinity && !unreadSeq;
     this.isMoving = true;
     // A chat with the "marked as unread" flag opens at the end instead of at the saved scroll position. The flag is
     // cleared only when the end is visible.
     const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId);
-    const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
+    const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : unreadSeq || left?.seq;
     await (around ? this.#loadAroundOrNewest(around) : this.#load({}));
     const { timeline } = this;
     for (let i = 0; isNew && i < LOADS_MAX && !timeline.atEnd && (timeline.lines.at(-1)?.count ?? 0) <= this.seen; i++)
       await this.loadNewer();
     if (timeline !== this.timeline) return;
     this.isMoving = false;
-    this.place = isNew ? 'new' : left ? 'left' : 'end';
+    this.place = isNew || unreadSeq ? 'new' : left ? 'left' : 'end';
     this.changed();
   }
 
@@ -679,7 +690,7 @@ export class Model {
    * @param {import('../client/index.js').NewMessage} fields
    */
   send(id, fields) {
-    if (!fields.threadOnly) this.seen = Infinity; // replying removes the unread divider
+    if (!fields.threadOnly) Object.assign(this, { seen: Infinity, unreadSeq: 0 }); // replying removes the unread divider
     return this.unsent.send(id, fields);
   }
 }

@@ -427,6 +427,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: 'Mark as unread',
+  markUnreadFrom: 'Mark as unread from here',
   archive: 'Archive',
   unarchive: 'Unarchive',
   deleteChat: 'Delete chat…',
