@@ -173,6 +173,8 @@ export default {
   unfollowHint: 'Stop notifications about new replies',
   threads: 'Threads',
   unreadThreads: (/** @type {number} */ n) => `New replies in ${count(n, 'thread')}`,
+  activeThreads: 'Active threads',
+  activeCount: (/** @type {number} */ n) => (n === 1 ? '1 active thread' : `${n} active threads`),
   noThreads: 'No threads yet',
   noThreadsHow: 'A thread appears here when you follow it, reply in it or are mentioned in it.',
   everyone: 'Everyone',

@@ -1,14 +1,27 @@
 // The bar above a chat's messages that leads to its threads.
 import { addStyles } from '../elements/styles.js';
+import { formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';
-import { html, nothing } from '../lit.js';
+import { html, nothing, repeat } from '../lit.js';
+import { openPopup } from '../popup.js';
 import { t } from '../texts.js';
+import { ActiveThreads } from './active.js';
+import { threadPreview } from './preview.js';
 import { openRoot, openThread, threadBadges, unreadThreads } from './start.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
 const STYLES = `
-.thread-bar { flex: none; display: flex; align-items: center; gap: .4rem; color: var(--link); }`;
+.thread-bar { flex: none; display: flex; align-items: center; gap: .4rem; color: var(--link); }
+.thread-bar b { font-weight: 600; }
+.thread-bar .newest { overflow: hidden; text-overflow: ellipsis; color: var(--soft); }
+.popup:has(.active-threads) { width: 22rem; }
+.active-threads { padding: 0 0 .3rem; }
+.active-threads li { height: auto; content-visibility: visible; }
+.active-threads::before, .active-threads::after { content: none; }
+.chats.active-threads button { grid-template-columns: minmax(0, 1fr) auto; padding-inline: 1rem; }
+.chats.active-threads .title { font-size: .92rem; }
+@media (max-width: 46rem) { .popup:has(.active-threads) { width: 100%; } }`;
 
 /**
  * An embedding page may have no list of threads, so there the bar leads to every unread one. In the app, it continues
@@ -19,12 +32,42 @@ function unreadBar(model) {
   const unread = unreadThreads(model, model.openId).filter(({ thread }) => thread !== openRoot(model));
   const mentioned = unread.find(({ mentions }) => mentions);
   const first = mentioned ?? (model.isEmbedded && unread[0]);
-  if (!first) return nothing;
+  if (!first) return undefined;
   return html`<button id="unread-threads" class="pinned thread-bar" type="button" @click=${() => openThread(model, first.thread)}>${icon('message-square-text')} ${t.unreadThreads(unread.length)} ${threadBadges({ mentions: first.mentions })}</button>`;
+}
+
+/** @param {Model} model @param {import('./active.js').Item} item */
+function row(model, item) {
+  const { root, reply } = threadPreview(model, item);
+  const open = () => {
+    model.dom.byId('popup').close();
+    openThread(model, item.thread);
+  };
+  return html`<li><button type="button" @click=${open}>
+    <div class="middle"><div class="title" dir="auto">${root}</div><div class="preview" dir="auto">${reply}</div></div>
+    <div class="side"><time>${formatTimestamp(item.lastMs)}</time><div class="signs">${threadBadges(model.followed(item.thread))}</div></div></button></li>`;
+}
+
+/** Shows the newest reply in the chat, and opens its thread, or the list if there are several. @param {Model} model */
+function activeBar(model) {
+  const active = model.state(ActiveThreads);
+  const { items } = active;
+  if (items.length === 0) return nothing;
+  const open = (/** @type {Event} */ e) => {
+    if (items.length === 1) return openThread(model, items[0].thread);
+    const at = /** @type {Element} */ (e.currentTarget);
+    openPopup(
+      model,
+      { at, title: t.activeThreads },
+      () => html`<ul class="chats active-threads">${repeat(active.items, ({ thread }) => thread, (item) => row(model, item))}</ul>`,
+    );
+  };
+  return html`<button id="active-threads" class="pinned thread-bar" type="button" aria-haspopup=${items.length > 1 ? 'dialog' : nothing} @click=${open}>${icon('message-square-text')}
+    <b>${t.activeCount(items.length)}</b> <span class="newest" dir="auto">${threadPreview(model, items[0]).reply}</span></button>`;
 }
 
 /** @param {Model} model */
 export function bar(model) {
   addStyles(STYLES);
-  return unreadBar(model);
+  return unreadBar(model) ?? activeBar(model);
 }

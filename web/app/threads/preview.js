@@ -12,7 +12,7 @@ class State {
 }
 
 /** @param {Model} model @param {import('../../client/index.js').Message | null} [message] */
-export const previewOf = (model, message) =>
+const previewOf = (model, message) =>
   message && !hasVanished(message) ? withSender(authorLabel(model.names, model.me, message), textOf(message)) : '';
 
 /**
