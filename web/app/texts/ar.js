@@ -71,6 +71,9 @@ export default {
   triesIn: (seconds) => (seconds > 0 ? `المحاولة التالية خلال ${count(seconds, SECONDS)}` : 'جارٍ إعادة الاتصال…'),
   sentLater: 'ستُرسل الرسائل عند عودة الاتصال.',
   noConnection: 'لا يوجد اتصال.',
+  notLoaded: 'تعذّر تحميل هذه الميزة. أعد تحميل الصفحة.',
+  upgraded: 'يتوفر إصدار جديد.',
+  reload: 'إعادة التحميل',
   beginsLater: 'ستُنشأ المحادثة عند عودة الاتصال.',
 
   // ---- chat list ----
@@ -93,6 +96,7 @@ export default {
   muted: 'مكتومة',
   pinned: 'مثبّتة',
   mentionsYou: 'فيها إشارة إليك',
+  mentionsYouInThread: 'فيها إشارة إليك في سلسلة ردود',
   inListNow: (chat) => `أُضيفت ${chat} إلى محادثاتك.`,
   newChat: 'المحادثة الجديدة',
 
@@ -197,6 +201,8 @@ export default {
   unfollowHint: 'إيقاف إشعارات الردود الجديدة',
   threads: 'السلاسل',
   unreadThreads: (n) => `ردود جديدة في ${count(n, THREADS)}`,
+  activeThreads: 'السلاسل النشطة',
+  activeCount: (n) => `السلاسل النشطة: ${n}`,
   noThreads: 'لا سلاسل ردود بعد',
   noThreadsHow: 'تظهر السلسلة هنا عندما تتابعها أو ترد فيها أو يُشار إليك فيها.',
   everyone: 'الجميع',
@@ -443,6 +449,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: 'تعليم كغير مقروءة',
+  markUnreadFrom: 'تعليم كغير مقروءة من هنا',
   archive: 'أرشفة',
   unarchive: 'إلغاء الأرشفة',
   deleteChat: 'حذف المحادثة…',
@@ -589,6 +596,14 @@ export default {
   where: 'البحث في',
   inAll: 'كل المحادثات',
   inThis: 'هذه المحادثة',
+  searchFilters: 'عوامل التصفية',
+  searchSender: 'المرسل',
+  searchFrom: 'من',
+  searchTo: 'إلى',
+  searchExclude: 'دون هذه الكلمات',
+  searchWithFiles: 'مع ملفات',
+  clearFilters: 'مسح التصفية',
+  datesReversed: 'اليوم الأول يأتي بعد اليوم الأخير.',
   found: 'النتائج',
   more: 'عرض المزيد',
   looking: 'جارٍ البحث…',
@@ -693,6 +708,7 @@ export default {
   yourToken: 'رمز الدخول',
   pasteToken: 'ألصق ما طبعه الأمر \u2068parley token\u2069',
   withToken: 'تسجيل الدخول برمز',
+  passwordsOff: 'كلمات المرور معطّلة. لتفعيلها، أضف هذا الإعداد إلى cluster.conf ثم أعد تشغيل الخادم:',
   notToken: 'رمز الدخول غير صالح.',
   wrongUser: 'لا يحتوي اسم المستخدم إلا على \u2068A-Z a-z 0-9\u2069 وعلامات الترقيم، دون مسافات',
   shortPassword: (n) => `تتكوّن كلمة المرور من ${count(n, CHARACTERS)} على الأقل.`,
