@@ -1,15 +1,17 @@
 // Tests the review of reports in `parley console`, on two shards with two tenants.
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { callApi } from '../lib/api.mjs';
-import { Cluster, until } from '../lib/cluster.mjs';
+import { Cluster, tempDir, until } from '../lib/cluster.mjs';
 import { command } from '../lib/cold.mjs';
 import { startConsole } from '../lib/console.mjs';
+import { startServer } from '../lib/server.mjs';
+import { standIn } from '../lib/storage.mjs';
 import { Backend } from '../lib/user_export.mjs';
 
 const BOTH = { delete: 'on', ban: 'on' };
@@ -74,6 +76,68 @@ test('a report has current names, and five messages on each side in their curren
   assert.deepEqual([await moderator.reports(), await banned()], [[], []]);
   assert.ok((await call('bob', 'history', { chat })).messages.some((message) => message.body === 'new'));
   assert.equal(await moderator.close(report, BOTH), '404 noReport');
+});
+
+test('a reply has its root and its neighbors in the thread, and only a quote also has those in the chat', async () => {
+  const chat = await group('ann', { name: 'Threads' });
+  const { seq: root } = await call('ann', 'send', { chat, body: 'root' });
+  const seqs = [];
+  for (let i = 0; i < 8; i++) {
+    seqs.push((await call('ann', 'send', { chat, body: `r${i}`, reply_to: root, thread_only: i !== 2 })).seq);
+    await call('bob', 'send', { chat, body: `c${i}` });
+  }
+  async function contextOf(seq) {
+    await call('bob', 'report', { chat, seq });
+    const report = (await moderator.reports()).find((one) => one.chat === `shop/${chat}`);
+    const response = await fetch(moderator.origin + moderator.pathOf('context', report), { headers: moderator.headers });
+    const { messages, thread, thread_gap } = await response.json();
+    await moderator.close(report);
+    return [thread.map(({ body }) => body).join(), thread_gap, messages.length];
+  }
+  assert.deepEqual(await contextOf(seqs[0]), ['root,r0,r1,r2,r3,r4,r5', false, 0]);
+  assert.deepEqual(await contextOf(seqs[2]), ['root,r0,r1,r2,r3,r4,r5,r6,r7', false, 11]);
+  assert.deepEqual(await contextOf(seqs[5]), ['root,r0,r1,r2,r3,r4,r5,r6,r7', false, 0]);
+  assert.deepEqual(await contextOf(seqs[7]), ['root,r2,r3,r4,r5,r6,r7', true, 0]);
+});
+
+test('only the uploaded photos of an open report are served, also from a bucket', async (t) => {
+  const bucket = await standIn();
+  const keyFile = join(tempDir('console'), 's3.key');
+  writeFileSync(keyFile, Object.values(bucket.key).join('\n'), { mode: 0o600 });
+  const server = await startServer();
+  let reader;
+  t.after(async () => {
+    await reader?.stop();
+    await server.stop();
+    bucket.stop();
+  });
+  const conf = join(server.data, 'cluster.conf');
+  const settings = `    s3_url = "${bucket.url}"\n    s3_region = "${bucket.region}"\n    s3_key_file = "${keyFile}"\n`;
+  writeFileSync(conf, `${readFileSync(conf, 'utf8').replace(/^media\n( .*\n)*/m, '')}\nmedia\n${settings}`);
+  await server.restart();
+  reader = await startConsole(server.data, '--moderate');
+
+  const ask = async (user, type, fields) => (await server.call(server.token(user), type, fields)).frame;
+  const bytes = randomBytes(3_000_000);
+  const attachments = [];
+  for (const content_type of ['image/jpeg', 'application/pdf']) {
+    const file = { content_type, size: bytes.length };
+    const { ref } = await ask('ann', 'upload', { to: 'bob', ...file });
+    await bucket.put(/\w{32}/.exec(ref)[0], bytes);
+    attachments.push({ ref, ...file });
+  }
+  attachments.push({ ref: 'https://files.example/a.png', content_type: 'image/png' });
+  const { chat, seq } = await ask('ann', 'send', { to: 'bob', attachments, client_msg_id: randomUUID() });
+  await ask('bob', 'report', { chat, seq });
+  const [report] = await reader.reports();
+  assert.deepEqual(report.photos, [{ file: 0, preview: false }]);
+  const get = (file) => fetch(reader.origin + reader.pathOf('photo', report, { file }), { headers: reader.headers });
+  assert.ok(bytes.equals(Buffer.from(await (await get(0)).arrayBuffer())));
+  for (const file of [1, 2, 3]) assert.equal(await (await get(file)).text(), 'noPhoto');
+  bucket.objects.clear();
+  assert.equal(await (await get(0)).text(), 'noPhoto');
+  await reader.close(report);
+  assert.equal(await (await get(0)).text(), 'noReport');
 });
 
 test('deletions and bans reach every shard, stay in their tenant, and are audited', async () => {
@@ -173,12 +237,13 @@ test('a review needs the key, the code and the own origin, and an action also ne
   // Unlike fetch(), this can set the Host header.
   async function statusOf(method, route, changes, target = report) {
     const headers = Object.entries({ ...moderator.headers, ...changes }).filter(([, value]) => value);
-    const url = moderator.origin + moderator.pathOf(route, target, BOTH);
+    const url = moderator.origin + moderator.pathOf(route, target, { ...BOTH, file: 0 });
     const [response] = await once(request(url, { method, headers: Object.fromEntries(headers) }).end(), 'response');
     return response.resume().statusCode;
   }
   for (const [method, route] of [
     ['GET', 'context'],
+    ['GET', 'photo'],
     ['POST', 'close'],
   ]) {
     for (const changes of [

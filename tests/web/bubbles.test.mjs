@@ -231,3 +231,71 @@ test('a new user is offered the first steps', async (t) => {
   await welcome.waitFor({ state: 'detached' });
   await page.locator('.chats button').waitFor();
 });
+
+/** Returns the nodes of the browser's accessibility tree, which is what a screen reader gets. */
+async function accessible(page, expression) {
+  const session = await page.context().newCDPSession(page);
+  const { result } = await session.send('Runtime.evaluate', { expression });
+  const { nodes } = await session.send('Accessibility.queryAXTree', { objectId: result.objectId });
+  await session.detach();
+  return nodes.filter(({ ignored }) => !ignored);
+}
+
+async function spoken(page, expression) {
+  const texts = (await accessible(page, expression)).filter(({ role }) => role.value === 'StaticText');
+  return texts.map(({ name }) => name.value).join('');
+}
+
+async function focused(page) {
+  const [{ name, description }] = await accessible(page, 'deep.focused()');
+  return `${name?.value} | ${description?.value ?? ''}`;
+}
+
+test('a screen reader gets the author of every message, and the message under the arrow keys', async (t) => {
+  const [jan, kim] = await Promise.all([connect(t, 'jan', 'Ann'), connect(t, 'kim', 'Kim')]);
+  const direct = await kim.send({ to: 'jan', body: 'I will pay' });
+  await jan.send({ to: 'kim', body: 'Thanks' });
+  await kim.remove(direct.chat, (await kim.send({ to: 'jan', body: 'Oops' })).seq);
+  const { chat } = await kim.createGroup('Bills', ['jan']);
+  for (const body of ['Rent', 'Water']) await kim.send({ chat, body });
+
+  const page = await inApp(t, 'jan', direct.chat);
+  await bubble(page, 'was deleted').waitFor();
+  assert.match(await spoken(page, "deep.one('#messages')"), /Kim: ?I will pay.*You: ?Thanks.*Kim: ?This message was deleted/);
+  await page.press('#messages', 'ArrowUp');
+  assert.match(await focused(page), /^Message options \| You: Thanks/);
+  await page.keyboard.press('ArrowUp');
+  assert.match(await focused(page), /^Message options \| Kim: I will pay/);
+
+  await page.click(`[data-chat="${chat}"]`);
+  await bubble(page, 'Water').waitFor();
+  assert.match(await spoken(page, "deep.one('#messages')"), /Kim ?Rent.*Kim: ?Water/);
+});
+
+test('after a thread closes, the focus is on its opener, or else on its root', async (t) => {
+  const lou = await connect(t, 'lou', 'Ann');
+  const { chat } = await lou.createGroup('Trip', []);
+  const { seq } = await lou.send({ chat, body: 'Where to?' });
+  await lou.send({ chat, body: 'Oslo', replyTo: seq, threadOnly: true });
+  for (const width of [1440, 360]) {
+    const page = await inApp(t, 'lou', chat, { viewport: { width, height: 700 } });
+    const closesTo = async (expected) => {
+      await page.locator('#panel .bubble', { hasText: 'Oslo' }).waitFor();
+      await page.press('#panel-close', 'Enter');
+      await until(`the focus is on ${expected}`, async () => expected.test(await focused(page)));
+    };
+    await page.press('.thread-link', 'Enter');
+    await closesTo(/^1 reply/);
+
+    await page.press('.thread-link', 'Enter');
+    await page.locator('#panel').waitFor();
+    await page.reload();
+    await bubble(page, 'Where to?').waitFor({ state: 'attached' });
+    await closesTo(/^Message options \| You: Where to\?/);
+
+    if (width === 360) await page.click('#back');
+    await page.click('#filter-threads');
+    await page.press('#threads button', 'Enter');
+    await closesTo(/Where to\?/);
+  }
+});

@@ -1,6 +1,7 @@
 // Tests the page of `parley console`. Screenshots are saved to build/screens/ for manual review.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import {
   archiveOf,
@@ -16,7 +17,9 @@ import {
 import { run, tempDir } from '../lib/cluster.mjs';
 import { startConsole } from '../lib/console.mjs';
 import { findings } from './axe.mjs';
-import { browser, call, data, hang, parley, token } from './lib.mjs';
+import { base, browser, call, data, hang, parley, token } from './lib.mjs';
+
+process.env.PARLEY_MEDIA_FREE_MIN_MIB = '1';
 
 const MARKUP = '<img src=x onerror=alert(1)> "quoted" \\ مرحبا\nsecond line';
 let server, url, page;
@@ -225,6 +228,39 @@ test('with --moderate and the code, a report is closed, its message deleted and 
   await shows(desk, '#context', 'Buy now!');
   assert.equal(await desk.locator('#decision :checked').count(), 0);
   assert.deepEqual(desk.problems, []);
+  await desk.close();
+});
+
+test('a review shows the reported photo, and a reply within its thread', async () => {
+  const send = (user, fields) => call(token(user), 'send', { client_msg_id: randomUUID(), ...fields });
+  const { chat, seq: root } = await send('fay', { to: 'gus', body: 'Holiday photos' });
+  for (let i = 1; i <= 7; i++) await send('gus', { chat, body: `reply ${i}`, reply_to: root, thread_only: true });
+  await send('fay', { chat, body: 'Unrelated' });
+  async function upload(name, body) {
+    const file = { content_type: 'image/png', size: body.length };
+    const { url, ref } = await call(token('fay'), 'upload', { chat, ...file });
+    await fetch(new URL(url, base), { method: 'PUT', body, headers: { 'Content-Type': file.content_type } });
+    return { ref, name, ...file };
+  }
+  const attachments = [
+    await upload('icon.png', readFileSync('web/app/settings/icon-192.png')),
+    await upload('text.png', Buffer.from('no photo')),
+  ];
+  const { seq } = await send('fay', { chat, body: 'Look', attachments, reply_to: root, thread_only: true });
+  await call(token('gus'), 'report', { chat, seq });
+
+  const desk = await open(url);
+  await desk.locator('#reports > li', { hasText: 'icon.png' }).getByRole('button').click();
+  await unlock(desk, server.code);
+  await shows(desk, '#photos', 'text.png: This browser cannot display the file.');
+  assert.equal(await desk.getByRole('img', { name: 'icon.png' }).evaluate((photo) => photo.naturalWidth), 192);
+  assert.match(await desk.textContent('#thread'), /Holiday photos.*Earlier replies.*reply 3.*reply 7.*reported.*Look/s);
+  assert.doesNotMatch(await desk.textContent('#review'), /Unrelated/);
+  assert.deepEqual([...(await findings(desk)), ...desk.problems], []);
+  for (const width of [360, 1100]) {
+    await desk.setViewportSize({ width, height: 1200 });
+    await desk.screenshot({ path: `build/screens/console-photo-${width}.png` });
+  }
   await desk.close();
 });
 

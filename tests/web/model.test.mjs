@@ -453,3 +453,16 @@ test('a change of only the metadata gets no line, unlike a rename', () => {
     ['day 1', 'at 1'],
   );
 });
+
+test('a chosen message takes the unread divider, even if it is read or one of the user’s own', () => {
+  const messages = [text(4), text(5, { sender: 'ann' }), text(7)];
+  const below = (more) => {
+    const lines = linesOf({ messages, atStart: false, atEnd: true, pending: [], seen: Infinity, me: 'ann', ...more });
+    return lines.find((_, i) => lines[i - 1]?.type === 'new')?.message.seq;
+  };
+  assert.deepEqual(
+    [5, 6, 3].map((unreadSeq) => below({ unreadSeq })),
+    [5, 7, undefined],
+  );
+  assert.equal(below({ unreadSeq: 7, seen: 4, readSeq: 4 }), 7);
+});

@@ -33,6 +33,7 @@ test('Enter submits the token, and a link for another user asks for confirmation
   const context = await browser.newContext();
   const page = await context.newPage();
   await page.goto(base);
+  assert.match(await page.textContent('#passwords-off'), /cluster\.conf.*accounts = on/s);
   await page.fill('#token', token('abi', 'Abi'));
   await page.press('#token', 'Enter');
   await page.locator('#state', { hasText: 'online' }).waitFor();

@@ -1,5 +1,6 @@
 // The side panel: group info and search, including keyboard use, phones and accessibility.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import {
@@ -252,6 +253,59 @@ test('search finds messages in all chats or in one, beyond the loaded range, and
   await small.page.goBack();
   await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor(); // Back returns to the results
   await close(eva, small);
+});
+
+test('search filters by sender, days, files and excluded words, also without words', async () => {
+  const send = (user, fields) => call(token(user, user), 'send', { client_msg_id: randomUUID(), ...fields });
+  const { chat, ts_ms } = await send('sid', { to: 'sue', body: 'draft plan' });
+  await send('sid', { chat, body: 'final plan', attachments: [{ ref: 'https://files.example/1', name: 'costs.pdf' }] });
+  await send('sue', { chat, body: 'my plan' });
+  const sue = await login('sue', 'sue', { bypassCSP: true, timezoneId: 'Asia/Tokyo' });
+  const { page } = sue;
+  const finds = (...texts) =>
+    until(`the results are ${texts}`, async () => {
+      const found = await page.locator('.results .text').allTextContents();
+      return found.join() === texts.join() && (await page.textContent('#find-count')) !== 'Searching…';
+    });
+  await page.click('#find-all');
+  await page.click('#find-filters');
+  await page.fill('#find-sender', 'sid');
+  await page.press('#find-sender', 'Enter');
+  await finds('final plan', 'draft plan');
+  assert.equal(await focused(page), 'find-sender');
+  assert.deepEqual(await findings(page), []);
+  await page.fill('#find-exclude', 'final');
+  await finds('draft plan');
+  await page.click('#find-clear');
+  await page.check('#find-files');
+  await finds('final plan');
+  await page.locator('.found-file', { hasText: 'costs.pdf' }).waitFor();
+  await page.uncheck('#find-files');
+
+  const day = (later) => new Date(ts_ms + later * 86400000).toLocaleDateString('sv', { timeZone: 'Asia/Tokyo' });
+  await page.fill('#find', 'draft');
+  await page.fill('#find-from', day(1));
+  await finds();
+  await page.fill('#find-to', day(0));
+  await page.getByText('The first day is after the last day.').waitFor();
+  await page.fill('#find-from', day(0));
+  await finds('draft plan');
+  await page.press('#find', 'Enter');
+  assert.equal(await page.evaluate(() => deep.focused().className), 'found');
+  await page.click('#find-clear');
+  await page.fill('#find-to', day(-1));
+  await finds();
+
+  await page.click('#find-clear');
+  await page.evaluate(async () => {
+    const { model } = await import('/app/model.js');
+    const { connection } = model.client;
+    const older = { ...connection, server: { ...connection.server, features: ['threads'] } };
+    Object.defineProperty(model.client, 'connection', { value: older });
+    model.changed();
+  });
+  await page.locator('#find-filters').waitFor({ state: 'detached' });
+  await close(sue);
 });
 
 test('search shows results while it continues through empty pages, and stops with the query or the panel', async () => {

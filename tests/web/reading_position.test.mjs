@@ -136,3 +136,23 @@ test('the chat list is one tab stop, and the arrow keys move within it', async (
   assert.equal(await focused(), 'about-group');
   await done(kit);
 });
+
+test('"Mark as unread from here" moves the divider on all devices, and changes no count', async () => {
+  const people = await Promise.all([login('una', 'Una'), login('una', 'Una')]);
+  const [one, two] = people.map(({ page }) => page);
+  await startChat(one, 'una');
+  await sayAll(one, numbered('note', 60));
+  await openChat(two, 'Una');
+  await bubble(two, 'note 60').waitFor();
+  await choose(one, 'note 30', 'Mark as unread from here');
+  const belowDivider = (page) => page.textContent('.first-new + .bubble .body');
+  assert.equal(await belowDivider(two), 'note 30');
+  assert.equal(await badge(one, 'Una').getAttribute('aria-label'), 'marked as unread');
+
+  await openChat(one, 'Una');
+  assert.equal(await belowDivider(one), 'note 30');
+  await one.click('#newer');
+  await badge(two, 'Una').waitFor({ state: 'detached' });
+  assert.equal(await belowDivider(one), 'note 30');
+  await done(...people);
+});

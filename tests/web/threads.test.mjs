@@ -79,6 +79,7 @@ test('a thread is read only when the user sees its end', async () => {
   assert.deepEqual([await page.title(), await bodies(page)], ['(1) parley', ['Plan']]);
   await page.click('#filter-threads');
   await see('#threads .preview', 'You: Plan');
+  await see('#threads .newest', 'Bob: step 105');
   assert.deepEqual(await findings(page), []);
   await page.press('#threads button', 'Enter');
   await see('#panel .first-new + .bubble', 'step 1');
@@ -250,4 +251,58 @@ test('the composer offers @all to the roles that the rule names', async () => {
   await page.getByRole('option', { name: 'Everyone' }).click();
   await page.press('#text', 'Enter');
   await see('.bubble[data-seq] .mention', '@all');
+});
+
+test('the hover bar starts a thread, which leaves room for both composers at 1,100 px', async () => {
+  await room('Narrow');
+  const size = page.viewportSize();
+  await page.setViewportSize({ width: 1100, height: 700 });
+  await bubble(page, 'Plan').hover();
+  await bubble(page, 'Plan').locator('.to-thread').click();
+  await sayInThread('Started');
+  for (const [id, min] of Object.entries({ text: 400, 'thread-text': 220 })) {
+    const { width } = await page.locator(`#${id}`).boundingBox();
+    assert.ok(width >= min, `#${id} has ${width} px`);
+  }
+  await page.click('#panel-close');
+  await page.setViewportSize(size);
+  await page.click('#filter-threads');
+  await see('#threads .newest', 'You: Started');
+});
+
+test("a mention in a thread marks the chat's row, and the chat leads to that thread", async () => {
+  const { chat, root } = await room('Mentions');
+  const mark = page.locator(`[data-chat="${chat}"]`).getByRole('img', { name: 'mentions you in a thread' });
+  await reply(chat, root, 'Plain');
+  await see('.thread-link .badge', '1');
+  assert.equal(await mark.count(), 0);
+  await reply(chat, root, 'Ask @Ann', { mentions: ['ann'] });
+  await mark.waitFor();
+  await page.click('#unread-threads');
+  await see('#panel .bubble', 'Ask');
+  await mark.waitFor({ state: 'detached' });
+  await page.click('#panel-close');
+});
+
+test('a chat shows its active threads to a member who follows none', async () => {
+  await room('Before');
+  const { chat } = await as('bob', 'chat.create', { name: 'Busy', history: 'all', client_msg_id: randomUUID() });
+  const [first, second] = [await send('bob', { chat, body: 'Budget' }), await send('bob', { chat, body: 'Venue' })];
+  await reply(chat, first, 'Too high');
+  await as('bob', 'chat.add', { chat, members: ['ann'], client_msg_id: randomUUID() });
+  await openChat(page, 'Busy');
+  await see('#active-threads', /1 active thread\s+Bob: Too high/);
+  const seq = await reply(chat, second, 'The park');
+  await see('#active-threads', /2 active threads\s+Bob: The park/);
+  await page.click('#active-threads');
+  await see('#popup li:first-child', /Bob: Venue\s*Bob: The park/);
+  assert.deepEqual(await findings(page), []);
+  await page.locator('#popup button', { hasText: 'Budget' }).click();
+  await shows('#panel', 'Budget', 'Too high');
+  await page.click('#panel-close');
+
+  await as('bob', 'message.delete', { chat, seq, client_msg_id: randomUUID() });
+  await see('#active-threads', /1 active thread\s+Bob: Too high/);
+  await openChat(page, 'Before');
+  await gone('#active-threads');
 });

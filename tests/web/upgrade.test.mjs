@@ -1,11 +1,12 @@
-// The service worker's cache when the server changes: after an upgrade, and with another page in the app's place.
+// An open tab and the service worker's cache when the server changes: after an upgrade, and with another page in the
+// app's place.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
-import { bubble, confirmed, login, restart, say, startChat, until } from './lib.mjs';
+import { bubble, choose, confirmed, login, restart, say, startChat, until } from './lib.mjs';
 
 /** Returns a copy of the web app in which every part has another name, as in a later release. */
 function nextRelease() {
@@ -25,7 +26,23 @@ function nextRelease() {
 const isNext = (page) => page.evaluate(() => document.head.innerHTML.includes('-NEXT'));
 let page, context;
 
-test('an open tab still loads its parts after an upgrade, and the next visit has the new release', async () => {
+test('without a worker, an open tab offers a reload, and does not blame the connection for a missing part', async () => {
+  const { page, context } = await login('cat', 'Cat');
+  await startChat(page, 'bob');
+  await say(page, 'Hello');
+  await confirmed(page);
+  assert.equal(await page.locator('#upgraded').count(), 0);
+  await restart({ EDGE_WEB_DIR: nextRelease() });
+  await page.locator('#upgraded').waitFor();
+  await choose(page, 'Hello', 'Reply in thread');
+  await page.locator('#notice', { hasText: 'Couldn’t load this feature. Reload the page.' }).waitFor();
+  await page.click('#upgraded button');
+  await page.locator('#thread-text').waitFor();
+  await context.close();
+  await restart();
+});
+
+test('an open tab still loads its parts after an upgrade, and its offer to reload gives the new release', async () => {
   ({ page, context } = await login('ann', 'Ann', { serviceWorkers: 'allow' }));
   await startChat(page, 'bob');
   await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
@@ -37,7 +54,7 @@ test('an open tab still loads its parts after an upgrade, and the next visit has
   assert.equal(await isNext(page), false);
 
   await confirmed(page);
-  await page.reload();
+  await Promise.all([page.waitForEvent('load'), page.click('#upgraded button')]);
   await bubble(page, 'bold').locator('strong').waitFor();
   assert.equal(await isNext(page), true);
   assert.deepEqual(page.problems, []);
