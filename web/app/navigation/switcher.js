@@ -1,5 +1,6 @@
 // The chat switcher (Ctrl+K). It is not loaded lazily, because keys typed while it loads would go to the composer.
 import { matchesQuery } from '../../client/matching.js';
+import { addStyles } from '../elements/styles.js';
 import { badge, listedChats } from '../list.js';
 import { html, nothing, repeat } from '../lit.js';
 import { model } from '../model.js';
@@ -12,6 +13,20 @@ import { t } from '../texts.js';
 /** @typedef {import('../../client/index.js').Chat} Chat */
 
 const SHOWN_MAX = 30;
+
+const STYLES = `
+.popup:has(.switcher) { width: 30rem; max-width: 96vw; margin-top: 12vh; }
+.switcher { padding: .4rem .8rem .8rem; }
+.switcher ul { list-style: none; margin: .5rem 0 0; padding: 0; max-height: 50vh; overflow-y: auto; }
+.switcher li { display: flex; align-items: center; gap: .7rem; padding: .4rem; border-radius: 8px; cursor: pointer; }
+.switcher li:hover { background: var(--shade); }
+.switcher li[aria-selected=true] { background: color-mix(in srgb, var(--wash, var(--accent)) 16%, var(--paper)); outline: 1px solid transparent; outline-offset: -1px; }
+.switcher .avatar { width: 32px; height: 32px; font-size: .85rem; }
+.switcher .avatar.group { border-radius: 9px; }
+.switcher .title { flex: 1; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+.switcher p { margin: 0; color: var(--soft); text-align: center; }
+.switcher p:not(:empty) { padding: 1rem 0 .4rem; }
+@media (max-width: 46rem) { .popup:has(.switcher) { width: 100%; max-width: none; } }`;
 
 /**
  * Returns the chats that match `text`. Chats whose title starts with `text` come first. If `text` is empty, returns the
@@ -41,6 +56,7 @@ function choose({ id }) {
 }
 
 export function openSwitcher() {
+  addStyles(STYLES);
   // The results change only when the user types. Otherwise a new message could reorder them just before the user
   // presses Enter, and the wrong chat would open.
   let found = search('');

@@ -1,5 +1,6 @@
 // The search field above the chat list, and the menu with "New chat", "New group" and "New channel".
 import { followLink, isAppLink } from '../channels/links.js';
+import { addStyles } from '../elements/styles.js';
 import { withEncryption } from '../encryption/start.js';
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
@@ -15,6 +16,25 @@ import { PeopleBox } from './people_box.js';
 import { copyProfileLink } from './profile_link.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
+
+// The search field above the chat list, and the dialogs for a new chat, group and channel. The elements have neither.
+const STYLES = `
+#find-all { position: absolute; font-size: 1em; }
+#new-who { padding-inline-start: 44px; text-overflow: ellipsis; }
+#people { max-height: calc(var(--height) - 8.5em); overflow-y: auto; }
+.popup:has(.picker) { width: 27rem; max-width: 96vw; max-height: 92dvh; }
+.picker { display: grid; grid-template-columns: minmax(0, 1fr); gap: .6rem; padding: .5rem 1.2rem 1.1rem; }
+.popup .picker .note { max-width: none; }
+.picker .new { flex-direction: column; gap: .4rem; height: min(19rem, 42dvh); padding: 0; }
+.picker .people { position: static; padding: 0; border: 0; box-shadow: none; overflow-y: auto; }
+.picker .hint { padding: 1rem; text-align: center; }
+.picker .new + .problem { padding: 0; }
+.picker .chips { display: flex; flex-wrap: wrap; gap: .4rem; max-height: 8.6rem; overflow-y: auto; }
+.picker .actions { display: flex; justify-content: end; gap: .6rem; }
+@media (max-width: 46rem) {
+  .popup:has(.picker) { width: 100%; max-width: none; }
+  .picker .actions button { flex: 1; }
+}`;
 
 /**
  * Opens the direct chat with a user. For an unknown ID, shows a placeholder until the first message creates the chat.
@@ -107,6 +127,7 @@ class State {
 
 /** @param {Model} model */
 export function newChatForm(model) {
+  addStyles(STYLES);
   const state = model.state(State);
   state.sidebar ??= chatBox(model, {
     id: 'new-who',
