@@ -2,6 +2,7 @@
 import { addMembersForm, toggleAddMembers } from './people/add_members.js';
 import { bansSection, invitesSection } from './channels/moderation.js';
 import { notifySection, settingsSection } from './channels/settings.js';
+import { addStyles } from './elements/styles.js';
 import { uploadsEnabled } from './media/files.js';
 import { gallerySection } from './media/gallery.js';
 import { openSearch } from './threads/open_search.js';
@@ -26,6 +27,30 @@ export { openMember };
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Role} Role */
+
+const STYLES = `
+.panel .face { display: grid; justify-items: center; gap: .6rem; text-align: center; }
+.panel .face .avatar { width: 72px; height: 72px; font-size: 1.8rem; }
+.panel .face .avatar.group { border-radius: 20px; }
+.panel .face h3 { font-size: 1.15rem; }
+.panel .face .plain { padding: 0 .75rem; }
+.panel .danger { color: var(--bad); }
+.panel .row { display: flex; align-items: center; justify-content: space-between; gap: .6rem; min-height: 44px; }
+.panel select { font: inherit; font-size: .9rem; color: inherit; background: var(--paper); border: 1px solid var(--line); border-radius: 10px; min-height: 40px; max-width: 10rem; padding: 0 .5rem; }
+.entries .who { min-width: 0; display: grid; }
+.entries .state { white-space: normal; }
+.entries .row + .row { margin-top: .3rem; }
+.entries input { flex: 1; min-width: 0; }
+.entries button { flex: none; }
+.entries > li { padding: .3rem 0; }
+.members li { content-visibility: auto; contain-intrinsic-size: auto 56px; }
+.member { display: flex; align-items: center; gap: .7rem; min-height: 56px; padding: .3rem .2rem; }
+.member .who { flex: 1; min-width: 0; display: grid; }
+.member b { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+.member .role { color: var(--strong); font-size: .8rem; }
+.adder { display: grid; gap: .5rem; padding: .3rem 0 .7rem; }
+.adder .new { padding: 0; }
+.adder .people { inset-inline: 0; }`;
 
 const MANY = 20; // groups with at least this many members get a search box
 const FIND_PAGES = 10; // maximum pages of members to load for a search
@@ -253,6 +278,7 @@ function scrolled(model, e, id) {
 
 /** @param {Model} model @param {Chat} chat */
 export function groupInfo(model, chat) {
+  addStyles(STYLES);
   if (chat.role === 'none')
     return html`<div class="inside">${head(model, chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
   const settings = html`${rules(model, chat)}${settingsSection(model, chat)}${model.isEmbedded ? '' : invitesSection(model, chat)}${bansSection(model, chat)}${timerSection(model, chat)}${retentionSection(model, chat)}
@@ -266,5 +292,7 @@ export function groupInfo(model, chat) {
 }
 
 /** @param {Model} model @param {Chat} chat */
-export const directInfo = (model, chat) =>
-  html`<div class="inside">${head(model, chat)}${pinned(model, chat)}${gallerySection(model, chat)}</div>`;
+export function directInfo(model, chat) {
+  addStyles(STYLES);
+  return html`<div class="inside">${head(model, chat)}${pinned(model, chat)}${gallerySection(model, chat)}</div>`;
+}
