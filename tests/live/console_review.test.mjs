@@ -89,7 +89,9 @@ test('a reply has its root and its neighbors in the thread, and only a quote als
   async function contextOf(seq) {
     await call('bob', 'report', { chat, seq });
     const report = (await moderator.reports()).find((one) => one.chat === `shop/${chat}`);
-    const response = await fetch(moderator.origin + moderator.pathOf('context', report), { headers: moderator.headers });
+    const response = await fetch(moderator.origin + moderator.pathOf('context', report), {
+      headers: moderator.headers,
+    });
     const { messages, thread, thread_gap } = await response.json();
     await moderator.close(report);
     return [thread.map(({ body }) => body).join(), thread_gap, messages.length];

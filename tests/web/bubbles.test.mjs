@@ -261,7 +261,10 @@ test('a screen reader gets the author of every message, and the message under th
 
   const page = await inApp(t, 'jan', direct.chat);
   await bubble(page, 'was deleted').waitFor();
-  assert.match(await spoken(page, "deep.one('#messages')"), /Kim: ?I will pay.*You: ?Thanks.*Kim: ?This message was deleted/);
+  assert.match(
+    await spoken(page, "deep.one('#messages')"),
+    /Kim: ?I will pay.*You: ?Thanks.*Kim: ?This message was deleted/,
+  );
   await page.press('#messages', 'ArrowUp');
   assert.match(await focused(page), /^Message options \| You: Thanks/);
   await page.keyboard.press('ArrowUp');

@@ -47,7 +47,12 @@ function noteOpener(model) {
 function returnFocus(model, panel) {
   const state = model.state(State);
   const [root] = model.dom.all(`#messages [data-seq="${panel.replace('thread-', '')}"] .more`);
-  for (const target of [state.opener, root, isWide(model) ? model.dom.byId('text') : null, model.dom.byId('messages')]) {
+  for (const target of [
+    state.opener,
+    root,
+    isWide(model) ? model.dom.byId('text') : null,
+    model.dom.byId('messages'),
+  ]) {
     target?.focus({ preventScroll: target === root });
     if (target && target !== document.body && target === model.dom.focused) break;
   }

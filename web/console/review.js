@@ -109,7 +109,8 @@ async function loadContext(report) {
   const thread = itemsOf(report, context.thread);
   const hasRoot = thread.length > 0 && context.thread[0].seq === context.root;
   if (hasRoot) thread[0].classList.add('console-root');
-  if (context.thread_gap) thread.splice(hasRoot ? 1 : 0, 0, element('li', { class: 'console-absent' }, t.earlierReplies));
+  if (context.thread_gap)
+    thread.splice(hasRoot ? 1 : 0, 0, element('li', { class: 'console-absent' }, t.earlierReplies));
   $('thread').replaceChildren(...thread);
   $('thread-title').hidden = thread.length === 0;
   if (code) loadPhotos(report);

@@ -37,7 +37,8 @@ export class ActiveThreads {
   get items() {
     const model = this.#model;
     if (model.openId !== this.#chat) this.#select(model.openId);
-    if (this.#isStale && !this.#isLoading && model.client.connection.live && model.supports('active_threads')) this.#load();
+    if (this.#isStale && !this.#isLoading && model.client.connection.live && model.supports('active_threads'))
+      this.#load();
     const since = Date.now() - ACTIVE_MS;
     return this.#items.filter(({ lastMs }) => lastMs > since);
   }

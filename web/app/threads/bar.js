@@ -59,7 +59,12 @@ function activeBar(model) {
     openPopup(
       model,
       { at, title: t.activeThreads },
-      () => html`<ul class="chats active-threads">${repeat(active.items, ({ thread }) => thread, (item) => row(model, item))}</ul>`,
+      () =>
+        html`<ul class="chats active-threads">${repeat(
+          active.items,
+          ({ thread }) => thread,
+          (item) => row(model, item),
+        )}</ul>`,
     );
   };
   return html`<button id="active-threads" class="pinned thread-bar" type="button" aria-haspopup=${items.length > 1 ? 'dialog' : nothing} @click=${open}>${icon('message-square-text')}

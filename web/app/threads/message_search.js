@@ -149,7 +149,13 @@ export class MessageSearch {
   async searchServer() {
     const { client } = this.#model;
     const { remote: mine, scope, words } = this;
-    const options = { ...this.filters, limit: this.#page, chat: scope || undefined, after: mine.after, signal: mine.controller.signal };
+    const options = {
+      ...this.filters,
+      limit: this.#page,
+      chat: scope || undefined,
+      after: mine.after,
+      signal: mine.controller.signal,
+    };
     const wantsMore = () => {
       if (mine.isDone || mine.count >= this.limit || !this.#isShown()) return false;
       mine.isOffline = !client.connection.live;

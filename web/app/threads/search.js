@@ -44,7 +44,8 @@ function refresh(/** @type {Model} */ model) {
   const { words, isHere, search, filters } = model.state(State);
   const scope = isHere ? model.openId : '';
   const { options } = filters;
-  const isSame = JSON.stringify([words.trim(), scope, options]) === JSON.stringify([search.words, search.scope, search.filters]);
+  const isSame =
+    JSON.stringify([words.trim(), scope, options]) === JSON.stringify([search.words, search.scope, search.filters]);
   if (!isSame) search.start(words.trim(), scope, options);
 }
 

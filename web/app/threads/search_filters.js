@@ -89,7 +89,8 @@ export class SearchFilters {
   #sender() {
     const { names, me } = this.#model;
     const { sender } = this.#values;
-    if (!sender) return html`<div class="new">${this.#people.view()}</div><p class="problem" role="alert">${this.#people.problem}</p>`;
+    if (!sender)
+      return html`<div class="new">${this.#people.view()}</div><p class="problem" role="alert">${this.#people.problem}</p>`;
     const name = senderLabel(names, me, sender);
     return html`<ul class="chips"><li><span dir="auto">${name}</span><button id="find-sender" class="quiet" type="button"
       aria-label=${t.leaveOut(name)} @click=${() => this.#setSender('')}>${icon('x')}</button></li></ul>`;
@@ -118,7 +119,8 @@ export class SearchFilters {
   view() {
     if (!this.isAvailable || !this.#isOpen) return nothing;
     const { since = 0, until = Infinity } = this.options;
-    const checked = (/** @type {Event} */ e) => this.#set({ hasFile: /** @type {HTMLInputElement} */ (e.target).checked });
+    const checked = (/** @type {Event} */ e) =>
+      this.#set({ hasFile: /** @type {HTMLInputElement} */ (e.target).checked });
     return html`<div class="search-filters" role="group" aria-label=${t.searchFilters}>
       <div><label for="find-sender">${t.searchSender}</label>${this.#sender()}</div>
       ${this.#field('from', t.searchFrom)}${this.#field('to', t.searchTo)}<p class="problem" role="alert">${since >= until ? t.datesReversed : ''}</p>

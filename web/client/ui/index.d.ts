@@ -40,7 +40,18 @@ export type RenderMessage<M = Metadata> = (
 export type CreateChat = (first: { body: string; clientMsgId?: string }) => string | Promise<string>;
 
 type MessageActionId =
-  'react' | 'reply' | 'copy' | 'edit' | 'pin' | 'forward' | 'thread' | 'mark-unread' | 'readers' | 'reactors' | 'report' | 'delete';
+  | 'react'
+  | 'reply'
+  | 'copy'
+  | 'edit'
+  | 'pin'
+  | 'forward'
+  | 'thread'
+  | 'mark-unread'
+  | 'readers'
+  | 'reactors'
+  | 'report'
+  | 'delete';
 type ChatActionId =
   | 'search'
   | 'mark-unread'
