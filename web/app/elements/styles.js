@@ -27,7 +27,11 @@ export function styles() {
 
 const added = new Set();
 
-/** Adds the rules of a part that loads on demand, once. As in the other rules, rem becomes --rem. @param {string} rules */
+/**
+ * Adds the rules of a part that loads on demand, once. As in the other rules, rem becomes --rem, so a media query must
+ * use em.
+ * @param {string} rules
+ */
 export function addStyles(rules) {
   if (added.has(rules)) return;
   added.add(rules);

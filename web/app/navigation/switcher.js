@@ -26,7 +26,7 @@ const STYLES = `
 .switcher .title { flex: 1; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 .switcher p { margin: 0; color: var(--soft); text-align: center; }
 .switcher p:not(:empty) { padding: 1rem 0 .4rem; }
-@media (max-width: 46rem) { .popup:has(.switcher) { width: 100%; max-width: none; } }`;
+@media (max-width: 46em) { .popup:has(.switcher) { width: 100%; max-width: none; } }`;
 
 /**
  * Returns the chats that match `text`. Chats whose title starts with `text` come first. If `text` is empty, returns the

@@ -31,7 +31,7 @@ const STYLES = `
 .picker .new + .problem { padding: 0; }
 .picker .chips { display: flex; flex-wrap: wrap; gap: .4rem; max-height: 8.6rem; overflow-y: auto; }
 .picker .actions { display: flex; justify-content: end; gap: .6rem; }
-@media (max-width: 46rem) {
+@media (max-width: 46em) {
   .popup:has(.picker) { width: 100%; max-width: none; }
   .picker .actions button { flex: 1; }
 }`;

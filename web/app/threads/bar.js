@@ -4,7 +4,7 @@ import { formatTimestamp } from '../format.js';
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
 import { openPopup } from '../popup.js';
-import { t } from '../texts.js';
+import { direction, t } from '../texts.js';
 import { ActiveThreads } from './active.js';
 import { threadPreview } from './preview.js';
 import { openRoot, openThread, threadBadges, unreadThreads } from './start.js';
@@ -21,7 +21,7 @@ const STYLES = `
 .active-threads::before, .active-threads::after { content: none; }
 .chats.active-threads button { grid-template-columns: minmax(0, 1fr) auto; padding-inline: 1rem; }
 .chats.active-threads .title { font-size: .92rem; }
-@media (max-width: 46rem) { .popup:has(.active-threads) { width: 100%; } }`;
+@media (max-width: 46em) { .popup:has(.active-threads) { width: 100%; } }`;
 
 /**
  * An embedding page may have no list of threads, so there the bar leads to every unread one. In the app, it continues
@@ -56,9 +56,10 @@ function activeBar(model) {
   const open = (/** @type {Event} */ e) => {
     if (items.length === 1) return openThread(model, items[0].thread);
     const at = /** @type {Element} */ (e.currentTarget);
+    const { left, right, bottom } = at.getBoundingClientRect();
     openPopup(
       model,
-      { at, title: t.activeThreads },
+      { at, point: { x: direction === 'rtl' ? right : left, y: bottom }, title: t.activeThreads },
       () =>
         html`<ul class="chats active-threads">${repeat(
           active.items,

@@ -16,6 +16,8 @@ const NONE = { sender: '', from: '', to: '', hasFile: false, exclude: '' }; // `
 const STYLES = `
 #find-filters { display: flex; align-items: center; gap: .35rem; min-height: 32px; margin-top: .3rem; padding: 0 .6rem; }
 .search-filters { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: .5rem; padding: .4rem 0 .5rem; border-bottom: 1px solid var(--line); }
+.panel:has(.search-filters) { overflow-y: auto; }
+.panel:has(.search-filters) .inside { min-height: 12rem; }
 .search-filters > :not(.half) { grid-column: span 2; }
 .find .search-filters label { display: grid; gap: .15rem; min-height: 0; color: var(--soft); font-size: .85rem; }
 .find .search-filters label:has([type=checkbox]) { display: flex; gap: .4rem; color: inherit; font-size: .9rem; }
