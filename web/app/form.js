@@ -13,7 +13,7 @@ import { t } from './texts.js';
 /** @typedef {import('./accounts.js').ApiError} Refusal */
 
 export const PASSWORD_MIN = 8;
-const ACCOUNTS_SETTING = 'cluster\n    accounts = on';
+const ACCOUNTS_SETTING = '    accounts = on';
 
 let problem = '';
 let isBusy = false;

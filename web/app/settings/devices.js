@@ -21,7 +21,7 @@ let hasAccounts = false; // a server without accounts cannot log out other devic
 /** Fetches the user's other devices. */
 export async function loadDevices() {
   const [{ devices: all = [] }, { accounts }] = await Promise.all([model.client.pushes(), fetchLoginOptions()]);
-  hasAccounts = accounts;
+  hasAccounts = Boolean(accounts);
   others = all.filter(({ device }) => device !== model.client.connection.device);
 }
 

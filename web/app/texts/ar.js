@@ -708,7 +708,7 @@ export default {
   yourToken: 'رمز الدخول',
   pasteToken: 'ألصق ما طبعه الأمر \u2068parley token\u2069',
   withToken: 'تسجيل الدخول برمز',
-  passwordsOff: 'كلمات المرور معطّلة. لتفعيلها، أضف هذا الإعداد إلى cluster.conf ثم أعد تشغيل الخادم:',
+  passwordsOff: 'كلمات المرور معطّلة. لتفعيلها، أضف هذا السطر إلى قسم cluster في cluster.conf ثم أعد تشغيل الخادم:',
   notToken: 'رمز الدخول غير صالح.',
   wrongUser: 'لا يحتوي اسم المستخدم إلا على \u2068A-Z a-z 0-9\u2069 وعلامات الترقيم، دون مسافات',
   shortPassword: (n) => `تتكوّن كلمة المرور من ${count(n, CHARACTERS)} على الأقل.`,

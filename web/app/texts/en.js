@@ -693,7 +693,8 @@ export default {
   yourToken: 'Access token',
   pasteToken: 'Paste the output of “parley token”',
   withToken: 'Log in with a token',
-  passwordsOff: 'Passwords are turned off. To turn them on, add this setting to cluster.conf and restart the server:',
+  passwordsOff:
+    'Passwords are turned off. To turn them on, add this line to the “cluster” section of cluster.conf, and restart the server:',
   notToken: 'This isn’t a valid token.',
   wrongUser: 'Usernames can only contain A-Z, a-z, 0-9 and punctuation, without spaces',
   shortPassword: (/** @type {number} */ n) => `Your password must be at least ${n} characters.`,
