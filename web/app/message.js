@@ -171,7 +171,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said">${author}: </span>`}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said" data-author=${author}></span>`}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
   class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
