@@ -2,7 +2,8 @@
 // a newly logged-in client: one that was connected throughout, and one that was offline. All three must show the same
 // chats and messages, on the plain and on the offline client. Even seeds include encrypted chats, and each device has its user's recovery key. Odd seeds also run
 // an encrypted group through late first logins, full mailboxes, logouts and stops at any write. Half of the seeds, from
-// seed 2 on, have threads, and all devices must then show the server's list of followed threads.
+// seed 2 on, have threads, and all devices must then show the server's list of followed threads. Each user
+// also has a screen, which shows only what the events and the React stores report. Pages overtake its inbox.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { isMessage } from '../../web/client/chats.js';
@@ -16,6 +17,7 @@ import { Mishaps } from './lib/encryption/mishaps.mjs';
 import { createGroup, eventuallyReads, recoveryKeyOf, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
+import { bySeq, Screen, stallInbox } from './lib/screen.mjs';
 
 const { SEED, FIRST_SEED = 1, SEEDS = sized(2, 8) } = process.env;
 const CHECKPOINTS = 3;
@@ -35,8 +37,6 @@ async function backend(type, fields) {
   assert.notEqual(frame.type, 'error', `${type}: ${frame.message}`);
   return frame;
 }
-
-const bySeq = (messages) => Object.fromEntries(messages.map((message) => [message.seq, message]));
 
 // Returns everything that a client shows: the chat list in order, each chat, and each chat's messages.
 async function viewOf(client) {
@@ -59,13 +59,14 @@ async function threadDifferences(client) {
   return differences(server, { list: client.threads, ...client.threadUnread }, `${client.user}, server: `);
 }
 
-// Lists the fields that differ. As in the protocol, an absent field equals 0, false, "" and []. `inboxSeq` and
-// `unverifiedSender` are skipped, because they describe how a message and its key reached the device.
+// Lists the fields that differ. As in the protocol, an absent field equals 0, false, "" and []. `inboxSeq`, `era`
+// and `unverifiedSender` are skipped, because they describe how a message and its key reached the device.
 function differences(old, fresh, path = '') {
   if ([old, fresh].every((value) => !value || typeof value !== 'object'))
     return (old || 0) === (fresh || 0) ? [] : [`${path}: ${JSON.stringify(old)}, new device ${JSON.stringify(fresh)}`];
   const names = new Set([...Object.keys(old ?? {}), ...Object.keys(fresh ?? {})]);
   names.delete('inboxSeq');
+  names.delete('era');
   names.delete('unverifiedSender');
   return [...names].flatMap((name) => differences(old?.[name], fresh?.[name], `${path}/${name}`));
 }
@@ -77,12 +78,14 @@ async function enter(user, options, kind = PLAIN) {
 }
 
 // Entries, read positions and receipts arrive asynchronously, so the comparison is repeated until it succeeds.
-async function compare(user, options, devices, log) {
+async function compare(user, options, devices, log, screen) {
   const end = performance.now() + LONG_MS;
   for (let delay = 10; ; delay *= 2) {
     const fresh = await enter(user, options);
     await sleep(delay); // `state` frames follow the `live` frame
-    const [found, expected] = await Promise.all([threadDifferences(fresh), viewOf(fresh)]).finally(() => fresh.close());
+    const reads = [threadDifferences(fresh), viewOf(fresh), screen && Screen.expected(fresh)];
+    const [found, expected, shown] = await Promise.all(reads).finally(() => fresh.close());
+    found.push(...differences(screen?.shown, shown, `${user}, screen: `));
     for (const [name, client] of Object.entries(devices))
       found.push(...differences(await viewOf(client), expected, `${user}, ${name}: `));
     if (found.length === 0) return;
@@ -215,7 +218,13 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
     const optionsOf = (user) => ({ ...(encrypts && withRecoveryKey(user)), ...(hasThreads && { threads }) });
     const clients = new Map();
     const offline = new Map();
+    const screens = new Map();
+    const closeScreen = ({ screen, client }) => {
+      screen.close();
+      return client.close();
+    };
     t.after(() => Promise.all([...clients.values()].map((client) => client.close())));
+    t.after(() => Promise.all([...screens.values()].map(closeScreen)));
     // The four users have each combination of the two clients on their two devices.
     const kinds = { ann: [PLAIN, PLAIN], bob: [OFFLINE, OFFLINE], cat: [PLAIN, OFFLINE], dan: [OFFLINE, PLAIN] };
     for (const [name, [first, second]] of Object.entries(kinds)) {
@@ -224,14 +233,25 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       clients.set(user, await enter(user, optionsOf(user), first));
       offline.set(user, deviceWithStorage(user, optionsOf(user), second));
       await whileConnected(offline.get(user));
+      const client = await enter(user, optionsOf(user));
+      screens.set(user, { client, screen: new Screen(client) });
     }
     const workload = new Workload(seed, clients, backend, { encrypts, hasThreads });
     for (let i = 1; i <= CHECKPOINTS; i++) {
-      for (let n = 0; n < OPERATIONS; n++) await workload.step();
+      for (let n = 0; n < OPERATIONS / 2; n++) await workload.step();
+      const watching = [...clients.keys()].map((user) => screens.get(user));
+      const resumes = watching.map(({ client }) => stallInbox(client));
+      for (let n = 0; n < OPERATIONS / 2; n++) await workload.step();
+      await Promise.all(watching.map(({ screen }) => screen.openThreads()));
+      for (const resume of resumes) resume();
       if (i === CHECKPOINTS - 1) await workload.erase();
       for (const [user, connected] of clients) {
         const devices = { connected, offline: offline.get(user) };
-        await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload.log));
+        const { client, screen } = screens.get(user);
+        // A former member receives no entries, and sees later changes only after loading the chat again.
+        for (const { id, role } of connected.chats)
+          if (role === 'none') await client.history(id, { limit: 200, main: false });
+        await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload.log, screen));
       }
     }
   });

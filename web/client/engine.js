@@ -89,6 +89,7 @@ export class Engine {
     );
     const context = /** @type {import('./internal.js').Context} */ (this.#services());
     this.context = context;
+    this.#messages.onChanged = context.emitChanged;
     this.#calls = new Calls(context);
     this.#channels = new Channels(context);
     this.#delivery = new Delivery(context);
@@ -691,8 +692,7 @@ export class Engine {
   /** @param {string} chat @param {import('./internal.js').PageOptions} options */
   async history(chat, options) {
     await this.#channels.sync(chat);
-    const timeline = options.main && !options.thread ? this.context.threads?.timeline : undefined;
-    const page = await (timeline ?? this.#history).page(chat, options);
+    const page = await ((options.main && this.context.threads) || this.#history).page(chat, options);
     // A former member gets no entry when the chat is converted to encryption. query() records the summary's flag.
     const { role, encrypted, channel } = this.#cache.get(chat) ?? {};
     if (page.from === 'server' && role === 'none' && !encrypted && !channel)

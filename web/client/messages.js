@@ -47,6 +47,18 @@ const reasonsOf = ({ undecryptable, quote }) => [undecryptable, quote?.undecrypt
 /** @param {StoredMessage | null} [message] */
 const lacksKey = (message) =>
   message?.kind === 'text' && reasonsOf(message).some((reason) => reason && reason !== 'invalid');
+/**
+ * Returns the parts of a message that can change, for comparison. streams/reader.js reports an open stream's text.
+ * @param {StoredMessage} message
+ */
+const mutableOf = ({ quote, reactions = [], ...message }) =>
+  JSON.stringify([
+    message.stream === 'open' || [message.body, message.stream, message.metadata],
+    [message.deleted, message.hidden, message.editedMs, message.replies, message.deletedReplies, message.undecryptable],
+    [message.senderName, message.userNames, message.mentions, message.lastReplyMs],
+    [quote?.body || '', quote?.deleted || false, quote?.senderName, quote?.undecryptable],
+    reactions.map(({ reaction, count, mine }) => [reaction, count, !mine]),
+  ]);
 
 // A batch of writes that is not stored yet. Its read methods return the stored rows with these writes applied.
 class Changes {
@@ -104,8 +116,8 @@ class Changes {
 }
 
 export class Messages {
-  /** @type {(messages: Message[]) => void} Receives the unreadable messages that a history page has updated. */
-  onDecrypted = () => {};
+  /** @type {(messages: Message[]) => void} Receives the stored messages that a history page has changed. */
+  onChanged = () => {};
   /** @type {typeof import('./threads/timeline.js').annotate | undefined} */
   annotate;
   #rows;
@@ -113,6 +125,8 @@ export class Messages {
   #me;
   #keep;
   #schedule;
+  /** @type {Map<string, {chat: string, asOf: number}>} The rows that a page has changed, until an event reports them. */
+  #unreported = new Map();
   #lastErased = ''; // the last erased user whose name #erase() removed from all chats
   /**
    * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
@@ -159,6 +173,7 @@ export class Messages {
         await this.#apply(this.annotate ? await this.annotate(entry, rowAt) : entry, changes);
       }
       for (const entry of changes.erasures.values()) await this.#erase(entry, changes);
+      await this.#addUnreported(changes);
       await this.#write(changes);
       const changed = [...changes.changed.values()].filter(isDisplayed).map(toPublicMessage);
       return { changed, stale: changes.stale.values(), gaps: changes.gaps };
@@ -198,12 +213,12 @@ export class Messages {
     if (entry.erased) changes.erasures.set(`${chat.id} ${entry.sender}`, entry);
     for (const seq of await affectedBy(entry, changes)) {
       const message = await changes.get(rowOf(chat.id, seq));
+      // A history page may have brought this change already. Report it all the same: the application may have only
+      // the version of an earlier event.
+      if (message?.asOf >= entry.seq && entry.kind !== 'pinned') changes.changed.set(rowOf(chat.id, seq), message);
       if (message) changes.replace(message, applyToMessage(message, entry, this.#me));
       if (entry.kind === 'edited' && entry.off) changes.stale.set(rowOf(chat.id, seq), { chat: chat.id, seq });
     }
-    // Report the end of a stream even if a history page has already brought the final text.
-    const ended = entry.endsStream && (await changes.get(rowOf(chat.id, entry.refSeq ?? 0)));
-    if (ended) changes.changed.set(rowOf(chat.id, ended.seq), ended);
     const { last } = chat;
     // A summary that is ahead of the entries has counted this reply already. The root's row counts each one once.
     if (last && last.seq === entry.thread)
@@ -216,15 +231,17 @@ export class Messages {
    * Deletes all rows of a channel and starts an empty stored range after the entry `head`.
    * @param {string} id
    * @param {number} head 0 for no stored range.
+   * @returns {Promise<boolean>} True if the channel had rows.
    */
   restart(id, head) {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       // Delete the channel's rows only if it has any, because every deletion discards the search index.
-      if ((await this.#rows.range(`m/${id}/`, `m/${id}0`, 1)).length > 0)
-        for (const table of ['m', 'q']) changes.drop(`${table}/${id}/`, `${table}/${id}0`);
+      const hadRows = (await this.#rows.range(`m/${id}/`, `m/${id}0`, 1)).length > 0;
+      if (hadRows) for (const table of ['m', 'q']) changes.drop(`${table}/${id}/`, `${table}/${id}0`);
       Object.assign(this.#cache.edit(id), { from: head && head + 1, head, noted: head, atStart: false });
       await this.#write(changes);
+      return hadRows;
     });
   }
 
@@ -416,6 +433,8 @@ export class Messages {
         if ((old[i]?.asOf ?? 0) > asOf) return;
         const now = later.reduce((one, entry) => applyToMessage(one, entry, this.#me), { ...message, asOf });
         changes.put.set(rowOf(page.chat, message.seq), now);
+        if (old[i] && isDisplayed(now) && mutableOf(old[i]) !== mutableOf(now))
+          this.#unreported.set(rowOf(page.chat, now.seq), { chat: page.chat, asOf });
         if (lacksKey(old[i]) && reasonsOf(old[i]).join() !== reasonsOf(now).join()) changes.replace(old[i], now);
         const last = this.#cache.get(page.chat)?.last;
         if (last?.seq === now.seq && (last?.asOf ?? 0) <= now.asOf) this.#cache.edit(page.chat).last = now;
@@ -423,9 +442,26 @@ export class Messages {
       });
       if (before !== undefined) this.#extend(page, before);
       await this.#dropExpired(page.chat, page.oldestAvailable ?? 1, changes);
+      await this.#addUnreported(changes);
       await this.#write(changes);
-      if (changes.changed.size > 0) this.onDecrypted([...changes.changed.values()].map(toPublicMessage));
+      if (changes.changed.size > 0) this.onChanged([...changes.changed.values()].map(toPublicMessage));
     });
+  }
+
+  /**
+   * Reports the messages that a page has changed. It leaves them to the entries that the page has overtaken, for as
+   * long as those are still to come, so that no change is reported twice. A former member receives no entries.
+   * @param {Changes} changes
+   */
+  async #addUnreported(changes) {
+    for (const [key, { chat: id, asOf }] of this.#unreported) {
+      const chat = this.#cache.get(id);
+      const isAwaited = chat?.head && chat.head < asOf && chat.role !== 'none' && !chat.own.left;
+      if (isAwaited && !changes.changed.has(key)) continue;
+      this.#unreported.delete(key);
+      const message = await changes.get(key);
+      if (message) changes.changed.set(key, message);
+    }
   }
 
   /**

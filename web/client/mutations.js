@@ -234,7 +234,10 @@ export class Mutations {
     const lasts = targets.map(({ chat }) => cache.get(chat)?.last);
     const lookups = Promise.all([messages.get(targets).catch(() => []), this.#identifying]);
     const done = lookups.then(([stored]) => {
-      item.fields = identified(item.fields, targets, [...stored, ...lasts], cursorEra);
+      // A reply stands for its thread, but the server can follow only a root.
+      const thread = item.type === 'thread.follow' && stored[0]?.thread;
+      if (thread) item.fields = { ...item.fields, thread };
+      item.fields = identified(item.fields, targets, thread ? [] : [...stored, ...lasts], cursorEra);
     });
     this.#identifying = done;
     // This runs before the waiting items resume. They do so ahead of any new call.

@@ -307,12 +307,12 @@ export class Channels {
     const hadCopy = Boolean(cache.get(id)?.head);
     // A former admin can read old posts but gets no summary. Asking for one would discard the new copy, in a loop.
     const hasSummary = !isRemoved(cache.get(id)) || this.#feeds.get(id)?.isLive;
-    await messages.restart(id, head);
+    const hadRows = await messages.restart(id, head); // a thread's root can be stored without a copy
     // Fetch the channel's summary again, because the entries that the new copy skips may have changed it.
     if (head > 0 && hasSummary) this.#heads.expire(id);
     mutations.rulesChanged(id); // a skipped entry may have ended slow mode
     mutations.reset(); // a pending mutation may be waiting for a skipped entry
-    if (hadCopy) emit('gap', { chat: id });
+    if (hadCopy || hadRows) emit('gap', { chat: id });
   }
 
   /**

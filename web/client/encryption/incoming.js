@@ -49,7 +49,6 @@ export class Incoming {
   constructor(context, keyring) {
     this.#context = context;
     this.#keyring = keyring;
-    context.messages.onDecrypted = context.emitChanged;
     this.#isTracked = this.#loadTracked().catch(() => false);
   }
 

@@ -12,7 +12,7 @@ const KEY = 'k/threads';
 
 export class Threads {
   /** Pages the chats without their thread-only replies. */
-  timeline;
+  #timeline;
   #context;
   #followed;
   #isAvailable = false;
@@ -28,7 +28,7 @@ export class Threads {
     this.#context = context;
     this.#followed = new Followed(context);
     context.messages.annotate = annotate;
-    this.timeline = new History({
+    this.#timeline = new History({
       cache: context.cache,
       messages: /** @type {any} */ (new Timeline(context)),
       // Release 1.1.0 ignores `main`.
@@ -98,6 +98,22 @@ export class Threads {
   resynced() {
     this.#matches.clear();
     this.#followed.outdate();
+  }
+
+  /**
+   * Returns a page of the timeline or of a thread. `thread` may name a message that is itself a reply, such as one that
+   * quotes another. The server files replies to it under its root, so the page is that of the root's thread.
+   * @param {string} chat @param {import('../index.js').HistoryOptions} options
+   */
+  async page(chat, options) {
+    const { history, messages, find } = this.#context;
+    const seq = options.thread;
+    if (!seq) return this.#timeline.page(chat, options);
+    const [stored] = await messages.get([{ chat, seq }]);
+    const page = await history.page(chat, { ...options, thread: stored?.thread || seq });
+    if (stored || page.messages.some(({ thread }) => thread === seq)) return page;
+    const { thread } = (await find(chat, seq).catch(() => undefined)) ?? {};
+    return thread ? history.page(chat, { ...options, thread }) : page;
   }
 
   /** @param {string} chat @param {number} seq */

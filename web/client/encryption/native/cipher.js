@@ -55,7 +55,6 @@ export class NativeCipher {
       flush: (chat) => this.#call('flush', { chat }).catch(() => {}),
       convertAgain: (chat) => this.#call('convert_again', { chat }),
     });
-    context.messages.onDecrypted = context.emitChanged;
     context.cache.onEncrypted = () => void this.#call('loaded').catch(() => {}); // starts a lazy device
     this.#open().catch(() => {});
   }
