@@ -245,7 +245,15 @@ export const ASYNCHRONOUS = {
   upload: {
     where: (value, name) => object({ chat: id, to: user }, CHAT_OR_USER)({ chat: value?.chat, to: value?.to }, name),
     file: any,
-    options: options({ name: text, contentType: text, onProgress: callback, signal: record, encrypt: flag }),
+    options: options({
+      name: text,
+      contentType: text,
+      onProgress: callback,
+      onBegin: callback,
+      resume: text,
+      signal: record,
+      encrypt: flag,
+    }),
   },
   file: { chat: id, seq, ref: id },
   fileUrl: { chat: id, seq, ref: id },

@@ -68,6 +68,7 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Thread[]} */
   threads = [];
   threadsAvailable = false;
+  resumesUploads = true; // not public; the elements read it, because release 1.2.0 rejects the options for that
   clockSkewMs = 0; // the server's time minus the device's time; not public, but the elements read it
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
@@ -513,9 +514,13 @@ export class BaseClient extends RequestMethods {
   followThread(chat, thread, on = true) {
     return this.#set('thread.follow', { chat, thread, off: !on });
   }
-  /** @param {string} chat @param {number} thread @param {number} [seq] */
+  /** @param {string} chat @param {number} thread @param {number} [seq] @returns {Promise<void>} */
   readThread(chat, thread, seq = this.thread(chat, thread)?.lastSeq) {
-    return seq ? this.#set('thread.read', { chat, thread, seq }) : Promise.resolve();
+    if (seq) return this.#set('thread.read', { chat, thread, seq });
+    // `thread` may name a reply in an unread thread.
+    if (!this.threads.some((item) => item.chat === chat && item.unread)) return Promise.resolve();
+    const found = this.threadRoot(chat, thread).catch(() => undefined);
+    return markHandled(found.then((reply) => (reply?.thread ? this.readThread(chat, reply.thread) : undefined)));
   }
   /** @param {string} chat @param {number} thread @returns {Promise<import('./protocol.js').Message | undefined>} */
   threadRoot(chat, thread) {

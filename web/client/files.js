@@ -28,6 +28,14 @@ const URL_CACHE_MS = 10 * 60000; // download URLs are cached for this long
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_CAP_MS = 10000;
 
+/**
+ * Keeps a file out of a browser's HTTP cache, which erase() cannot clear. React Native would implement this by adding
+ * to the URL's query, which is signed.
+ * @type {typeof fetch}
+ */
+const fetchUncached = (url, init) =>
+  fetch(url, typeof document === 'undefined' ? init : { ...init, cache: 'no-store' });
+
 /** @param {Blob | Uint8Array} file @param {{name?: string, contentType?: string}} options */
 export function describeFile(file, { name, contentType }) {
   const size = file instanceof Uint8Array ? file.byteLength : file?.size;
@@ -78,14 +86,13 @@ export class Files {
    * @param {import('./index.js').UploadOptions} options
    * @returns {Promise<import('./protocol.js').Attachment>}
    */
-  async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {} }) {
+  async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {}, onBegin, resume }) {
     const description = describeFile(file, { name, contentType });
     const { size, contentType: type } = description;
     let end = performance.now() + RETRY_FOR_MS;
     /** @type {Link | undefined} */
     let link;
-    /** @type {string | undefined} */
-    let ref;
+    let ref = resume;
     const stored = new StoredOffset();
     let failures = 0;
     let wasDenied = false;
@@ -101,6 +108,7 @@ export class Files {
       const url = httpUrlOf(this.#server, link.url ?? '');
       const isNew = link.ref !== ref;
       ref = link.ref;
+      if (isNew) onBegin?.(ref);
       const answer = await sendRest(file, { ...upload, url, link, isNew });
       checkAborted(signal);
       if (answer === STORED) return { ref, ...description };
@@ -141,7 +149,7 @@ export class Files {
       return this.url(chat, seq, ref);
     };
     // Only a download that has begun is retried. React Native reports no progress until it has the whole file.
-    await receiveRest(sink, urlOf, { failures: DOWNLOAD_RETRIES, firstMs: RETRY_FOR_MS });
+    await receiveRest(sink, urlOf, { fetch: fetchUncached, failures: DOWNLOAD_RETRIES, firstMs: RETRY_FOR_MS });
     return new Blob(parts, { type: sink.type });
   }
 

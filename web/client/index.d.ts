@@ -314,7 +314,7 @@ export interface NewMessage<M = Metadata> {
 /** A reply in a thread. `replyTo` can name one of the thread's replies, to quote it. */
 export interface NewReply<M = Metadata> extends Omit<NewMessage<M>, 'to' | 'threadOnly'> {
   chat: string;
-  /** The `seq` of the thread's root. */
+  /** The `seq` of the thread's root, or of one of its replies. */
   thread: number;
   /** Also shows the reply in the chat's timeline, where it counts as unread. */
   alsoToChat?: boolean;
@@ -379,6 +379,10 @@ export interface UploadOptions {
   onProgress?: (progress: { sent: number; size: number }) => void;
   /** Pass false for the avatar of an encrypted group, which is not encrypted. */
   encrypt?: boolean;
+  /** Reports the `ref` of an upload that has begun. It is not called in an encrypted chat. */
+  onBegin?: (ref: string) => void;
+  /** Continues the upload of the same bytes for which `onBegin` has reported this `ref`, if the server still can. */
+  resume?: string;
   /** Aborts the upload. */
   signal?: AbortSignal;
 }
@@ -400,7 +404,10 @@ export interface HistoryOptions {
   around?: number;
   /** The page size, 1 to 200. Default: 50. */
   limit?: number;
-  /** Returns only the message with this `seq` and its replies. Offline, it returns those that the device has. */
+  /**
+   * Returns only the message with this `seq` and its replies. With the option `threads`, the `seq` of a reply selects
+   * the thread that contains it. Offline, it returns the messages that the device has.
+   */
   thread?: number;
   /** Omits changes of roles and rules. The page comes from the server in one request, unless the client is offline. */
   messagesOnly?: boolean;
