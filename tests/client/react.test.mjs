@@ -14,7 +14,7 @@ import { Screens } from '../../web/client/screens.js';
 
 const message = (seq, body = `${seq}`, chat = 'c') => ({ chat, seq, body });
 
-function mount(connection = { state: 'online', live: true }) {
+function mount(connection = { state: 'online', live: true }, around = undefined) {
   const listeners = new Listeners(true);
   const loads = [];
   const client = {
@@ -24,7 +24,7 @@ function mount(connection = { state: 'online', live: true }) {
     on: (event, listener) => listeners.add(event, listener),
     history: (_, { before }) => new Promise((done, fail) => loads.push({ before, done, fail })),
   };
-  const conversation = new Conversation(client, 'c');
+  const conversation = new Conversation(client, 'c', undefined, around);
   return {
     conversation,
     loads,
@@ -80,6 +80,33 @@ test('loading starts after connect() and is repeated once when the client is liv
   await respond(1, [1, 2]);
   emit('connection', { state: 'online', live: true });
   assert.deepEqual([bodies(), loads.length], [['1', '2'], 2]);
+});
+
+test('the load after a reconnect keeps the older pages, and shows their current text', async () => {
+  const { conversation, loads, emit, respond, bodies } = mount({ state: 'offline', live: false });
+  await respond(0, [5, 6], true);
+  conversation.loadOlder();
+  await respond(1, [3, 4], true);
+  emit('connection', { state: 'online', live: true });
+  await respond(2, [6, 7], true);
+  await respond(3, [4, 5], true);
+  assert.deepEqual([bodies(), loads[4].before], [['3', '4', '5', '6'], 4]);
+  loads[4].done({ messages: [message(2), message(3, 'edited')], hasMore: true });
+  await settled();
+  assert.deepEqual([bodies(), loads.length], [['2', 'edited', '4', '5', '6', '7'], 5]);
+});
+
+test('the load after a reconnect keeps the newer pages of a list that began around a message', async () => {
+  const { conversation, emit, respond, bodies } = mount({ state: 'connecting', live: false }, 3);
+  emit('chats', [{ id: 'c', last: message(9) }]);
+  await respond(0, [2, 3]);
+  await respond(1, [4], true); // the look-ahead, because the chat list was empty when the load began
+  conversation.loadNewer();
+  await respond(2, [4, 5], true);
+  emit('connection', { state: 'online', live: true });
+  await respond(3, [2, 3]);
+  await respond(4, [4, 5], true);
+  assert.deepEqual([bodies(), conversation.snapshot().hasNewer], [['2', '3', '4', '5'], true]);
 });
 
 test('a failed load is reported, and retried when the chat appears', async () => {

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { Conversation } from '../../web/client/react/conversation.js';
+import { rootStore } from '../../web/client/react/subscriptions.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { threads } from '../../web/client/threads/index.js';
 import { tempDir, until } from '../lib/cluster.mjs';
@@ -12,6 +14,7 @@ import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
 import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
 import { encryption } from './lib/encryption/devices.mjs';
 import { Real } from './lib/real.mjs';
+import { stallInbox } from './lib/screen.mjs';
 
 let real;
 let lastUser = 0;
@@ -226,6 +229,82 @@ test('a reply counts once if a summary has included it before its entry arrives'
   assert.deepEqual(await counts(), [1, 1]);
   await reply();
   assert.deepEqual(await counts(), [2, 2]);
+});
+
+function mount(t, store) {
+  t.after(store.subscribe(() => {}));
+  return store.snapshot;
+}
+
+test('changes are reported once, also if a page has overtaken their entries', async () => {
+  const [ann, bob] = [await connect(), await connect({}, PLAIN.Client)];
+  const { chat, thread } = await threadOf(ann, bob);
+  await eventually(() => bob.told.includes('root'));
+  const changes = [];
+  bob.on('changed', (message) => void changes.push(message));
+  const resume = stallInbox(bob);
+  await ann.send({ chat, body: 'slow' });
+  await eventually(() => bob.told.includes('slow'));
+  await ann.remove(chat, thread);
+  await ann.send({ chat, body: 'end' });
+  assert.ok((await bob.history(chat, { thread })).messages[0].deleted);
+  resume();
+  await eventually(() => bob.told.includes('end'));
+  assert.deepEqual(
+    changes.map(({ seq, deleted }) => [seq, deleted]),
+    [[thread, true]],
+  );
+});
+
+test('a page reports the changes that a former member has missed', async (t) => {
+  const [ann, bob] = [await connect(), await connect()];
+  const { chat, thread } = await threadOf(ann, bob);
+  const root = mount(t, rootStore(bob, chat, thread));
+  await eventually(root);
+  await bob.leave(chat);
+  await eventually(() => bob.chat(chat).role === 'none');
+  await ann.remove(chat, thread);
+  await bob.history(chat);
+  assert.ok(root().deleted);
+});
+
+test("a subscriber's list of threads shows the deletion of a root, also in more channels than can be open", async (t) => {
+  const [ann, bob] = [await connect(), await connect()];
+  const intervals = t.mock.method(globalThis, 'setInterval').mock;
+  const rows = [];
+  for (let i = 0; i < 9; i++) {
+    const { chat } = await ann.createChannel('News', [bob.user]);
+    const { seq } = await ann.send({ chat, body: 'root' });
+    rows.push({ chat, seq, root: mount(t, rootStore(bob, chat, seq)) });
+  }
+  await eventually(() => bob.chats.length === 9 && rows.every(({ root }) => root()?.body === 'root'));
+  for (const { chat, seq } of rows) await ann.remove(chat, seq);
+  await eventually(() => rows.filter(({ root }) => root().deleted).length >= 8);
+  for (const {
+    arguments: [refresh, ms],
+  } of intervals.calls)
+    if (ms === 30000) refresh();
+  await eventually(() => rows.every(({ root }) => root().deleted));
+});
+
+test('a message that quotes another one stands for the thread of that message', async (t) => {
+  const [ann, bob] = [await connect(), await connect()];
+  const { chat, thread: root } = await threadOf(ann, bob);
+  const { seq: thread } = await ann.send({ chat, body: 'quote', replyTo: root });
+  await eventually(() => bob.told.includes('quote'));
+  const plain = await connect({ threads: undefined }, undefined, bob.user);
+  const panels = [bob, plain].map((client) => mount(t, new Conversation(client, chat, 50, undefined, thread)));
+  await bob.replyInThread({ chat, thread, body: 'one', alsoToChat: true });
+  await eventually(() => ann.thread(chat, root)?.unread === 1);
+  await ann.replyInThread({ chat, thread, body: 'two' });
+  for (const panel of panels)
+    await eventually(() => panel().root?.seq === root && bodiesOf(panel()).join() === 'quote,one,two');
+  for (const client of [bob, await connect({}, PLAIN.Client, bob.user)])
+    assert.deepEqual(bodiesOf(await client.history(chat, { thread })), ['root', 'quote', 'one', 'two']);
+  assert.deepEqual(bodiesOf(await plain.history(chat, { thread })), ['quote']);
+  await eventually(() => bob.threadUnread.threads === 1);
+  await bob.readThread(chat, thread);
+  assert.equal(bob.threadUnread.threads, 0);
 });
 
 test('a chat that the user cannot read has no root', async () => {

@@ -4,9 +4,10 @@ import { isNoAccess, isOffline } from '../errors.js';
 
 /**
  * @typedef {import('../protocol.js').Message} Message
- * @typedef {Omit<import('./index.js').PagedMessages, 'pending' | 'loadOlder' | 'loadNewer'> & {root?: Message}} State
+ * @typedef {Omit<import('./index.js').PagedMessages, 'pending' | 'loadOlder' | 'loadNewer'> & {root?: Message, thread?: number}} State
  * @typedef {{message: Message, isNew: boolean}} Update
  * @typedef {{before?: number, after?: number, around?: number}} Position
+ * @typedef {import('../index.js').History & {endsEarly?: boolean}} Page
  */
 
 /**
@@ -31,12 +32,14 @@ const fits = ({ isNew, message }, hasNewer) => !(isNew && hasNewer) || message.c
  * @param {{chat?: string | null, to?: string, thread?: number | null}} where
  * @param {State} state
  */
-export function pendingIn(client, outbox, { chat, to, thread }, { messages, hasNewer }) {
+export function pendingIn(client, outbox, { chat, to, thread }, { messages, hasNewer, thread: root }) {
   if (hasNewer) return [];
   const own = new Set(messages.filter(({ sender }) => sender === client.user).map((one) => one.clientMsgId));
   const peer = to ?? (chat ? client.chat(chat)?.peer : undefined);
   const belongs = (/** @type {import('../index.js').NewMessage} */ { replyTo, threadOnly }) =>
-    thread ? replyTo === thread || messages.some(({ seq }) => seq === replyTo) : !(threadOnly && client.threadsEnabled);
+    thread
+      ? replyTo === thread || (root && replyTo === root) || messages.some(({ seq }) => seq === replyTo)
+      : !(threadOnly && client.threadsEnabled);
   return outbox.filter(
     ({ id, type, fields }) =>
       type === 'send' &&
@@ -59,6 +62,7 @@ export class Conversation {
   #updates = null;
   #isCurrent = false; // true if the newest page was requested after the client had caught up with the server
   #isIncomplete = false;
+  #hasGap = false; // the list may lack messages between the loaded ones
   #loadedAccess = ''; // the value of #access when the last load began
 
   /**
@@ -66,7 +70,7 @@ export class Conversation {
    * @param {string | null | undefined} chat
    * @param {number} [limit]
    * @param {number} [around]
-   * @param {number} [thread] The seq of a root. The list then has that thread's replies.
+   * @param {number} [thread] The seq of a root, or of one of its replies. The list then has that thread's replies.
    */
   constructor(client, chat, limit, around, thread) {
     this.#thread = thread;
@@ -91,8 +95,8 @@ export class Conversation {
         if (this.#thread && message.chatDeleted && message.chat === this.#chat) this.#load();
       }),
       client.on('changed', (message) => this.#take({ message, isNew: false })),
-      client.on('reset', () => void this.#load()),
-      client.on('gap', ({ chat }) => void (chat === this.#chat && this.#load())),
+      client.on('reset', () => this.#restart()),
+      client.on('gap', ({ chat }) => void (chat === this.#chat && this.#restart())),
       client.on('connection', ({ state, live }) => {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
         const isRetry = state === 'connecting' && this.#isIncomplete;
@@ -107,6 +111,7 @@ export class Conversation {
     return () => {
       for (const remove of removers) remove();
       this.#updates = null;
+      this.#hasGap = true;
     };
   };
 
@@ -119,6 +124,11 @@ export class Conversation {
     const { messages, hasNewer, loading } = this.#state;
     if (!loading && hasNewer) await this.#load({ after: messages.at(-1)?.seq });
   };
+
+  #restart() {
+    this.#hasGap = true;
+    this.#load();
+  }
 
   // What the chat list says about the user's access to the chat.
   get #access() {
@@ -162,8 +172,8 @@ export class Conversation {
   }
 
   /**
-   * Adds the page before or after a seq to the list. Without one, replaces the list with the page at #around, or the
-   * newest page. The result of any load that is still running is discarded.
+   * Adds the page before or after a seq to the list. Without one, loads the list again, starting with the page at
+   * #around or the newest page. The result of any load that is still running is discarded.
    * @param {{before?: number, after?: number}} [where]
    */
   async #load({ before, after } = {}) {
@@ -176,10 +186,18 @@ export class Conversation {
     this.#loadedAccess = this.#access;
     this.#set({ loading: true, error: null });
     const newest = this.#thread ? 0 : (this.#client.chat(this.#chat)?.last?.seq ?? 0);
-    const result = await this.#page({ before, after, around }, newest).then(
-      (page) => ({ page, error: null }),
-      (error) => ({ page: null, error }),
-    );
+    const result = await this.#page({ before, after, around }, newest)
+      .then((page) => (isFirst ? this.#widen(page, newest, updates) : page))
+      .then(
+        (page) => ({ page, error: null }),
+        (error) => ({ page: null, error }),
+      );
+    const root = this.#thread && result.page?.messages.find(({ thread }) => thread)?.thread;
+    if (root && root !== this.#thread && this.#updates === updates) {
+      this.#thread = root;
+      this.#set({ thread: root, root: undefined });
+      return this.#restart();
+    }
     if (this.#thread && isFirst) await this.#loadRoot(this.#thread, result.page?.messages[0], updates);
     if (this.#updates !== updates) return;
     this.#updates = null;
@@ -193,6 +211,7 @@ export class Conversation {
     }
     const { page } = result;
     if (isFirst) this.#isIncomplete = Boolean(page.incomplete);
+    if (isFirst) this.#hasGap = false;
     if (page.incomplete) this.#isCurrent = false;
     const old = this.#state;
     const isListed = (/** @type {Message} */ { seq }) => seq !== this.#thread;
@@ -214,6 +233,29 @@ export class Conversation {
     });
   }
 
+  /**
+   * Adds pages on both sides until the page covers the list that it replaces, because the user may be reading any part.
+   * @param {Page} page @param {number} newest @param {Update[]} updates The load's.
+   */
+  async #widen(page, newest, updates) {
+    const { messages } = this.#state;
+    const [from, to] = [messages[0]?.seq ?? Infinity, messages.at(-1)?.seq ?? 0];
+    const first = () => page.messages[0]?.seq ?? Infinity;
+    const last = () => page.messages.at(-1)?.seq ?? 0;
+    if (this.#hasGap || page.incomplete || first() > to || last() < from) return page;
+    while (page.hasMore && first() > from && this.#updates === updates) {
+      const older = await this.#page({ before: first() }, newest);
+      page = { ...page, messages: [...older.messages, ...page.messages], hasMore: older.hasMore };
+      if (older.messages.length === 0) break;
+    }
+    while (this.#around && last() < to && this.#updates === updates) {
+      const { messages: newer, hasMore, endsEarly } = await this.#page({ after: last() }, newest);
+      page = { ...page, messages: [...page.messages, ...newer], endsEarly: hasMore && endsEarly };
+      if (newer.length === 0) break;
+    }
+    return page;
+  }
+
   /** @param {number} thread @param {Message | undefined} first Of the page. @param {Update[]} updates The load's. */
   async #loadRoot(thread, first, updates) {
     const root =
@@ -226,7 +268,7 @@ export class Conversation {
    * Returns the newest page instead of one `around` that is unavailable offline.
    * @param {Position} position
    * @param {number} newest The last seq in the chat list. A page that goes beyond it has `endsEarly`.
-   * @returns {Promise<import('../index.js').History & {endsEarly?: boolean}>}
+   * @returns {Promise<Page>}
    */
   async #page(position, newest) {
     const options = { limit: this.#limit, thread: this.#thread };

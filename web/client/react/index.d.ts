@@ -57,6 +57,8 @@ export declare function useMessages<M extends Metadata = Metadata>(
 export interface ThreadMessages<M = Metadata> extends PagedMessages<M> {
   /** The thread's first message, which is not in `messages`. It is absent if it is gone, or not on an offline device. */
   root?: Message<M>;
+  /** The `seq` of the root, if the hook was given the `seq` of a reply instead. */
+  thread?: number;
   /** The thread's counts, if the user follows it. */
   followed?: Thread;
 }
@@ -70,7 +72,7 @@ export declare function useThread<M extends Metadata = Metadata>(
 export declare function useThreads(): { available: boolean; threads: Thread[]; unread: number; mentions: number };
 /** Returns a chat's recently active threads, the latest reply first. It is empty until the server has responded. */
 export declare function useActiveThreads(chat: ChatId, options?: { limit?: number }): Thread[];
-/** Returns the root of a thread once it is loaded, for a row in a list of threads. */
+/** Returns the root of a thread once it is loaded, and keeps it current, for a row in a list of threads. */
 export declare function useThreadRoot<M extends Metadata = Metadata>(
   chat: string,
   thread: number,

@@ -112,7 +112,7 @@ export function useThread(given, thread, { limit, around } = {}) {
   const state = useStore(conversation);
   const outbox = useClientState(EVENTS.pending, ({ pending }) => pending);
   const followed = useClientState(EVENTS.threads, ({ threads }) =>
-    threads.find((item) => item.chat === chat && item.thread === thread),
+    threads.find((item) => item.chat === chat && item.thread === (state.thread ?? thread)),
   );
   useOpen(chat, limit ?? PAGE);
   return useMemo(() => {

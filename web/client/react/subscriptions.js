@@ -1,5 +1,6 @@
 // Typing indicators, presence, the roots of threads and a chat's active threads as external stores for React.
 import { isNoAccess } from '../errors.js';
+import { watchRoot } from '../threads/watch.js';
 import { watchUsers } from '../watched_users.js';
 
 /** @typedef {import('../index.js').Client} Client */
@@ -89,6 +90,7 @@ export function rootStore(client, chat, thread) {
         client.on('connection', () => isLoaded || load()),
         client.on('gap', (gap) => gap.chat === chat && load()),
         client.on('reset', load),
+        watchRoot(client, chat, thread),
       ];
       load();
       return () => {
