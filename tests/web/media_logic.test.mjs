@@ -1,9 +1,11 @@
 // The order of sending, the metadata of link previews and voice messages, and the list of a chat's files, in Node.
 import assert from 'node:assert/strict';
+import { resolveObjectURL } from 'node:buffer';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { FileHistory, PAGES_MAX } from '../../web/app/media/file_history.js';
 import { isEdited, linkPreviewOf, voiceOf, waveformOf } from '../../web/app/media/metadata.js';
+import { PHOTO_BYTES_MAX, PhotoCache } from '../../web/app/media/photo_cache.js';
 import { Unsent } from '../../web/app/unsent.js';
 
 test('a message waits for the earlier uploads of its own chat, whichever ends first', async () => {
@@ -50,4 +52,19 @@ test('the list of files reads a bounded history, and a late page does not restor
   for (const message of [{ ...file(1), deleted: true }, file(50), { ...file(51), chat: 'b' }]) files.update(message);
   await loading;
   assert.deepEqual([files.lines[0].seq, files.lines.at(-1).seq, files.atStart], [2, 50, true]);
+});
+
+test('photos in memory are bounded, have no dangerous type, and are released on deletion and logout', async () => {
+  const listeners = {};
+  const client = { fileUrl: async () => '', file: async () => new Blob(['<svg/>'], { type: 'image/svg+xml' }) };
+  const photos = new PhotoCache({ client, listen: (event, listener) => (listeners[event] = listener) });
+  const urlOf = (seq) => photos.url('c', seq, { ref: 'r', contentType: 'image/png', size: PHOTO_BYTES_MAX / 2 });
+  const urls = [await urlOf(1), await urlOf(2), await urlOf(1), await urlOf(3)];
+  const areKept = () => settle().then(() => urls.map((url) => Boolean(resolveObjectURL(url))));
+  assert.deepEqual(await areKept(), [true, false, true, true]);
+  assert.equal(resolveObjectURL(urls[0]).type, 'application/octet-stream');
+  listeners.changed({ chat: 'c', seq: 1, deleted: true });
+  assert.deepEqual(await areKept(), [false, false, false, true]);
+  listeners.connection({ erased: true });
+  assert.deepEqual(await areKept(), [false, false, false, false]);
 });

@@ -8,6 +8,7 @@ import { hideForm, showForm } from './form.js';
 import { chatList } from './list.js';
 import { html, render } from './lit.js';
 import { reloadAs, findLogin, logIn } from './login.js';
+import { PhotoCache } from './media/photo_cache.js';
 import { model } from './model.js';
 import { startKeys } from './navigation/keys.js';
 import { startRouter } from './navigation/router.js';
@@ -73,6 +74,7 @@ async function start(login) {
   const client = logIn(login, ended);
   model.bindClient(client);
   model.unknownUsers = unknownUsers;
+  model.photos = new PhotoCache(model);
   model.onChange(() => render(page(), model.dom.byId('root')));
   model.onChange(mount(list, () => html`<div class="list">${chatList(model)}</div>`));
   const drawView = mount(chat, () => chatView(model));

@@ -72,6 +72,8 @@ export class Model {
   nobody = '';
   /** @type {typeof import('./people/unknown_user.js') | undefined} Set only by the app, where users can mistype an ID. */
   unknownUsers;
+  /** @type {import('./media/photo_cache.js').PhotoCache | undefined} Set only by the app, whose logout erases photos. */
+  photos;
   timeline = new Timeline();
   thread = new Timeline(); // the messages of the open thread; threads/replies.js loads them
   threadPlace = 0; // the seq of a reply to scroll to, once its thread is shown
@@ -323,6 +325,7 @@ export class Model {
     this.listen('gap', ({ chat }) => {
       for (const key of this.pins.keys()) if (key.startsWith(`${chat} `)) this.pins.delete(key);
       if (chat === this.openId) this.#reload();
+      this.changed();
     });
     this.listen('typing', ({ chat, users = [] }) => {
       if (chat === this.openId && this.has('typing')) this.typing = users.filter((user) => user !== this.me);
@@ -662,7 +665,8 @@ export class Model {
    * @param {string} ref
    */
   async fileUrl({ chat, seq, attachments = this.find(seq)?.attachments }, ref) {
-    if (!attachments?.find((file) => file.ref === ref)?.key) return this.client.fileUrl(chat, seq, ref);
+    const file = attachments?.find((one) => one.ref === ref);
+    if (!file?.key) return this.photos?.url(chat, seq, file) ?? this.client.fileUrl(chat, seq, ref);
     const ui = await this.encryption.load();
     if (!ui) throw new Error(this.loadProblem);
     return ui.files.url(chat, seq, ref);

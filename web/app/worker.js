@@ -88,6 +88,9 @@ function onFetch(e) {
   if (file === './') e.waitUntil(revalidate().catch(() => {})); // the server may be unreachable
   if (Object.hasOwn(files, file)) e.respondWith(currentFile(request, file));
   else if (file.startsWith('app/')) e.respondWith(olderFile(request));
+  // A logout cannot erase the HTTP cache, so videos and voice messages stay out of it. See also media/photo_cache.js.
+  else if (/^(video|audio)$/.test(request.destination))
+    e.respondWith(fetch(request.url, { headers: request.headers, cache: 'no-store' }));
 }
 
 // ---- notifications ----
