@@ -234,6 +234,26 @@ test('a channel has the rule for @all, and a subscriber can follow a thread', as
   await shows('#messages', 'Launch');
   await gone('#filter-threads .badge');
   await page.click('#panel-close');
+
+  await page.click('#filter-all');
+  await openChat(page, 'Own channel');
+  await page.click('#filter-threads');
+  await see('#threads button', 'Launch');
+  await as('bob', 'message.delete', { chat, seq: root, client_msg_id: randomUUID() });
+  await gone('#threads button:has-text("Launch")');
+});
+
+test('a draft survives a reload, and a panel for a quoting message shows the thread that gets the reply', async () => {
+  const { chat, root } = await room('Drafts');
+  const quoting = await send('bob', { chat, body: 'Agreed', reply_to: root });
+  await inApp((model, seq) => model.openThread(seq), quoting);
+  await shows('#panel', 'Plan', 'Agreed');
+  await page.fill('#thread-text', 'Half a');
+  await page.reload();
+  await until('the draft is back', async () => (await page.inputValue('#thread-text')) === 'Half a');
+  await sayInThread('Half a thought');
+  assert.deepEqual(await page.evaluate(() => Object.keys(localStorage).filter((key) => key.startsWith('draft '))), []);
+  await page.click('#panel-close');
 });
 
 test('the composer offers @all to the roles that the rule names', async () => {

@@ -122,7 +122,7 @@ export function startDrafts(model) {
 function write(model, chat, change) {
   const state = model.state(State);
   model.changed();
-  if (chat.pending) return model.drafts.writeLocally(chat, change);
+  if (chat.pending) return void model.drafts.writeLocally(chat, change);
   model.drafts.write(chat, change);
   clearTimeout(state.saveTimers.get(chat.id));
   state.saveTimers.set(

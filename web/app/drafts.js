@@ -6,7 +6,7 @@
 // draft that the server echoes back.
 //
 // Drafts that are too long for the server, that were unsaved when the page closed, or whose chat does not exist yet, are
-// kept in localStorage.
+// kept in localStorage. So are those of threads.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
@@ -136,14 +136,17 @@ export class Drafts {
   }
 
   /**
-   * Changes the draft of a chat that does not exist on the server.
+   * Changes a draft that the server cannot store: that of a thread, or of a chat that does not exist yet.
    * @param {Chat} chat
    * @param {Partial<Draft>} change
+   * @returns {boolean} False if closing the page would lose the text.
    */
   writeLocally(chat, change) {
     this.write(chat, change);
-    if (this.get(chat).text) this.persist(chat.id);
+    const { text, replyTo } = this.get(chat);
+    if (text || replyTo) this.persist(chat.id);
     else this.#drop(chat.id);
+    return !text || this.#storage?.getItem(this.#prefix + chat.id) === this.#typed.get(chat.id)?.value;
   }
 
   /**

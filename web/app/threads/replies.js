@@ -185,6 +185,9 @@ export class Replies {
     model.changed();
     if (!page) return thread.failLoad();
     const { messages, hasMore } = page;
+    // The panel was opened for a message that is itself a reply. Replies to it belong to its root's thread.
+    const root = messages.find((message) => message.thread)?.thread ?? this.root;
+    if (root !== this.root) return model.openThread(root, this.root);
     for (const message of messages) model.names.learnFrom(message);
     if (before) thread.prependPage(messages, hasMore);
     else if (after) thread.appendPage(messages, hasMore);

@@ -1,4 +1,4 @@
-// The composer of the thread panel. Its drafts stay in this tab, because the server keeps only one draft per chat,
+// The composer of the thread panel. Its drafts stay in this browser, because the server keeps only one draft per chat,
 // which belongs to the chat's main composer.
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
@@ -24,14 +24,16 @@ import { openThread } from './start.js';
 /** @typedef {import('../drafts.js').Draft} Draft */
 
 class State {
-  /** @type {Map<string, Draft>} By threadKey(). `replyTo` is 0 for a reply to the thread's first message. */
-  drafts = new Map();
+  /** @type {Set<string>} The composers, by threadKey(), whose text the browser has refused to store. */
+  unsaved = new Set();
   /** @type {Set<string>} The composers whose next reply also goes to the chat. */
   alsoToChat = new Set();
 }
 
-const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) =>
-  model.state(State).drafts.get(key) ?? { text: '', replyTo: 0 };
+/** A thread's draft is stored like that of a chat with this ID. */
+const asChat = (/** @type {string} */ key) => ({ id: key, draft: '', draftReplyTo: 0 });
+/** `replyTo` is 0 for a reply to the thread's first message. */
+const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) => model.drafts.get(asChat(key));
 
 /**
  * @param {Model} model
@@ -39,16 +41,15 @@ const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) =>
  * @param {Partial<Draft>} change
  */
 function write(model, key, change) {
-  const state = model.state(State);
-  const draft = { ...draftOf(model, key), ...change };
-  if (draft.text || draft.replyTo) state.drafts.set(key, draft);
-  else state.drafts.delete(key);
+  const { unsaved } = model.state(State);
+  if (model.drafts.writeLocally(asChat(key), change)) unsaved.delete(key);
+  else unsaved.add(key);
   model.changed();
 }
 
 /** Returns true if closing the tab would lose a typed reply. */
 export const hasThreadDraft = (/** @type {Model} */ model) =>
-  [...model.state(State).drafts.values()].some(({ text }) => text.trim());
+  [...model.state(State).unsaved].some((key) => draftOf(model, key).text.trim());
 
 /**
  * Makes the thread's composer answer this message of the open thread.

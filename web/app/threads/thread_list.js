@@ -5,6 +5,7 @@ import { html, nothing, repeat } from '../lit.js';
 import { openChatAndPanel } from '../open.js';
 import { avatarOf } from '../text.js';
 import { t } from '../texts.js';
+import { ListedRoots } from './listed_roots.js';
 import { threadPreview } from './preview.js';
 import { openRoot, selectedThreads, threadBadges } from './start.js';
 
@@ -67,6 +68,7 @@ export function threadList(model) {
   if (threads.length === 0) return html`<p class="no-chats"><b>${t.noThreads}</b><br>${t.noThreadsHow}</p>`;
   // The badge counts all unread threads, so the list must reach them without paging.
   const shown = threads.filter(({ unread }, i) => unread || i < model.state(State).limit);
+  model.state(ListedRoots).show(shown);
   const rows = repeat(
     shown,
     ({ chat, thread }) => `${chat} ${thread}`,
