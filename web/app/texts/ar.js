@@ -279,6 +279,7 @@ export default {
     noneRecent: 'لا شيء في الرسائل الأخيرة.',
     more: 'عرض الأقدم',
   },
+  filesLost: 'لم يحتفظ المتصفح بالملفات. أرفقها مرة أخرى.',
   fileNotShown: 'يتعذر عرض هذا الملف الآن.',
   previousFile: 'السابق',
   nextFile: 'التالي',

@@ -251,6 +251,7 @@ export default {
     noneRecent: 'Nothing in the recent messages.',
     more: 'Show older',
   },
+  filesLost: 'The browser didn’t keep the files. Attach them again.',
   fileNotShown: 'This file can’t be shown right now.',
   previousFile: 'Previous',
   nextFile: 'Next',
