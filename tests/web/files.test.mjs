@@ -4,13 +4,13 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { warnsBeforeUnload, data, login, openChat, say, startChat, until } from './lib.mjs';
+import { warnsBeforeUnload, data, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
 Object.assign(process.env, {
   PARLEY_MEDIA_DIR: join(data, 'media'),
   PARLEY_MEDIA_MAX_MIB: '3',
   PARLEY_MEDIA_FREE_MIN_MIB: '1',
-  PARLEY_MEDIA_TYPES: 'image/* application/pdf text/html',
+  PARLEY_MEDIA_TYPES: 'image/* application/pdf text/html audio/wav',
 });
 
 const dir = 'build/screens';
@@ -84,12 +84,9 @@ test('the recipient can view a sent image and download a sent file', async () =>
   await shown.waitFor();
   assert.equal(await shown.getAttribute('alt'), 'hall.png');
   const early = await sizes(bob);
-  await until('the image has loaded', () => shown.evaluate((img) => img.complete && img.src.includes('/v1/media/')));
+  await until('the image has loaded', () => shown.evaluate((img) => img.complete && img.src.startsWith('blob:')));
   assert.deepEqual(await sizes(bob), early, 'no layout shift');
-  assert.ok(
-    (await shown.evaluate(async (img) => (await (await fetch(img.src)).blob()).size)) < 150000,
-    'the thumbnail is shown',
-  );
+  assert.ok((await shown.evaluate((img) => img.naturalWidth)) < 1200, 'the thumbnail is shown');
   assert.deepEqual(await findings(bob), [], 'an image and a file');
   await bob.screenshot({ path: `${dir}/files-phone.png` });
   await ann.screenshot({ path: `${dir}/files-sent.png` });
@@ -186,7 +183,7 @@ test('files can be pasted, dropped, removed and cancelled, and disallowed files 
   await context.close();
 });
 
-test('an interrupted upload continues, and the SDK downloads an image that the browser could not', async () => {
+test('an interrupted upload continues, and the SDK downloads its image', async () => {
   const { page, context } = await login('gus', 'Gus');
   await startChat(page, 'gus');
   const buffer = await draw(page, 80, 70);
@@ -208,6 +205,104 @@ test('an interrupted upload continues, and the SDK downloads an image that the b
   await until('the photo is shown', () => isLoaded('.bubble img.picture'));
   await page.click('.bubble img.picture');
   await until('the viewer shows the photo', () => isLoaded('#viewer img'));
+  await context.close();
+});
+
+const storedKeys = (page) =>
+  page.evaluate(() => Object.keys(localStorage).filter((key) => /^(parley first|refused|draft) /.test(key)));
+
+/** Sends a PDF, whose upload stalls after 30 bytes. Returns the offsets of all PATCH requests. */
+async function stalledUpload(page, text) {
+  const buffer = Buffer.alloc(5000, 1);
+  const offsets = [];
+  let isStalled = false;
+  await page.route('**/v1/media/**', async (route) => {
+    const request = route.request();
+    if (request.method() !== 'PATCH' || offsets.push(request.headers()['upload-offset']) > 1) return route.continue();
+    await route.fetch({ postData: buffer.subarray(0, 30) });
+    isStalled = true;
+  });
+  await page.setInputFiles('#file', { name: 'plan.pdf', mimeType: 'application/pdf', buffer });
+  await page.locator('#chosen li').waitFor();
+  await say(page, text);
+  await until('the file is stored and partly sent', async () => isStalled && !(await warnsBeforeUnload(page)));
+  return offsets;
+}
+
+test('after a reload, an upload continues where it stopped, and its text survives the loss of its file', async () => {
+  const { page, context } = await login('hal', 'Hal');
+  await startChat(page, 'hal');
+  const offsets = await stalledUpload(page, 'The plan');
+  await page.reload();
+  await page
+    .locator('.bubble[data-seq]', { hasText: 'The plan' })
+    .getByRole('button', { name: 'Save plan.pdf' })
+    .waitFor();
+  assert.deepEqual(offsets, ['0', '30']);
+  await until('nothing is left', async () => (await storedKeys(page)).length === 0);
+
+  await stalledUpload(page, 'Second plan');
+  await page.evaluate(() => new Promise((done) => (indexedDB.deleteDatabase('parley first').onsuccess = () => done())));
+  await page.reload();
+  await page.locator('.bubble.failed', { hasText: 'Attach them again' }).waitFor();
+  await page.getByRole('button', { name: 'Edit and resend' }).click();
+  assert.equal(await page.inputValue('#text'), 'Second plan');
+  await until('nothing is left', async () => (await storedKeys(page)).length === 0);
+  assert.deepEqual(page.problems, []);
+  await context.close();
+});
+
+test('after a logout, the browser has no photo, audio file or unfinished upload', async () => {
+  const { page, context } = await login('joy', 'Joy', { serviceWorkers: 'allow' });
+  await startChat(page, 'joy');
+  await until('the worker controls the page', () => page.evaluate(() => navigator.serviceWorker.controller !== null));
+  // The header of a WAV file with one second of 8-bit samples.
+  const wav = Buffer.from('UklGRmQfAABXQVZFZm10IBAAAAABAAEAQB8AAEAfAAABAAgAZGF0YUAfAAA=', 'base64');
+  const played = page.waitForResponse((response) => response.request().resourceType() === 'media');
+  const links = await page.evaluate(
+    async (files) => {
+      const { client, openId: chat } = (await import('/app/model.js')).model;
+      const urls = [];
+      for (const [contentType, bytes] of files) {
+        const file = await client.upload({ chat }, Uint8Array.from(bytes), { contentType, name: 'file' });
+        urls.push(await client.fileUrl(chat, (await client.send({ chat, attachments: [file] })).seq, file.ref));
+      }
+      const audio = new Audio(urls[1]);
+      await new Promise((oncanplaythrough, onerror) => Object.assign(audio, { oncanplaythrough, onerror }));
+      client.upload = () => new Promise(() => {});
+      return urls;
+    },
+    [
+      ['image/png', [...(await draw(page, 80, 70))]],
+      ['audio/wav', [...wav, ...Buffer.alloc(8000, 128)]],
+    ],
+  );
+  assert.ok((await played).fromServiceWorker(), 'the worker bypasses the cache for audio');
+  const photo = page.locator('.bubble img.picture');
+  await until('the photo is shown', () => photo.evaluate(({ naturalWidth }) => naturalWidth === 80));
+  await page.setInputFiles('#file', { name: 'a.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(9) });
+  await page.locator('#chosen li').waitFor();
+  await say(page, 'Unfinished');
+  await until('the upload is stored', async () => !(await warnsBeforeUnload(page)));
+  await page.click('#my-menu');
+  await pick(page, 'Log out');
+  await pick(page, 'Log out anyway');
+  await page.locator('#login').waitFor();
+  const isCached = (url) =>
+    fetch(url, { cache: 'only-if-cached', mode: 'same-origin' }).then(
+      ({ ok }) => ok,
+      () => false,
+    );
+  for (const link of links) assert.equal(await page.evaluate(isCached, link), false, link);
+  await page.evaluate(async (url) => void (await (await fetch(url)).blob()), links[0]);
+  await until('the check detects a cached file', () => page.evaluate(isCached, links[0]));
+  assert.deepEqual(await storedKeys(page), []);
+  const countFiles = async () => {
+    const resultOf = (request) => new Promise((done) => (request.onsuccess = () => done(request.result)));
+    const db = await resultOf(indexedDB.open('parley first'));
+    return resultOf(db.transaction('parley first').objectStore('parley first').count());
+  };
+  assert.equal(await page.evaluate(countFiles), 0);
   await context.close();
 });
 
@@ -238,7 +333,9 @@ test('a failed message keeps its files, whether or not they were uploaded', asyn
   await page.locator('#chosen li').waitFor();
   await say(page, 'The hall');
   await page.locator('.bubble.failed').waitFor();
-  assert.ok(await warnsBeforeUnload(page), 'the upload failed');
+  await until('the browser has stored the files', async () => !(await warnsBeforeUnload(page)));
+  await page.reload();
+  await page.locator('.bubble.failed', { hasText: 'The hall' }).waitFor();
   await page.getByRole('button', { name: 'Edit and resend' }).click();
   isRefused = false;
   await page.evaluate(async () => {
@@ -257,13 +354,9 @@ test('a failed message keeps its files, whether or not they were uploaded', asyn
   await page.locator('.bubble', { hasText: 'The hall' }).locator('.mark:not(.sending)').waitFor();
   assert.equal(puts, before, 'the file is not uploaded again');
   await page.reload();
-  await page.locator('.bubble img.picture[src*="/v1/media/"]').waitFor(); // replaces the placeholder
-  assert.ok(
-    await page
-      .locator('.bubble img.picture')
-      .evaluate(async (img) => (await (await fetch(img.src)).blob()).size < 150000),
-    'the thumbnail is kept',
-  );
+  await page.locator('.bubble img.picture[src^="blob:"]').waitFor(); // replaces the placeholder
+  const width = await page.locator('.bubble img.picture').evaluate((img) => img.decode().then(() => img.naturalWidth));
+  assert.ok(width < 1200, 'the thumbnail is kept');
   await context.close();
 });
 

@@ -223,7 +223,7 @@ test('audio and video play in the message, one at a time', async () => {
   await check(bob, 'players-phone');
 });
 
-test('a text waits for the file before it, but not for a canceled or lost upload', async () => {
+test('a text waits for the file before it, but not for a canceled upload', async () => {
   await people();
   async function sendBoth(caption, text) {
     const held = [];
@@ -245,9 +245,11 @@ test('a text waits for the file before it, but not for a canceled or lost upload
   await ann.click('.upload .cancel');
   await bubble(bob, 'After canceling').waitFor();
   await ann.click('#chosen button');
-  await sendBoth('Lost', 'After reloading');
+  await sendBoth('Interrupted', 'After reloading');
+  await until('both are stored', async () => !(await warnsBeforeUnload(ann)));
+  await ann.route('**/v1/media/**', (route) => route.continue());
   await ann.reload();
-  await bubble(bob, 'After reloading').waitFor();
+  for (const text of ['Interrupted', 'After reloading']) await bubble(bob, text).waitFor();
   await ann.unroute('**/v1/media/**');
 });
 
@@ -365,7 +367,7 @@ test('a thread shows its reply count, and opens in a panel with its own composer
   await bubble(bob, 'Lunch?').locator('.thread-link').tap();
   await has(bob, 'Lunch?', 'At noon @Bob');
   await bob.fill('#thread-text', 'حسنًا');
-  assert.ok(await warnsBeforeUnload(bob));
+  assert.ok(!(await warnsBeforeUnload(bob)), 'the draft is stored');
   await bob.tap('#panel [type=submit]');
   await has(ann, 'Lunch?', 'At noon @Bob', 'حسنًا');
   await bubble(ann, 'Lunch?').getByRole('button', { name: '2 replies' }).waitFor();

@@ -1,6 +1,6 @@
-// Stores the messages to a pending chat until they are sent. The text is in localStorage, which is written before the
-// page can unload, and the files are in IndexedDB. A tab holds a lock for each message that it is sending, and another
-// tab takes over when that lock is released.
+// Stores the messages that the client cannot queue yet: those to a pending chat, and those whose files are uploading.
+// The text is in localStorage, which is written before the page can unload, and the files are in IndexedDB. A tab holds
+// a lock for each message that it is sending, and another tab takes over when that lock is released.
 import { resultOf } from '../client/storage/indexeddb.js';
 import { storage } from './storage.js';
 
@@ -10,8 +10,9 @@ import { storage } from './storage.js';
  * @property {string} id
  * @property {import('../client/index.js').NewMessage} fields `chat` is the placeholder's ID until the chat exists.
  * @property {number} atMs
- * @property {string} page The path, query and fragment of the page on which the user wrote it.
+ * @property {string} [page] The path, query and fragment of the page on which the user wrote it.
  * @property {boolean} [hasFiles] Its files are in IndexedDB.
+ * @property {Record<number, string>} [refs] The uploads that have begun, by the index of their file.
  */
 /** @typedef {() => Promise<boolean>} Deliver Resolves with true if the message is no longer needed. */
 
@@ -53,7 +54,10 @@ function claim(key, run) {
   else turns.set(key, Promise.resolve(turns.get(key)).then(run));
 }
 
-/** Deletes the messages to all pending chats of a user. @param {string} owner */
+/** Counts a user's stored messages. @param {string} owner */
+export const countFirstMessages = (owner) => keysWith(`${NAME} ${owner} `).length;
+
+/** Deletes all stored messages of a user. @param {string} owner */
 export function eraseFirstMessages(owner) {
   for (const key of keysWith(`${NAME} ${owner} `)) remove(key);
 }
@@ -81,9 +85,14 @@ export class FirstMessages {
     claim(key, () => delivered);
   }
 
+  /** Returns true while the message is stored. @param {FirstMessage} message */
+  has({ id }) {
+    return Boolean(read(this.#prefix + id));
+  }
+
   /** Stores the changes of a kept message. @param {FirstMessage} message */
   update(message) {
-    if (read(this.#prefix + message.id)) this.#write(message);
+    if (this.has(message)) this.#write(message);
   }
 
   /**

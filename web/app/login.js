@@ -5,12 +5,15 @@ import { newId } from '../client/id.js';
 import { Client } from '../client/browser.js';
 import { threads } from '../client/threads/index.js';
 import { request } from './accounts.js';
+import { Drafts } from './drafts.js';
+import { countFirstMessages, eraseFirstMessages } from './first_messages.js';
 import { countSends } from './media/files.js';
 import { model } from './model.js';
 import { unsubscribe } from './notify.js';
-import { hasStorage, browserStorage, tabStorage } from './storage.js';
+import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
 import { t } from './texts.js';
 import { claimsOf, userOf } from './token.js';
+import { refusedPrefix } from './unsent.js';
 import { errorMessage, unsentText } from './format.js';
 
 /**
@@ -94,7 +97,7 @@ const clientOf = ({ user, token }) =>
 async function countUnsentOf(user) {
   const client = new Client({ url, user, token: () => new Promise(() => {}) });
   await client.connect();
-  const unsent = countSends(client.pending);
+  const unsent = countSends(client.pending) + countFirstMessages(user);
   await client.close();
   return unsent;
 }
@@ -115,6 +118,16 @@ async function confirmSwitch(user) {
   return here !== null || !browser || browser.user === user || confirm(t.inThisTab(browser.user, user));
 }
 
+/** Erases what the app stores for a user outside the client's storage. @param {string} user */
+function eraseStored(user) {
+  const drafts = new Drafts();
+  drafts.useStorage(user, storage);
+  drafts.clear();
+  eraseFirstMessages(user);
+  for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(user))) storage?.removeItem(key);
+  browserStorage.removeItem(`emoji ${user}`);
+}
+
 /**
  * If this tab is logged in as a user other than `user`, logs that previous user out and erases their local data.
  * @param {string} user
@@ -123,6 +136,7 @@ function replace(user) {
   const here = read(tabStorage);
   if (!here || here.user === user) return;
   removeLogin(here.user);
+  eraseStored(here.user);
   unsubscribe(here.user).catch(() => {});
   clientOf(here)
     .erase()
@@ -232,7 +246,7 @@ async function eraseLocalData() {
   history.replaceState(null, '', location.pathname);
   removeLogin(model.me);
   model.clearStorage();
-  browserStorage.removeItem(`emoji ${model.me}`);
+  eraseStored(model.me);
   await model.client.erase();
 }
 

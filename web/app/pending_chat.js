@@ -87,7 +87,7 @@ export class PendingChat {
       page: thisPage(),
     };
     const deliver = () => this.#deliver(message, files);
-    // The client's own outbox stores a text to a user, and the web app has no next page.
+    // The client's own outbox stores a text to a user. In the web app, media/files.js stores a message with files.
     if (!this.#model.isEmbedded || (peer && files.length === 0)) deliver();
     else this.#stored.keep(message, files, deliver);
   }
@@ -128,7 +128,9 @@ export class PendingChat {
       if (fields.chat === '' || model.client.connection.erased) return false;
       this.#stored.update(message);
       if (model.signal.aborted && model.client.connection.state === 'closed') return false;
-      const isSent = await (files.length > 0 ? uploadAndSend(model, id, fields, files) : model.send(id, fields));
+      const isSent = await (files.length > 0
+        ? uploadAndSend(model, id, fields, files, model.isEmbedded)
+        : model.send(id, fields));
       if (model.signal.aborted) return Boolean(isSent);
       const error = [...model.unsent.items, ...model.client.pending].find((item) => item.id === id)?.error;
       if (error && !fields.attachments && files.length === 0) throw error; // failed files stay in their bubble

@@ -4,6 +4,9 @@ import { storage } from './storage.js';
 
 /** @typedef {import('../client/index.js').Pending} Pending */
 
+/** Rejected and waiting messages are saved in localStorage under this prefix, so that their text is not lost. */
+export const refusedPrefix = (/** @type {string} */ owner) => `refused ${owner} `;
+
 export class Unsent {
   /** @type {Pending[]} The messages of all chats. */
   items = [];
@@ -27,9 +30,8 @@ export class Unsent {
     });
   }
 
-  // Rejected and waiting messages are saved in localStorage under this prefix, so that their text is not lost.
   get #refusedPrefix() {
-    return `refused ${this.#model.owner} `;
+    return refusedPrefix(this.#model.owner);
   }
   #load() {
     const keys = Object.keys(storage ?? {}).filter((key) => key.startsWith(this.#refusedPrefix));
@@ -51,8 +53,8 @@ export class Unsent {
     this.#model.listen('connection', sendIfLive);
     sendIfLive();
   }
-  /** @param {Pending} item */
-  #save(item) {
+  /** Keeps a message across reloads, until the client has queued it. @param {Pending} item */
+  save(item) {
     try {
       storage?.setItem(this.#refusedPrefix + item.id, JSON.stringify(item));
       if (storage) this.kept.add(item.id);
@@ -81,7 +83,7 @@ export class Unsent {
     this.#model.changed();
     const send = () => this.#model.client.send({ ...fields, clientMsgId: id });
     try {
-      await this.order.inTurn(id, fields.chat ?? fields.to, send, () => this.#save(item));
+      await this.order.inTurn(id, fields.chat ?? fields.to, send, () => this.save(item));
       this.#forget(id);
       this.items = this.items.filter((one) => one !== item);
       return true;
@@ -89,7 +91,7 @@ export class Unsent {
       const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
       const refused = { ...item, error: { name, message, code } };
       this.items = this.items.map((one) => (one === item ? refused : one));
-      this.#save(refused);
+      this.save(refused);
       return false;
     } finally {
       this.#model.changed();

@@ -1,5 +1,6 @@
 // Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
 // created in pictures.js, and received files are rendered by attachments.js.
+import { FirstMessages } from '../first_messages.js';
 import { offerFocus } from '../focus.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
@@ -26,7 +27,15 @@ import { errorMessage, formatSize } from '../format.js';
  *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[], copy?: Blob | null,
  *   isOriginal?: boolean, voice?: import('./metadata.js').Voice}} Chosen
  */
-/** @typedef {{item: Pending, files: Chosen[], sent: number, size: number, control: AbortController}} Upload */
+/** @typedef {import('../first_messages.js').FirstMessage} Kept */
+/**
+ * A message whose files are uploading, or have failed to.
+ * - `message`: what the browser stores, so that the next page can continue.
+ * - `end`: set once it is stored. Call it with true to delete the stored message, or with false to leave it to another
+ *   page.
+ * @typedef {{item: Pending, message: Kept, files: Chosen[], sent: number, size: number, control: AbortController,
+ *   end?: (isOver: boolean) => void}} Upload
+ */
 
 const FILES_MAX = 10; // attachments per message, including thumbnails
 const ORDERED_BYTES = 10000000; // later messages wait for an upload up to this size, and overtake a larger one
@@ -40,6 +49,9 @@ class State {
   /** @type {Promise<void> | null} */
   reading = null;
 }
+
+/** The stored uploads. Their name is no placeholder's ID, because those contain a space. */
+const keptUploads = (/** @type {Model} */ model) => new FirstMessages(model, 'uploads');
 
 /** Returns true if the server has file uploads enabled. */
 export function uploadsEnabled(/** @type {Model} */ model) {
@@ -286,15 +298,22 @@ export function startFiles(model) {
   };
   addEventListener('beforeunload', warn, { signal: model.signal });
   model.onClose(() => {
-    for (const { control } of model.state(State).uploads) control.abort();
+    for (const { control, end } of model.state(State).uploads) {
+      control.abort();
+      end?.(false);
+    }
   });
+  model.listen('connection', ({ erased }) => {
+    if (erased) for (const upload of model.state(State).uploads) discardUpload(model, upload);
+  });
+  if (model.showsMessages) keptUploads(model).resume((message, files) => resume(model, message, files));
 }
 
 // ---- uploads ----
 
 /**
  * Returns the unsent messages of all chats that are not in the Client's stored send queue, such as messages whose files
- * are still uploading. Closing this tab would lose them.
+ * are still uploading. Closing this tab would lose those that are not in `unsent.kept`.
  * @param {Model} model
  * @returns {Pending[]}
  */
@@ -345,15 +364,40 @@ export const asAttachments = (files) =>
  * @param {string} id
  * @param {import('../../client/index.js').NewMessage} fields
  * @param {Chosen[]} files
+ * @param {boolean} [isKept] The caller stores the message until this call ends.
  * @returns {Promise<boolean | void>} True if the message was sent.
  */
-export function uploadAndSend(model, id, fields, files) {
+export async function uploadAndSend(model, id, fields, files, isKept = false) {
+  const upload = begin(model, { id, fields, atMs: Date.now() }, files);
+  const keep = () => keptUploads(model).keep(upload.message, files, () => endOf(upload));
+  if (!isKept) keep();
+  const isSent = await run(model, upload);
+  if (isKept && upload.item.error) keep();
+  return isSent;
+}
+
+/** @param {Upload} upload @returns {Promise<boolean>} */
+const endOf = (upload) => new Promise((end) => (upload.end = end));
+
+/** Continues an upload that another page has left. @param {Model} model @param {Kept} message @param {Chosen[]} files */
+function resume(model, message, files) {
+  const upload = begin(model, message, files);
+  const ended = endOf(upload);
+  if (files.length > 0) run(model, upload);
+  else fail(model, upload, { name: 'files_lost', message: t.filesLost, code: 0 }); // the user can still edit the text
+  return ended;
+}
+
+/** @param {Model} model @param {Kept} message @param {Chosen[]} files */
+function begin(model, message, files) {
   const state = model.state(State);
+  const { id, fields, atMs } = message;
   const voice = files.length === 1 && files[0].voice;
-  const item = { id, type: 'send', fields: voice ? { ...fields, metadata: { voice } } : fields, atMs: Date.now() };
+  const item = { id, type: 'send', fields: voice ? { ...fields, metadata: { voice } } : fields, atMs };
   /** @type {Upload} */
   const upload = {
     item,
+    message,
     files,
     sent: 0,
     size: files.reduce((sum, one) => sum + outgoing(one).size, 0),
@@ -361,12 +405,22 @@ export function uploadAndSend(model, id, fields, files) {
   };
   state.uploads.push(upload);
   if (upload.size <= ORDERED_BYTES) model.unsent.order.reserve(id, fields.chat ?? fields.to);
-  return run(model, upload);
+  return upload;
+}
+
+/** @param {Model} model @param {Upload} upload @param {import('../../client/index.js').ErrorData} error */
+function fail(model, upload, { name, message, code }) {
+  model.unsent.order.release(upload.item.id);
+  if (upload.control.signal.aborted) return;
+  upload.item = { ...upload.item, error: { name, message: errorMessage({ name, message }), code } };
+  model.changed();
 }
 
 /** @param {Model} model @param {Upload} upload */
 async function run(model, upload) {
-  const { item, files, control } = upload;
+  const { item, message, files, control } = upload;
+  const kept = keptUploads(model);
+  const wasKept = kept.has(message);
   const { chat, to } = item.fields;
   const where = to ? { to } : { chat };
   const { signal } = control;
@@ -376,12 +430,16 @@ async function run(model, upload) {
   let room = FILES_MAX - files.length;
   model.changed();
   try {
-    for (const one of files) {
+    for (const [i, one] of files.entries()) {
       const { file, name, size, type } = outgoing(one);
       const { picture, address, stored: [known, knownSmall] = [] } = one;
       const onProgress = ({ sent = 0 }) => {
         upload.sent = before + sent;
         model.changed();
+      };
+      const onBegin = (/** @type {string} */ ref) => {
+        message.refs = { ...message.refs, [i]: ref };
+        kept.update(message);
       };
       const { width, height, small } = picture ?? {};
       const stored =
@@ -391,6 +449,7 @@ async function run(model, upload) {
           contentType: type,
           signal,
           onProgress,
+          ...('resumesUploads' in model.client && { onBegin, resume: message.refs?.[i] }),
         }));
       attachments.push({ ...stored, ...(width && { width, height }) });
       if (address) model.state(LocalPreviews).keep(stored.ref, address);
@@ -404,20 +463,21 @@ async function run(model, upload) {
       );
     }
   } catch (error) {
-    model.unsent.order.release(item.id);
-    if (signal.aborted) return;
-    const { name, message, code } = /** @type {import('../../client/index.js').ErrorData} */ (error);
-    upload.item = { ...item, error: { name, message: errorMessage({ name, message }), code } };
-    return model.changed();
+    return fail(model, upload, /** @type {import('../../client/index.js').ErrorData} */ (error));
   }
+  // Plain HTTP has no locks, so another tab may have sent or canceled the message meanwhile.
+  if (wasKept && !kept.has(message)) return discardUpload(model, upload);
+  const fields = { ...item.fields, attachments };
+  if (wasKept) model.unsent.save({ ...item, fields });
   drop(model, upload);
-  return model.send(item.id, { ...item.fields, attachments });
+  return model.send(item.id, fields);
 }
 
 /** @param {Model} model @param {Upload} upload */
 function drop(model, upload) {
   const state = model.state(State);
   state.uploads = state.uploads.filter((one) => one !== upload);
+  upload.end?.(true);
   model.changed();
 }
 /**
