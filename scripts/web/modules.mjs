@@ -17,12 +17,15 @@ export const appModules = (folder = '') =>
     return path.endsWith('.js') ? [path] : [];
   });
 
-/** Exports the SVG of each icon in use: the string literals in `icon(…)` calls and in `icon: …` properties. */
+/** Returns the icons that a module uses: the string literals in `icon(…)` calls and in `icon: …` properties. */
+export function iconNames(/** @type {string} */ source) {
+  const expressions = source.replace(/^ *\/\*\*.*?\*\//gms, '').match(/\bicon\([^()]*\)|\bicon: [^,}\n]*/g) ?? [];
+  return expressions.flatMap((text) => [...text.matchAll(/(?<!== )'([a-z0-9-]+)'/g)]).map((match) => match[1]);
+}
+
+/** Exports the SVG of each icon in use. */
 function icons() {
-  const sources = appModules().map((file) => readFileSync(join(APP, file), 'utf8').replace(/^ *\/\*\*.*?\*\//gms, ''));
-  const expressions = sources.join('\n').match(/\bicon\([^()]*\)|\bicon: [^,}\n]*/g) ?? [];
-  const literals = expressions.flatMap((text) => [...text.matchAll(/(?<!== )'([a-z0-9-]+)'/g)]);
-  const names = [...new Set(literals.map((match) => match[1]))].sort();
+  const names = [...new Set(appModules().flatMap((file) => iconNames(readFileSync(join(APP, file), 'utf8'))))].sort();
   const exported = names.map((name) => name.replace(/(?:^|-)(.)/g, (_, first) => first.toUpperCase()));
   const entries = names.map((name, i) => `'${name}': ${exported[i]}`);
   return `import { ${exported.join(', ')} } from 'lucide-static';\nexport default { ${entries.join(', ')} };`;
@@ -39,13 +42,13 @@ const readCss = (file) =>
     .replace(/@import "(.*?)";/g, (_, path) => readCss(join(dirname(file), path)));
 
 /**
- * Exports the elements' CSS. No length in it depends on the page's font size.
+ * Exports the elements' CSS. elements/styles.js replaces its unit rem with a variable, which a query cannot contain.
  * @param {(css: string) => string} minify
  */
 function styles(minify) {
-  const css = minify(readCss(join(APP, 'elements/elements.css')))
-    .replace(/@container[^{]*/g, (query) => query.replace(/(\d)rem/g, '$1em'))
-    .replace(/@media[^{]*|(-?[\d.]+)rem\b/g, (text, number) => (number ? `calc(${number}*var(--rem))` : text));
+  const css = minify(readCss(join(APP, 'elements/elements.css'))).replace(/@(?:container|media)[^{]*/g, (query) =>
+    query.replace(/(\d)rem/g, '$1em'),
+  );
   return `export default ${JSON.stringify(css)};`;
 }
 

@@ -4,11 +4,13 @@ import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
 import { BUNDLE_OPTIONS, eagerModules, SHARED } from './bundling.mjs';
+import { namesIn, splitStyles } from './lazy-styles.mjs';
+import { iconNames } from './modules.mjs';
 
 const ENTRY = 'app/elements/script.js';
 const TEXTS = 'app/texts/en.js';
-const ARABIC = 'app/texts/ar.js';
 const ICONS = 'lib/icons.js';
+const STYLES = 'lib/styles.js';
 const PLACEHOLDER = JSON.stringify('??');
 
 const [packages, out] = process.argv.slice(2).map((path) => realpathSync(path));
@@ -34,50 +36,73 @@ const bundle = (external, options) =>
   });
 
 // A first pass finds the lazy parts, and the names that the code can look up in the tables of texts and icons.
-const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, ARABIC, ICONS], {
+const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, ICONS, STYLES], {
   write: false,
   metafile: true,
 });
-const words = wordsOf(outputFiles.map(({ text }) => text).join('\n'));
 const eager = eagerModules(metafile, ENTRY);
 
 const isEager = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs).some((file) => eager.has(file));
 const eagerCode = outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n');
-const eagerWords = wordsOf(eagerCode);
+const views = Object.keys(metafile.inputs).filter((file) => /^app\/(?!texts\/)/.test(file));
+const eagerViews = views.filter((file) => eager.has(file));
+
+/** Returns the keys that modules can look up: those after `t.`, and all words of a module that computes a key. */
+const keysIn = (/** @type {string[]} */ files) =>
+  new Set(files.map(read).flatMap((code) => code.match(/\bt\[/.test(code) ? /\w+/g : /(?<=\bt\.)\w+/g) ?? []));
+const usedKeys = keysIn(views);
+const eagerKeys = keysIn(eagerViews);
 const helpers = read(TEXTS).match(/(?<=^(?:const|function) )\w+/gm) ?? [];
-const canMove = (text) => typeof text !== 'object' && !helpers.some((name) => wordsOf(String(text)).has(name));
+const isData = (text) => typeof text === 'string' || (text.constructor === Object && Object.values(text).every(isData));
+const canMove = (text) =>
+  typeof text === 'function' ? !helpers.some((name) => wordsOf(String(text)).has(name)) : isData(text);
 /** Only lazy parts show these texts. The first load has placeholders, so that a page can already translate them. */
 const lazyTexts = Object.entries(await tableOf(TEXTS)).filter(
-  ([key, text]) => words.has(key) && !eagerWords.has(key) && canMove(text),
+  ([key, text]) => usedKeys.has(key) && !eagerKeys.has(key) && canMove(text),
 );
 
 /** Returns the English table without the entries that only lazy parts or the rest of the web app use. */
 function usedTexts() {
-  const isKept = (key) => words.has(key) && !lazyTexts.some(([lazy]) => lazy === key);
+  const isKept = (key) => usedKeys.has(key) && !lazyTexts.some(([lazy]) => lazy === key);
   const keysOf = (type) => JSON.stringify(lazyTexts.flatMap(([key, text]) => (text.constructor === type ? key : [])));
   const table = read(TEXTS).replace(/^ {2}(\w+):.*\n(?: {2}[ )\]}].*\n)*/gm, (all, key) => (isKept(key) ? all : ''));
   return `${table.replace('export default', 'const english =')}
     const loaded = {};
     for (const key of ${keysOf(String)}) english[key] = ${PLACEHOLDER};
+    for (const key of ${keysOf(Object)}) english[key] = {};
     for (const key of ${keysOf(Function)}) english[key] = (...values) => loaded[key](...values);
     export default english;
-    export function $addTexts(current, texts) {
+    export function $addTexts(current, texts, mergeGroup) {
       Object.assign(loaded, texts);
       for (const table of [english, current])
-        for (const key in texts) if (table[key] === ${PLACEHOLDER}) table[key] = texts[key];
+        for (const key in texts)
+          if (table[key] === ${PLACEHOLDER}) table[key] = texts[key];
+          else if (typeof table[key] === 'object') table[key] = mergeGroup(texts[key], table[key]);
     }`;
 }
 
-/** Returns the code that supplies the texts of a lazy file. @param {string} file */
+/** Returns the code that supplies the texts of a lazy view. @param {string} file */
 function textsOf(file) {
-  const named = wordsOf(read(file));
+  const named = keysIn([file]);
   const entries = lazyTexts
     .filter(([key]) => named.has(key))
-    .map(([key, text]) => `${key}: ${typeof text === 'string' ? JSON.stringify(text) : text}`);
-  if (entries.length === 0 || file === ARABIC) return '';
+    .map(([key, text]) => `${key}: ${isData(text) ? JSON.stringify(text) : text}`);
+  if (entries.length === 0) return '';
   return `import { $addTexts } from ${pathOf(TEXTS)};
-    import { t as $current } from ${pathOf('app/texts.js')};
-    $addTexts($current, { ${entries} });`;
+    import { mergeGroup as $mergeGroup, t as $current } from ${pathOf('app/texts.js')};
+    $addTexts($current, { ${entries} }, $mergeGroup);`;
+}
+
+const allCss = await tableOf(STYLES);
+const { css: eagerCss, removed: lazyRules } = splitStyles(allCss, namesIn(eagerCode));
+
+/** Returns the code that supplies the CSS rules of a lazy view. @param {string} file */
+function stylesOf(file) {
+  const isNamed = namesIn(esbuild.transformSync(read(file), { minify: true }).code);
+  const own = lazyRules.flatMap(({ rule, names }, place) => (names.some(isNamed) ? [[place, rule]] : []));
+  if (own.length === 0) return '';
+  return `import { restoreStyles as $restoreStyles } from ${pathOf('app/elements/styles.js')};
+    $restoreStyles(${JSON.stringify(Object.fromEntries(own))});`;
 }
 
 // All icons have the same `<svg>` tag, which is stored once.
@@ -92,9 +117,12 @@ const icons = Object.entries(await tableOf(ICONS)).map(([name, svg]) => {
   return [name, shapes];
 });
 if (tags.size !== 1) throw new Error(`the icons have different <svg> tags: ${[...tags]}`);
-const namedIcons = (/** @type {string} */ text) =>
-  icons.filter(([name]) => [`"${name}"`, `'${name}'`, `icon-${name}`].some((form) => text.includes(form)));
-const eagerIcons = namedIcons(eagerCode);
+/** Returns the icons that modules or the CSS use. @param {string[]} files */
+function iconsIn(files) {
+  const names = files.map(read).flatMap((code) => [...iconNames(code), ...(code.match(/(?<=--icon-)[\w-]+/g) ?? [])]);
+  return icons.filter(([name]) => names.includes(name));
+}
+const eagerIcons = iconsIn([...eagerViews, STYLES]);
 
 /** Returns the table of the icons that the first load names. */
 const usedIcons = () => `export function $withTags(icons) {
@@ -103,9 +131,9 @@ const usedIcons = () => `export function $withTags(icons) {
   }
   export default $withTags(${JSON.stringify(Object.fromEntries(eagerIcons))});`;
 
-/** Returns the code that supplies the other icons of a lazy file. @param {string} file */
+/** Returns the code that supplies the other icons of a lazy view. @param {string} file */
 function iconsOf(file) {
-  const own = file.startsWith('app/') ? namedIcons(read(file)).filter((icon) => !eagerIcons.includes(icon)) : [];
+  const own = iconsIn([file]).filter((icon) => !eagerIcons.includes(icon));
   if (own.length === 0) return '';
   return `import { $withTags } from ${pathOf(ICONS)};
     import { addStyles as $addStyles, iconRules as $iconRules } from ${pathOf('app/elements/styles.js')};
@@ -116,13 +144,16 @@ function iconsOf(file) {
 function sourceOf(file) {
   if (file === TEXTS) return usedTexts();
   if (file === ICONS) return usedIcons();
+  if (file === STYLES) return `export default ${JSON.stringify(eagerCss)};`;
   // esbuild would keep the indentation inside templates, and the line breaks between their attributes.
   const source = read(file)
     .replace(/\n +(?=[@.?]?[\w-]+=[$"])/g, ' ')
     .replace(/^ +/gm, '');
+  if (eager.has(file)) return source;
+  const supplies = views.includes(file) ? textsOf(file) + iconsOf(file) + stylesOf(file) : '';
   // esbuild writes a chunk for each set of parts that share code. If every lazy part imports the entry point, the first
   // load is a single chunk, which compresses better.
-  return eager.has(file) ? source : `import ${pathOf(ENTRY)};${textsOf(file)}${iconsOf(file)}\n${source}`;
+  return `import ${pathOf(ENTRY)};${supplies}\n${source}`;
 }
 
 const setup = (build) => {

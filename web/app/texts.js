@@ -51,6 +51,18 @@ function isolate(value) {
 const ready = (text) =>
   typeof text === 'function' ? (/** @type {unknown[]} */ ...values) => text(...values.map(isolate)) : text;
 
+/**
+ * Replaces strings of a group, such as `marks`, and of the groups in it.
+ * @param {Record<string, any>} group
+ * @param {Record<string, any>} changes
+ */
+export function mergeGroup(group, changes) {
+  const merged = { ...group };
+  for (const [key, text] of Object.entries(changes))
+    merged[key] = typeof group[key] === 'object' ? mergeGroup(group[key], text ?? {}) : text;
+  return merged;
+}
+
 /** @param {Texts} table @param {Record<string, unknown>} changes */
 function merge(table, changes) {
   const entries = Object.entries(table).map(([key, text]) => {
@@ -58,7 +70,7 @@ function merge(table, changes) {
     const changed = changes[key] ?? text;
     if (typeof changed !== typeof text)
       throw new TypeError(`translation ${key}: expected type ${typeof text}, got ${typeof changed}`);
-    return [key, isGroup ? { ...text, ...changed } : ready(changed)];
+    return [key, isGroup ? mergeGroup(text, changed) : ready(changed)];
   });
   return /** @type {Texts} */ (Object.fromEntries(entries));
 }
