@@ -5,7 +5,7 @@ import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { composerBar, composer, resizeTextarea } from './composer.js';
 import { lockSign } from './encryption/start.js';
-import { nowPlaying } from './media/audio.js';
+import { nowPlaying } from './media/players.js';
 import { outgoingMessages } from './media/files.js';
 import { actionsOf, isRemoved, openChatMenu } from './menus.js';
 import { messageList } from './message.js';

@@ -2,7 +2,7 @@
 import { lockSign } from './encryption/start.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
-import { nowPlaying } from './media/audio.js';
+import { nowPlaying } from './media/players.js';
 import { Memo } from './memo.js';
 import { isDeletedFromList } from './navigation/deleted_chats.js';
 import { openChat } from './open.js';

@@ -3,9 +3,8 @@
 // file. File content is never executed.
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
-import { audioPlayer, playerState } from './audio.js';
 import { voiceOf } from './metadata.js';
-import { Playback } from './playback.js';
+import { audioModule, audioViews, pauseOthers } from './players.js';
 import { LocalPreviews } from './previews.js';
 import { sanitizeName } from '../names.js';
 import { showError, showToast } from '../text.js';
@@ -104,7 +103,8 @@ export function picture(model, file, shown, at) {
 }
 
 /**
- * Renders an audio or video player. A video's URL is set later, when the player is scrolled into view.
+ * Renders an audio or video player. A video's URL is set later, when the player is scrolled into view. Returns
+ * undefined while the code of the audio player has not loaded.
  * @param {Model} model
  * @param {File} file
  * @param {Message} at
@@ -119,7 +119,7 @@ function player(model, file, at) {
   if (!isVideo(model, file)) {
     const voice = voiceOf(at);
     const title = voice ? t.voiceFrom(model.names.labelOf(at.forwarded?.sender ?? at.sender)) : name;
-    return audioPlayer(
+    return audioViews(model)?.audioPlayer(
       model,
       { chat: at.chat, seq: at.seq, file, title, seconds: voice?.seconds },
       voice?.waveform,
@@ -127,7 +127,7 @@ function player(model, file, at) {
     );
   }
   return html`<div class="player"><video controls playsinline preload="metadata" aria-label=${name} .style=${`aspect-ratio: ${width && height ? `${width} / ${height}` : '16 / 9'}`}
-      data-ref=${ref} data-chat=${at.chat} data-at=${at.seq} @play=${(/** @type {Event} */ e) => model.state(Playback).pauseOthers(e.target)}></video>
+      data-ref=${ref} data-chat=${at.chat} data-at=${at.seq} @play=${(/** @type {Event} */ e) => pauseOthers(model, e.target)}></video>
     <div class="caption"><span class="name" dir="auto">${name}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>
       ${button(t.open, icon('maximize-2'), () => view(model, file, at))}${download}</div></div>`;
 }
@@ -155,7 +155,8 @@ const isInline = (model, { file, small }, at) =>
 function one(model, pair, at) {
   const { file, small } = pair;
   if (isExternal(file)) return externalFile(model, file);
-  if (at && isPlayable(model, file)) return player(model, file, at);
+  const controls = at && isPlayable(model, file) && player(model, file, at);
+  if (controls) return controls;
   const inside = isInline(model, pair, at) ? picture(model, file, small ?? file, at) : card(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const [verb, run] = isPicture(model, file) ? [t.open, view] : [t.save, save];
@@ -194,7 +195,7 @@ function externalFile(model, file) {
  */
 export const attachmentDeps = (model, message) =>
   message.attachments &&
-  `${message.attachments.filter(({ ref }) => model.state(State).unreadable.has(ref)).length} ${playerState(model, message)}`;
+  `${message.attachments.filter(({ ref }) => model.state(State).unreadable.has(ref)).length} ${audioModule.value?.playerState(model, message)}`;
 
 /**
  * Renders the files of a message. Two or more images form an album, which comes first.

@@ -1,23 +1,28 @@
-// The controls for audio files and voice messages: a player in the message, and a bar while that message is not shown.
+// The controls for audio files and voice messages: a player in the message, a bar while that message is not shown,
+// and the bar of a recording. players.js loads this module.
 import { formatSize } from '../format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { openChat } from '../open.js';
 import { t } from '../texts.js';
+import { BARS } from './metadata.js';
 import { Playback } from './playback.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('./playback.js').Track} Track */
 
+/** @param {Model} model */
+export const audioOf = (model) => model.state(Playback).audio;
+
 /** Formats a time as 1:05. */
-export const formatClock = (/** @type {number} */ seconds) =>
+const formatClock = (/** @type {number} */ seconds) =>
   `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, '0')}`;
 
 /**
  * @param {string} waveform
  * @param {number} played From 0 to 1.
  */
-export const waveformBars = (waveform, played) =>
+const waveformBars = (waveform, played) =>
   html`<span class="waveform">${[...waveform].map(
     (level, i) => html`<i class=${i < played * waveform.length ? 'played' : ''} .style=${`--level: ${level}`}></i>`,
   )}</span>`;
@@ -66,7 +71,7 @@ export function playerState(model, message) {
 }
 
 /** @param {Model} model */
-export function nowPlaying(model) {
+export function playingBar(model) {
   const playback = model.state(Playback);
   const { track, audio } = playback;
   if (!track || (track.chat === model.openId && model.find(track.seq))) return nothing;
@@ -74,4 +79,18 @@ export function nowPlaying(model) {
     <button class="quiet name" type="button" dir="auto" @click=${() => openChat(model, track.chat, track.seq)}>${track.title}</button>
     <span class="size">${formatClock(audio.currentTime)}</span>${speedButton(playback)}
     <button class="quiet" type="button" aria-label=${t.stopPlaying} @click=${() => playback.stop()}>${icon('x')}</button></div>`;
+}
+
+/** @param {import('./voice.js').Recorder} recorder @param {import('./recording.js').Recording} recording */
+export function recordingBar(recorder, { levels, seconds }) {
+  const recent = levels.slice(-BARS).map((level) => Math.round(9 * Math.sqrt(level)));
+  const pressed = (/** @type {KeyboardEvent} */ e) => {
+    if (e.key !== 'Escape') return;
+    e.stopPropagation(); // Escape must not close the panel as well
+    recorder.finish('keep');
+  };
+  return html`<div class="recording" role="group" aria-label=${t.voiceMessage} @keydown=${pressed}>
+    <button class="quiet" type="button" title=${t.discard} aria-label=${t.discard} @click=${() => recorder.finish('discard')}>${icon('trash-2')}</button>
+    <span role="timer">${formatClock(seconds)}</span>${waveformBars(recent.join('').padStart(BARS, '0'), 1)}
+    <button class="send" type="button" aria-label=${t.send} @click=${() => recorder.finish('send')}>${icon('send-horizontal')}</button></div>`;
 }

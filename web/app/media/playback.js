@@ -2,6 +2,7 @@
 // scrolls away or opens another chat. audio.js renders the controls.
 import { showError, showToast } from '../text.js';
 import { t } from '../texts.js';
+import { pauseOthers } from './players.js';
 
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
 /** @typedef {{chat: string, seq: number, file: Attachment, title: string, seconds?: number}} Track */
@@ -20,7 +21,7 @@ export class Playback {
     this.#model = model;
     for (const type of ['play', 'pause', 'timeupdate', 'durationchange', 'ratechange'])
       this.audio.addEventListener(type, () => model.changed());
-    this.audio.onplay = () => this.pauseOthers(this.audio);
+    this.audio.onplay = () => pauseOthers(model, this.audio);
     this.audio.onended = () => this.stop();
     this.audio.onerror = () => this.#load(); // a signed URL can expire during playback
     model.listen('changed', (message) => void (message.deleted && this.isIn(message) && this.stop()));
@@ -60,11 +61,6 @@ export class Playback {
     this.#url = '';
     this.track = undefined;
     this.#model.changed();
-  }
-  /** @param {EventTarget | null} [playing] The one player that may continue. */
-  pauseOthers(playing) {
-    for (const other of [this.audio, ...this.#model.dom.all('video')])
-      if (other !== playing) /** @type {HTMLMediaElement} */ (other).pause();
   }
 
   #start(/** @type {Track} */ track) {

@@ -7,7 +7,7 @@ import { isWide } from '../open.js';
 import { showError } from '../text.js';
 import { direction, t } from '../texts.js';
 import { downloadedUrl, isPicture, isViewable, save, withThumbnails } from './attachments.js';
-import { Playback } from './playback.js';
+import { pauseOthers } from './players.js';
 import { fullHistory } from '../timeline.js';
 import { Zoom, ZOOM_STEP } from './zoom.js';
 
@@ -143,7 +143,7 @@ class Viewer {
     const element = () =>
       isPicture(this.#model, item.file)
         ? html`<img @error=${failed} src=${url} alt=${name || t.picture} width=${width ?? nothing} height=${height ?? nothing} draggable="false">`
-        : html`<video @error=${failed} src=${url} aria-label=${name || t.file} @play=${(/** @type {Event} */ e) => this.#model.state(Playback).pauseOthers(e.target)} controls autoplay playsinline></video>`;
+        : html`<video @error=${failed} src=${url} aria-label=${name || t.file} @play=${(/** @type {Event} */ e) => pauseOthers(this.#model, e.target)} controls autoplay playsinline></video>`;
     // Keying by URL creates a new element for each file. A reused element would keep showing the previous photo.
     return repeat(url ? [url] : [], (key) => key, element);
   }

@@ -6,10 +6,8 @@ import { html, nothing } from '../lit.js';
 import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../texts.js';
-import { formatClock, waveformBars } from './audio.js';
 import { addFiles, filesFor, focusComposer, uploadLimit } from './files.js';
-import { BARS } from './metadata.js';
-import { Playback } from './playback.js';
+import { audioModule, pauseOthers } from './players.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {'send' | 'keep' | 'discard'} Outcome */
@@ -19,7 +17,7 @@ const FORMATS = ['audio/mp4;codecs=mp4a.40.2', 'audio/webm;codecs=opus', 'audio/
 /** @type {OnDemand<typeof import('./recording.js')>} */
 const library = new OnDemand((query) => importModule(() => import('./recording.js'), query));
 
-class Recorder {
+export class Recorder {
   key = ''; // the composer that is recording, or waiting for the microphone
   /** @type {import('./recording.js').Recording | undefined} */
   recording;
@@ -75,12 +73,12 @@ class Recorder {
   /** @param {MediaStream} microphone @param {string} mimeType */
   async #record(microphone, mimeType) {
     const model = this.#model;
-    const loaded = await library.load();
-    if (!loaded) return showToast(model, model.loadProblem);
+    const [loaded, views] = await Promise.all([library.load(), audioModule.load()]);
+    if (!loaded || !views) return showToast(model, model.loadProblem);
     if (model.signal.aborted) return;
     // The microphone must not stay on without its bar, for example after the user has opened another chat.
     const onSample = () => (this.#sendButton ? model.changed() : this.recording?.stop());
-    model.state(Playback).pauseOthers();
+    pauseOthers(model);
     this.finish('keep');
     this.recording = new loaded.Recording(microphone, { mimeType, bytesMax: uploadLimit(model, mimeType), onSample });
     model.changed();
@@ -92,20 +90,6 @@ class Recorder {
   }
 }
 
-/** @param {Recorder} recorder @param {import('./recording.js').Recording} recording */
-function recordingBar(recorder, { levels, seconds }) {
-  const recent = levels.slice(-BARS).map((level) => Math.round(9 * Math.sqrt(level)));
-  const pressed = (/** @type {KeyboardEvent} */ e) => {
-    if (e.key !== 'Escape') return;
-    e.stopPropagation(); // Escape must not close the panel as well
-    recorder.finish('keep');
-  };
-  return html`<div class="recording" role="group" aria-label=${t.voiceMessage} @keydown=${pressed}>
-    <button class="quiet" type="button" title=${t.discard} aria-label=${t.discard} @click=${() => recorder.finish('discard')}>${icon('trash-2')}</button>
-    <span role="timer">${formatClock(seconds)}</span>${waveformBars(recent.join('').padStart(BARS, '0'), 1)}
-    <button class="send" type="button" aria-label=${t.send} @click=${() => recorder.finish('send')}>${icon('send-horizontal')}</button></div>`;
-}
-
 /**
  * @param {Model} model
  * @param {string} key The composer, as in files.js.
@@ -113,7 +97,7 @@ function recordingBar(recorder, { levels, seconds }) {
 export function voiceButton(model, key) {
   const recorder = model.state(Recorder);
   if (!model.has('voice') || model.edits.has(key)) return nothing;
-  if (recorder.key === key && recorder.recording) return recordingBar(recorder, recorder.recording);
+  if (recorder.key === key && recorder.recording) return audioModule.value?.recordingBar(recorder, recorder.recording);
   const { format } = recorder;
   if (!format || filesFor(model, key).length > 0) return nothing;
   return html`<button class="quiet record" type="button" title=${t.recordVoice} aria-label=${t.recordVoice}
