@@ -21,6 +21,12 @@ const tableOf = async (/** @type {string} */ file) =>
 const wordsOf = (/** @type {string} */ text) => new Set(text.match(/\w+/g));
 const pathOf = (/** @type {string} */ file) => JSON.stringify(join(out, file));
 
+const lazyPoll = {
+  name: 'lazy poll',
+  setup: (build) =>
+    build.onResolve({ filter: /^\.\/transport\/poll\.js$/ }, () => ({ path: join(out, 'app/elements/lazy_poll.js') })),
+};
+
 /**
  * @param {string[]} external Modules to leave out.
  * @param {object} options Further options of esbuild.
@@ -33,6 +39,7 @@ const bundle = (external, options) =>
     outdir: 'ui',
     external: external.map((file) => `./${file}`),
     ...options,
+    plugins: [lazyPoll, ...(options.plugins ?? [])],
   });
 
 // A first pass finds the lazy parts, and the names that the code can look up in the tables of texts and icons.
@@ -148,7 +155,8 @@ function sourceOf(file) {
   // esbuild would keep the indentation inside templates, and the line breaks between their attributes.
   const source = read(file)
     .replace(/\n +(?=[@.?]?[\w-]+=[$"])/g, ' ')
-    .replace(/^ +/gm, '');
+    .replace(/^ +/gm, '')
+    .replace(/(?<![\w#.])model\.isEmbedded\b/g, 'true'); // esbuild then drops what only the web app runs
   if (eager.has(file)) return source;
   const supplies = views.includes(file) ? textsOf(file) + iconsOf(file) + stylesOf(file) : '';
   // esbuild writes a chunk for each set of parts that share code. If every lazy part imports the entry point, the first
