@@ -17,17 +17,6 @@ export class Invitations {
   tenant = 'default';
 }
 
-export const home = () => `${location.origin}${location.pathname}`;
-
-/** @param {Model} model @param {JoinTarget} target */
-export function linkTo(model, target) {
-  const { tenant } = model.state(Invitations);
-  const fields = new URLSearchParams('invite' in target ? { invite: target.invite } : { room: target.chat });
-  // The preview before the login has no token that would name the tenant.
-  if ('invite' in target && tenant !== 'default') fields.set('tenant', tenant);
-  return `${home()}#${fields}`;
-}
-
 /** @param {Model} model @param {Error} error */
 export function showLinkError(model, error) {
   if (error.name === 'not_found') showToast(model, t.linkInvalid);

@@ -7,7 +7,8 @@ import { openConfirm } from '../popup.js';
 import { canRead } from '../roles.js';
 import { showToast } from '../text.js';
 import { t } from '../texts.js';
-import { home, Invitations, join, showLinkError } from './joining.js';
+import { home } from './addresses.js';
+import { Invitations, join, showLinkError } from './joining.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').JoinTarget} JoinTarget */

@@ -6,7 +6,7 @@ import { openMenu } from '../popup.js';
 import { isAdminOrOwner } from '../roles.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../texts.js';
-import { linkTo } from './joining.js';
+import { linkTo } from './addresses.js';
 import { forgetMember } from './subscribers.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

@@ -5,7 +5,7 @@ import { openMenu } from '../popup.js';
 import { isAdminOrOwner, isSubscriber } from '../roles.js';
 import { showError } from '../text.js';
 import { t } from '../texts.js';
-import { linkTo } from './joining.js';
+import { linkTo } from './addresses.js';
 import { copyLink } from './moderation.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

@@ -1,18 +1,17 @@
-// Renders a link preview. The card comes entirely from the message, so showing it contacts no other server.
-import { html, nothing } from '../lit.js';
+// The preview of a link in a message. Its view loads with the first preview.
+import { importModule, OnDemand } from '../text/on_demand.js';
 import { linkPreviewOf } from './metadata.js';
-import { isLocalImage } from './pictures.js';
+
+/** @type {OnDemand<typeof import('./link_card_view.js')>} */
+const view = new OnDemand((query) => importModule(() => import('./link_card_view.js'), query));
 
 /**
- * The card always names the link's real host, because the sender can choose its other texts.
  * @param {import('../view_model.js').Model} model
  * @param {import('../../client/index.js').Message} message
  */
 export function linkCard(model, message) {
   const preview = model.has('previews') && linkPreviewOf(message);
   if (!preview) return undefined;
-  const { href, host, title, description, image } = preview;
-  return html`<a class="link-card" href=${href} target="_blank" rel="noopener noreferrer"><span class="texts">
-    <span class="host"><bdi>${host}</bdi></span><b dir="auto">${title}</b><span class="summary" dir="auto">${description}</span></span>
-    ${isLocalImage(model, image) ? html`<img src=${image} alt="" loading="lazy">` : nothing}</a>`;
+  if (!view.value) view.load().then((loaded) => loaded && model.redraw());
+  return view.value?.drawCard(model, preview);
 }

@@ -50,16 +50,3 @@ export function voiceOf({ metadata, attachments = [] }) {
   if (!isAudio || !Number.isFinite(seconds) || seconds <= 0) return undefined;
   return { seconds, waveform: typeof waveform === 'string' && /^\d{1,64}$/.test(waveform) ? waveform : '' };
 }
-
-/**
- * Reduces any number of volume samples to a waveform.
- * @param {number[]} levels
- */
-export function waveformOf(levels) {
-  const step = levels.length / BARS;
-  const peaks = Array.from({ length: BARS }, (_, i) =>
-    Math.max(0, ...levels.slice(Math.floor(i * step), Math.ceil((i + 1) * step))),
-  );
-  const loudest = Math.max(...peaks) || 1;
-  return peaks.map((peak) => Math.round((9 * peak) / loudest)).join('');
-}
