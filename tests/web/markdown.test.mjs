@@ -1,4 +1,4 @@
-// Task lists, formulas and colored code in Markdown messages. text_logic.test.mjs covers their syntax.
+// Task lists, formulas, colored code and the limits of a message. text_logic.test.mjs covers their syntax.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client } from '../../web/client/node.js';
@@ -126,5 +126,65 @@ test('invalid and hostile formulas stay text, and hostile code does not block th
   assert.ok((await page.evaluate(() => turns)) > 0);
   assert.deepEqual(await page.locator('.formula:not(:has(math))').allTextContents(), refused);
   assert.doesNotMatch(requests.join(), /logout/);
+  assert.deepEqual(page.problems, []);
+});
+
+test('a wide formula scrolls, a copied formula keeps its source, and typed code has colors and a button', async (t) => {
+  const { page, bot, send } = await meet(t, 'dan');
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  const copied = () => page.evaluate(() => navigator.clipboard.readText());
+  const sum = 'a_1 + b^2 + '.repeat(9);
+  await send(`Wide: $\\frac{${sum}z}{2}$\n\n$$${sum}z$$`);
+  await send('A kibibyte has $2^{10}$ bytes.');
+  await until(
+    'both wide formulas are marked',
+    async () => (await page.locator('.scrolls[tabindex="0"]').count()) === 2,
+  );
+  for (const formula of await page.locator('.formula.scrolls').all()) {
+    await formula.hover();
+    await page.mouse.wheel(5000, 0);
+    await until('the end of the formula is in view', async () => {
+      const { x, width } = await formula.locator('mi', { hasText: 'z' }).boundingBox();
+      return x + width < 360;
+    });
+  }
+
+  const power = page.locator('.document p', { hasText: 'kibibyte' });
+  await power.locator('msup').waitFor();
+  for (const [selected, text] of [
+    [power, 'A kibibyte has $2^{10}$ bytes.'],
+    [power.locator('msup'), '$2^{10}$'],
+  ]) {
+    await page.focus('#messages');
+    await selected.evaluate((node) => getSelection().selectAllChildren(node));
+    await page.keyboard.press('Control+c');
+    assert.equal((await copied()).trim(), text);
+    await power.locator('msup').waitFor();
+  }
+
+  await bot.send({ to: 'dan', body: `Try this:\n${fenced('python', CODE)}` });
+  const typed = page.locator('.body > .listing');
+  await typed.locator('.hljs-keyword').first().waitFor();
+  await typed.getByRole('button', { name: 'Copy code' }).click();
+  await until('the code is copied', async () => (await copied()) === CODE);
+  assert.deepEqual(await findings(page), []);
+  if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/markdown-wide.png` });
+  assert.deepEqual(page.problems, []);
+});
+
+test('a huge piece and thousands of mentions create a limited number of elements', async (t) => {
+  const { page, bot } = await meet(t, 'eve');
+  const pieces = startStream(bot, { to: 'eve', contentType });
+  for (const word of ['first', 'second', 'third']) {
+    pieces.write(`${'*a* '.repeat(2000)}${word} `);
+    await page.locator('.body', { hasText: word }).waitFor();
+  }
+  pieces.end('last');
+  await page.locator('.body', { hasText: 'last' }).waitFor();
+  await bot.send({ to: 'eve', body: '@eve '.repeat(5000), mentions: ['eve'] });
+  await page.locator('.whole').click();
+  await page.locator('.whole').waitFor({ state: 'detached' });
+  assert.equal(await page.locator('.mention').count(), 500);
+  assert.ok((await page.locator('.body em').count()) <= 2000);
   assert.deepEqual(page.problems, []);
 });

@@ -7,9 +7,11 @@ import { test } from 'node:test';
 import { createDocumentParser } from '../../web/app/text/document.js';
 import { searchEmoji, withTone } from '../../web/app/text/emoji_search.js';
 import { isSendKey } from '../../web/app/text/keys.js';
+import { COLORED_MAX, countNodes, NODES_MAX, TEX_MAX } from '../../web/app/text/limits.js';
 import { createParser } from '../../web/app/text/markdown.js';
 import { begunMention, EVERYBODY, matchMembers, mentionedUsers } from '../../web/app/text/mention_syntax.js';
 import { OnDemand } from '../../web/app/text/on_demand.js';
+import { Pacer } from '../../web/app/text/pacer.js';
 import { isLoneEmoji, trimBlankLines } from '../../web/app/text/parser.js';
 import { findReactors } from '../../web/app/text/reactors.js';
 
@@ -356,6 +358,85 @@ test('formulas are found in all their notations, but not in prices and escapes',
     '$$\na',
   ])
     assert.equal(shownDocument(text), `{p ${text}}`);
+});
+
+test('shell and make variables are not formulas', () => {
+  // The # stands for a dollar sign.
+  for (const line of [
+    'Connect to #{DB_HOST}:#{DB_PORT} first.',
+    '#{BASE_URL}/api/#{VERSION}',
+    'cp #SRC_DIR/#{NAME}.txt out',
+    '#(DEST_DIR)/#(BIN) and #(CC)-#(ARCH)',
+    '#{a}_#{b} #x=#{y}',
+    '##{HOME_DIR}/##{USER}',
+    'echo #EXIT_CODE=#?',
+    'grep ^#{prefix}#',
+  ]) {
+    const text = line.replaceAll('#', '$');
+    assert.equal(shownDocument(text), `{p ${text}}`);
+  }
+  for (const tex of ['{}^{14}C', '{x}^2', '(a+b)^2', 'A_B', '{n \\choose k}', '{abc}^2'])
+    assert.equal(shownDocument(`$${tex}$ (a)`), `{p {formula ${tex}} (a)}`);
+  assert.equal(shownDocument('$x_1$(a)'), '{p {formula x_1}(a)}');
+});
+
+test('without formulas, dollar signs are text', () => {
+  const without = (text, stream) => parseDocument(text, stream, false)[0].children.map(show).join('');
+  assert.equal(
+    without('$a^2 **b** c$\n\n$$\nx\n$$\n```math\ny\n```'),
+    '{p $a^2 {strong b} c$}{p $$\nx\n$$}{listing y}',
+  );
+  assert.equal(without('So $x^', 'open'), '{p So $x^}');
+});
+
+test('no construct creates more than the maximum of nodes, and the rest of the text stays as typed', () => {
+  const pieces = ['*a* ', '`a` ', '~~a~~ ', 'www.a.example ', '- a\n', '> a\n\n', '```\na\n```\n', '$a$ ', '# a\n'];
+  for (const parser of [parse, (text) => parseDocument(text, 'open')])
+    for (const text of [...pieces.map((piece) => piece.repeat(4100)), `|a|b|c\n|-|-|-\n${'d\n'.repeat(2000)}`]) {
+      const nodes = parser(`*start*\n\n${text}end`);
+      assert.ok(countNodes(nodes) <= NODES_MAX + 1, text.slice(0, 20));
+      assert.match(nodes.map(show).join(''), /^(\{document \{p )?\{em start\}.*end\}*$/s);
+    }
+  const words = (count) => parseDocument('*a* '.repeat(count), 'open');
+  const [formatted, rest] = words(5000);
+  assert.equal(elements(formatted.children).length - 1 + rest.split('*a*').length - 1, 5000);
+  assert.deepEqual(words(6000)[0], formatted, 'the formatted part stays while the text grows');
+});
+
+test('the code and the formulas that the libraries expand are limited for the whole message', () => {
+  const lengthOf = (parts) => parts.filter((part) => typeof part === 'string').join('').length;
+  const code = `\`\`\`js\n${'1 '.repeat(5000)}\n\`\`\`\n`.repeat(9);
+  for (const parser of [parse, parseDocument]) {
+    const blocks = elements(parser(code)).filter(({ detail }) => detail === 'js');
+    const colored = lengthOf(blocks.flatMap(({ children }) => children));
+    assert.ok(blocks.length === 9 && colored > 0 && colored <= COLORED_MAX);
+  }
+  const matrix = `$$\\begin{matrix}${'&'.repeat(59)}${'\\\\'.repeat(59)}\\end{matrix}$$ `;
+  const typeset = elements(parseDocument(matrix.repeat(8))).filter(
+    ({ tag, children, detail }) => tag === 'formula' && children[0] !== detail,
+  );
+  assert.equal(typeset.length, Math.floor(TEX_MAX / (60 * 60 + matrix.length)));
+});
+
+test('the pieces of an expensive stream are rendered together, and those of a cheap one at once', async () => {
+  const timers = [];
+  const pacer = new Pacer({ after: (_, run) => timers.push(run), changed() {} });
+  const renders = (key, start) =>
+    new Set(Array.from({ length: 100 }, (_, i) => pacer.draw(key, start + 'x'.repeat(i), () => ({})))).size;
+  assert.equal(renders('cheap', 'A *short* answer. '.repeat(50)), 100);
+  assert.equal(renders('marks', '*a* '.repeat(1000)), 1);
+  assert.equal(renders('long', 'a'.repeat(50000)), 1);
+  assert.equal(
+    pacer.draw('long', 'edited', () => 'new'),
+    'new',
+  );
+  await null;
+  for (const run of timers) run();
+  assert.equal(pacer.version, 2, 'the end of each pause renders the newest text');
+  assert.equal(
+    pacer.draw('marks', '*a* '.repeat(1001), () => 'new'),
+    'new',
+  );
 });
 
 test('a streamed formula appears when it is complete', () => {

@@ -2,20 +2,18 @@
 // HTML stays text, and an image becomes a link, so that showing a message never causes a request. Does not use the DOM.
 import { allowCjkEmphasis } from './cjk_emphasis.js';
 import { addFormulas, FORMULA, withoutHalfFormula } from './formula_syntax.js';
+import { withLimits } from './limits.js';
 import { createLinkFinder } from './links.js';
 
 /** @typedef {import('./markdown_it.js').Token} Token */
 /** @typedef {import('./markdown.js').Node} Node */
 /** @typedef {ReturnType<typeof createLinkFinder>} LinkFinder */
 
-// Beyond these limits, a message is shown as plain text. A few kilobytes can describe a table of 65,000 cells, or
-// refer to one long address thousands of times.
+// Beyond these limits, a message is shown as plain text; limits.js has the others. A few kilobytes can describe a table of
+// 65,000 cells, or refer to one long address thousands of times.
 const NESTING_MAX = 40;
 const TOKENS_MAX = 30000;
 const TARGETS_MAX = 500000; // characters in the addresses of all links
-
-const FORMULAS_MAX = 500; // further formulas of a message are shown as typed
-const PART_MAX = 3000; // characters of code that are colored at a time
 
 const ABSOLUTE = /^(https?:\/\/|mailto:)/i;
 
@@ -118,7 +116,7 @@ function underscoresInAddress(state, silent) {
   return run !== '';
 }
 
-// ---- task lists and code ----
+// ---- task lists ----
 
 /** Moves the "[x]" that starts a list item into the `meta` of the item and of its text. @param {Token[]} tokens */
 function markTasks(tokens) {
@@ -132,36 +130,37 @@ function markTasks(tokens) {
   }
 }
 
-/**
- * Splits code into parts that are colored separately, because that can take quadratic time. A part ends before a
- * top-level statement if possible, where no string or comment is open.
- * @param {string} code
- */
-function partsOf(code) {
-  const parts = [];
-  let rest = code;
-  while (rest.length > PART_MAX) {
-    const start = rest.slice(0, PART_MAX);
-    const ends = [/^.*\n\n(?=\S)/s, /^.*\n\n/s, /^.*\n/s].map((end) => end.exec(start)?.[0] ?? '');
-    const part = ends.find(({ length }) => length > PART_MAX / 4) ?? start.replace(/[\ud800-\udbff]$/, '');
-    parts.push(part);
-    rest = rest.slice(part.length);
+// ---- the tree ----
+
+/** Joins adjacent strings, such as the lines of a paragraph, and drops empty ones. @param {Node[]} nodes */
+function joinStrings(nodes) {
+  /** @type {Node[]} */
+  const joined = [];
+  for (const node of nodes) {
+    if (typeof node === 'string' && typeof joined.at(-1) === 'string') joined[joined.length - 1] += node;
+    else if (node) joined.push(node);
   }
-  return [...parts, rest];
+  return joined;
 }
 
-// ---- the tree ----
+/** @param {string} tex Empty if the formula is incomplete. @param {string} source @returns {Node[]} */
+const formula = (tex, source) => [{ tag: 'formula', children: [tex || source], detail: source }];
 
 class Tree {
   /** @type {string[]} The tags of the headings above the current position. */
   #outline = [];
   #findLinks;
   #cut;
+  #hasFormulas;
   #targetsLength = 0;
-  #formulas = 0;
 
-  /** @param {LinkFinder} findLinks @param {Token} [cut] The text at which a partial message ends. */
-  constructor(findLinks, cut) {
+  /**
+   * @param {LinkFinder} findLinks
+   * @param {boolean} hasFormulas
+   * @param {Token} [cut] The text at which a partial message ends.
+   */
+  constructor(findLinks, hasFormulas, cut) {
+    this.#hasFormulas = hasFormulas;
     this.#findLinks = findLinks;
     this.#cut = cut;
   }
@@ -179,7 +178,7 @@ class Tree {
       const inside = token.nesting ? this.read(tokens, parent === 'a' ? parent : token.tag) : undefined;
       nodes.push(inside ? this.#branch(token, inside) : this.#leaf(token, parent));
     }
-    return nodes.flat().filter(Boolean);
+    return joinStrings(nodes.flat());
   }
 
   /** @param {string} target @param {Node[]} label */
@@ -204,27 +203,22 @@ class Tree {
     return children.length > 0 ? element('heading', String(this.#outline.length + 1)) : [];
   }
 
-  /** @param {string} tex Empty if the formula is incomplete. @param {string} source @returns {Node[]} */
-  #formula(tex, source) {
-    if (++this.#formulas > FORMULAS_MAX) return [source];
-    return [{ tag: 'formula', children: [tex || source], detail: source }];
-  }
-
   /** @param {Token} token @param {string} parent @returns {Node[]} */
   #leaf(token, parent) {
     const { type, tag, content, info, block } = token;
     const children = (token.children ?? []).values();
     if (type === 'inline' && token.meta) return [{ tag: 'task', children: this.read(children), detail: token.meta }];
     if (type === 'inline') return this.read(children, parent);
-    if (type === 'formula' && !block) return this.#formula(content, token.markup);
-    if (type === 'formula') return [{ tag: 'p', children: this.#formula(content, token.markup), isBlock: true }];
+    if (type === 'formula' && !block) return formula(content, token.markup);
+    if (type === 'formula') return [{ tag: 'p', children: formula(content, token.markup), isBlock: true }];
     if (tag === 'img') return this.#link((parent !== 'a' && token.attrGet('src')) || '', this.read(children, 'a'));
     if (tag === 'br') return ['\n'];
     if (tag === 'code' && block) {
       const [language] = info.trim().split(/\s/);
       const code = content.replace(/\n$/, '');
-      if (language === 'math') return [{ tag: 'p', children: this.#formula(code, `$$${code}$$`), isBlock: true }];
-      return [{ tag: 'listing', children: partsOf(code), isBlock: true, detail: language }];
+      if (language === 'math' && this.#hasFormulas)
+        return [{ tag: 'p', children: formula(code, `$$${code}$$`), isBlock: true }];
+      return [{ tag: 'listing', children: [code], isBlock: true, detail: language }];
     }
     if (tag) return [{ tag, children: [content], isBlock: block }];
     const text = /^t[hd]$/.test(parent) ? content.replace(/<br ?\/?>/g, '\n') : content; // a cell has no other line break
@@ -240,7 +234,7 @@ function lastInline(tokens) {
 
 /**
  * @param {import('./markdown_it.js').Constructor} MarkdownIt
- * @returns {(text: string, stream?: string) => Node[]} `stream` is the state of a streamed message.
+ * @returns {import('./parser.js').Parser}
  */
 export function createDocumentParser(MarkdownIt) {
   const md = new MarkdownIt('default', { maxNesting: NESTING_MAX });
@@ -254,7 +248,8 @@ export function createDocumentParser(MarkdownIt) {
   md.core.ruler.before('inline', 'tasks', ({ tokens }) => markTasks(tokens));
   md.core.ruler.before('inline', 'close_markers', ({ tokens, env }) => {
     const last = env.isPartial && lastInline(tokens);
-    if (last) last.content = closeMarkers(env.isOpen ? withoutHalfFormula(last.content) : last.content);
+    if (last)
+      last.content = closeMarkers(env.isOpen && env.hasFormulas ? withoutHalfFormula(last.content) : last.content);
   });
   let blockTokens = 0;
   md.block.State = class extends md.block.State {
@@ -267,19 +262,19 @@ export function createDocumentParser(MarkdownIt) {
   /** @type {(token: Token) => boolean} */
   const isTooDeep = ({ level, children }) => level >= NESTING_MAX - 1 || Boolean(children?.some(isTooDeep));
 
-  return (text, stream = '') => {
+  return withLimits((text, stream = '', hasFormulas = true) => {
     const isPartial = ['open', 'stopped', 'interrupted'].includes(stream);
     blockTokens = 0;
     try {
       const source = isPartial ? withoutHalfDefinition(text) : text;
       const isOpen = stream === 'open';
-      const tokens = md.parse(isOpen ? withoutUndecided(source) : source, { isPartial, isOpen });
+      const tokens = md.parse(isOpen ? withoutUndecided(source) : source, { isPartial, isOpen, hasFormulas });
       if (tokens.some(isTooDeep)) return [text];
       const cut = isPartial ? lastInline(tokens)?.children?.findLast(({ content }) => content) : undefined;
-      return [{ tag: 'document', children: new Tree(findLinks, cut).read(tokens.values()) }];
+      return [{ tag: 'document', children: new Tree(findLinks, hasFormulas, cut).read(tokens.values()) }];
     } catch (error) {
       if (error instanceof RangeError) return [text];
       throw error;
     }
-  };
+  });
 }

@@ -4,7 +4,7 @@ import { addStyles } from '../elements/styles.js';
 export { createDocumentParser } from './document.js';
 
 addStyles(`
-  .document { --rule: 1px solid color-mix(in srgb, currentColor 20%, transparent); line-height: 1.5; }
+  .document { line-height: 1.5; }
   .document :is(p, ul, ol, hr, .table, .listing) { margin: .5em 0; }
   .document p { unicode-bidi: plaintext; }
   .document [role=heading] { margin: .9em 0 .3em; font-weight: 600; }
@@ -21,7 +21,4 @@ addStyles(`
   .document table { min-width: 100%; border-collapse: collapse; font-size: .9em; }
   .document :is(th, td) { padding: .35em .6em; border-bottom: var(--rule); }
   .document th:not([align]) { text-align: start; }
-  .listing { border: var(--rule); border-radius: 8px; }
-  .listing > div { display: flex; align-items: center; justify-content: space-between; padding-inline-start: .6rem; font-size: .8rem; user-select: none; }
-  .listing button.plain { border: 0; }
-  .body .listing pre { margin: 0; border-radius: 0 0 7px 7px; white-space: pre; }`);
+  .body .document .listing pre { white-space: pre; }`);

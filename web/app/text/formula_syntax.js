@@ -17,6 +17,10 @@ const LINES_MAX = 100; // of a formula on its own lines
 const SIGN = /[\\^_=<>+]/;
 const POLYGON = /^[A-Z]{4,6}$/;
 const PROSE = /[a-z]{4}|[a-z]{2} [a-z]{2}|\d [a-z]{2}|[^\0-\u03ff\u2190-\u22ff]/i;
+// Text that starts like a shell or make variable with a long name: ${HOST}, ${name:-x}, $SRC_DIR.
+const VARIABLE = /^\$(?:\{[#!]?[A-Za-z]{2}\w+(?:[:#%/[]|\}(?![\^_][{\d]))|\(?[A-Z]{2,}_[A-Z]{2})/;
+// Text between two dollar signs that both start a variable, as in ${a}_${b} and $(CC)_$(ARCH).
+const ADJACENT = /^\$+(?:[^$]*\$+\{[#!]?\w|(?:[{(]|[A-Z_]{2})[^$]*\$+\([A-Za-z_])/;
 
 /** @param {string} source A formula with its delimiters. */
 const texOf = (source) => (/^\$[^$]/.test(source) ? source.slice(1, -1) : source.slice(2, -2));
@@ -35,9 +39,11 @@ function isFormula(source) {
 
 /** @param {import('./markdown_it.js').InlineState} state @param {boolean} silent */
 function inlineFormula(state, silent) {
+  if (!state.env.hasFormulas) return false;
   FORMULA.lastIndex = state.pos;
   const [source] = FORMULA.exec(state.src) ?? [];
   if (!source || state.pos + source.length > state.posMax || !isFormula(source)) return false;
+  if (VARIABLE.test(source) || ADJACENT.test(state.src.slice(state.pos, FORMULA.lastIndex + 3))) return false;
   if (!silent) Object.assign(state.push('formula', 'math', 0), { content: texOf(source).trim(), markup: source });
   state.pos += source.length;
   return true;
@@ -50,6 +56,7 @@ function inlineFormula(state, silent) {
 function blockFormula(state, first, end, silent) {
   const textAt = (/** @type {number} */ line) =>
     state.src.slice(state.bMarks[line] + state.tShift[line], state.eMarks[line]).trimEnd();
+  if (!state.env.hasFormulas) return false;
   const opening = textAt(first).slice(0, 2);
   const closing = { $$: '$$', '\\[': '\\]' }[opening];
   if (!closing || textAt(first).includes(closing, 2)) return false; // inlineFormula() reads a single line

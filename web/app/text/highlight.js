@@ -23,7 +23,7 @@ function textOf(escaped, className) {
 
 /**
  * @param {typeof import('../../lib/highlight.js').default} library
- * @returns {import('./extras.js').Painter} Its second argument is the language.
+ * @returns {import('./painting.js').Painter} Its second argument is the language.
  */
 export function createPainter(library) {
   addStyles(STYLES);

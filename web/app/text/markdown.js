@@ -1,5 +1,6 @@
 // Parses message text into a tree with markdown-it. Only the syntax rules enabled here apply, so raw HTML, images,
 // headings and links with a label stay plain text. This module uses neither the library's HTML renderer nor the DOM.
+import { withLimits } from './limits.js';
 import { createLinkFinder } from './links.js';
 import { configureEmphasis, literalAt } from './markers.js';
 
@@ -134,7 +135,7 @@ function inlineLeaf({ tag, content, info }) {
 
 /**
  * @param {import('./markdown_it.js').Constructor} MarkdownIt
- * @returns {(text: string) => Node[]}
+ * @returns {import('./parser.js').Parser}
  */
 export function createParser(MarkdownIt) {
   const md = new MarkdownIt('zero', { maxNesting: NESTING_MAX });
@@ -147,7 +148,7 @@ export function createParser(MarkdownIt) {
     return tokens.some(({ level }) => level > NESTING_MAX) ? [text] : nest(tokens, inlineLeaf);
   };
 
-  return (typed) => {
+  return withLimits((typed) => {
     const text = separateFences(typed.replace(/\r\n?/g, '\n'));
     const lines = text.split('\n');
     /** @type {Token[]} */
@@ -169,5 +170,5 @@ export function createParser(MarkdownIt) {
       // A paragraph outside lists and quotes keeps its indentation.
       return [...gap, ...inline(token.level === 1 ? lines.slice(from, to).join('\n') : token.content)];
     });
-  };
+  });
 }

@@ -20,6 +20,7 @@ export interface Env {
   hasSigns?: boolean;
   isPartial?: boolean;
   isOpen?: boolean;
+  hasFormulas?: boolean;
 }
 
 export interface BlockState {
@@ -41,6 +42,7 @@ export interface InlineState {
   pos: number;
   posMax: number;
   pending: string;
+  env: Env;
   tokens: Token[];
   scanDelims(start: number, canSplitWord: boolean): { can_open: boolean; can_close: boolean; length: number };
   push(type: string, tag: string, nesting: number): Token;

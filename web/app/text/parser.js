@@ -4,20 +4,25 @@ import { truncate } from '../../client/text.js';
 import { importModule, OnDemand } from './on_demand.js';
 
 /** @typedef {import('./markdown.js').Node} Node */
-/** @typedef {(text: string, stream?: string) => Node[]} Parser */
+/** @typedef {(text: string, stream?: string, hasFormulas?: boolean) => Node[]} Parser */
 
 const MAY_HAVE_MARKUP = /[*_`]|~~|:\/\/|www\.|\w@[^\s@]+\.|^ *(?:[-+>]|\d+[.)]) /im;
 const PREVIEW_MAX = 1000; // characters of a message that a one-line preview parses
 
 const DOCUMENT_TYPE = /^text\/(?:markdown|plain *;(?:.*;)? *markup="?markdown"?) *(?:;|$)/i;
 
+/** @type {typeof import('./markup_view.js') | undefined} Renders the parsers' elements, and loads with them. */
+export let markupView;
+
 /** @param {(query: string) => Promise<(library: import('./markdown_it.js').Constructor) => Parser>} load */
 const dialect = (load) =>
   new OnDemand(async (query) => {
-    const [create, library] = await Promise.all([
+    const [create, library, view] = await Promise.all([
       load(query),
       importModule(() => import('../../lib/markdown.js'), query),
+      importModule(() => import('./markup_view.js'), query),
     ]);
+    markupView = view;
     return create(library.default);
   });
 const forChat = dialect(async (query) => (await importModule(() => import('./markdown.js'), query)).createParser);
@@ -64,11 +69,11 @@ export const isLoneEmoji = (text) => EMOJI.test(text.trim());
  * @param {string} [stream] The state of a streamed message. Pass 'stopped' for any other text that has been cut.
  * @returns {Node[]}
  */
-export function parse(body, contentType = '', stream) {
+export function parse(body, contentType = '', stream = '', hasFormulas = true) {
   const text = trimBlankLines(body);
   const parser = DOCUMENT_TYPE.test(contentType) ? forDocuments : MAY_HAVE_MARKUP.test(text) && forChat;
   if (!parser) return [text];
-  if (parser.value) return parser.value(text, stream);
+  if (parser.value) return parser.value(text, stream, hasFormulas);
   wanted.add(parser);
   loadParser();
   return [text];
@@ -80,7 +85,8 @@ export function parse(body, contentType = '', stream) {
  */
 function flatten(node) {
   if (typeof node === 'string') return node;
-  const text = node.children.map(flatten).join('');
+  // A formula keeps its delimiters, which are ordinary text in a page that has turned formulas off.
+  const text = node.tag === 'formula' ? (node.detail ?? '') : node.children.map(flatten).join('');
   if (!node.isBlock) return text;
   // One line cannot show the layout of a block, so the block keeps its marker.
   const marker = node.tag === 'blockquote' ? '>' : /^(li|pre)$/.test(node.tag) && node.detail;

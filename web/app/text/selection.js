@@ -104,3 +104,34 @@ export function saveSelection(root) {
       getSelection()?.setBaseAndExtent(...wanted[0], ...wanted[1]);
   };
 }
+
+/**
+ * Replaces the selected formulas with their source until the next frame. Call it in a `copy` event: the browser would
+ * copy the symbols of a formula without their layout, so that a power becomes two numbers.
+ * @param {Document | ShadowRoot} root
+ */
+export function showFormulaSources(root) {
+  const points = pointsIn(root);
+  if (points.length === 0) return;
+  const [start, end] = isInOrder(points) ? points : [points[1], points[0]];
+  const range = new Range();
+  range.setStart(...start);
+  range.setEnd(...end);
+  const all = /** @type {NodeListOf<HTMLElement>} */ (root.querySelectorAll('.formula:has(> math)'));
+  const formulas = range.collapsed ? [] : [...all].filter((node) => range.intersectsNode(node));
+  if (formulas.length === 0) return;
+  const [first, last] = [formulas[0], formulas[formulas.length - 1]];
+  if (first.contains(range.startContainer)) range.setStartBefore(first);
+  if (last.contains(range.endContainer)) range.setEndAfter(last);
+  getSelection()?.setBaseAndExtent(range.startContainer, range.startOffset, range.endContainer, range.endOffset);
+  // The messages keep their height, so that the list does not scroll.
+  const bodies = [...new Set(formulas.map((node) => /** @type {HTMLElement} */ (node.closest('.body'))))];
+  const heights = bodies.map((body) => getComputedStyle(body).height);
+  for (const [i, body] of bodies.entries()) body.style.height = heights[i];
+  const contents = formulas.map((node) => [...node.childNodes]);
+  for (const node of formulas) node.textContent = node.dataset.source ?? '';
+  requestAnimationFrame(() => {
+    for (const [i, node] of formulas.entries()) node.replaceChildren(...contents[i]);
+    for (const body of bodies) body.style.height = '';
+  });
+}
