@@ -21,6 +21,7 @@ import { isRemoved } from './menus.js';
 import { aliasOf } from './names.js';
 import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
+import { Pacer } from './text/pacer.js';
 import { isLoneEmoji } from './text/parser.js';
 import { reactionChips } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
@@ -418,6 +419,7 @@ function rowDeps(model, chat, line) {
       return [
         line.message,
         model.isWaiting(line.message.seq),
+        line.message.stream === 'open' && model.state(Pacer).version,
         line.isNext,
         line.message.replies && model.followed(line.message.seq),
         names.version,
