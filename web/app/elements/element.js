@@ -18,9 +18,8 @@ import { styles } from './styles.js';
 /** @typedef {string | (() => string | Promise<string>)} Token */
 
 /** The attribute `no-NAME` turns a feature off. */
-const FEATURES = 'emoji events files header info previews reactions receipts replies search threads typing voice'.split(
-  ' ',
-);
+const FEATURES =
+  'emoji events files formulas header info previews reactions receipts replies search threads typing voice'.split(' ');
 const RETRY_MS = 1000; // first delay after the token function fails; doubles on each failure
 const RETRY_MAX_MS = 30000;
 

@@ -9,6 +9,7 @@ export type Feature =
   | 'emoji'
   | 'events'
   | 'files'
+  | 'formulas'
   | 'header'
   | 'info'
   | 'previews'
