@@ -71,7 +71,7 @@ const lazyTexts = Object.entries(await tableOf(TEXTS)).filter(
 /** Returns the English table without the entries that only lazy parts or the rest of the web app use. */
 function usedTexts() {
   const isKept = (key) => usedKeys.has(key) && !lazyTexts.some(([lazy]) => lazy === key);
-  const keysOf = (type) => JSON.stringify(lazyTexts.flatMap(([key, text]) => (text.constructor === type ? key : [])));
+  const keysOf = (type) => `'${lazyTexts.flatMap(([key, text]) => (text.constructor === type ? key : []))}'.split(',')`;
   const table = read(TEXTS).replace(/^ {2}(\w+):.*\n(?: {2}[ )\]}].*\n)*/gm, (all, key) => (isKept(key) ? all : ''));
   return `${table.replace('export default', 'const english =')}
     const loaded = {};
@@ -150,6 +150,7 @@ function iconsOf(file) {
 /** @param {string} file */
 function sourceOf(file) {
   if (file === TEXTS) return usedTexts();
+  if (file === 'app/all_texts.js') return read(TEXTS);
   if (file === ICONS) return usedIcons();
   if (file === STYLES) return `export default ${JSON.stringify(eagerCss)};`;
   // esbuild would keep the indentation inside templates, and the line breaks between their attributes.

@@ -158,4 +158,31 @@ test('the strings of a lazy part load with it, and can be translated before that
   assert.doesNotMatch(await page.innerHTML('#panel'), /\?\?/);
   await translate('en');
   await page.locator('#panel').getByText('Leave group').waitFor();
+  await page.click('#panel-close');
+});
+
+test('the option builtIn loads one table, which also translates the lazy parts', async () => {
+  await show();
+  const requests = [];
+  page.on('request', (request) => requests.push(/\/ui\/(de|es|fr|ja|pt|zh-Hans)-/.exec(request.url())?.[1]));
+  await translate('fr');
+  await translate(['it', 'de-AT', 'es'], { circles: { admin: 'Chefs' } }, { builtIn: true });
+  await page.getByText('Heute').waitFor();
+  await page.click('#about-group');
+  await page.getByText('Gruppe verlassen').waitFor();
+  assert.deepEqual(requests.filter(Boolean), ['de']);
+  assert.doesNotMatch(await page.innerHTML('#panel'), /\?\?|undefined/);
+  assert.equal(await styleOf('#panel .face', 'display'), 'grid', 'a lazy part brings its styles');
+  await page.click('#panel-close');
+  await translate('en');
+});
+
+test('the attribute no-formulas leaves formulas as typed', async () => {
+  await show();
+  await page.$eval('parley-chat', ({ client, chat }) =>
+    client.send({ chat, body: 'So $x^2$ is **big**', contentType: 'text/markdown' }),
+  );
+  await page.locator('math').waitFor();
+  await page.$eval('parley-chat', (chat) => chat.toggleAttribute('no-formulas'));
+  await page.locator('.document', { hasText: 'So $x^2$ is big' }).waitFor();
 });

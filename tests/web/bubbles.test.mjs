@@ -200,19 +200,19 @@ test("dates and times follow the browser's region, and recent days have names", 
   const { chat } = await gus.createGroup('Dates', []);
   const { tsMs } = await gus.send({ chat, body: 'Hello' });
   const format = (locale, options) => new Intl.DateTimeFormat(locale, { ...options, timeZone: 'UTC' }).format(tsMs);
-  const page = await inApp(t, 'gus', chat, { locale: 'de-DE', timezoneId: 'UTC' });
-  assert.equal((await page.textContent('.meta')).trim(), format('de-DE', { hour: 'numeric', minute: '2-digit' }));
+  const page = await inApp(t, 'gus', chat, { locale: 'sk-SK', timezoneId: 'UTC' });
+  assert.equal((await page.textContent('.meta')).trim(), format('sk-SK', { hour: 'numeric', minute: '2-digit' }));
   for (const [days, text] of [
     [1, 'Yesterday'],
     [6, format('en', { weekday: 'short' })],
-    [7, format('de-DE')],
+    [7, format('sk-SK')],
   ]) {
     await page.clock.setFixedTime(tsMs + days * DAY_MS);
     await page.fill('#text', `day ${days}`); // renders
     await until(`the list shows ${text}`, async () => (await page.textContent('.chats time')) === text);
   }
 
-  const shop = await inElement(t, 'gus', chat, { locale: 'de-DE' });
+  const shop = await inElement(t, 'gus', chat, { locale: 'sk-SK' });
   assert.doesNotMatch(await shop.textContent('.meta'), /[AP]M/);
   await shop.evaluate(async () => (await import('/ui/index.js')).setTranslations('en-US'));
   await shop.locator('.meta', { hasText: /[AP]M/ }).waitFor();

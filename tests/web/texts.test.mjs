@@ -1,36 +1,114 @@
-// Checks that all UI strings are in web/app/texts/, with the same keys in every language. Needs no browser.
+// Checks that all UI strings are in web/app/texts/, and that each table fits the English one. Needs no browser.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { selectLanguage, t } from '../../web/app/texts.js';
+import { runInNewContext } from 'node:vm';
+import { LANGUAGES, selectLanguage, setTranslations, t } from '../../web/app/texts.js';
 import en from '../../web/app/texts/en.js';
 
 const app = new URL('../../web/app/', import.meta.url);
-const tables = readdirSync(new URL('texts/', app));
+const tableOf = async (language) => (await import(new URL(`texts/${language}.js`, app))).default;
 
-/** Lists each key with its type and arity, such as "marks.sent string" or "left function 1". */
-const keysOf = (table, prefix = '') =>
+/** Lists each entry with its path, such as "marks.sent". */
+const entriesOf = (table, prefix = '') =>
   Object.entries(table).flatMap(([key, text]) =>
-    typeof text === 'object'
-      ? keysOf(text, `${prefix}${key}.`)
-      : `${prefix}${key} ${typeof text}${typeof text === 'function' ? ` ${text.length}` : ''}`,
+    typeof text === 'object' ? entriesOf(text, `${prefix}${key}.`) : [[prefix + key, text]],
   );
+const english = new Map(entriesOf(en));
 
-test('every language has the same keys and no empty strings', async () => {
-  assert.ok(tables.length > 1);
-  for (const file of tables) {
-    const { default: table } = await import(new URL(`texts/${file}`, app));
-    assert.deepEqual(keysOf(table).sort(), keysOf(en).sort(), file);
-    for (const [key, text] of Object.entries(table)) assert.ok(text || !en[key], `${file}: ${key} is empty`);
-    assert.match(table.direction, /^(ltr|rtl)$/);
+const ENGLISH_SOURCE = readFileSync(new URL('texts/en.js', app), 'utf8');
+/** Returns distinct arguments of the types that an English function declares. */
+function argumentsOf(key) {
+  const [parameters] = new RegExp(`^ +${key.split('.').at(-1)}: \\(.*?=>`, 'ms').exec(ENGLISH_SOURCE);
+  return [...parameters.matchAll(/@type \{(.*?)\}/g)].map(
+    ([, type], i) => ({ number: 41 + i, boolean: true, 'string[]': [`<${i}a>`, `<${i}b>`] })[type] ?? `<${i}>`,
+  );
+}
+const placeholdersOf = (text) => text.match(/<\w+>|\b4\d\b|undefined|NaN|\[object/g)?.sort();
+
+test('every table has only known keys, with the same placeholders as in English', async (context) => {
+  assert.deepEqual(readdirSync(new URL('texts/', app)).sort(), LANGUAGES.map((language) => `${language}.js`).sort());
+  for (const language of LANGUAGES) {
+    const table = new Map(entriesOf(await tableOf(language)));
+    for (const [key, text] of table) {
+      const original = english.get(key);
+      const name = `${language}: ${key}`;
+      assert.equal(typeof text, typeof original, name);
+      assert.ok(text || !original, `${name} is empty`);
+      if (typeof text !== 'function') continue;
+      const values = argumentsOf(key);
+      assert.deepEqual([text.length, values.length], [original.length, original.length], name);
+      assert.deepEqual(placeholdersOf(text(...values)), placeholdersOf(original(...values)), name);
+    }
+    assert.match(table.get('direction'), /^(ltr|rtl)$/);
+    const missing = [...english.keys()].filter((key) => !table.has(key));
+    if (missing.length > 0) context.diagnostic(`${language} lacks ${missing.join(', ')}`);
   }
 });
 
-test('the first supported browser language is selected', () => {
-  assert.equal(selectLanguage(['ar-EG', 'en']), 'ar');
-  assert.equal(selectLanguage(['he', 'en-GB', 'ar']), 'en');
-  assert.equal(selectLanguage(['xx']), 'en');
-  assert.equal(selectLanguage([]), 'en');
+/** Returns the language in which boot.js reports a failed download. */
+function bootLanguage(languages) {
+  let shown;
+  runInNewContext(readFileSync(new URL('boot.js', app), 'utf8'), {
+    navigator: { languages },
+    addEventListener() {},
+    setTimeout: (run) => run(),
+    document: {
+      documentElement: { dataset: {} },
+      body: { append: ({ lang }) => (shown = lang) },
+      createElement: () => ({ append() {} }),
+      getElementById: () => null,
+      querySelector: () => null,
+      querySelectorAll: () => [],
+    },
+  });
+  return shown;
+}
+
+test('the first supported browser language is selected, and Traditional Chinese is not Simplified', () => {
+  for (const [wanted, expected] of [
+    ...LANGUAGES.map((language) => [[language], language]),
+    [['ar-EG', 'en'], 'ar'],
+    [['he', 'en-GB', 'ar'], 'en'],
+    [['it', 'PT-br', 'de'], 'pt'],
+    [['xx'], 'en'],
+    [[], 'en'],
+    ...['zh', 'zh-CN', 'zh-SG', 'zh-Hans-HK'].map((tag) => [[tag, 'ja'], 'zh-Hans']),
+    ...['zh-TW', 'zh-HK', 'zh-MO', 'zh-Hant-CN'].map((tag) => [[tag, 'zh', 'ja'], 'ja']),
+    [['zh-TW', 'zh', 'zh-CN'], 'zh-Hans'],
+  ])
+    assert.deepEqual([selectLanguage(wanted), bootLanguage(wanted)], [expected, expected], String(wanted));
+});
+
+test('a page gets a new table only with the option, and a missing string is English', async (context) => {
+  context.after(() => setTranslations('en'));
+  await setTranslations('de', { send: 'Los' });
+  assert.deepEqual([t.send, t.cancel], ['Los', 'Cancel']);
+  await setTranslations('de-AT', { send: 'Los' }, { builtIn: true });
+  assert.deepEqual([t.send, t.cancel], ['Los', 'Abbrechen']);
+  await setTranslations(['it', 'fr-CA'], {}, { builtIn: true });
+  assert.equal(t.cancel, 'Annuler');
+  await setTranslations('zh-TW', {}, { builtIn: true });
+  assert.equal(t.cancel, 'Cancel');
+
+  const spanish = await tableOf('es');
+  const { cancel, accessChoices } = spanish;
+  context.after(() => Object.assign(spanish, { cancel, accessChoices }));
+  Reflect.deleteProperty(spanish, 'cancel');
+  spanish.accessChoices = { join: { anyone: 'Cualquiera' } };
+  await setTranslations('es', {}, { builtIn: true });
+  assert.deepEqual([t.cancel, t.accessChoices.join], ['Cancel', { members: 'By invitation', anyone: 'Cualquiera' }]);
+});
+
+test('counts and verbs follow the rules of each language', async () => {
+  const [de, es, fr] = await Promise.all(['de', 'es', 'fr'].map(tableOf));
+  assert.deepEqual([0, 1, 2].map(es.members), ['0 miembros', '1 miembro', '2 miembros']);
+  assert.deepEqual([0, 1, 2].map(fr.members), ['0 membre', '1 membre', '2 membres']);
+  assert.deepEqual([1, 12000].map(de.subscribers), ['1 Abonnent', '12.000 Abonnenten']);
+  const events = (table) => [table.added(table.You, ['Bob']), table.added('Ann', [table.you])];
+  assert.deepEqual(events(de), ['Du hast Bob hinzugefügt', 'Ann hat dich hinzugefügt']);
+  assert.deepEqual(events(es), ['Añadiste a Bob', 'Ann te añadió']);
+  assert.deepEqual(events(fr), ['Vous avez ajouté Bob', 'Ann vous a ajouté']);
 });
 
 test('only arguments in the opposite text direction are isolated', () => {

@@ -30,11 +30,25 @@
   const TEXTS = {
     en: ['Couldn’t load the app. Check your connection.', 'Reload'],
     ar: ['تعذّر تحميل التطبيق. تحقّق من اتصالك.', 'إعادة التحميل'],
+    de: ['Die App konnte nicht geladen werden. Prüfe deine Verbindung.', 'Neu laden'],
+    es: ['No se pudo cargar la aplicación. Comprueba tu conexión.', 'Recargar'],
+    fr: ['Impossible de charger l’application. Vérifiez votre connexion.', 'Recharger'],
+    ja: ['アプリを読み込めませんでした。接続を確認してください。', '再読み込み'],
+    pt: ['Não foi possível carregar o app. Verifique sua conexão.', 'Recarregar'],
+    'zh-Hans': ['无法加载应用。请检查网络连接。', '重新加载'],
   };
-  const language =
-    [stored('language'), ...navigator.languages]
-      .map((tag) => tag.toLowerCase().split('-')[0])
-      .find((tag) => tag in TEXTS) ?? 'en';
+  /** Follows selectLanguage() in texts.js. */
+  function selectLanguage() {
+    let isTraditional = false;
+    for (const tag of [stored('language'), ...navigator.languages].map((one) => one.toLowerCase())) {
+      if (tag.startsWith('zh-')) isTraditional = /^zh-(hant|tw|hk|mo)/.test(tag);
+      const [name] = tag.split('-');
+      const table = name === 'zh' && !isTraditional ? 'zh-Hans' : name;
+      if (table in TEXTS) return table;
+    }
+    return 'en';
+  }
+  const language = selectLanguage();
   const isDrawn = () => document.querySelector('#root > *, #login:not([hidden])') !== null;
   const load = () => location.reload();
 

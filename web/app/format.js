@@ -2,7 +2,7 @@
 import { voiceOf } from './media/metadata.js';
 import { aliasOf, sanitizeName } from './names.js';
 import { plainText } from './text/parser.js';
-import { LANGUAGES, language, locale, t, translations } from './texts.js';
+import { followsBrowser, locale, t, translations } from './texts.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('./names.js').Names} Names */
@@ -20,7 +20,7 @@ translations.addEventListener('change', () => (formats = makeFormats()));
 /** Returns the browser's locale, unless an embedding page has named a language or a region of its own. */
 function regionalLocale() {
   try {
-    return (LANGUAGES.includes(language) && Intl.getCanonicalLocales(globalThis.navigator?.language)[0]) || locale;
+    return (followsBrowser && Intl.getCanonicalLocales(globalThis.navigator?.language)[0]) || locale;
   } catch {
     return locale; // some systems report "C"
   }

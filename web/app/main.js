@@ -22,7 +22,7 @@ import { newChatForm } from './people/new_chat.js';
 import * as unknownUsers from './people/unknown_user.js';
 import { browserStorage } from './storage.js';
 import './text/extras.js';
-import { direction, language, selectLanguage, setTranslations, t } from './texts.js';
+import { direction, language, setTranslations, t } from './texts.js';
 import { openRoot } from './threads/start.js';
 import { tenantOf } from './token.js';
 import { topicLine } from './topic.js';
@@ -101,7 +101,8 @@ async function start(login) {
 async function main() {
   model.dom.add(document);
   document.adoptedStyleSheets = [styles()]; // the shell uses the same controls as the elements
-  await setTranslations(selectLanguage([browserStorage.getItem('language') ?? '', ...navigator.languages]));
+  const wanted = [browserStorage.getItem('language') ?? '', ...navigator.languages];
+  await setTranslations(wanted, {}, { builtIn: true }).catch(() => {}); // without its table, the app stays in English
   Object.assign(document.documentElement, { lang: language, dir: direction });
   const { login, problem } = await findLogin();
   if (login) start(login);

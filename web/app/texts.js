@@ -1,23 +1,42 @@
 // Localization. Each file in texts/ holds the table of UI strings for one language. A table entry is a string (t.send)
-// or a function (t.left('Ann')). To add a language, add its file to texts/ and list it in OTHERS. The language can
-// change at any time, so no module of the elements may read `t` while it loads.
+// or a function (t.left('Ann')), and a missing entry falls back to English. To add a language, add its file to texts/,
+// and list it in OTHERS and in boot.js. The language can change at any time, so no module of the elements may read `t`
+// while it loads.
 import en from './texts/en.js';
 
 /** @typedef {typeof en} Texts */
 
-/** @type {Record<string, () => Promise<{default: Texts}>>} */
-const OTHERS = { ar: () => import('./texts/ar.js') };
+/** @typedef {{[Key in keyof Texts]?: Texts[Key] extends (...values: any) => any ? Texts[Key] : Partial<Texts[Key]>}} Table */
+
+/** @type {Record<string, () => Promise<{default: Table}>>} */
+const OTHERS = {
+  ar: () => import('./texts/ar.js'),
+  de: () => import('./texts/de.js'),
+  es: () => import('./texts/es.js'),
+  fr: () => import('./texts/fr.js'),
+  ja: () => import('./texts/ja.js'),
+  pt: () => import('./texts/pt.js'),
+  'zh-Hans': () => import('./texts/zh-Hans.js'),
+};
 /** The supported languages. */
 export const LANGUAGES = ['en', ...Object.keys(OTHERS)];
+/** The tables that a page gets without the option `builtIn`. Pages rely on English for all other languages. */
+const IMPLICIT = ['en', 'ar'];
 
 /**
- * Selects the UI language.
+ * Selects the UI language. boot.js follows the same rules.
  * @param {readonly string[]} wanted Language tags, as in navigator.languages.
  * @returns {string}
  */
-export function selectLanguage(wanted) {
-  const known = wanted.map((tag) => tag.toLowerCase().split('-')[0]).find((language) => LANGUAGES.includes(language));
-  return known ?? 'en';
+export function selectLanguage(wanted, offered = LANGUAGES) {
+  let isTraditional = false; // a browser adds a bare "zh" after "zh-TW"
+  for (const tag of wanted.map((one) => one.toLowerCase())) {
+    if (tag.startsWith('zh-')) isTraditional = /^zh-(hant|tw|hk|mo)/.test(tag);
+    const [name] = tag.split('-');
+    const table = name === 'zh' && !isTraditional ? 'zh-Hans' : name;
+    if (offered.includes(table)) return table;
+  }
+  return 'en';
 }
 
 /** Adds the user's region to a language that has none. @param {string} tag */
@@ -27,6 +46,8 @@ const withRegion = (tag) =>
 export let language = 'en';
 /** The UI language with its region, for formatting dates and times. */
 export let locale = withRegion(language);
+/** False if a page has named a region, or a language without a table. Its tag then decides the formats. */
+export let followsBrowser = true;
 export let { direction } = en;
 /** Emits `change` after the strings have changed. */
 export const translations = new EventTarget();
@@ -63,14 +84,13 @@ export function mergeGroup(group, changes) {
   return merged;
 }
 
-/** @param {Texts} table @param {Record<string, unknown>} changes */
+/** @param {Record<string, any>} table @param {Record<string, unknown>} changes */
 function merge(table, changes) {
-  const entries = Object.entries(table).map(([key, text]) => {
-    const isGroup = typeof text === 'object' && !Array.isArray(text);
+  const entries = Object.entries(mergeGroup(en, table)).map(([key, text]) => {
     const changed = changes[key] ?? text;
     if (typeof changed !== typeof text)
       throw new TypeError(`translation ${key}: expected type ${typeof text}, got ${typeof changed}`);
-    return [key, isGroup ? mergeGroup(text, changed) : ready(changed)];
+    return [key, typeof text === 'object' ? mergeGroup(text, changed) : ready(changed)];
   });
   return /** @type {Texts} */ (Object.fromEntries(entries));
 }
@@ -93,27 +113,25 @@ const unknownKeys = (table, changes) =>
 /** An unknown key is not an error, because a table may be written for another release. @param {object} changes */
 async function warnOfUnknownKeys(changes) {
   if (unknownKeys(en, changes).length === 0) return;
-  // The edge's script omits the English texts that only the web app uses. The other tables have every key.
-  const unknown = unknownKeys((await OTHERS.ar()).default, changes);
+  const unknown = unknownKeys((await import('./all_texts.js')).default, changes);
   if (unknown.length > 0) console.warn(`parley: setTranslations ignores unknown keys: ${unknown.join(', ')}`);
 }
 
-export const t = merge(en, {});
+export const t = merge({}, {});
 let requests = 0;
 
-/**
- * Sets the language of all elements in the page.
- * @param {string} tag A language tag, such as "ar" or "de-CH".
- * @param {Record<string, unknown>} [changes] Replaces strings of the built-in table for that language, or of English.
- */
-export async function setTranslations(tag, changes = {}) {
+/** @type {typeof import('../client/ui/index.js').setTranslations} */
+export async function setTranslations(wanted, changes = {}, { builtIn } = {}) {
+  const offered = builtIn ? LANGUAGES : IMPLICIT;
+  const tag = typeof wanted === 'string' ? wanted : selectLanguage(wanted, offered);
   const [canonical] = Intl.getCanonicalLocales(tag);
   const request = ++requests;
-  const table = (await OTHERS[selectLanguage([tag])]?.())?.default ?? en;
+  const table = (await OTHERS[selectLanguage([tag], offered)]?.())?.default ?? {};
   if (request !== requests) return; // a later call takes precedence
   const isRightToLeft = RIGHT_TO_LEFT_SCRIPTS.test(new Intl.Locale(canonical).maximize().script ?? '');
   Object.assign(t, merge(isRightToLeft ? { ...table, direction: 'rtl' } : table, changes));
   warnOfUnknownKeys(changes).catch(() => {}); // offline
   [language, locale, direction] = [canonical, withRegion(canonical), t.direction];
+  followsBrowser = offered.includes(canonical);
   translations.dispatchEvent(new Event('change'));
 }

@@ -138,12 +138,22 @@ export declare class ParleyChat<M extends Metadata = Metadata> extends ParleyEle
 /** `<parley-chat-list>`: the user's chats. The attribute `for` names the `<parley-chat>` that shows the selected one. */
 export declare class ParleyChatList<M extends Metadata = Metadata> extends ParleyElement<M> {}
 
+export interface TranslationOptions {
+  /** Also uses the built-in tables for `de`, `es`, `fr`, `ja`, `pt` and `zh-Hans`, which load on demand. */
+  builtIn?: boolean;
+}
+
 /**
  * Sets the language of all elements in the page.
- * @param language A language tag, such as `ar` or `de-CH`.
+ * @param language A language tag, such as `ar` or `de-CH`. A list, such as `navigator.languages`, selects its first
+ *   language that has a table, or else English.
  * @param texts Replaces entries of the built-in table for that language, or of the English one.
  */
-export declare function setTranslations(language: string, texts?: Record<string, string | object>): Promise<void>;
+export declare function setTranslations(
+  language: string | readonly string[],
+  texts?: Record<string, string | object>,
+  options?: TranslationOptions,
+): Promise<void>;
 
 export type { ParleyElement };
 
