@@ -21,6 +21,13 @@ const files = Object.fromEntries(
     .sort()
     .map((file) => [file.replace('index.html', './'), hash(readFileSync(join(out, file)))]),
 );
+// The worker caches a language's table only for those who use it.
+const tables = Object.fromEntries(
+  readdirSync(new URL('../../web/app/texts', import.meta.url)).flatMap((name) => {
+    const language = name.slice(0, -3);
+    return Object.keys(files).flatMap((file) => (file.slice(0, -12) === `app/${language}` ? [[file, language]] : []));
+  }),
+);
 const worker = readFileSync(new URL('../../web/app/worker.js', import.meta.url), 'utf8');
-const release = { version: hash(JSON.stringify(files) + worker).slice(0, 16), files };
+const release = { version: hash(JSON.stringify(files) + worker).slice(0, 16), files, tables };
 writeFileSync(join(out, 'worker.js'), `globalThis.release = ${JSON.stringify(release)};\n${worker}`);

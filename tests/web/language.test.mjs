@@ -1,8 +1,8 @@
-// Localization: with an Arabic browser locale, the UI is right-to-left and fully translated.
+// Localization: the app follows the browser's language. In Arabic, it is right-to-left and fully translated.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { bubble, login, say, startChat, until } from './lib.mjs';
+import { bubble, chooseSetting, login, say, startChat, until } from './lib.mjs';
 
 const NAMES = /\b(Ann|ann|Bob|bob|parley|Hello|there|Yes|cat)\b/g; // names and message text used by the test
 
@@ -70,4 +70,29 @@ test('the Arabic UI is right-to-left and contains no English', async () => {
   assert.deepEqual(await foreign(page), [], 'a doubt');
   assert.deepEqual([...ann.page.problems, ...page.problems], []);
   for (const { context } of [ann, bob]) await context.close();
+});
+
+test('the app follows the browser, and keeps only the tables in use for offline use', async () => {
+  const { page, context } = await login('dora', 'Dora', { locale: 'de-DE', serviceWorkers: 'allow' });
+  assert.equal(await page.getAttribute('html', 'lang'), 'de');
+  await until('the worker controls the page', () => page.evaluate(() => Boolean(navigator.serviceWorker.controller)));
+  await page.reload();
+  await page.getByText('Willkommen, Dora').waitFor();
+  await chooseSetting(page, 'language', '日本語');
+  await page.getByText('このデバイスの言語').waitFor();
+  const cached = await page.evaluate(async () => {
+    const requests = await (await caches.open((await caches.keys()).find((name) => name.startsWith('parley ')))).keys();
+    return requests.flatMap(({ url }) => /\/app\/(ar|de|es|fr|ja|pt|zh-Hans)-/.exec(url)?.[1] ?? []);
+  });
+  assert.deepEqual(cached.sort(), ['de', 'ja']);
+  assert.deepEqual(page.problems, []);
+  await context.close();
+});
+
+test('the app starts in English if its table cannot be loaded', async () => {
+  const { page, context } = await login('fay', 'Fay', { locale: 'fr' }, (fresh) =>
+    fresh.route('**/app/fr-*.js', (route) => route.abort()),
+  );
+  await page.getByText('Welcome, Fay').waitFor();
+  await context.close();
 });

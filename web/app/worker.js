@@ -1,7 +1,7 @@
 // The service worker. It serves the app from a cache, so that it opens at once and also offline, and shows
 // notifications even when no tab is open. Clicking a notification opens its chat or thread.
 
-/** @typedef {{version: string, files: Record<string, string>}} Release */
+/** @typedef {{version: string, files: Record<string, string>, tables: Record<string, string>}} Release */
 /** @typedef {{title?: string, body?: string, tag?: string, chat?: string, thread?: number}} Payload */
 
 const worker = /** @type {ServiceWorkerGlobalScope & {release?: Release}} */ (/** @type {unknown} */ (globalThis));
@@ -14,21 +14,35 @@ const OLD_CACHES_MAX = 2; // earlier releases whose files are kept for the tabs 
 // ---- offline cache ----
 
 // scripts/web/page-manifest.mjs prepends the `release` object. It holds a version that changes with every release,
-// and the SHA-256 hash of each file.
-const { version, files } = worker.release ?? { version: '', files: {} };
+// the SHA-256 hash of each file, and the language of each file that is a table of texts.
+const { version, files, tables } = worker.release ?? { version: '', files: {}, tables: {} };
 // prefix of this app's cache names; other applications on this origin may have caches too
 const PREFIX = 'parley ';
 // Responses vary by Origin, which a request for a module sends and fillCache() does not. A retried import has a query.
 const LOOKUP = { ignoreVary: true, ignoreSearch: true };
 const openCache = () => caches.open(PREFIX + version);
 
+/** @param {string} file */
+const verified = (file) => new Request(file, { cache: 'no-cache', integrity: `sha256-${files[file]}` });
+
+/** Returns the tables for the browser's language, and those that the app has loaded under an earlier release. */
+async function usedTables() {
+  const baseOf = (/** @type {string} */ tag) => tag.split('-')[0];
+  const known = ['en', ...Object.values(tables).map(baseOf)];
+  const first = navigator.languages.map(baseOf).find((name) => known.includes(name));
+  const names = (await caches.keys()).filter((name) => name.startsWith(PREFIX));
+  const cached = (await Promise.all(names.map(async (name) => (await caches.open(name)).keys()))).flat();
+  const isUsed = (/** @type {string} */ language) =>
+    baseOf(language) === first || cached.some(({ url }) => url.includes(`/app/${language}-`));
+  return Object.keys(tables).filter((file) => isUsed(tables[file]));
+}
+
 // Caches all of the app's files or none. During a rolling upgrade, a server that still runs the old release may return
 // a file whose hash does not match. Caching then fails, and a later attempt fills the cache.
 async function fillCache() {
   const cache = await openCache();
-  await cache.addAll(
-    Object.entries(files).map(([file, hash]) => new Request(file, { cache: 'no-cache', integrity: `sha256-${hash}` })),
-  );
+  const common = Object.keys(files).filter((file) => !tables[file]);
+  await cache.addAll([...common, ...(await usedTables())].map(verified));
 }
 
 async function deleteOldCaches() {
@@ -64,6 +78,7 @@ async function revalidate() {
  */
 async function currentFile(request, file) {
   const cache = await openCache();
+  if (tables[file] && !(await cache.match(file, LOOKUP))) await cache.add(verified(file)).catch(() => {});
   const [page, cached] = await Promise.all([cache.match('./', LOOKUP), cache.match(file, LOOKUP)]);
   if (page && cached) return cached;
   const response = await fetch(request).catch(() => Response.error());
