@@ -9,6 +9,7 @@ import { createRequire } from 'node:module';
 import { extname } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { namesIn, splitStyles } from '../../scripts/web/lazy-styles.mjs';
 import { tempDir } from '../lib/cluster.mjs';
 import { installPacked } from '../lib/package.mjs';
 import { findings } from './axe.mjs';
@@ -169,6 +170,29 @@ test('the five lines of the guide give a chat, within the size limit', async (t)
     await page.evaluate(() => document.querySelector('parley-chat').toggleAttribute('no-files')); // renders again
     return message(page, 'Bold').locator('strong').count();
   });
+});
+
+test("the edge's script loads long polling if WebSockets fail", async (t) => {
+  files.set('/blocked.js', `WebSocket = class extends WebSocket { constructor(url) { super(url + '/blocked'); } };`);
+  const { page, scripts } = await visit(
+    t,
+    `<script src="/blocked.js"></script><script type="module" src="${lib.base}/ui/index.js"></script>
+    <parley-chat peer="bob" token="${token('pol', 'Pol')}"></parley-chat>`,
+  );
+  await say(page, 'Hello');
+  await message(page, 'Hello').waitFor();
+  assert.ok(scripts.some((script) => script.url().includes('/ui/poll-')));
+});
+
+test('the first load keeps each CSS rule that its code can match', () => {
+  const isNamed = namesIn(`x(\`<p class="a hue-\${n}" id=b>\`,"c",y.lazy,".other")`);
+  const kept = '.a #b{x:1}.hue-3{x:2}.lazy,.c{x:3}.a:not(.lazy){x:4}p[a=".lazy"]{x:5}';
+  const { css, removed } = splitStyles(`${kept}.a .lazy{x:6}@media print{.other,#lazy{x:7}}`, isNamed);
+  assert.equal(css, `${kept}\f@media print{\f}`);
+  assert.deepEqual(
+    removed.map(({ names }) => names),
+    [['lazy'], ['other', 'lazy']],
+  );
 });
 
 test('release 0.1.0 can still load the web directory after a rollback', () => {
