@@ -12,7 +12,7 @@
  *
  * A request reserves space for the whole file, so that concurrent uploads cannot fill the disk with halves. The space
  * stays reserved between requests, until edge/media/media_reservations.h or the sweep releases it. A write that finds
- * it released reserves it again.
+ * it released reserves it again. A request that is refused with MESH_NO_SPACE releases it too.
  *
  * Errors of all functions: MESH_AGAIN if another request keeps the file locked; MESH_NOT_FOUND if bytes that this
  * request relies on have been discarded; MESH_NO_SPACE; MESH_IO. */

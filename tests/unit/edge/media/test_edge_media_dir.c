@@ -591,6 +591,17 @@ TEST(resumable_uploads_that_fit_continue_and_the_others_store_nothing)
     assert_int_equal(offset_of(p), 2);
 }
 
+TEST(next_request_gives_up_its_space_when_less_than_the_minimum_is_free)
+{
+    place *p = begin_with_room_for_two();
+    p->dir.free_min = MIB;
+    assert_int_equal(send_byte(p, ID, 0), MESH_OK);
+    disk_size -= MIB;
+    assert_int_equal(send_byte(p, ID, 1), MESH_NO_SPACE);
+    assert_true(space_of(p->dir.fd, ID) < MIB);
+    assert_int_equal(offset_of(p), 1);
+}
+
 TEST(open_request_needs_its_space_again_after_a_release)
 {
     place *p = begin_with_room_for_two();
