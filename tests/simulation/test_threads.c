@@ -531,6 +531,21 @@ TEST(a_full_thread_drops_those_who_expect_an_answer_last)
     end(&w);
 }
 
+TEST(a_mention_in_the_root_protects_a_follower_who_has_read_no_reply)
+{
+    world w = new_thread((sim_conf){ .follow_addressees = true, .seed = 1647 });
+    w.root = done(sim_mention(w.bob, w.chat, "cyd", "root"))->ack->seq;
+    reply(&w, "");
+    sim_client *idle = add_user(&w, 0);
+    done(sim_thread_follow(idle, w.chat, w.root, false));
+    for (int i = 1; i < STORE_FOLLOWERS_MAX - 2; i += MESH_MENTIONS_MAX) {
+        mention_new_users(&w, i, (int)mesh_min(MESH_MENTIONS_MAX, (size_t)(STORE_FOLLOWERS_MAX - 2 - i)));
+    }
+    assert_not_following(&w, idle);
+    assert_true(listed(&w, w.cyd)->following);
+    end(&w);
+}
+
 TEST(a_chat_remembers_only_the_latest_early_unfollows_of_a_user)
 {
     world w = new_thread((sim_conf){ .seed = 1646 });

@@ -33,7 +33,7 @@ typedef struct thread {
     bool tracked;
     uint64_t version;         /* of this event; 0 until it needs one */
     const Mesh__Entry *reply; /* the event, if it is a new reply */
-    const char *author;       /* of the root; empty if that has expired, or if the event cannot drop a follower */
+    const Mesh__Entry *first; /* the root; NULL if it has expired, or if the event cannot drop a follower */
     Store__FollowersRow row;
     uint64_t seqs[STORE_FOLLOWERS_REPLIES], times_ms[STORE_FOLLOWERS_REPLIES];
     size_t n;
@@ -202,13 +202,14 @@ static unsigned priority_of(const thread *t, const follower *f)
     if (t->fsm->level < STORE_GROUP_LEVEL_V1_3) {
         return 0;
     }
-    if (strcmp(f->user, t->author) == 0) {
+    if (t->first != NULL && strcmp(f->user, t->first->sender) == 0) {
         return 3;
     }
     if (t->reply != NULL && (strcmp(f->user, t->reply->sender) == 0 || mentions(t->reply, f->user))) {
         return 2;
     }
-    return set_size(&f->mentions) > 0 ? 1 : 0;
+    const bool has_root_mention = t->first != NULL && f->read_seq <= t->root && mentions(t->first, f->user);
+    return has_root_mention || set_size(&f->mentions) > 0 ? 1 : 0;
 }
 
 static void make_room(thread *t)
@@ -339,7 +340,7 @@ static bool load(thread *t, store_fsm *fsm, const store_chat *chat, uint64_t roo
     t->tracked = row != NULL;
     t->version = 0;
     t->reply = NULL;
-    t->author = "";
+    t->first = NULL;
     t->row = row != NULL ? *row : (Store__FollowersRow)STORE__FOLLOWERS_ROW__INIT;
     for (size_t i = 0; i < t->row.n_seqs; i++) {
         t->seqs[i] = t->row.seqs[i];
@@ -443,8 +444,9 @@ static const Mesh__Entry *entry_at(const thread *t, uint64_t seq)
 }
 
 /* Every reply answers the root, so only the first one addresses its author. Otherwise an unfollow would never last. */
-static void follow_addressees(thread *t, const Mesh__Entry *root)
+static void follow_addressees(thread *t)
 {
+    const Mesh__Entry *root = t->first;
     for (size_t i = 0; t->row.replies == 0 && root != NULL && i < root->n_mentions; i++) {
         offer(t, root->mentions[i]);
     }
@@ -460,8 +462,8 @@ static void follow_participants(thread *t)
         for (size_t i = 0; i < t->chat->n_members; i++) {
             offer(t, t->chat->members[i]->user);
         }
-    } else if (t->row.replies == 0 && t->author[0] != '\0') {
-        offer(t, t->author);
+    } else if (t->row.replies == 0 && t->first != NULL && t->first->sender[0] != '\0') {
+        offer(t, t->first->sender);
     }
     follow(t, t->reply->sender);
     for (size_t i = 0; i < t->reply->n_mentions; i++) {
@@ -479,9 +481,9 @@ void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh
     }
     t.row.last_seq = t.tracked ? t.row.last_seq : t.root;
     t.reply = reply;
-    t.author = root != NULL ? root->sender : "";
+    t.first = root;
     if (addressees && fsm->level >= STORE_GROUP_LEVEL_V1_3) {
-        follow_addressees(&t, root);
+        follow_addressees(&t);
     }
     follow_participants(&t);
     size_t place = t.row.replies++ % STORE_FOLLOWERS_REPLIES;
@@ -644,14 +646,13 @@ static mesh_fault open_thread(thread *t, const char *user)
     return FAULT_NONE;
 }
 
-/* A full thread needs the root's author to choose a follower to drop. Returns false if the root is cold. */
-static bool find_author(thread *t)
+/* A full thread needs its root to choose a follower to drop. Returns false if the root is cold. */
+static bool find_root(thread *t)
 {
     if (t->n < STORE_FOLLOWERS_MAX || t->fsm->level < STORE_GROUP_LEVEL_V1_3) {
         return true;
     }
-    const Mesh__Entry *root = entry_at(t, t->root);
-    t->author = root != NULL ? root->sender : "";
+    t->first = entry_at(t, t->root);
     return !store_cold_miss_is_pending(t->fsm);
 }
 
@@ -672,7 +673,7 @@ static mesh_fault apply_request(store_fsm *fsm, const Mesh__ThreadRequest *reque
         if (fault != FAULT_NONE) {
             return fault;
         }
-        if (!find_author(&t)) {
+        if (!find_root(&t)) {
             return FAULT_UNAVAILABLE;
         }
         follow(&t, request->user);
