@@ -260,6 +260,11 @@ public struct MessageAt: ParleyModel {
     json.set("seq", seq)
     json.set("message_id", messageId)
   }
+  public init(chat: String?, seq: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position of the message in the chat
   public var seq: Int { json.get("seq", or: 0) }
@@ -284,6 +289,13 @@ public struct UnreadTotals: ParleyModel {
     json.set("approximate", approximate)
     json.set("threads", threads)
     json.set("thread_mentions", threadMentions)
+  }
+  public init(unread: Int?, mentions: Int?, chats: Int?, approximate: Bool?) {
+    json = JSONObject()
+    json.set("unread", unread)
+    json.set("mentions", mentions)
+    json.set("chats", chats)
+    json.set("approximate", approximate)
   }
   /// unread messages
   public var unread: Int { json.get("unread", or: 0) }
@@ -395,6 +407,24 @@ public struct KeyDirectory: ParleyModel {
     json.set("sealed", sealed)
     json.set("era", era)
     json.set("evicted", evicted)
+  }
+  public init(
+    user: String?,
+    version: String?,
+    unchanged: Bool?,
+    identity: String?,
+    devices: [DeviceKeys]?,
+    sealed: String?,
+    era: String?
+  ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("version", version)
+    json.set("unchanged", unchanged)
+    json.set("identity", identity)
+    json.set("devices", devices)
+    json.set("sealed", sealed)
+    json.set("era", era)
   }
   public var user: String { json.get("user", or: "") }
   /// changes whenever the directory does; 0 if the user has no keys
@@ -625,6 +655,10 @@ public struct KeysRestored: ParleyModel {
     json.set("max_keys", maxKeys)
     json.set("max_bytes", maxBytes)
   }
+  public init(keys: [BackupKey]?) {
+    json = JSONObject()
+    json.set("keys", keys)
+  }
   /// the keys that the backup contains
   public var keys: [BackupKey] { json.get("keys", or: []) }
   /// with `list`: at most 1,000 entries, in order of session ID
@@ -803,6 +837,46 @@ public struct ChatRules: ParleyModel {
     json.set("encrypted", encrypted)
     json.set("mention_all", mentionAll)
   }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    add: Role?,
+    rename: Role?,
+    pin: Role?,
+    post: Role?,
+    locks: ChatLocks?,
+    keepDays: Int?,
+    join: Access?,
+    read: Access?,
+    grow: RuleSwitch?,
+    slowS: Int?,
+    noSlow: Bool?,
+    notify: Notify?,
+    listSubscribers: RuleSwitch?,
+    disappearS: Int?,
+    noDisappear: Bool?,
+    encrypted: RuleSwitch?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("add", add)
+    json.set("rename", rename)
+    json.set("pin", pin)
+    json.set("post", post)
+    json.set("locks", locks)
+    json.set("keep_days", keepDays)
+    json.set("join", join)
+    json.set("read", read)
+    json.set("grow", grow)
+    json.set("slow_s", slowS)
+    json.set("no_slow", noSlow)
+    json.set("notify", notify)
+    json.set("list_subscribers", listSubscribers)
+    json.set("disappear_s", disappearS)
+    json.set("no_disappear", noDisappear)
+    json.set("encrypted", encrypted)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// the role needed to add members
@@ -855,6 +929,11 @@ public struct StreamStatus: ParleyModel {
     json.set("pieces", pieces)
     json.set("patch_ignored", patchIgnored)
   }
+  public init(state: StreamState?, pieces: Int?) {
+    json = JSONObject()
+    json.set("state", state)
+    json.set("pieces", pieces)
+  }
   /// the sender must stop unless this is `open`
   public var state: StreamState { json.get("state", or: .fallback) }
   /// number of pieces stored
@@ -883,6 +962,14 @@ public struct StreamPiece: ParleyModel {
     json.set("text", text)
     json.set("reload", reload)
     json.set("metadata", metadata)
+  }
+  public init(chat: String?, seq: Int?, index: Int?, text: String?, reload: Bool?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("index", index)
+    json.set("text", text)
+    json.set("reload", reload)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position of the streamed message
@@ -1155,6 +1242,30 @@ public struct Welcome: ParleyModel {
     json.set("default_previews", defaultPreviews)
     json.set("tenant", tenant)
   }
+  public init(
+    session: String?,
+    user: String?,
+    name: String?,
+    serverTimeMs: Int?,
+    heartbeatMs: Int?,
+    limits: Limits?,
+    features: [String]?,
+    node: String?,
+    pushKey: String?,
+    defaultPreviews: Bool?
+  ) {
+    json = JSONObject()
+    json.set("session", session)
+    json.set("user", user)
+    json.set("name", name)
+    json.set("server_time_ms", serverTimeMs)
+    json.set("heartbeat_ms", heartbeatMs)
+    json.set("limits", limits)
+    json.set("features", features)
+    json.set("node", node)
+    json.set("push_key", pushKey)
+    json.set("default_previews", defaultPreviews)
+  }
   /// ID of this session
   public var session: String { json.get("session", or: "") }
   public var user: String { json.get("user", or: "") }
@@ -1221,6 +1332,13 @@ public struct FileLink: ParleyModel {
     json.set("part_offset", partOffset)
     json.set("part_size", partSize)
     json.set("complete", complete)
+  }
+  public init(url: String?, untilMs: Int?, ref: String?, writeOnce: Bool?) {
+    json = JSONObject()
+    json.set("url", url)
+    json.set("until_ms", untilMs)
+    json.set("ref", ref)
+    json.set("write_once", writeOnce)
   }
   /// relative to the server's URL if it begins with "/"
   public var url: String { json.get("url", or: "") }
@@ -1305,6 +1423,15 @@ public struct Quote: ParleyModel {
     json.set("expires_ms", expiresMs)
     json.set("sender_alias", senderAlias)
   }
+  public init(seq: Int?, sender: String?, senderName: String?, body: String?, deleted: Bool?, expiresMs: Int?) {
+    json = JSONObject()
+    json.set("seq", seq)
+    json.set("sender", sender)
+    json.set("sender_name", senderName)
+    json.set("body", body)
+    json.set("deleted", deleted)
+    json.set("expires_ms", expiresMs)
+  }
   /// position of the quoted message
   public var seq: Int { json.get("seq", or: 0) }
   /// user ID of its author
@@ -1330,6 +1457,12 @@ public struct Forwarded: ParleyModel {
     json.set("sender_name", senderName)
     json.set("ts_ms", tsMs)
     json.set("sender_alias", senderAlias)
+  }
+  public init(sender: String?, senderName: String?, tsMs: Int?) {
+    json = JSONObject()
+    json.set("sender", sender)
+    json.set("sender_name", senderName)
+    json.set("ts_ms", tsMs)
   }
   /// user ID of the original author
   public var sender: String { json.get("sender", or: "") }
@@ -1477,6 +1610,214 @@ public struct Message: ParleyModel {
     json.set("last_reply_ms", lastReplyMs)
     json.set("thread_state", threadState)
   }
+  public init(
+    chat: String?,
+    seq: Int?,
+    messageId: String?,
+    tsMs: Int?,
+    kind: EntryKind?,
+    sender: String?,
+    senderName: String?,
+    clientMsgId: String?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    count: Int?,
+    users: [String]?,
+    name: String?,
+    chatKind: ChatKind?,
+    inboxSeq: Int?,
+    era: String?,
+    refSeq: Int?,
+    quote: Quote?,
+    thread: Int?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    forwarded: Forwarded?,
+    reaction: String?,
+    off: Bool?,
+    editedMs: Int?,
+    deleted: Bool?,
+    hidden: Bool?,
+    expiresMs: Int?,
+    disappeared: Bool?,
+    stream: StreamState?,
+    pieces: Int?,
+    endsStream: Bool?,
+    reactions: [Reaction]?,
+    replies: Int?,
+    role: Role?,
+    rules: ChatRules?,
+    previousRules: ChatRules?,
+    userNames: [String]?,
+    erased: Bool?,
+    notice: ChannelNotice?,
+    channel: Bool?,
+    metadata: JSONObject?,
+    metadataOnly: Bool?,
+    system: Bool?,
+    byAdmin: Bool?,
+    apps: [String]?,
+    chatDeleted: Bool?,
+    chatEncrypted: Bool?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+    json.set("ts_ms", tsMs)
+    json.set("kind", kind)
+    json.set("sender", sender)
+    json.set("sender_name", senderName)
+    json.set("client_msg_id", clientMsgId)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("count", count)
+    json.set("users", users)
+    json.set("name", name)
+    json.set("chat_kind", chatKind)
+    json.set("inbox_seq", inboxSeq)
+    json.set("era", era)
+    json.set("ref_seq", refSeq)
+    json.set("quote", quote)
+    json.set("thread", thread)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("forwarded", forwarded)
+    json.set("reaction", reaction)
+    json.set("off", off)
+    json.set("edited_ms", editedMs)
+    json.set("deleted", deleted)
+    json.set("hidden", hidden)
+    json.set("expires_ms", expiresMs)
+    json.set("disappeared", disappeared)
+    json.set("stream", stream)
+    json.set("pieces", pieces)
+    json.set("ends_stream", endsStream)
+    json.set("reactions", reactions)
+    json.set("replies", replies)
+    json.set("role", role)
+    json.set("rules", rules)
+    json.set("previous_rules", previousRules)
+    json.set("user_names", userNames)
+    json.set("erased", erased)
+    json.set("notice", notice)
+    json.set("channel", channel)
+    json.set("metadata", metadata)
+    json.set("metadata_only", metadataOnly)
+    json.set("system", system)
+    json.set("by_admin", byAdmin)
+    json.set("apps", apps)
+    json.set("chat_deleted", chatDeleted)
+    json.set("chat_encrypted", chatEncrypted)
+  }
+  public init(
+    chat: String?,
+    seq: Int?,
+    messageId: String?,
+    tsMs: Int?,
+    kind: EntryKind?,
+    sender: String?,
+    senderName: String?,
+    clientMsgId: String?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    count: Int?,
+    users: [String]?,
+    name: String?,
+    chatKind: ChatKind?,
+    inboxSeq: Int?,
+    era: String?,
+    refSeq: Int?,
+    quote: Quote?,
+    thread: Int?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    forwarded: Forwarded?,
+    reaction: String?,
+    off: Bool?,
+    editedMs: Int?,
+    deleted: Bool?,
+    hidden: Bool?,
+    expiresMs: Int?,
+    disappeared: Bool?,
+    stream: StreamState?,
+    pieces: Int?,
+    endsStream: Bool?,
+    reactions: [Reaction]?,
+    replies: Int?,
+    role: Role?,
+    rules: ChatRules?,
+    previousRules: ChatRules?,
+    userNames: [String]?,
+    erased: Bool?,
+    notice: ChannelNotice?,
+    channel: Bool?,
+    metadata: JSONObject?,
+    metadataOnly: Bool?,
+    system: Bool?,
+    byAdmin: Bool?,
+    apps: [String]?,
+    chatDeleted: Bool?,
+    chatEncrypted: Bool?,
+    silent: Bool?,
+    senderAlias: Bool?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+    json.set("ts_ms", tsMs)
+    json.set("kind", kind)
+    json.set("sender", sender)
+    json.set("sender_name", senderName)
+    json.set("client_msg_id", clientMsgId)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("count", count)
+    json.set("users", users)
+    json.set("name", name)
+    json.set("chat_kind", chatKind)
+    json.set("inbox_seq", inboxSeq)
+    json.set("era", era)
+    json.set("ref_seq", refSeq)
+    json.set("quote", quote)
+    json.set("thread", thread)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("forwarded", forwarded)
+    json.set("reaction", reaction)
+    json.set("off", off)
+    json.set("edited_ms", editedMs)
+    json.set("deleted", deleted)
+    json.set("hidden", hidden)
+    json.set("expires_ms", expiresMs)
+    json.set("disappeared", disappeared)
+    json.set("stream", stream)
+    json.set("pieces", pieces)
+    json.set("ends_stream", endsStream)
+    json.set("reactions", reactions)
+    json.set("replies", replies)
+    json.set("role", role)
+    json.set("rules", rules)
+    json.set("previous_rules", previousRules)
+    json.set("user_names", userNames)
+    json.set("erased", erased)
+    json.set("notice", notice)
+    json.set("channel", channel)
+    json.set("metadata", metadata)
+    json.set("metadata_only", metadataOnly)
+    json.set("system", system)
+    json.set("by_admin", byAdmin)
+    json.set("apps", apps)
+    json.set("chat_deleted", chatDeleted)
+    json.set("chat_encrypted", chatEncrypted)
+    json.set("silent", silent)
+    json.set("sender_alias", senderAlias)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position in the chat: 1, 2, 3 and so on, without gaps
   public var seq: Int { json.get("seq", or: 0) }
@@ -1616,6 +1957,22 @@ public struct MessagePage: ParleyModel {
     json.set("last_seq", lastSeq)
     json.set("body_from", bodyFrom)
   }
+  public init(
+    chat: String?,
+    messages: [Message]?,
+    hasMore: Bool?,
+    hasMoreAfter: Bool?,
+    oldestAvailable: Int?,
+    lastSeq: Int?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("messages", messages)
+    json.set("has_more", hasMore)
+    json.set("has_more_after", hasMoreAfter)
+    json.set("oldest_available", oldestAvailable)
+    json.set("last_seq", lastSeq)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// in ascending order of seq
   public var messages: [Message] { json.get("messages", or: []) }
@@ -1704,6 +2061,58 @@ public struct ChatSummary: ParleyModel {
     json.set("encrypted", encrypted)
     json.set("peer_alias", peerAlias)
   }
+  public init(
+    chat: String?,
+    kind: ChatKind?,
+    name: String?,
+    peer: String?,
+    last: Message?,
+    unread: Int?,
+    readSeq: Int?,
+    memberCount: Int?,
+    role: Role?,
+    restriction: Restriction?,
+    inboxSeq: Int?,
+    importedMs: Int?,
+    unavailable: Bool?,
+    peerName: String?,
+    mentions: Int?,
+    request: Bool?,
+    pinned: [Int]?,
+    rules: ChatRules?,
+    picture: ChatPicture?,
+    channel: Bool?,
+    notify: Notify?,
+    metadata: JSONObject?,
+    peerAvatar: String?,
+    encrypted: Bool?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("kind", kind)
+    json.set("name", name)
+    json.set("peer", peer)
+    json.set("last", last)
+    json.set("unread", unread)
+    json.set("read_seq", readSeq)
+    json.set("member_count", memberCount)
+    json.set("role", role)
+    json.set("restriction", restriction)
+    json.set("inbox_seq", inboxSeq)
+    json.set("imported_ms", importedMs)
+    json.set("unavailable", unavailable)
+    json.set("peer_name", peerName)
+    json.set("mentions", mentions)
+    json.set("request", request)
+    json.set("pinned", pinned)
+    json.set("rules", rules)
+    json.set("picture", picture)
+    json.set("channel", channel)
+    json.set("notify", notify)
+    json.set("metadata", metadata)
+    json.set("peer_avatar", peerAvatar)
+    json.set("encrypted", encrypted)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// whether the chat is a group or a direct chat
   public var kind: ChatKind { json.get("kind", or: .fallback) }
@@ -1782,6 +2191,24 @@ public struct Member: ParleyModel {
     json.set("avatar", avatar)
     json.set("alias", alias)
   }
+  public init(
+    user: String?,
+    role: Role?,
+    readSeq: Int?,
+    name: String?,
+    app: Bool?,
+    metadata: JSONObject?,
+    avatar: String?
+  ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("role", role)
+    json.set("read_seq", readSeq)
+    json.set("name", name)
+    json.set("app", app)
+    json.set("metadata", metadata)
+    json.set("avatar", avatar)
+  }
   public var user: String { json.get("user", or: "") }
   /// the member's role
   public var role: Role { json.get("role", or: .fallback) }
@@ -1816,6 +2243,13 @@ public struct ChatList: ParleyModel {
     json.set("next_page_token", nextPageToken)
     json.set("next", next)
     json.set("incomplete", incomplete)
+  }
+  public init(chats: [ChatSummary]?, hasMore: Bool?, nextPageToken: String?, next: Int?) {
+    json = JSONObject()
+    json.set("chats", chats)
+    json.set("has_more", hasMore)
+    json.set("next_page_token", nextPageToken)
+    json.set("next", next)
   }
   /// summaries of the chats
   public var chats: [ChatSummary] { json.get("chats", or: []) }
@@ -1882,6 +2316,14 @@ public struct Resync: ParleyModel {
     json.set("next_page_token", nextPageToken)
     json.set("incomplete", incomplete)
   }
+  public init(era: String?, inboxSeq: Int?, chats: [ChatSummary]?, hasMore: Bool?, nextPageToken: String?) {
+    json = JSONObject()
+    json.set("era", era)
+    json.set("inbox_seq", inboxSeq)
+    json.set("chats", chats)
+    json.set("has_more", hasMore)
+    json.set("next_page_token", nextPageToken)
+  }
   /// changes when the server's data is replaced, for example by a restore; see Cursor.era
   public var era: String { json.get("era", or: "0") }
   /// the next entry pushed is inbox_seq + 1
@@ -1941,6 +2383,84 @@ public struct ChatState: ParleyModel {
     json.set("hidden", hidden)
     json.set("others_missed", othersMissed)
     json.set("unread_seq", unreadSeq)
+  }
+  public init(
+    chat: String?,
+    readSeq: Int?,
+    readCount: Int?,
+    othersDeliveredSeq: Int?,
+    othersReadSeq: Int?,
+    mentions: Int?,
+    mutedUntilMs: Int?,
+    pinned: Bool?,
+    archived: Bool?,
+    markedUnread: Bool?,
+    tags: [String]?,
+    draft: String?,
+    draftReplyTo: Int?,
+    request: Bool?,
+    left: Bool?,
+    restriction: Restriction?,
+    hidden: [Int]?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("read_seq", readSeq)
+    json.set("read_count", readCount)
+    json.set("others_delivered_seq", othersDeliveredSeq)
+    json.set("others_read_seq", othersReadSeq)
+    json.set("mentions", mentions)
+    json.set("muted_until_ms", mutedUntilMs)
+    json.set("pinned", pinned)
+    json.set("archived", archived)
+    json.set("marked_unread", markedUnread)
+    json.set("tags", tags)
+    json.set("draft", draft)
+    json.set("draft_reply_to", draftReplyTo)
+    json.set("request", request)
+    json.set("left", left)
+    json.set("restriction", restriction)
+    json.set("hidden", hidden)
+  }
+  public init(
+    chat: String?,
+    readSeq: Int?,
+    readCount: Int?,
+    othersDeliveredSeq: Int?,
+    othersReadSeq: Int?,
+    mentions: Int?,
+    mutedUntilMs: Int?,
+    pinned: Bool?,
+    archived: Bool?,
+    markedUnread: Bool?,
+    tags: [String]?,
+    draft: String?,
+    draftReplyTo: Int?,
+    request: Bool?,
+    left: Bool?,
+    restriction: Restriction?,
+    hidden: [Int]?,
+    othersMissed: [Int]?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("read_seq", readSeq)
+    json.set("read_count", readCount)
+    json.set("others_delivered_seq", othersDeliveredSeq)
+    json.set("others_read_seq", othersReadSeq)
+    json.set("mentions", mentions)
+    json.set("muted_until_ms", mutedUntilMs)
+    json.set("pinned", pinned)
+    json.set("archived", archived)
+    json.set("marked_unread", markedUnread)
+    json.set("tags", tags)
+    json.set("draft", draft)
+    json.set("draft_reply_to", draftReplyTo)
+    json.set("request", request)
+    json.set("left", left)
+    json.set("restriction", restriction)
+    json.set("hidden", hidden)
+    json.set("others_missed", othersMissed)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position up to which the user has read
@@ -2130,6 +2650,13 @@ public struct WhoHas: ParleyModel {
     json.set("delivered", delivered)
     json.set("read", read)
     json.set("alias", alias)
+  }
+  public init(user: String?, name: String?, delivered: Bool?, read: Bool?) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("name", name)
+    json.set("delivered", delivered)
+    json.set("read", read)
   }
   public var user: String { json.get("user", or: "") }
   /// display name
@@ -2587,6 +3114,13 @@ public struct Reporter: ParleyModel {
     json.set("text", text)
     json.set("versions", versions)
   }
+  public init(user: String?, tsMs: Int?, reason: String?, text: String?) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("ts_ms", tsMs)
+    json.set("reason", reason)
+    json.set("text", text)
+  }
   /// the user who reported the message
   public var user: String { json.get("user", or: "") }
   /// time of the report
@@ -2681,6 +3215,22 @@ public struct Exported: ParleyModel {
     json.set("profile", profile)
     json.set("threads", threads)
   }
+  public init(
+    user: String?,
+    state: StateChanges?,
+    messages: [Message]?,
+    next: String?,
+    ban: TenantBan?,
+    profile: CardShown?
+  ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("state", state)
+    json.set("messages", messages)
+    json.set("next", next)
+    json.set("ban", ban)
+    json.set("profile", profile)
+  }
   public var user: String { json.get("user", or: "") }
   /// a part of the user's state
   public var state: StateChanges? { json.get("state") }
@@ -2731,6 +3281,58 @@ public struct OldMessage: ParleyModel {
     json.set("edited_ms", editedMs)
     json.set("system", system)
     json.set("thread_only", threadOnly)
+  }
+  public init(
+    as: String?,
+    asName: String?,
+    clientMsgId: String?,
+    tsMs: Int?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    replyTo: Int?,
+    metadata: JSONObject?
+  ) {
+    json = JSONObject()
+    json.set("as", `as`)
+    json.set("as_name", asName)
+    json.set("client_msg_id", clientMsgId)
+    json.set("ts_ms", tsMs)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("reply_to", replyTo)
+    json.set("metadata", metadata)
+  }
+  public init(
+    as: String?,
+    asName: String?,
+    clientMsgId: String?,
+    tsMs: Int?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    replyTo: Int?,
+    metadata: JSONObject?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    editedMs: Int?,
+    system: Bool?
+  ) {
+    json = JSONObject()
+    json.set("as", `as`)
+    json.set("as_name", asName)
+    json.set("client_msg_id", clientMsgId)
+    json.set("ts_ms", tsMs)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("reply_to", replyTo)
+    json.set("metadata", metadata)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("edited_ms", editedMs)
+    json.set("system", system)
   }
   /// user ID of the author
   public var `as`: String { json.get("as", or: "") }
@@ -2830,6 +3432,26 @@ public struct ChannelNotice: ParleyModel {
     json.set("mention_seq", mentionSeq)
     json.set("chat_deleted", chatDeleted)
     json.set("details_only", detailsOnly)
+  }
+  public init(
+    reason: NoticeReason?,
+    name: String?,
+    lastSeq: Int?,
+    count: Int?,
+    role: Role?,
+    memberCount: Int?,
+    mentionSeq: Int?,
+    chatDeleted: Bool?
+  ) {
+    json = JSONObject()
+    json.set("reason", reason)
+    json.set("name", name)
+    json.set("last_seq", lastSeq)
+    json.set("count", count)
+    json.set("role", role)
+    json.set("member_count", memberCount)
+    json.set("mention_seq", mentionSeq)
+    json.set("chat_deleted", chatDeleted)
   }
   /// the cause of the notice
   public var reason: NoticeReason { json.get("reason", or: .fallback) }
@@ -3116,6 +3738,78 @@ public struct SendRequest: ParleyRequest {
     json.set("cursor_era", cursorEra)
     json.set("thread_only", threadOnly)
   }
+  public init(
+    chat: String?,
+    to: String?,
+    clientMsgId: String?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    replyTo: Int?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    forward: MessageAt?,
+    tsMs: Int?,
+    metadata: JSONObject?,
+    system: Bool?,
+    stream: Bool?,
+    epoch: String?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("to", to)
+    json.set("client_msg_id", clientMsgId)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("reply_to", replyTo)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("forward", forward)
+    json.set("ts_ms", tsMs)
+    json.set("metadata", metadata)
+    json.set("system", system)
+    json.set("stream", stream)
+    json.set("epoch", epoch)
+  }
+  public init(
+    chat: String?,
+    to: String?,
+    clientMsgId: String?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    replyTo: Int?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    forward: MessageAt?,
+    tsMs: Int?,
+    metadata: JSONObject?,
+    system: Bool?,
+    stream: Bool?,
+    epoch: String?,
+    silent: Bool?,
+    predecessor: String?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("to", to)
+    json.set("client_msg_id", clientMsgId)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("reply_to", replyTo)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("forward", forward)
+    json.set("ts_ms", tsMs)
+    json.set("metadata", metadata)
+    json.set("system", system)
+    json.set("stream", stream)
+    json.set("epoch", epoch)
+    json.set("silent", silent)
+    json.set("predecessor", predecessor)
+  }
   /// ID of the chat; set exactly one of chat and to
   public var chat: String { json.get("chat", or: "") }
   /// user ID: sends to the direct chat with that user, creating it if needed
@@ -3193,6 +3887,12 @@ public struct ReadRequest: ParleyRequest {
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
   }
+  public init(chat: String?, seq: Int?, known: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("known", known)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position of the last message that was read
   public var seq: Int { json.get("seq", or: 0) }
@@ -3236,6 +3936,50 @@ public struct HistoryRequest: ParleyRequest {
     json.set("known_bytes", knownBytes)
     json.set("message_id", messageId)
     json.set("main", main)
+  }
+  public init(
+    chat: String?,
+    before: Int?,
+    after: Int?,
+    around: Int?,
+    limit: Int?,
+    fromStart: Bool?,
+    thread: Int?,
+    messagesOnly: Bool?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("before", before)
+    json.set("after", after)
+    json.set("around", around)
+    json.set("limit", limit)
+    json.set("from_start", fromStart)
+    json.set("thread", thread)
+    json.set("messages_only", messagesOnly)
+  }
+  public init(
+    chat: String?,
+    before: Int?,
+    after: Int?,
+    around: Int?,
+    limit: Int?,
+    fromStart: Bool?,
+    thread: Int?,
+    messagesOnly: Bool?,
+    knownPieces: Int?,
+    knownBytes: Int?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("before", before)
+    json.set("after", after)
+    json.set("around", around)
+    json.set("limit", limit)
+    json.set("from_start", fromStart)
+    json.set("thread", thread)
+    json.set("messages_only", messagesOnly)
+    json.set("known_pieces", knownPieces)
+    json.set("known_bytes", knownBytes)
   }
   public var chat: String { json.get("chat", or: "") }
   /// returns the messages that precede this seq. before, after and around are message seqs. Set at most one; with
@@ -3295,6 +4039,13 @@ public struct SearchRequest: ParleyRequest {
     json.set("has_file", hasFile)
     json.set("exclude", exclude)
   }
+  public init(query: String?, chat: String?, after: String?, limit: Int?) {
+    json = JSONObject()
+    json.set("query", query)
+    json.set("chat", chat)
+    json.set("after", after)
+    json.set("limit", limit)
+  }
   /// 1 to 16 words, URLs or quoted phrases in at most 256 bytes. Each must match at the start of a word in the
   /// message. Case and accents are ignored. It may be empty if a filter is set.
   public var query: String { json.get("query", or: "") }
@@ -3345,6 +4096,28 @@ public struct ChatsRequest: ParleyRequest {
     json.set("tag", tag)
     json.set("metadata", metadata)
     json.set("pages", pages)
+  }
+  public init(
+    before: Int?,
+    limit: Int?,
+    pageToken: String?,
+    unread: Bool?,
+    kind: KindFilter?,
+    archived: Bool?,
+    noArchived: Bool?,
+    tag: String?,
+    metadata: JSONObject?
+  ) {
+    json = JSONObject()
+    json.set("before", before)
+    json.set("limit", limit)
+    json.set("page_token", pageToken)
+    json.set("unread", unread)
+    json.set("kind", kind)
+    json.set("archived", archived)
+    json.set("no_archived", noArchived)
+    json.set("tag", tag)
+    json.set("metadata", metadata)
   }
   /// pagination: the smallest inbox_seq of the previous page; 0 for the newest page
   public var before: Int { json.get("before", or: 0) }
@@ -3420,6 +4193,30 @@ public struct ChatCreateRequest: ParleyRequest {
     json.set("encrypted", encrypted)
     json.set("disappear_s", disappearS)
   }
+  public init(
+    clientMsgId: String?,
+    kind: ChatKind?,
+    name: String?,
+    members: [String]?,
+    history: HistoryRule?,
+    channel: Bool?,
+    metadata: JSONObject?,
+    locks: ChatLocks?,
+    chat: String?,
+    encrypted: Bool?
+  ) {
+    json = JSONObject()
+    json.set("client_msg_id", clientMsgId)
+    json.set("kind", kind)
+    json.set("name", name)
+    json.set("members", members)
+    json.set("history", history)
+    json.set("channel", channel)
+    json.set("metadata", metadata)
+    json.set("locks", locks)
+    json.set("chat", chat)
+    json.set("encrypted", encrypted)
+  }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// the kind of chat; a group by default
   public var kind: ChatKind { json.get("kind", or: .fallback) }
@@ -3474,6 +4271,42 @@ public struct ChatUpdateRequest: ParleyRequest {
     json.set("metadata_patch", metadataPatch)
     json.set("if_metadata", ifMetadata)
     json.set("silent", silent)
+  }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    name: String?,
+    picture: Attachment?,
+    noPicture: Bool?,
+    metadata: JSONObject?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("name", name)
+    json.set("picture", picture)
+    json.set("no_picture", noPicture)
+    json.set("metadata", metadata)
+  }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    name: String?,
+    picture: Attachment?,
+    noPicture: Bool?,
+    metadata: JSONObject?,
+    metadataPatch: JSONObject?,
+    ifMetadata: JSONObject?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("name", name)
+    json.set("picture", picture)
+    json.set("no_picture", noPicture)
+    json.set("metadata", metadata)
+    json.set("metadata_patch", metadataPatch)
+    json.set("if_metadata", ifMetadata)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -3697,6 +4530,11 @@ public struct ChatUnreadRequest: ParleyRequest {
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
   }
+  public init(chat: String?, off: Bool?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("off", off)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var off: Bool { json.get("off", or: false) }
   /// The first message to show as unread. It changes no count and no read position, and is ignored with `off`. Set
@@ -3725,6 +4563,12 @@ public struct DraftRequest: ParleyRequest {
     json.set("reply_to", replyTo)
     json.set("reply_to_id", replyToId)
     json.set("cursor_era", cursorEra)
+  }
+  public init(chat: String?, body: String?, replyTo: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("body", body)
+    json.set("reply_to", replyTo)
   }
   public var chat: String { json.get("chat", or: "") }
   /// text of the draft
@@ -3761,6 +4605,13 @@ public struct WhoRequest: ParleyRequest {
     json.set("after", after)
     json.set("limit", limit)
     json.set("message_id", messageId)
+  }
+  public init(chat: String?, seq: Int?, after: String?, limit: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("after", after)
+    json.set("limit", limit)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position of the message in the chat
@@ -3886,6 +4737,56 @@ public struct MessageEditRequest: ParleyRequest {
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
   }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    seq: Int?,
+    body: String?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    metadata: JSONObject?,
+    metadataOnly: Bool?,
+    epoch: String?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("body", body)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("metadata", metadata)
+    json.set("metadata_only", metadataOnly)
+    json.set("epoch", epoch)
+  }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    seq: Int?,
+    body: String?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    metadata: JSONObject?,
+    metadataOnly: Bool?,
+    epoch: String?,
+    metadataPatch: JSONObject?,
+    ifMetadata: JSONObject?,
+    tsMs: Int?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("body", body)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("metadata", metadata)
+    json.set("metadata_only", metadataOnly)
+    json.set("epoch", epoch)
+    json.set("metadata_patch", metadataPatch)
+    json.set("if_metadata", ifMetadata)
+    json.set("ts_ms", tsMs)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// position of the message to edit
@@ -3935,6 +4836,13 @@ public struct MessageDeleteRequest: ParleyRequest {
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
   }
+  public init(chat: String?, clientMsgId: String?, seq: Int?, forMe: Bool?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("for_me", forMe)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// position of the message to delete
@@ -3971,6 +4879,23 @@ public struct MessageReactRequest: ParleyRequest {
     json.set("ts_ms", tsMs)
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
+  }
+  public init(chat: String?, clientMsgId: String?, seq: Int?, reaction: String?, off: Bool?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("reaction", reaction)
+    json.set("off", off)
+  }
+  public init(chat: String?, clientMsgId: String?, seq: Int?, reaction: String?, off: Bool?, tsMs: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("reaction", reaction)
+    json.set("off", off)
+    json.set("ts_ms", tsMs)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -4010,6 +4935,21 @@ public struct MessagePinRequest: ParleyRequest {
     json.set("ts_ms", tsMs)
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
+  }
+  public init(chat: String?, clientMsgId: String?, seq: Int?, off: Bool?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("off", off)
+  }
+  public init(chat: String?, clientMsgId: String?, seq: Int?, off: Bool?, tsMs: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("off", off)
+    json.set("ts_ms", tsMs)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -4094,6 +5034,46 @@ public struct ChatRulesRequest: ParleyRequest {
     json.set("encrypted", encrypted)
     json.set("mention_all", mentionAll)
   }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    add: Role?,
+    rename: Role?,
+    pin: Role?,
+    post: Role?,
+    locks: ChatLocks?,
+    keepDays: Int?,
+    join: Access?,
+    read: Access?,
+    grow: RuleSwitch?,
+    slowS: Int?,
+    noSlow: Bool?,
+    notify: Notify?,
+    listSubscribers: RuleSwitch?,
+    disappearS: Int?,
+    noDisappear: Bool?,
+    encrypted: RuleSwitch?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("add", add)
+    json.set("rename", rename)
+    json.set("pin", pin)
+    json.set("post", post)
+    json.set("locks", locks)
+    json.set("keep_days", keepDays)
+    json.set("join", join)
+    json.set("read", read)
+    json.set("grow", grow)
+    json.set("slow_s", slowS)
+    json.set("no_slow", noSlow)
+    json.set("notify", notify)
+    json.set("list_subscribers", listSubscribers)
+    json.set("disappear_s", disappearS)
+    json.set("no_disappear", noDisappear)
+    json.set("encrypted", encrypted)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// the role needed to add members
@@ -4159,6 +5139,21 @@ public struct StreamAppendRequest: ParleyRequest {
     json.set("metadata_patch", metadataPatch)
     json.set("message_id", messageId)
   }
+  public init(chat: String?, seq: Int?, index: Int?, text: String?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("index", index)
+    json.set("text", text)
+  }
+  public init(chat: String?, seq: Int?, index: Int?, text: String?, metadataPatch: JSONObject?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("index", index)
+    json.set("text", text)
+    json.set("metadata_patch", metadataPatch)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position of the streamed message
   public var seq: Int { json.get("seq", or: 0) }
@@ -4191,6 +5186,19 @@ public struct StreamFinishRequest: ParleyRequest {
     json.set("metadata_patch", metadataPatch)
     json.set("message_id", messageId)
   }
+  public init(chat: String?, seq: Int?, interrupted: Bool?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("interrupted", interrupted)
+  }
+  public init(chat: String?, seq: Int?, interrupted: Bool?, metadataPatch: JSONObject?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("interrupted", interrupted)
+    json.set("metadata_patch", metadataPatch)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position of the streamed message
   public var seq: Int { json.get("seq", or: 0) }
@@ -4213,6 +5221,11 @@ public struct StreamStopRequest: ParleyRequest {
     json.set("seq", seq)
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
+  }
+  public init(chat: String?, seq: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position of the streamed message
@@ -4388,6 +5401,13 @@ public struct ReportRequest: ParleyRequest {
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
   }
+  public init(chat: String?, seq: Int?, reason: String?, text: String?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("reason", reason)
+    json.set("text", text)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position of the reported message
   public var seq: Int { json.get("seq", or: 0) }
@@ -4524,6 +5544,26 @@ public struct DevicePushRequest: ParleyRequest {
     json.set("auth", auth)
     json.set("key", key)
     json.set("secret", secret)
+  }
+  public init(
+    platform: PushPlatform?,
+    token: String?,
+    app: String?,
+    sandbox: Bool?,
+    endpoint: String?,
+    p256dh: String?,
+    auth: String?,
+    key: String?
+  ) {
+    json = JSONObject()
+    json.set("platform", platform)
+    json.set("token", token)
+    json.set("app", app)
+    json.set("sandbox", sandbox)
+    json.set("endpoint", endpoint)
+    json.set("p256dh", p256dh)
+    json.set("auth", auth)
+    json.set("key", key)
   }
   /// the push service
   public var platform: PushPlatform { json.get("platform", or: .fallback) }
@@ -4735,6 +5775,10 @@ public struct KeysBackupRequest: ParleyRequest {
     json.set("keys", keys)
     json.set("remove", remove)
   }
+  public init(keys: [BackupKey]?) {
+    json = JSONObject()
+    json.set("keys", keys)
+  }
   /// at most 100, with 400 KiB in total
   public var keys: [BackupKey] { json.get("keys", or: []) }
   /// IDs of the sessions whose keys to delete first, at most 1,000
@@ -4752,6 +5796,10 @@ public struct KeysRestoreRequest: ParleyRequest {
     json.set("sessions", sessions)
     json.set("list", list)
     json.set("after", after)
+  }
+  public init(sessions: [String]?) {
+    json = JSONObject()
+    json.set("sessions", sessions)
   }
   /// IDs of Megolm sessions, at most 100
   public var sessions: [String] { json.get("sessions", or: []) }
@@ -4971,6 +6019,13 @@ public struct UploadRequest: ParleyRequest {
     json.set("resumable", resumable)
     json.set("ref", ref)
   }
+  public init(chat: String?, to: String?, contentType: String?, size: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("to", to)
+    json.set("content_type", contentType)
+    json.set("size", size)
+  }
   /// set exactly one of chat and to, as in `send`
   public var chat: String { json.get("chat", or: "") }
   /// user ID: the file is for the direct chat with that user
@@ -4999,6 +6054,12 @@ public struct DownloadRequest: ParleyRequest {
     json.set("seq", seq)
     json.set("ref", ref)
     json.set("message_id", messageId)
+  }
+  public init(chat: String?, seq: Int?, ref: String?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("ref", ref)
   }
   public var chat: String { json.get("chat", or: "") }
   /// position of the message that has the attachment
@@ -5130,6 +6191,11 @@ public struct ReportResolveRequest: ParleyRequest {
     json.set("chat", chat)
     json.set("seq", seq)
     json.set("message_id", messageId)
+  }
+  public init(chat: String?, seq: Int?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
   }
   /// the chat of the reported message
   public var chat: String { json.get("chat", or: "") }
