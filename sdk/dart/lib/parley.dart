@@ -13,6 +13,7 @@ export 'src/logout.dart' show LogoutResult;
 export 'src/model.dart' show Json, Model, Request;
 export 'src/models.g.dart';
 export 'src/outbox_files.dart' show OutgoingFile;
+export 'src/search_filters.dart';
 export 'src/sqlite_storage.dart';
 export 'src/storage.dart';
 export 'src/transport.dart';

@@ -151,11 +151,16 @@ class App {
       'file_cache',
       'photos',
       'encryption',
+      'search_filters',
+      'active_threads',
+      'thread_roots',
+      'unread_seq',
     ],
   };
   late final ParleyBackground handler;
   Conversation? conversation;
   StreamSubscription<SearchResults>? search;
+  StreamSubscription<Message?>? watchedRoot;
 
   Future<void> execute(Json command) async {
     if (command['do'] == 'view') return report({'is': 'view', 'value': view});
@@ -212,6 +217,18 @@ class App {
         await client.readThread(chat, thread, given('seq'));
       case 'thread_root':
         return {'root': ?await client.threadRoot(chat, thread)};
+      case 'watch_root':
+        unawaited(watchedRoot?.cancel());
+        if (thread == 0) return null;
+        watchedRoot = client.watchThreadRoot(chat, thread).listen((root) => view['watched_root'] = root ?? Message());
+      case 'hold_roots':
+        for (final id in HeadsRequest.fromJson(args).chats) {
+          client.watchThreadRoot(id, 1).listen(null);
+        }
+      case 'active_threads':
+        return {'threads': await client.activeThreads(chat, limit: given('limit'))};
+      case 'mark_unread':
+        await client.markUnread(chat, seq: given('seq'), off: off);
       case 'pin':
         await client.pin(chat, seq, off: off);
       case 'pin_chat':
@@ -233,6 +250,7 @@ class App {
           chat: given('chat'),
           after: given('after'),
           limit: given('limit'),
+          filters: filtersIn(args),
         );
         await (search = pages.listen(found.add)).asFuture<void>();
       case 'cancel_search':
@@ -264,7 +282,7 @@ class App {
       case 'leave':
         await client.enqueue(ChatLeaveRequest(chat: chat));
       case 'search_local':
-        return {'messages': client.searchLocal(given('query')!, chat: given('chat'))};
+        return {'messages': client.searchLocal(given('query')!, chat: given('chat'), filters: filtersIn(args))};
       case 'stream':
         await client.sendStream(Stream.value(given('text')!), chat: chat);
       default:
@@ -332,6 +350,14 @@ class App {
   }
 }
 
+SearchFilters filtersIn(Json args) => SearchFilters(
+  sender: args['sender'] as String?,
+  since: args['since_ms'] as int?,
+  until: args['until_ms'] as int?,
+  hasFile: args['has_file'] == true,
+  exclude: args['exclude'] as String?,
+);
+
 OutgoingFile outgoingFile(Json file) => OutgoingFile(
   file['base64'] == null ? utf8.encode('${file['text']}') : base64.decode('${file['base64']}'),
   contentType: '${file['content_type']}',
@@ -378,6 +404,8 @@ Json describeChat(Chat chat) => {
   'pinned_messages': chat.pinnedMessages,
   'metadata': chat.metadata,
   'pinned': chat.state.pinned,
+  'marked_unread': chat.state.markedUnread,
+  'unread_seq': chat.state.unreadSeq,
   'draft': chat.state.draft,
   'draft_reply_to': chat.state.draftReplyTo,
   'last': ?chat.last,

@@ -23,6 +23,7 @@ import 'engine/requests.dart';
 import 'engine/thread_window.dart';
 import 'engine/timeline.dart';
 import 'engine/upload.dart';
+import 'engine/watched_roots.dart';
 import 'engine/window.dart';
 import 'errors.dart';
 import 'file_transport.dart';
@@ -31,6 +32,7 @@ import 'model.dart';
 import 'models.g.dart';
 import 'outbox_files.dart';
 import 'rows.dart';
+import 'search_filters.dart';
 import 'shell.dart';
 import 'spool.dart';
 import 'spool_keeper.dart';
@@ -165,6 +167,7 @@ final class ParleyClient {
   late final ChatListing _list;
   Future<void>? _flushing;
   final _conversations = <Conversation>{};
+  final _roots = <Computed<Message?>>{};
   late final _connection = Computed(() => _engine.session.connection);
   late final _chats = Computed(() => _list.sorted);
   late final _pending = Computed(
@@ -336,13 +339,14 @@ final class ParleyClient {
   /// Searches one [chat], or all chats, on the server. Emits each page as it arrives, including empty ones, until the
   /// search is complete. It waits while the user is rate limited, and sends no request after a cancellation.
   /// With the option `encryption`, an encrypted chat has one page, from [searchLocal].
-  Stream<SearchResults> searchPages(String query, {String? chat, String? after, int? limit}) =>
-      _Search(this, SearchRequest(query: query, chat: chat, after: after, limit: limit)).pages.stream;
+  /// A server without the feature `search_filters` causes `unsupported` if [filters] has any.
+  Stream<SearchResults> searchPages(String query, {String? chat, String? after, int? limit, SearchFilters? filters}) =>
+      _Search(this, _searchRequest(query, filters, chat, after, limit)).pages.stream;
 
   /// Searches the texts and file names of the cached messages, and returns the newest matches. Every word must match
   /// as a prefix, and a quoted phrase as a whole. Case is ignored, but accents are not.
-  List<Message> searchLocal(String query, {String? chat, int limit = pageSize}) =>
-      searchCache(_engine.cache, _engine.outbox, query, chat, limit);
+  List<Message> searchLocal(String query, {String? chat, int limit = pageSize, SearchFilters? filters}) =>
+      searchCache(_engine.cache, _engine.outbox, _searchRequest(query, filters, chat, null, null), limit);
 
   /// Subscribes to the [presence] of at most 200 users, and replaces the previous list.
   void watch(Iterable<String> users) => _shell.run(() => _engine.hints.watch(users.toSet()));
@@ -445,6 +449,11 @@ final class ParleyClient {
       ..ignore();
   }
 
+  /// Sets the chat's `state.markedUnread` on all of the user's devices, or clears it with [off]. [seq] becomes
+  /// `state.unreadSeq`, and needs the server's feature `unread_seq`. No count changes. The future may be ignored.
+  Future<void> markUnread(String chat, {int? seq, bool off = false}) =>
+      enqueue(ChatUnreadRequest(chat: chat, off: off, seq: off ? null : seq))..ignore();
+
   /// Sends a message whose text grows while its readers watch. Returns how the stream ended.
   ///
   /// If a reader stops the stream, the subscription to [text] is cancelled. If [text] fails, the message is marked as
@@ -511,6 +520,9 @@ final class ParleyClient {
     for (final conversation in _conversations) {
       conversation._publish(changed);
     }
+    for (final root in _roots) {
+      root.publishIfNew((root.value,));
+    }
     _pending.publishIfNew((_engine.outbox.version, _engine.pushActions.version));
     _changes.publishIfNew(_engine.outbox.version);
     for (final stream in <Computed<Object>>[
@@ -539,6 +551,7 @@ final class ParleyClient {
       _threadUnread,
       encryption._disabled,
       ..._conversations.map((one) => one._view),
+      ..._roots,
     ]) {
       stream.close();
     }

@@ -1,5 +1,18 @@
 part of 'client.dart';
 
+SearchRequest _searchRequest(String query, SearchFilters? filters, String? chat, String? after, int? limit) =>
+    SearchRequest(
+      query: query,
+      chat: chat,
+      after: after,
+      limit: limit,
+      sender: filters?.sender,
+      sinceMs: filters?.since,
+      untilMs: filters?.until,
+      hasFile: filters?.hasFile == true ? true : null,
+      exclude: filters?.exclude,
+    );
+
 /// Requests the pages of one search while its stream has a listener that is not paused.
 ///
 /// An `async*` function would notice a cancellation only at its next page, so it could not withdraw a waiting request.
@@ -37,10 +50,9 @@ final class _Search {
   }
 
   SearchResults get _localPage {
-    final SearchRequest(:query, :chat, :limit) = _request;
-    return SearchResults(
-      messages: _client.searchLocal(query, chat: chat, limit: limit > 0 ? limit : pageSize),
-    );
+    final Engine(:cache, :outbox) = _client._engine;
+    final limit = _request.limit > 0 ? _request.limit : pageSize;
+    return SearchResults(messages: searchCache(cache, outbox, _request, limit));
   }
 
   Future<SearchResults> _fetch() => _client._shell.call((reply) {

@@ -15,9 +15,12 @@ extension Threads on ParleyClient {
   ThreadState? thread(String chat, int thread) => _engine.threads[(chat, thread)];
 
   /// Shows the thread that starts with the message [thread], by default its newest replies. Close the result.
+  ///
+  /// Here and in [followThread] and [readThread], the seq of a reply stands for the thread that contains it.
   ThreadConversation openThread(String chat, int thread, {int? around}) {
     if (thread < 1) throw ArgumentError.value(thread, 'thread', 'must be the seq of a message');
-    return ThreadConversation._(this, ThreadWindow(chat, thread, around != null && around > 0 ? around : null));
+    final root = _engine.history.rootOf(chat, thread);
+    return ThreadConversation._(this, ThreadWindow(chat, root, around != null && around > 0 ? around : null));
   }
 
   /// Returns a thread's first message from the cache or the server. Returns null if it is gone or inaccessible.
@@ -28,17 +31,53 @@ extension Threads on ParleyClient {
     _engine.history.findCurrent(chat, thread, (done: done, fail: fail));
   });
 
+  /// Emits a thread's first message and its changes, for a row of a list. It is null until it is loaded, and if it is
+  /// gone or inaccessible. While the stream has a listener, a subscribed channel is open.
+  Stream<Message?> watchThreadRoot(String chat, int thread) {
+    if (thread < 1) throw ArgumentError.value(thread, 'thread', 'must be the seq of a message');
+    return Stream.multi((output) {
+      final watch = RootWatch(chat, thread);
+      final root = Computed(() {
+        final cached = _engine.roots[watch];
+        return cached == null ? null : _engine.outbox.overlay(chat).message(cached);
+      });
+      if (_shell.stopReason != null) root.close();
+      _roots.add(root);
+      _shell.run(() => _engine.roots.add(watch));
+      final subscription = root.listen(output.add, onDone: output.close);
+      output.onCancel = () {
+        _roots.remove(root);
+        _shell.run(() => _engine.roots.remove(watch));
+        return subscription.cancel();
+      };
+    });
+  }
+
+  /// Requests a chat's threads with the latest replies, by default 50 and at most 100. `following` is false for those
+  /// that are not in [threads]. A server without the feature `active_threads` causes `unsupported`.
+  Future<List<ThreadState>> activeThreads(String chat, {int? limit}) async {
+    final response = await request(ChatThreadsRequest(chat: chat, limit: limit));
+    return [
+      for (final active in response.threads)
+        ThreadState.fromJson({
+          ...(thread(chat, active.thread) ?? ThreadState(chat: chat, readSeq: active.lastSeq)).json,
+          ...active.json,
+        }),
+    ];
+  }
+
   /// The future may be ignored, because [changes] shows a rejection.
   Future<void> followThread(String chat, int thread, {bool off = false}) =>
-      enqueue(ThreadFollowRequest(chat: chat, thread: thread, off: off))..ignore();
+      enqueue(ThreadFollowRequest(chat: chat, thread: _engine.history.rootOf(chat, thread), off: off))..ignore();
 
   /// Marks a followed thread as read up to [seq], by default up to its last reply. The future may be ignored.
   Future<void> readThread(String chat, int thread, [int? seq]) {
-    final known = this.thread(chat, thread);
+    final root = _engine.history.rootOf(chat, thread);
+    final known = this.thread(chat, root);
     final upTo = seq ?? known?.lastSeq ?? 0;
     // Skipping a request without effect lets a listener call this for each update without causing another one.
     if (upTo <= (known?.readSeq ?? 0)) return Future.value();
-    return enqueue(ThreadReadRequest(chat: chat, thread: thread, seq: upTo))..ignore();
+    return enqueue(ThreadReadRequest(chat: chat, thread: root, seq: upTo))..ignore();
   }
 }
 
@@ -82,7 +121,7 @@ final class ThreadConversation extends Conversation {
 
   @override
   Future<void> loadOlder() async {
-    if (_hasOlder) await _client.history(chat, thread: thread, before: _isPartial ? _loaded.from : null);
+    if (_hasOlder) await _client.history(chat, thread: thread, before: _hasPage ? _loaded.from : null);
   }
 
   @override
@@ -103,7 +142,7 @@ final class ThreadConversation extends Conversation {
   int get _replyTarget => _hasPage && _root == null ? _messages.lastOrNull?.seq ?? thread : thread;
 
   /// Without a page, as when offline, the view has all cached replies.
-  bool get _isPartial => _hasPage && !_isComplete;
+  bool get _isPartial => _hasPage && !_isComplete && !_loaded.showsCache;
 
   @override
   bool get _isLoading => !_engine.session.isDown && _error == null && !_hasPage && !_isComplete;

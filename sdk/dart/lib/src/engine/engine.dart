@@ -23,6 +23,7 @@ import 'registration.dart';
 import 'requests.dart';
 import 'session.dart';
 import 'streams.dart';
+import 'watched_roots.dart';
 
 /// The requests that put the user's content into a chat.
 const _withContent = {'send', 'message.edit', 'stream.append', 'draft', 'upload'};
@@ -59,6 +60,7 @@ final class Engine implements Gate {
     _streams = Streams(cache, history);
     channels = Channels(session.requests, cache, _applyEntry);
     hints = Hints(context, session, cache, _streams.catchUp);
+    roots = WatchedRoots(context, session, cache, history, hints);
     registration = Registration(context, rows);
     files = FileCache(context, cache, fileCacheBytes, (id) => outbox.fileIds.contains(id), rows);
     outbox = Outbox(context, session, this, cache, history, files, registration, confirmed, rows);
@@ -77,6 +79,7 @@ final class Engine implements Gate {
   late final HistoryLoader history;
   late final Channels channels;
   late final Hints hints;
+  late final WatchedRoots roots;
   late final FileCache files;
   late final Registration registration;
   late final Outbox outbox;
@@ -99,7 +102,8 @@ final class Engine implements Gate {
     registration.attempted(session.attempt);
     _decryption.step();
     threads.step();
-    cache.step(hints.open, threads.rootsIn, isActive: session.isActive);
+    roots.step();
+    cache.step({...hints.open, ...roots.chats}, threads.rootsIn, isActive: session.isActive);
     hints.step();
     _streams.step();
     pushActions.step(isListComplete: _list.isComplete);

@@ -51,6 +51,8 @@ final class Hints {
     return chat.role == Role.none && (chat.summary.channel || !chat.listed) && !viewers.containsKey(id);
   });
 
+  bool isFocused(String chat) => _focused.containsKey(chat);
+
   void watch(Set<String> users) {
     if (users.length > _watchMax) {
       throw ClientException(ErrorKind.invalid, 'cannot watch ${users.length} users; the limit is $_watchMax');

@@ -36,12 +36,37 @@ final class HistoryLoader {
   /// Why an open chat could not be loaded.
   final errors = <String, ParleyException>{};
 
+  /// The root of the thread that contains the message [seq], as far as the cache knows. A message that quotes another is
+  /// a reply, and the server files the replies to it under its root.
+  int rootOf(String chat, int seq) {
+    final root = (_cache[chat]?.timeline[seq] ?? _cache[chat]?.current(seq))?.thread ?? 0;
+    return root > 0 ? root : seq;
+  }
+
+  /// With the option `threads`, the request's thread may be named by one of its replies.
   void page(HistoryRequest request, Reply<History> reply) {
+    if (!_context.hasThreads || request.thread == 0) return _page(request, reply);
+    HistoryRequest withRoot(int root) => HistoryRequest.fromJson({...request.json, 'thread': root});
+    final root = rootOf(request.chat, request.thread);
+    void done(History page) {
+      if (page.cached || page.messages.any((one) => one.thread == root)) return reply.done(page);
+      void found(Message? named) {
+        if (named == null || named.thread == 0) return reply.done(page);
+        _page(withRoot(named.thread), reply);
+      }
+
+      find(request.chat, root, (done: found, fail: (_) => reply.done(page)));
+    }
+
+    _page(withRoot(root), (done: done, fail: reply.fail));
+  }
+
+  void _page(HistoryRequest request, Reply<History> reply) {
     History cached() => _cache.record(request.chat).timeline.read(request);
     if (_session.isDown || _isCached(request)) return reply.done(cached());
     collect(request, (
       done: reply.done,
-      fail: (error) => _isTemporary(error) ? reply.done(cached()) : reply.fail(error),
+      fail: (error) => isTemporary(error) ? reply.done(cached()) : reply.fail(error),
     ));
   }
 
@@ -70,7 +95,7 @@ final class HistoryLoader {
   void findCurrent(String chat, int seq, Reply<Message?> reply) {
     final cached = _cache[chat]?.current(seq);
     if (cached == null || _session.isDown || !_cache[chat]!.readsLog) return find(chat, seq, reply);
-    void fail(ParleyException error) => _isTemporary(error) ? reply.done(cached) : reply.fail(error);
+    void fail(ParleyException error) => isTemporary(error) ? reply.done(cached) : reply.fail(error);
     _findOnServer(chat, seq, (done: reply.done, fail: fail));
   }
 
@@ -102,6 +127,7 @@ final class HistoryLoader {
       final chat = _cache.record(window.chat);
       if (!chat.isLagging) window.joinIfAdjacent(chat.timeline);
     }
+    threads.forEach(_updateThread);
     if (!_session.live || _pause.isSet) return;
     windows.forEach(_fillWindow);
     threads.forEach(_fillThread);
@@ -115,10 +141,10 @@ final class HistoryLoader {
       : request;
 
   /// What is on screen is loaded again when this changes.
-  Object _circumstancesOf(ChatRecord chat) => (chat, chat.timeline.generation, chat.role, _session.socket);
+  Object circumstancesOf(ChatRecord chat) => (chat, chat.timeline.generation, chat.role, _session.socket);
 
   void _fill(ChatRecord chat) {
-    final circumstances = _circumstancesOf(chat);
+    final circumstances = circumstancesOf(chat);
     if (_filled[chat.id] == circumstances) return;
     _filled[chat.id] = circumstances;
     _loaded.remove(chat.id);
@@ -126,7 +152,7 @@ final class HistoryLoader {
     void fail(ParleyException error) {
       errors[chat.id] = error;
       _context.changed(chat.id);
-      if (!_isTemporary(error)) return;
+      if (!isTemporary(error)) return;
       _filled.remove(chat.id);
       _pause.set(_retryMs);
     }
@@ -150,10 +176,21 @@ final class HistoryLoader {
     ));
   }
 
+  void _updateThread(ThreadWindow window) {
+    final root = rootOf(window.chat, window.thread);
+    if (root != window.thread && !window.isFetching) {
+      window.moveTo(root);
+      _context.changed(window.chat);
+    }
+    final isWaiting = !_session.live || window.error != null;
+    if (isWaiting && !window.isIn(_cache.record(window.chat).timeline)) window.showsCache = true;
+  }
+
   void _fillThread(ThreadWindow window) {
     final ThreadWindow(:chat, :thread, :around) = window;
-    final circumstances = _circumstancesOf(_cache.record(chat));
-    if (window.isFetching || window.filled == circumstances) return;
+    final circumstances = circumstancesOf(_cache.record(chat));
+    if (window.isFetching) return;
+    if (window.filled == circumstances) return _widen(window);
     window
       ..filled = circumstances
       ..isFetching = true;
@@ -162,7 +199,7 @@ final class HistoryLoader {
         ..isFetching = false
         ..error = error;
       _context.changed(chat);
-      if (error == null || !_isTemporary(error)) return;
+      if (error == null || !isTemporary(error)) return;
       window.filled = null;
       _pause.set(_retryMs);
     }
@@ -175,6 +212,30 @@ final class HistoryLoader {
     }
 
     refetch(HistoryRequest(chat: chat, thread: thread, around: around, limit: pageSize), (done: done, fail: end));
+  }
+
+  /// Extends a window over the replies that its screen had before the first page, because the user may be reading them.
+  void _widen(ThreadWindow window) {
+    final timeline = _cache.record(window.chat).timeline;
+    if (!window.showsCache || !window.isIn(timeline)) return;
+    final request = window.widening(timeline);
+    if (request == null) {
+      window.showsCache = false;
+      return _context.changed(window.chat);
+    }
+    window.isFetching = true;
+    void done(MessagePage _) {
+      window.isFetching = false;
+      window.pagesLeft--;
+    }
+
+    void fail(ParleyException error) {
+      window.isFetching = false;
+      if (isTemporary(error)) return _pause.set(_retryMs);
+      window.pagesLeft = 0;
+    }
+
+    refetch(request, (done: done, fail: fail));
   }
 
   void _repair(ChatRecord chat) {
@@ -280,5 +341,5 @@ MessagePage _withPrefix(MessagePage page, String known) {
 bool _isPlain(HistoryRequest request) =>
     request.after == 0 && request.around == 0 && request.thread == 0 && !request.fromStart;
 
-bool _isTemporary(ParleyException error) =>
+bool isTemporary(ParleyException error) =>
     error is ServerException ? error.frame.retry != Retry.no : error.kind == ErrorKind.offline;

@@ -247,7 +247,8 @@ final class Outbox {
       final lane = _laneOf(item);
       if (!taken.add((lane, item.seq, item.isAmongMessages)) || taken.contains(lane)) continue;
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
-      if (item.call?.delay?.chatLimit.isEmpty ?? true) taken.add(lane);
+      // A chat has only one unread mark, whichever message it names.
+      if (item.type == 'chat.unread' || (item.call?.delay?.chatLimit.isEmpty ?? true)) taken.add(lane);
       if (!item.started && !pipelined.contains(lane) && !undecided.contains(item)) _advance(item);
     }
     for (final upload in _uploads.values.toList()) {

@@ -23,8 +23,8 @@ extension Effects on Item {
     'chat.pin' => {'pinned': _isOn},
     'chat.archive' => {'archived': _isOn},
     'chat.mute' => {'muted_until_ms': frame['until_ms']},
-    'chat.unread' => {'marked_unread': _isOn},
-    'read' => {'marked_unread': false},
+    'chat.unread' => {'marked_unread': _isOn, 'unread_seq': _isOn ? frame['seq'] : null},
+    'read' => {'marked_unread': false, 'unread_seq': null},
     _ => const {},
   };
 

@@ -69,10 +69,19 @@ final class Call {
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
   bool get _follows => _frame['predecessor'] != null;
 
-  /// An older server would ignore `thread_only`, and post the reply to the whole chat.
-  bool get _needsThreads => _frame['thread_only'] == true || '${_frame['type']}'.startsWith('thread');
+  /// The feature that the server must have. An older one would ignore a field, and for example post a thread-only reply
+  /// to the whole chat.
+  late final String? _feature = switch (_frame['type']) {
+    'search' => _hasFilter(SearchRequest.fromJson(_frame)) ? 'search_filters' : null,
+    'chat.threads' => 'active_threads',
+    'chat.unread' => ChatUnreadRequest.fromJson(_frame).seq > 0 ? 'unread_seq' : null,
+    final type => _frame['thread_only'] == true || '$type'.startsWith('thread') ? 'threads' : null,
+  };
   bool get _isSlow => _slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
 }
+
+bool _hasFilter(SearchRequest it) =>
+    it.sender.isNotEmpty || it.sinceMs != 0 || it.untilMs != 0 || it.hasFile || it.exclude.isNotEmpty;
 
 /// Retries, timeouts and pacing. After a reconnect, requests are resent in their original order.
 final class Requests {
@@ -86,7 +95,7 @@ final class Requests {
   final _calls = <int, Call>{};
   Limits? _limits; // null while offline
   bool _isEarly = false; // between `hello` and `welcome`
-  bool _lacksThreads = false; // according to this session's `welcome`
+  List<String>? _features; // of this session's `welcome`
   int _lastId = 0;
   int _pausedUntil = 0;
   double _refilledAt = 0; // when the server's token bucket is full again
@@ -124,7 +133,7 @@ final class Requests {
 
   void start(Welcome welcome) {
     _limits = welcome.limits ?? Limits();
-    _lacksThreads = !welcome.features.contains('threads');
+    _features = welcome.features;
     _isEarly = false;
   }
 
@@ -139,7 +148,7 @@ final class Requests {
 
   void stop() {
     _limits = null;
-    _lacksThreads = false;
+    _features = null;
     _pausedUntil = 0;
     _calls.removeWhere((_, call) => call._frame['type'] == 'refresh'); // the next `hello` has the newest token
     for (final call in _calls.values.toList()) {
@@ -199,7 +208,7 @@ final class Requests {
     for (final call in _calls.values) {
       if (call._nextAt <= _context.now) {
         if (free == 0 || (call._origin == Origin.plain && _gate.mustWait(call._frame))) continue;
-        if (_isEarly && (call._bytes > _earlyBytes || call._follows || call._needsThreads)) return;
+        if (_isEarly && (call._bytes > _earlyBytes || call._follows || call._feature != null)) return;
         if (!_admit(call, limits)) return; // later requests wait too, to preserve the order
         free--;
         call.tries++;
@@ -234,11 +243,15 @@ final class Requests {
     if (_limits?.frameBytes case final limit? when limit > 0 && call._bytes > limit) {
       return ClientException(ErrorKind.tooBig, 'the request has ${call._bytes} bytes; the limit is $limit');
     }
-    if (_lacksThreads && call._needsThreads) {
-      return const ClientException(ErrorKind.unsupported, 'the server must be upgraded to support threads');
+    if (call._feature case final feature? when _features?.contains(feature) == false && !_mayStayLocal(call._frame)) {
+      return ClientException(ErrorKind.unsupported, 'the server must be upgraded to support $feature');
     }
     return call._origin == Origin.plain ? _gate.refusal(call._frame) : null;
   }
+
+  /// The device searches an encrypted chat itself, which needs no feature of the server.
+  bool _mayStayLocal(Json frame) =>
+      frame['type'] == 'search' && (_gate.mustWait(frame) || _gate.refusal(frame) != null);
 
   void _rejected(Call call, ErrorFrame error) {
     if (_isEarly && error.name == 'hello_first') return; // `hello` has failed; the next connection retries

@@ -102,5 +102,5 @@ Object _summary(ChatSummary it) => [
 
 Object _state(ChatState it) => [
   [it.readSeq, it.othersDeliveredSeq, it.othersReadSeq, it.mutedUntilMs, it.pinned, it.archived, it.markedUnread],
-  [it.tags, it.draft, it.draftReplyTo, it.left, it.hidden, it.restriction?.untilMs],
+  [it.tags, it.draft, it.draftReplyTo, it.left, it.hidden, it.restriction?.untilMs, it.unreadSeq],
 ];

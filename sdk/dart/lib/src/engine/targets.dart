@@ -3,6 +3,7 @@ import 'cache.dart';
 import 'chat_record.dart';
 
 const _withSeq = {
+  'chat.unread',
   'message.edit',
   'message.delete',
   'message.react',
