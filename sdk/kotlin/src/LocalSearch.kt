@@ -18,14 +18,33 @@ suspend fun ParleyClient.searchLocal(
     query: String,
     chat: String? = null,
     limit: Int = PAGE_SIZE.toInt(),
-): List<Message> = withContext(shell.dispatcher) {
-    val terms = TERM.findAll(query).map { it.value.trim('"').trim().replace(SPACES, " ") }.filter { it != "" }.toList()
-    if (terms.isEmpty()) return@withContext emptyList()
-    val chats = chat?.let { listOf(it) } ?: shell.read { cache.all.map { it.id } }
-    chats.flatMap { id -> shell.read { messagesIn(id) }.filter { it.matches(terms) } }
-        .sortedWith(compareByDescending<Message> { it.tsMs }.thenByDescending { it.seq })
-        .take(limit)
-}
+): List<Message> = searchLocal(query, SearchFilters(), chat, limit)
+
+/** Like the other `searchLocal`, but returns only the messages that pass the [filters]. */
+suspend fun ParleyClient.searchLocal(
+    query: String,
+    filters: SearchFilters,
+    chat: String? = null,
+    limit: Int = PAGE_SIZE.toInt(),
+): List<Message> = searchCache(filters.request(query, chat), limit)
+
+internal suspend fun ParleyClient.searchCache(search: SearchRequest, limit: Int): List<Message> =
+    withContext(shell.dispatcher) {
+        val (wanted, excluded) = termsOf(search.query) to termsOf(search.exclude)
+        if (wanted.isEmpty() && excluded.isEmpty() && !search.isNarrowed) return@withContext emptyList()
+        fun isFound(message: Message) = message.hasContent && message.passes(search) && message.has(wanted, excluded)
+        val chats = if ("chat" in search.json) listOf(search.chat) else shell.read { cache.all.map { it.id } }
+        chats.flatMap { id -> shell.read { messagesIn(id) }.filter(::isFound) }
+            .sortedWith(compareByDescending<Message> { it.tsMs }.thenByDescending { it.seq })
+            .take(limit)
+    }
+
+private class SearchTerm(val text: String, val isPhrase: Boolean)
+
+private fun termsOf(query: String) = TERM.findAll(query)
+    .map { SearchTerm(it.value.trim('"').trim().replace(SPACES, " "), it.value.startsWith('"')) }
+    .filter { it.text.isNotEmpty() }
+    .toList()
 
 private fun Engine.messagesIn(chat: String): List<Message> {
     val record = cache[chat] ?: return emptyList()
@@ -33,17 +52,31 @@ private fun Engine.messagesIn(chat: String): List<Message> {
     return (record.timeline.all + listOfNotNull(last)).map(outbox.overlay(chat)::message)
 }
 
-private fun Message.matches(terms: List<String>): Boolean {
+private val Message.hasContent
+    get() = kind == EntryKind.TEXT &&
+        !encrypted &&
+        (body.isNotEmpty() || attachments.isNotEmpty() || metadata.isNotEmpty())
+
+private fun Message.passes(search: SearchRequest) = (search.sender.isEmpty() || sender == search.sender) &&
+    (!search.hasFile || attachments.isNotEmpty()) &&
+    tsMs >= search.sinceMs &&
+    (search.untilMs == 0L || tsMs < search.untilMs)
+
+private fun Message.has(wanted: List<SearchTerm>, excluded: List<SearchTerm>): Boolean {
     val text = (listOf(body) + attachments.map { it.name }).joinToString("\u0000").replace(SPACES, " ")
-    return kind == EntryKind.TEXT && terms.all(text::hasTerm)
+    return wanted.all(text::hasTerm) && excluded.none(text::hasTerm)
 }
 
-/** A term starts at the beginning of a word. In a script without spaces, any character is one. */
-private fun String.hasTerm(term: String): Boolean {
-    fun find(from: Int) = indexOf(term, from, ignoreCase = true).takeIf { it >= 0 }
+/** A term starts at the beginning of a word, and a phrase also ends at the end of one. */
+private fun String.hasTerm(term: SearchTerm): Boolean {
+    fun find(from: Int) = indexOf(term.text, from, ignoreCase = true).takeIf { it >= 0 }
     return generateSequence(find(0)) { find(it + 1) }
-        .any { it == 0 || !continuesWord(codePointAt(it)) || !continuesWord(codePointBefore(it)) }
+        .any { isBoundary(it) && (!term.isPhrase || isBoundary(it + term.text.length)) }
 }
+
+/** In a script without spaces, any character is a word. */
+private fun String.isBoundary(index: Int) =
+    index == 0 || index == length || !continuesWord(codePointAt(index)) || !continuesWord(codePointBefore(index))
 
 private fun continuesWord(codePoint: Int) =
     (Character.isLetterOrDigit(codePoint) || Character.getType(codePoint) in MARKS) &&

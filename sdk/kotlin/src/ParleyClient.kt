@@ -190,10 +190,19 @@ class ParleyClient private constructor(
         chat: String? = null,
         after: String? = null,
         limit: Int? = null,
+    ): Flow<SearchResults> = searchPages(query, SearchFilters(), chat, after, limit)
+
+    /** Like the other `searchPages`. A filter causes `unsupported` on a server without the feature `search_filters`. */
+    fun searchPages(
+        query: String,
+        filters: SearchFilters,
+        chat: String? = null,
+        after: String? = null,
+        limit: Int? = null,
     ): Flow<SearchResults> = flow {
         var next = after
         do {
-            val page = searchPage(SearchRequest(query = query, chat = chat, after = next, limit = limit?.toLong()))
+            val page = searchPage(filters.request(query, chat, next, limit))
             emit(page)
             next = page.next
         } while (page.next.isNotEmpty())
@@ -210,7 +219,7 @@ class ParleyClient private constructor(
         } catch (error: ClientException) {
             if (error.kind != ErrorKind.ENCRYPTION_REQUIRED || !encryption.enabled) throw error
             val limit = request.limit.takeIf { it > 0 } ?: PAGE_SIZE
-            return SearchResults(messages = searchLocal(request.query, request.chat, limit.toInt()))
+            return SearchResults(messages = searchCache(request, limit.toInt()))
         } finally {
             shell.update { session.requests.forget(call) }
         }
@@ -335,6 +344,14 @@ class ParleyClient private constructor(
         // Skipping a request without effect lets a collector call this for each update without causing another one.
         if (upTo <= (known?.readSeq ?: 0) && known?.state?.markedUnread != true) return
         enqueue(ReadRequest(chat = chat, seq = upTo, known = if (known?.channel == true) maxOf(upTo, last) else null))
+    }
+
+    /**
+     * Sets the chat's `state.markedUnread` on all of the user's devices, or clears it with [off]. [seq] becomes
+     * `state.unreadSeq`, and needs the server's feature `unread_seq`. No count changes.
+     */
+    suspend fun markUnread(chat: String, seq: Long? = null, off: Boolean = false) {
+        enqueue(ChatUnreadRequest(chat = chat, off = off, seq = seq.takeUnless { off }))
     }
 
     /**

@@ -7,6 +7,7 @@ import kotlinx.coroutines.Dispatchers
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.flow.flowOf
+import kotlinx.coroutines.flow.launchIn
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.runBlocking
 import parley.*
@@ -17,7 +18,7 @@ import java.io.IOException
 private val CAPABILITIES = listOf(
     "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
     "push_actions", "push_secret", "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
-    "encryption", "threads",
+    "encryption", "threads", "search_filters", "active_threads", "thread_roots", "unread_seq",
 )
 
 fun main(arguments: Array<String>) {
@@ -90,6 +91,8 @@ private class App(
     private var conversation: Conversation? = null
     private val encryption = EncryptionApp(client.encryption, scope)
     private var search: Job? = null
+    private var rootWatch: Job? = null
+    private var watchedRoot: Message? = null
     private val searchPages = mutableListOf<SearchResults>()
 
     fun execute(command: Json) {
@@ -119,6 +122,10 @@ private class App(
             "follow_thread" -> client.followThread(chat, thread, off)
             "read_thread" -> client.readThread(chat, thread, args["seq"] as Long?)
             "thread_root" -> return jsonOf("root" to client.threadRoot(chat, thread)?.json.orEmpty())
+            "watch_root" -> watchRoot(chat, thread)
+            "hold_roots" -> args.list<String>("chats").forEach { client.watchThreadRoot(it, 1).launchIn(scope) }
+            "active_threads" -> return jsonOf("threads" to client.activeThreads(chat, args.limit))
+            "mark_unread" -> client.markUnread(chat, args["seq"] as Long?, off)
             "pin" -> client.pin(chat, seq, off)
             "pin_chat" -> client.enqueue(ChatPinRequest(args))
             "draft" -> client.saveDraft(chat, body, args["reply_to"] as Long?)
@@ -179,11 +186,16 @@ private class App(
         return screen.send(args.string("body"), args.bool("also_to_chat"))
     }
 
+    private fun watchRoot(chat: String, thread: Long) {
+        rootWatch?.cancel()
+        if (thread > 0) rootWatch = scope.launch { client.watchThreadRoot(chat, thread).collect { watchedRoot = it } }
+    }
+
     private suspend fun forward(args: Json) =
         client.forward(args.string("from"), args.long("seq"), args["chat"] as String?, args["to"] as String?)
 
     private suspend fun searchLocal(args: SearchRequest) =
-        jsonOf("messages" to client.searchLocal(args.query, args.chat.ifEmpty { null }))
+        jsonOf("messages" to client.searchLocal(args.query, args.json.filters, args.chat.ifEmpty { null }))
 
     private suspend fun download(args: DownloadRequest): Json {
         val output = ByteArrayOutputStream().also { client.download(args.chat, args.seq, args.ref, it) }
@@ -192,8 +204,8 @@ private class App(
 
     private suspend fun search(args: Json) {
         search = currentCoroutineContext()[Job]
-        val limit = (args["limit"] as Long?)?.toInt()
-        client.searchPages(args.string("query"), args["chat"] as String?, args["after"] as String?, limit)
+        val (chat, after) = Pair(args["chat"] as String?, args["after"] as String?)
+        client.searchPages(args.string("query"), args.filters, chat, after, args.limit)
             .collect { searchPages.add(it) }
     }
 
@@ -201,7 +213,7 @@ private class App(
         args.string("chat"),
         args["before"] as Long?,
         thread = args["thread"] as Long?,
-        limit = (args["limit"] as Long?)?.toInt() ?: 50,
+        limit = args.limit ?: 50,
     )
 
     private fun open(args: Json) {
@@ -225,11 +237,23 @@ private class App(
         "pending" to client.pending.value.map { it.describe() },
         "changes" to client.changes.value.map { jsonOf("type" to it.type, "error" to it.error?.name) },
         "threads_available" to client.threadsAvailable.value,
+        "watched_root" to watchedRoot?.json.orEmpty(),
         "threads" to client.threads.value,
         "thread_unread" to client.threadUnread.value.run { jsonOf("threads" to threads, "mentions" to mentions) },
         "online" to client.presence.value.values.filter { it.state == PresenceState.ONLINE }.map { it.user },
     ) + encryption.view() + conversation?.view?.value?.describe().orEmpty()
 }
+
+private val Json.limit get() = (this["limit"] as Long?)?.toInt()
+
+private val Json.filters
+    get() = SearchFilters(
+        sender = this["sender"] as String?,
+        since = this["since_ms"] as Long?,
+        until = this["until_ms"] as Long?,
+        hasFile = bool("has_file"),
+        exclude = this["exclude"] as String?,
+    )
 
 private fun outgoing(file: Json): OutgoingFile = OutgoingFile(
     file.string("content_type"),
@@ -263,5 +287,6 @@ private fun Chat.describe() = jsonOf(
     "others_delivered_seq" to state.othersDeliveredSeq, "others_read_seq" to state.othersReadSeq,
     "pinned_messages" to pinnedMessages, "metadata" to metadata, "last" to last,
     "pinned" to state.pinned, "draft" to state.draft, "draft_reply_to" to state.draftReplyTo,
+    "marked_unread" to state.markedUnread, "unread_seq" to state.unreadSeq,
     "peer" to peer, "pending" to pending?.describe(), "failed" to failed, "rules" to rules,
 )

@@ -38,6 +38,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     private val streams = Streams(cache, history)
     val channels = Channels(session.requests, cache, ::applyEntry)
     val hints = Hints(context, session, cache, streams::catchUp)
+    val roots = WatchedRoots(context, session, cache, history, hints)
     val registration = Registration(context, session, rows)
     val outbox: Outbox = Outbox(context, session, cache, history, fileCache, options, ::submit, ::confirmed, rows)
     val actions = PushActions(context, session, cache, outbox, rows)
@@ -61,7 +62,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         decryption.step()
         screens.forEach { it.findChat() }
         followed.step()
-        cache.step(hints.open, followed::rootsIn)
+        roots.step()
+        cache.step(hints.open + roots.chats, followed::rootsIn)
         hints.step()
         streams.step()
         actions.step(list.isComplete)

@@ -9,7 +9,7 @@ private const val RETRY_MS = 2_000L
 
 internal val HistoryRequest.isForward get() = after > 0 || fromStart
 private val HistoryRequest.isPlain get() = !isForward && around == 0L && thread == 0L
-private val ParleyException.isTemporary
+internal val ParleyException.isTemporary
     get() = if (this is ServerException) frame.retry != Retry.NO else kind == ErrorKind.OFFLINE
 
 private fun HistoryRequest.without(known: Message?): HistoryRequest {
@@ -36,7 +36,30 @@ internal class HistoryLoader(private val context: Context, private val session: 
     /** Why an open chat could not be loaded. */
     val errors = mutableMapOf<String, ParleyException>()
 
+    /**
+     * The root of the thread that contains the message [seq], as far as the cache knows. A message that quotes another
+     * is a reply, and the server files the replies to it under its root.
+     */
+    fun rootOf(chat: String, seq: Long): Long =
+        cache[chat]?.let { it.timeline[seq] ?: it.current(seq) }?.thread?.takeIf { it > 0 } ?: seq
+
+    /** With the option `threads`, the request's thread may be named by one of its replies. */
     fun page(request: HistoryRequest, reply: Reply<History>) {
+        if (!context.hasThreads || request.thread == 0L) return readPage(request, reply)
+        fun withRoot(root: Long) = HistoryRequest(request.json.patch("thread" to root))
+        val root = rootOf(request.chat, request.thread)
+        fun done(page: History) {
+            if (page.cached || page.messages.any { it.thread == root }) return reply.done(page)
+            fun found(named: Message?) {
+                if (named == null || named.thread == 0L) return reply.done(page)
+                readPage(withRoot(named.thread), reply)
+            }
+            find(request.chat, root, Reply({ reply.done(page) }, ::found))
+        }
+        readPage(withRoot(root), Reply(reply.fail, ::done))
+    }
+
+    private fun readPage(request: HistoryRequest, reply: Reply<History>) {
         fun useCache() = reply.done(cache.record(request.chat).timeline.read(request))
         if (session.isDown || isCached(request)) return useCache()
         collect(request, Reply({ if (it.isTemporary) useCache() else reply.fail(it) }, reply.done))
@@ -97,6 +120,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
             val chat = cache.record(window.chat)
             if (!chat.isLagging) window.joinIfAdjacent(chat.timeline)
         }
+        threads.forEach(::updateThread)
         if (!session.live || pause.isSet) return
         windows.forEach(::fillWindow)
         threads.forEach(::fillThread)
@@ -111,8 +135,7 @@ internal class HistoryLoader(private val context: Context, private val session: 
     }
 
     /** What is on screen is loaded again when this changes. */
-    private fun circumstancesOf(chat: ChatRecord): Any =
-        listOf(chat, chat.timeline.generation, chat.role, session.socket)
+    fun circumstancesOf(chat: ChatRecord): Any = listOf(chat, chat.timeline.generation, chat.role, session.socket)
 
     private fun fill(chat: ChatRecord) {
         val circumstances = circumstancesOf(chat)
@@ -136,10 +159,21 @@ internal class HistoryLoader(private val context: Context, private val session: 
         fetch(withoutReplies(request), NEVER, { end(null) }, done = ::end)
     }
 
+    private fun updateThread(window: ThreadWindow) {
+        val root = rootOf(window.chat, window.thread)
+        if (root != window.thread && !window.isFetching) {
+            window.moveTo(root)
+            context.changed(window.chat)
+        }
+        val isWaiting = !session.live || window.error != null
+        if (isWaiting && !window.isIn(cache.record(window.chat).timeline)) window.showsCache = true
+    }
+
     private fun fillThread(window: ThreadWindow) {
         val (chat, thread) = window.chat to window.thread
         val circumstances = circumstancesOf(cache.record(chat))
-        if (window.isFetching || window.filled == circumstances) return
+        if (window.isFetching) return
+        if (window.filled == circumstances) return widen(window)
         window.filled = circumstances
         window.isFetching = true
         fun end(error: ParleyException?) {
@@ -156,6 +190,27 @@ internal class HistoryLoader(private val context: Context, private val session: 
             window.start(timeline, page)
             if (page.hasMore && timeline[thread] == null) reload(chat, thread) {}
             end(null)
+        }
+    }
+
+    /** Extends a window over the replies that its screen had before the first page. The user may be reading them. */
+    private fun widen(window: ThreadWindow) {
+        val timeline = cache.record(window.chat).timeline
+        if (!window.showsCache || !window.isIn(timeline)) return
+        val request = window.widening(timeline)
+        if (request == null) {
+            window.showsCache = false
+            context.changed(window.chat)
+            return
+        }
+        window.isFetching = true
+        fun fail(error: ParleyException) {
+            window.isFetching = false
+            if (error.isTemporary) pause.set(RETRY_MS) else window.pagesLeft = 0
+        }
+        fetch(request, QUERY_TIMEOUT_MS, ::fail) {
+            window.isFetching = false
+            window.pagesLeft--
         }
     }
 

@@ -192,7 +192,8 @@ internal class Outbox(
             val isBlocked = !taken.add(Triple(lane, item.seq, item.isAmongMessages)) || lane in taken
             if (isBlocked) continue
             // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
-            if (item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
+            // A chat has only one unread mark, whichever message it names.
+            if (item.type == "chat.unread" || item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
             if (!item.started && lane !in pipelined && item !in undecided) advance(item)
         }
         uploads.values.toList().forEach { it.step() }

@@ -20,8 +20,8 @@ internal val Item.stateFields: List<Field>
         "chat.pin" -> listOf("pinned" to isOn)
         "chat.archive" -> listOf("archived" to isOn)
         "chat.mute" -> listOf("muted_until_ms" to frame["until_ms"])
-        "chat.unread" -> listOf("marked_unread" to isOn)
-        "read" -> listOf("marked_unread" to false)
+        "chat.unread" -> listOf("marked_unread" to isOn, "unread_seq" to frame["seq"].takeIf { isOn })
+        "read" -> listOf("marked_unread" to false, "unread_seq" to null)
         else -> emptyList()
     }.map { (key, value) -> key to value.takeIf { it !in DEFAULTS } }
 

@@ -58,8 +58,16 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
     /** Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may be old. */
     val follows = frame["predecessor"] != null
 
-    /** An older server would ignore `thread_only`, and post the reply to the whole chat. */
-    val needsThreads = frame.bool("thread_only") || frame.string("type").startsWith("thread")
+    /**
+     * The feature that the server must have. An older one would ignore a field, and for example post a thread-only
+     * reply to the whole chat.
+     */
+    val feature = when (val type = frame.string("type")) {
+        "search" -> "search_filters".takeIf { SearchRequest(frame).run { isNarrowed || exclude.isNotEmpty() } }
+        "chat.threads" -> "active_threads"
+        "chat.unread" -> "unread_seq".takeIf { frame.long("seq") > 0 }
+        else -> "threads".takeIf { frame.bool("thread_only") || type.startsWith("thread") }
+    }
     val isSlow = frame["type"] in SLOW_RESPONSE || (frame["chats"] as? List<*>).orEmpty().size > FEW_CHATS
 }
 
@@ -74,7 +82,7 @@ internal class Requests(
     private val calls = mutableMapOf<Long, Call>()
     private var limits: Limits? = null // null while offline
     private var isEarly = false // between `hello` and `welcome`
-    private var lacksThreads = false // according to this session's `welcome`
+    private var features: List<String>? = null // of this session's `welcome`
     private var lastId = 0L
     private var pausedUntil = 0L
     private var refilledAt = 0.0 // when the server's token bucket is full again
@@ -95,7 +103,7 @@ internal class Requests(
 
     fun start(welcome: Welcome) {
         limits = welcome.limits ?: Limits()
-        lacksThreads = "threads" !in welcome.features
+        features = welcome.features
         isEarly = false
     }
 
@@ -114,7 +122,7 @@ internal class Requests(
 
     fun stop() {
         limits = null
-        lacksThreads = false
+        features = null
         pausedUntil = 0
         calls.values.removeAll { it.frame["type"] == "refresh" } // the next `hello` has the newest token
         for (call in calls.values.toList()) {
@@ -166,7 +174,7 @@ internal class Requests(
         for (call in calls.values) {
             if (call.nextAt <= context.now) {
                 if (free == 0 || (call.origin == Origin.PLAIN && gate.mustWait(call.frame))) continue
-                if (isEarly && (call.bytes > EARLY_BYTES || call.follows || call.needsThreads)) return
+                if (isEarly && (call.bytes > EARLY_BYTES || call.follows || call.feature != null)) return
                 if (!admit(call, limits)) return // later requests wait too, to preserve the order
                 free--
                 call.tries++
@@ -197,10 +205,16 @@ internal class Requests(
             call.deadline <= context.now -> ClientException(ErrorKind.OFFLINE, "the server did not respond in time")
             call.inFlight -> null
             limit in 1..<size -> ClientException(ErrorKind.TOO_BIG, "the request has $size bytes; the limit is $limit")
-            lacksThreads && call.needsThreads -> ClientException(ErrorKind.UNSUPPORTED, "the server has no threads yet")
+            isUnsupported(call) -> ClientException(ErrorKind.UNSUPPORTED, "the server has no ${call.feature} yet")
             call.origin == Origin.PLAIN -> gate.refusal(call.frame)
             else -> null
         }
+    }
+
+    /** The device searches an encrypted chat itself, which needs no feature of the server. */
+    private fun isUnsupported(call: Call): Boolean {
+        if (call.feature == null || features?.contains(call.feature) != false) return false
+        return call.frame["type"] != "search" || (!gate.mustWait(call.frame) && gate.refusal(call.frame) == null)
     }
 
     private fun rejected(call: Call, error: ErrorFrame) {

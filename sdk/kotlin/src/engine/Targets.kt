@@ -3,7 +3,8 @@ package parley.engine
 import parley.*
 
 private val WITH_SEQ =
-    "message.edit message.delete message.react message.pin read thread.read report stream.stop".split(' ').toSet()
+    "message.edit message.delete message.react message.pin read thread.read chat.unread report stream.stop"
+        .split(' ').toSet()
 
 /**
  * A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the

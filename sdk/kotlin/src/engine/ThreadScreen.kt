@@ -8,9 +8,9 @@ internal class ThreadScreen(private val engine: Engine, private val window: Thre
     private val hasPage get() = timeline?.let(window::isIn) == true
 
     /** Without a page, as when offline, the screen has all cached replies. */
-    private val isPartial get() = hasPage && !isComplete
+    private val isPartial get() = hasPage && !isComplete && !window.showsCache
 
-    val thread: Long = window.thread
+    val thread: Long get() = window.thread
     override val chat: String = window.chat
     override var loading = false
     override val timeline: Timeline? get() = engine.cache[chat]?.timeline
