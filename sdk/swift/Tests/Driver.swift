@@ -5,6 +5,7 @@ import Parley
 private let capabilities = [
   "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search", "push_actions", "push_secret",
   "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos", "encryption", "threads",
+  "search_filters", "active_threads", "thread_roots", "unread_seq",
 ]
 
 @MainActor
@@ -90,6 +91,7 @@ private final class App {
   private let report: (JSONObject) -> Void
   private var conversation: Conversation?
   private var search: Task<Void, any Error>?
+  private var heldRoots: [LiveValue<Message?>] = []
   private var searchPages: [SearchResults] = []
   private var encryptionEvents: [JSONObject] = []
   private var observers: [String: Task<Void, Never>] = [:]
@@ -183,6 +185,14 @@ private final class App {
     case "thread_root":
       let root = try await client.threadRoot(given.thread, in: chat)
       return JSONObject(fields: ["root": root ?? Message()])
+    case "watch_root":
+      observe(given.thread > 0 ? client.watchThreadRoot(given.thread, in: chat) : nil) {
+        ["watched_root": $0 ?? Message()]
+      }
+    case "hold_roots": heldRoots += args.get("chats", or: [String]()).map { client.watchThreadRoot(1, in: $0) }
+    case "active_threads":
+      return JSONObject(fields: ["threads": try await client.activeThreads(in: chat, limit: args.get("limit"))])
+    case "mark_unread": try await client.markUnread(chat, from: args.get("seq"), off: given.off)
     case "follow_thread": try await client.followThread(given.thread, in: chat, off: given.off)
     case "read_thread": try await client.readThread(given.thread, in: chat, upTo: args.get("seq"))
     case "read_all": try await client.enqueue(ReadAllRequest())
@@ -201,7 +211,8 @@ private final class App {
     case "reports": return try await client.request(ReportsRequest()).json
     case "leave": try await client.enqueue(ChatLeaveRequest(chat: chat))
     case "search_local":
-      return JSONObject(fields: ["messages": client.searchLocal(args.get("query", or: ""), in: args.get("chat"))])
+      let found = client.searchLocal(args.get("query", or: ""), in: args.get("chat"), filters: searchFilters(args))
+      return JSONObject(fields: ["messages": found])
     case "stream":
       let (pieces, input) = AsyncStream<String>.makeStream()
       input.yield(args.get("text", or: ""))
@@ -222,7 +233,8 @@ private final class App {
     case "draft": try await client.saveDraft(body, in: chat, replyTo: args.get("reply_to"))
     case "search":
       let pages = client.searchPages(
-        args.get("query", or: ""), in: args.get("chat"), after: args.get("after"), limit: args.get("limit"))
+        args.get("query", or: ""), in: args.get("chat"), filters: searchFilters(args), after: args.get("after"),
+        limit: args.get("limit"))
       search = Task { for try await page in pages { searchPages.append(page) } }
       try await search?.value
     case "cancel_search": search?.cancel()
@@ -277,6 +289,12 @@ private final class App {
       ]
     }
   }
+}
+
+private func searchFilters(_ args: JSONObject) -> SearchFilters {
+  SearchFilters(
+    sender: args.get("sender"), since: args.get("since_ms"), until: args.get("until_ms"),
+    hasFile: args.get("has_file", or: false), exclude: args.get("exclude"))
 }
 
 private func outgoingFile(_ json: JSONObject) -> OutgoingFile {

@@ -1,5 +1,5 @@
 // Apps replace the SDK in their tests through protocols like these. They compile only while the methods keep the
-// signatures of release 1.1.0.
+// signatures of releases 1.1.0 and 1.2.0.
 import Parley
 
 @MainActor
@@ -13,6 +13,13 @@ private protocol ReleasedClient {
   ) async throws -> (sent: Sent, state: StreamState)
   func upload(_ file: OutgoingFile, to: Recipient, progress: @escaping @Sendable (Int) -> Void) async throws
     -> Attachment
+  func searchPages(_ query: String, in: String?, after: String?, limit: Int?)
+    -> AsyncThrowingStream<SearchResults, any Error>
+  func searchLocal(_ query: String, in: String?, limit: Int) -> [Message]
+}
+
+private protocol ReleasedSearchRequest {
+  init(query: String?, chat: String?, after: String?, limit: Int?)
 }
 
 private protocol ReleasedBackground {
@@ -21,4 +28,5 @@ private protocol ReleasedBackground {
 }
 
 extension ParleyClient: ReleasedClient {}
+extension SearchRequest: ReleasedSearchRequest {}
 extension ParleyBackground: ReleasedBackground {}

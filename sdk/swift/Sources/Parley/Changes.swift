@@ -67,6 +67,12 @@ extension ParleyClient {
     try await enqueue(ReadRequest(chat: chat, seq: seq, known: known?.channel == true ? max(seq, last) : nil))
   }
 
+  /// Sets the chat's `state.markedUnread` on all of the user's devices, or clears it with `off`. `seq` becomes
+  /// `state.unreadSeq`, and needs the server's feature `unread_seq`. No count changes.
+  public func markUnread(_ chat: String, from seq: Int? = nil, off: Bool = false) async throws {
+    try await enqueue(ChatUnreadRequest(chat: chat, off: off, seq: off ? nil : seq))
+  }
+
   /// Stores any change in the outbox, and retries it until the server accepts or rejects it, also after a restart.
   @discardableResult
   public func enqueue<Request: ParleyRequest>(_ request: Request) async throws -> Request.Response {

@@ -16,6 +16,7 @@ final class Observers {
   let chatEvents = Broadcast<ChatEventSent>()
   let encryption: EncryptionObservers
   var screens: [Screen] = []
+  var roots: [RootObserver] = []
   private let engine: Engine
 
   init(_ engine: Engine) {
@@ -44,6 +45,7 @@ final class Observers {
     threadUnread.publishIfChanged()
     encryption.status.publishIfChanged()
     for screen in screens { screen.update(changed) }
+    for root in roots { root.update(changed) }
   }
 
   func finish() {
@@ -60,5 +62,6 @@ final class Observers {
     chatEvents.finish()
     encryption.finish()
     for screen in screens { screen.close() }
+    for root in roots { root.close() }
   }
 }

@@ -211,7 +211,14 @@ public final class ParleyClient {
   public func searchPages(_ query: String, in chat: String? = nil, after: String? = nil, limit: Int? = nil)
     -> AsyncThrowingStream<SearchResults, any Error>
   {
-    let next = Locked<SearchRequest?>(SearchRequest(query: query, chat: chat, after: after, limit: limit))
+    searchPages(query, in: chat, filters: SearchFilters(), after: after, limit: limit)
+  }
+
+  /// Like the other `searchPages`. A filter causes `unsupported` on a server without the feature `search_filters`.
+  public func searchPages(
+    _ query: String, in chat: String? = nil, filters: SearchFilters, after: String? = nil, limit: Int? = nil
+  ) -> AsyncThrowingStream<SearchResults, any Error> {
+    let next = Locked<SearchRequest?>(filters.request(query, in: chat, after: after, limit: limit))
     return AsyncThrowingStream(unfolding: { [self] in
       guard let search = next.withLock({ $0 }) else { return nil }
       let page = try await results(of: search)
@@ -223,7 +230,17 @@ public final class ParleyClient {
   /// Searches the text and the file names of the cached messages, newest first. Each word of `query` must start a word
   /// of the message, and a quoted phrase must occur whole.
   public func searchLocal(_ query: String, in chat: String? = nil, limit: Int = 50) -> [Message] {
-    let (engine, search) = (shell.engine, LocalSearch(query))
+    searchLocal(query, in: chat, filters: SearchFilters(), limit: limit)
+  }
+
+  /// Like the other `searchLocal`, but returns only the messages that pass the filters.
+  public func searchLocal(_ query: String, in chat: String? = nil, filters: SearchFilters, limit: Int = 50) -> [Message]
+  {
+    searchCache(filters.request(query, in: chat), limit: limit)
+  }
+
+  private func searchCache(_ request: SearchRequest, limit: Int) -> [Message] {
+    let (engine, search, chat) = (shell.engine, LocalSearch(request), request.json.chat)
     let found = engine.cache.all.filter { chat == nil || $0.id == chat }.flatMap { record in
       let last = [record.last].compactMap { $0 }.filter { record.timeline[$0.seq] == nil }
       return engine.outbox.overlay(record.id).messages(record.timeline.all + last).filter(search.matches)
@@ -236,7 +253,7 @@ public final class ParleyClient {
       return try await request(search)
     } catch let error as ParleyError where error.kind == .encryptionRequired && encryption.enabled {
       let limit = search.json.get("limit", or: pageSize)
-      return SearchResults(messages: searchLocal(search.query, in: search.chat, limit: limit))
+      return SearchResults(messages: searchCache(search, limit: limit))
     }
   }
 

@@ -21,6 +21,7 @@ final class Engine: SessionDelegate {
   let history: HistoryLoader
   let channels: Channels
   let hints: Hints
+  let roots: WatchedRoots
   let files: FileCache
   let outbox: Outbox
   let actions: PushActions
@@ -51,6 +52,7 @@ final class Engine: SessionDelegate {
     streams = Streams(cache, history)
     channels = Channels(session.requests, cache)
     hints = Hints(context, session, cache, streams)
+    roots = WatchedRoots(context, session, cache, history, hints)
     files = FileCache(context, stored, cache, bytesMax: filesFolder == nil ? 0 : options.fileCacheBytes)
     if let encryption = options.encryption {
       let cipher = Cipher(context, session, cache, history, encryption)
@@ -88,7 +90,8 @@ final class Engine: SessionDelegate {
     context.fireAlarms()
     decryption?.step()
     threads.step()
-    cache.step(open: hints.open, roots: threads.roots)
+    roots.step()
+    cache.step(open: hints.open + roots.chats, roots: threads.roots)
     hints.step()
     streams.step()
     actions.step(isListComplete: list.isComplete)

@@ -29,7 +29,29 @@ final class HistoryLoader {
     pause = Alarm(context)
   }
 
+  /// The root of the thread that contains the message `seq`, as far as the cache knows. A message that quotes another
+  /// is a reply, and the server files the replies to it under its root.
+  func root(of seq: Int, in chat: String) -> Int {
+    guard let record = cache[chat], let message = record.timeline[seq] ?? record.current(seq) else { return seq }
+    return message.thread > 0 ? message.thread : seq
+  }
+
+  /// With the option `threads`, the request's thread may be named by one of its replies.
   func page(_ request: HistoryRequest, reply: @escaping Reply<History>) {
+    guard context.hasThreads, request.thread > 0 else { return readPage(request, reply: reply) }
+    let seq = root(of: request.thread, in: request.chat)
+    readPage(request.patched(["thread": seq])) { [self] result in
+      guard let page = try? result.get(), !page.cached, !page.messages.contains(where: { $0.thread == seq }) else {
+        return reply(result)
+      }
+      find(MessageAt(chat: request.chat, seq: seq)) { [self] found in
+        guard let named = try? found.get(), named.thread > 0 else { return reply(result) }
+        readPage(request.patched(["thread": named.thread]), reply: reply)
+      }
+    }
+  }
+
+  private func readPage(_ request: HistoryRequest, reply: @escaping Reply<History>) {
     func replyFromCache() { reply(.success(cache.record(request.chat).timeline.read(request))) }
     if session.isDown || isCached(request) { return replyFromCache() }
     collect(request) {
@@ -117,6 +139,7 @@ final class HistoryLoader {
       let chat = cache.record(window.chat)
       if !chat.isLagging { window.joinIfAdjacent(chat.timeline) }
     }
+    threads.forEach(updateThread)
     guard session.live, !pause.isSet else { return }
     windows.forEach(fill)
     threads.forEach(fill)
@@ -130,7 +153,7 @@ final class HistoryLoader {
   }
 
   /// Returns false if the circumstances are the same.
-  private func renew(_ circumstances: inout Circumstances?, for chat: ChatRecord) -> Bool {
+  func renew(_ circumstances: inout Circumstances?, for chat: ChatRecord) -> Bool {
     let next = (chat, chat.timeline.generation, chat.role, session.socket)
     if let earlier = circumstances, earlier == next { return false }
     circumstances = next
@@ -174,8 +197,19 @@ final class HistoryLoader {
     }
   }
 
+  private func updateThread(_ window: ThreadWindow) {
+    let seq = root(of: window.thread, in: window.chat)
+    if seq != window.thread, !window.isFetching {
+      window.move(to: seq)
+      context.changed(window.chat)
+    }
+    let isWaiting = !session.live || window.error != nil
+    if isWaiting, !window.isIn(cache.record(window.chat).timeline) { window.showsCache = true }
+  }
+
   private func fill(_ window: ThreadWindow) {
-    guard !window.isFetching, renew(&window.filled, for: cache.record(window.chat)) else { return }
+    guard !window.isFetching else { return }
+    guard renew(&window.filled, for: cache.record(window.chat)) else { return widen(window) }
     window.isFetching = true
     let request = HistoryRequest(chat: window.chat, around: window.around, limit: pageSize, thread: window.thread)
     fetch(request, timeoutMs: queryTimeoutMs) { [self] in
@@ -192,6 +226,26 @@ final class HistoryLoader {
         guard error.isTemporary else { return }
         window.filled = nil
         pause.set(after: retryMs)
+      }
+    }
+  }
+
+  /// Extends a window over the replies that its screen had before the first page, because the user may be reading them.
+  private func widen(_ window: ThreadWindow) {
+    let timeline = cache.record(window.chat).timeline
+    guard window.showsCache, window.isIn(timeline) else { return }
+    guard let request = window.widening(in: timeline) else {
+      window.showsCache = false
+      context.changed(window.chat)
+      return
+    }
+    window.isFetching = true
+    fetch(request, timeoutMs: queryTimeoutMs) { [self] in
+      window.isFetching = false
+      switch $0 {
+      case .success: window.pagesLeft -= 1
+      case .failure(let error) where error.isTemporary: pause.set(after: retryMs)
+      case .failure: window.pagesLeft = 0
       }
     }
   }

@@ -9,21 +9,38 @@ private let unspaced: [ClosedRange<UInt32>] = [
 
 /// A query for the cached messages. Each word must start a word of the text, and a quoted phrase must occur whole.
 struct LocalSearch {
-  private let terms: [String]
+  private let search: SearchRequest
+  private let wanted: [String]
+  private let excluded: [String]
 
-  init(_ query: String) {
-    let parts = query.split(omittingEmptySubsequences: false) { "\"“”„«»".contains($0) }
-    terms = parts.enumerated().flatMap { index, part -> [String] in
-      let isPhrase = index % 2 == 1 && index < parts.count - 1
-      let pieces = isPhrase ? [part] : part.split { $0.isWhitespace }
-      return pieces.map(spaced).filter { !$0.isEmpty }.map { isPhrase ? $0 + " " : $0 }
-    }
+  init(_ search: SearchRequest) {
+    self.search = search
+    wanted = terms(of: search.query)
+    excluded = terms(of: search.exclude)
   }
 
   func matches(_ message: Message) -> Bool {
-    guard message.kind == .text, !terms.isEmpty else { return false }
+    guard !wanted.isEmpty || !excluded.isEmpty || search.isNarrowed, passes(message) else { return false }
     let text = ([message.body] + message.attachments.map { $0.name }).map { spaced($0[...]) + " \n" }.joined()
-    return terms.allSatisfy { text.range(of: $0) != nil }
+    func has(_ term: String) -> Bool { text.range(of: term) != nil }
+    return wanted.allSatisfy(has) && !excluded.contains(where: has)
+  }
+
+  private func passes(_ message: Message) -> Bool {
+    guard message.kind == .text, !message.encrypted else { return false }
+    if message.body.isEmpty, message.attachments.isEmpty, message.json["metadata"] == nil { return false }
+    if !search.sender.isEmpty, message.sender != search.sender { return false }
+    if search.hasFile, message.attachments.isEmpty { return false }
+    return message.tsMs >= search.sinceMs && (search.untilMs == 0 || message.tsMs < search.untilMs)
+  }
+}
+
+private func terms(of query: String) -> [String] {
+  let parts = query.split(omittingEmptySubsequences: false) { "\"“”„«»".contains($0) }
+  return parts.enumerated().flatMap { index, part -> [String] in
+    let isPhrase = index % 2 == 1 && index < parts.count - 1
+    let pieces = isPhrase ? [part] : part.split { $0.isWhitespace }
+    return pieces.map(spaced).filter { !$0.isEmpty }.map { isPhrase ? $0 + " " : $0 }
   }
 }
 

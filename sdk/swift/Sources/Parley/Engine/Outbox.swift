@@ -185,7 +185,8 @@ final class Outbox {
       let waiting = delayed[lane, default: []]
       if waiting.contains(where: { $0.seq == item.seq && $0.isAmongMessages == item.isAmongMessages }) { continue }
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
-      if item.call?.delay?.chatLimit.isEmpty == false {
+      // A chat has only one unread mark, whichever message it names.
+      if item.type != "chat.unread", item.call?.delay?.chatLimit.isEmpty == false {
         delayed[lane, default: []].append(item)
       } else {
         blocked.insert(lane)

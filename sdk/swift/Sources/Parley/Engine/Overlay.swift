@@ -14,8 +14,8 @@ extension OutboxItem {
     case "chat.pin": ["pinned": isOn]
     case "chat.archive": ["archived": isOn]
     case "chat.mute": ["muted_until_ms": frame["until_ms"]]
-    case "chat.unread": ["marked_unread": isOn]
-    case "read": ["marked_unread": false]
+    case "chat.unread" where isOn: ["marked_unread": true, "unread_seq": frame["seq"]]
+    case "chat.unread", "read": ["marked_unread": false, "unread_seq": nil]
     default: [:]
     }
   }

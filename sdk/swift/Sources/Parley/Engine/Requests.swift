@@ -59,8 +59,19 @@ final class Call {
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
   fileprivate var follows: Bool { frame["predecessor"] != nil }
 
-  /// An older server would ignore `thread_only`, and post the reply to the whole chat.
-  fileprivate var needsThreads: Bool { frame["thread_only"] == true || frame.type.hasPrefix("thread") }
+  /// The feature that the server must have. An older one would ignore a field, and for example post a thread-only reply
+  /// to the whole chat.
+  fileprivate var feature: String? {
+    switch frame.type {
+    case "search":
+      let search = SearchRequest(json: frame)
+      return search.isNarrowed || !search.exclude.isEmpty ? "search_filters" : nil
+    case "chat.threads": return "active_threads"
+    case "chat.unread": return frame.get("seq", or: 0) > 0 ? "unread_seq" : nil
+    default: return frame["thread_only"] == true || frame.type.hasPrefix("thread") ? "threads" : nil
+    }
+  }
+
   fileprivate var isSlow: Bool { slowResponse.contains(frame.type) || HeadsRequest(json: frame).chats.count > fewChats }
 }
 
@@ -185,7 +196,7 @@ final class Requests {
     for call in calls {
       if call.nextAt <= context.now {
         if free == 0 || session.delegate.mustWait(call.frame) { continue }
-        if isEarly, call.bytes > earlyBytes || call.follows || call.needsThreads { return }
+        if isEarly, call.bytes > earlyBytes || call.follows || call.feature != nil { return }
         guard admit(call, limits) else { return }  // later requests wait too, to preserve the order
         free -= 1
         call.tries += 1
@@ -222,11 +233,17 @@ final class Requests {
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
     }
-    if session.lacksThreads, call.needsThreads {
-      return ParleyError(.unsupported, "the server must be upgraded to support threads")
+    if let feature = call.feature, session.lacks(feature), !mayStayLocal(call) {
+      return ParleyError(.unsupported, "the server must be upgraded to support \(feature)")
     }
     if call.gate == .refused { return .cannotEncrypt }
     return call.gate == .plaintext ? session.delegate.refusal(call.frame) : nil
+  }
+
+  /// The device searches an encrypted chat itself, which needs no feature of the server.
+  private func mayStayLocal(_ call: Call) -> Bool {
+    guard call.frame.type == "search" else { return false }
+    return call.gate == .refused || session.delegate.mustWait(call.frame) || session.delegate.refusal(call.frame) != nil
   }
 
   private func rejected(_ call: Call, _ error: ErrorFrame) {

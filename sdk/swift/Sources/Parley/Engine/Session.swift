@@ -84,7 +84,7 @@ final class Session {
   var online: Bool { phase == .online }
   var isDown: Bool { phase == .waiting || phase == .closed }
   var canPipeline: Bool { online && welcome?.features.contains("pipelining") == true }
-  var lacksThreads: Bool { online && welcome?.features.contains("threads") != true }
+  func lacks(_ feature: String) -> Bool { online && welcome?.features.contains(feature) != true }
   private var activity: UserActivity { context.isActive ? .active : .inactive }
   private var hasSocket: Bool { phase == .opening || phase == .greeting || online }
 

@@ -1,5 +1,6 @@
 private let withSeq: Set<String> = [
   "message.edit", "message.delete", "message.react", "message.pin", "read", "report", "stream.stop", "thread.read",
+  "chat.unread",
 ]
 
 /// A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the

@@ -1,7 +1,15 @@
 /// The loaded part of an open thread: the timeline lacks none of its replies from `from` to `to`. It is not stored.
 final class ThreadWindow {
   let chat: String
-  let thread: Int
+
+  /// The seq of the root. It changes if that message turns out to be a reply.
+  private(set) var thread: Int
+
+  /// The screen has all cached replies, as it had offline, until the window has grown to cover them.
+  var showsCache = false
+
+  /// How many more pages may be loaded for that. The cached replies can be far apart.
+  var pagesLeft = 0
 
   /// Where the first page is loaded, until the window has reached the newest reply.
   private(set) var around: Int?
@@ -31,6 +39,7 @@ final class ThreadWindow {
     let cached = timeline.all.filter { $0.thread == thread }
     if timeline.hasWhole(thread: thread) { return (cached, false, false) }
     guard isIn(timeline) else { return (cached, true, false) }
+    if showsCache { return (cached, from > thread, false) }
     return (cached.filter { $0.seq >= from && $0.seq <= to }, from > thread, to != never)
   }
 
@@ -40,7 +49,31 @@ final class ThreadWindow {
     generation = timeline.generation
     setStart(page)
     setEnd(page, hasNewer: page.hasMoreAfter)
+    pagesLeft = cached(in: timeline).count / pageMax + 2
   }
+
+  func move(to root: Int) {
+    thread = root
+    from = 0
+    to = never
+    source = nil
+    filled = nil
+    error = nil
+  }
+
+  /// The request for the next page towards the cached replies that are outside the window, if there are any.
+  func widening(in timeline: Timeline) -> HistoryRequest? {
+    guard pagesLeft > 0, !timeline.hasWhole(thread: thread) else { return nil }
+    let replies = cached(in: timeline)
+    guard let first = replies.first, let last = replies.last else { return nil }
+    let (older, newer) = (from - first.seq, last.seq - to)
+    func limit(_ distance: Int) -> Int { min(pageMax, max(pageSize, distance)) }
+    if older > 0 { return HistoryRequest(chat: chat, before: from, limit: limit(older), thread: thread) }
+    if newer > 0 { return HistoryRequest(chat: chat, after: to, limit: limit(newer), thread: thread) }
+    return nil
+  }
+
+  private func cached(in timeline: Timeline) -> [Message] { timeline.all.filter { $0.thread == thread } }
 
   /// Extends the window by a page of the thread that adjoins it.
   func extend(by page: MessagePage, _ request: HistoryRequest) {
