@@ -1,4 +1,4 @@
-// The phone SDKs' notifications about threads, in a plain chat and in an encrypted one, against a real server.
+// The phone SDKs' threads and their notifications, in a plain chat and in an encrypted one, against a real server.
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
@@ -62,5 +62,15 @@ for (const sdk of PHONE_SDKS)
         messages: replies.map((body) => ({ body, thread_only: true })),
         chats: [{ unread: 1, last: { body: `${CANARY} room` } }],
       });
+
+      const active = await ann.call('active_threads', { chat });
+      assert.deepEqual(
+        active.threads.map((item) => [item.thread, item.following]),
+        [[thread, true]],
+      );
+      await ann.call('search', { chat, query: '', sender: 'bob', exclude: `"${CANARY} room"` });
+      await ann.shows({ search_pages: [{ messages: [{ seq }] }] });
+      await ann.call('mark_unread', { chat, seq: thread });
+      await ann.shows({ chats: [{ marked_unread: true, unread_seq: thread, unread: 1 }] });
       assert.equal(site.hasSeen(CANARY), !encrypted);
     });

@@ -1,18 +1,28 @@
 // Maps the driver protocol's calls and visible state to the public API of @parley/client.
 import { decode, toWireNames } from '../../../web/client/codec.js';
 import { Conversation, pendingIn } from '../../../web/client/react/conversation.js';
+import { rootStore } from '../../../web/client/react/subscriptions.js';
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
 const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'];
-const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads', 'threads'];
+const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads'];
+const THREADS = ['threads', 'thread_roots'];
 const FILES = ['resume', 'file_cache', 'photos'];
+const SERVER_FEATURES = ['search_filters', 'active_threads', 'unread_seq'];
 
 /** @param {Json} file */
 const toFile = ({ text, base64, thumbnail, ...file }) => ({
   ...file,
   bytes: base64 ? Buffer.from(base64, 'base64') : Buffer.from(text),
   thumbnail: thumbnail && toFile(thumbnail),
+});
+
+/** @param {Json} args */
+const toSearchOptions = ({ query: _, sinceMs, untilMs, ...options }) => ({
+  ...options,
+  since: sinceMs,
+  until: untilMs,
 });
 
 export class App {
@@ -27,6 +37,10 @@ export class App {
   #search = new AbortController();
   /** @type {Json[]} */
   #searchPages = [];
+  /** @type {Json | undefined} */
+  #watchedRoot;
+  /** @type {(() => void) | undefined} */
+  #unwatchRoot;
 
   /** @param {any} client @param {(effect: Json) => void} report */
   constructor(client, report, inBackground = false) {
@@ -61,7 +75,7 @@ export class App {
     const { connection, pending, presence, threadsAvailable, threadUnread } = this.#client;
     const state = this.#open?.conversation.snapshot();
     const value = {
-      capabilities: [...CAPABILITIES, ...LIFECYCLE, ...FILES],
+      capabilities: [...CAPABILITIES, ...LIFECYCLE, ...THREADS, ...FILES, ...SERVER_FEATURES],
       connection: connection.state,
       live: connection.live,
       chats: this.#chats.map(({ id, pendingMessage, ...chat }) => ({
@@ -72,6 +86,7 @@ export class App {
       threads: this.#threads,
       threadsAvailable,
       threadUnread,
+      watchedRoot: this.#watchedRoot,
       ...state,
       openPending: state && pendingIn(this.#client, pending, this.#open ?? {}, state).map(({ fields }) => fields),
       changes: this.#changes.map(({ type, error }) => ({ type, error: error?.name })),
@@ -126,6 +141,11 @@ export class App {
       follow_thread: () => client.followThread(chat, args.thread, !args.off),
       read_thread: () => client.readThread(chat, args.thread, seq),
       thread_root: async () => ({ root: await client.threadRoot(chat, args.thread) }),
+      watch_root: () => this.#watchRoot(args),
+      hold_roots: () => void args.chats.map((id) => rootStore(client, id, 1).subscribe(() => {})),
+      active_threads: async () => ({ threads: await client.activeThreads(chat, options) }),
+      mark_unread: () => client.markUnread(chat, !args.off, seq),
+      search_local: async () => ({ messages: await client.search(args.query, toSearchOptions(args)) }),
       history: () => client.history(chat, options),
       search: () => this.#runSearch(args),
       cancel_search: () => this.#search.abort(),
@@ -144,10 +164,19 @@ export class App {
   }
 
   /** @param {Json} args */
-  async #runSearch({ query, ...options }) {
+  async #runSearch(args) {
     this.#search = new AbortController();
-    for await (const page of this.#client.searchPages(query, { ...options, signal: this.#search.signal }))
-      this.#searchPages.push(page);
+    const options = { ...toSearchOptions(args), signal: this.#search.signal };
+    for await (const page of this.#client.searchPages(args.query, options)) this.#searchPages.push(page);
+  }
+
+  /** @param {Json} args */
+  #watchRoot({ chat, thread }) {
+    this.#unwatchRoot?.();
+    this.#unwatchRoot = undefined;
+    if (!thread) return;
+    const store = rootStore(this.#client, chat, thread);
+    this.#unwatchRoot = store.subscribe(() => (this.#watchedRoot = store.snapshot()));
   }
 
   /** @param {Json} target */

@@ -42,6 +42,15 @@ export class Simulation {
         return timer;
       },
       clearTimeout: (timer) => this.#timers.delete(timer),
+      setInterval: (call, ms) => {
+        const timer = setTimeout(() => {
+          timer.at = this.#now + ms;
+          this.#timers.add(timer);
+          call();
+        }, ms);
+        return timer;
+      },
+      clearInterval: (timer) => this.#timers.delete(timer),
     });
   }
 
