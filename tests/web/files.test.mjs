@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { warnsBeforeUnload, data, login, openChat, pick, say, startChat, until } from './lib.mjs';
+import { warnsBeforeUnload, base, browser, data, login, openChat, pick, say, startChat, token, until } from './lib.mjs';
 
 Object.assign(process.env, {
   PARLEY_MEDIA_DIR: join(data, 'media'),
@@ -250,6 +250,58 @@ test('after a reload, an upload continues where it stopped, and its text survive
   await until('nothing is left', async () => (await storedKeys(page)).length === 0);
   assert.deepEqual(page.problems, []);
   await context.close();
+});
+
+/** Inserts a <parley-chat> into a page without the app. `options` are those of a client that the page passes. */
+async function embed(page, user, options) {
+  if (page.url() === 'about:blank') await page.goto(`${base}/lit/LICENSE.txt`);
+  await page.evaluate(
+    async ([user, jwt, options]) => {
+      const { Client } = await import('/ui/index.js');
+      const client = options && new Client({ url: location.origin, user, token: () => jwt, ...options });
+      const properties = { peer: user, ...(client ? { client } : { token: jwt }) };
+      document.body.replaceChildren(Object.assign(document.createElement('parley-chat'), properties));
+    },
+    [user, token(user, user), options],
+  );
+  await page.locator('#attach').waitFor();
+}
+
+test("an element's upload continues after a reload, and is canceled by the element's removal", async () => {
+  const page = await browser.newPage({ bypassCSP: true });
+  await embed(page, 'kit');
+  await stalledUpload(page, 'Kept');
+  await page.reload();
+  await embed(page, 'kit');
+  await page.locator('.bubble[data-seq]', { hasText: 'Kept' }).waitFor();
+
+  await stalledUpload(page, 'Canceled');
+  await page.evaluate(() => document.body.replaceChildren());
+  await until('nothing is left', async () => (await storedKeys(page)).length === 0);
+  await embed(page, 'kit');
+  await say(page, 'Later'); // it would wait for a resumed upload
+  await page.locator('.bubble[data-seq]', { hasText: 'Later' }).waitFor();
+  assert.deepEqual(await page.locator('.bubble .body').allTextContents(), ['Kept', 'Later']);
+  await page.close();
+});
+
+test("with a client that has file: null, an element stores neither an upload nor a thread's draft", async () => {
+  const page = await browser.newPage({ bypassCSP: true });
+  await embed(page, 'lou', { file: null });
+  await page.$eval('parley-chat', async (element) => {
+    const { seq } = await element.client.send({ to: 'lou', body: 'Root' });
+    element.setAttribute('thread', seq);
+    element.client.upload = () => new Promise(() => {});
+  });
+  await page.fill('#thread-text', 'Half a thought');
+  assert.deepEqual([await storedKeys(page), await warnsBeforeUnload(page)], [[], true]);
+  await page.setInputFiles('#thread-file', { name: 'a.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(9) });
+  await page.locator('#thread-chosen li').waitFor();
+  await page.press('#thread-text', 'Enter');
+  await page.locator('.upload').first().waitFor();
+  assert.deepEqual([await storedKeys(page), await warnsBeforeUnload(page)], [[], true]);
+  assert.deepEqual(await page.evaluate(() => indexedDB.databases()), []);
+  await page.close();
 });
 
 test('after a logout, the browser has no photo, audio file or unfinished upload', async () => {

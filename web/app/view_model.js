@@ -152,6 +152,13 @@ export class Model {
   get owner() {
     return this.isEmbedded ? `${this.client.url} ${this.client.tenant} ${this.me}` : this.me;
   }
+  /**
+   * True if the browser may store uploads and the drafts of threads. A page forbids that with a client that has
+   * `file: null`. A client of release 1.2.0 does not tell, and cannot resume an upload.
+   */
+  get isPersistent() {
+    return 'isPersistent' in this.client && Boolean(this.client.isPersistent);
+  }
   get chat() {
     return this.openId ? this.client.chat(this.openId) : undefined;
   }

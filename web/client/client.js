@@ -68,7 +68,6 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Thread[]} */
   threads = [];
   threadsAvailable = false;
-  resumesUploads = true; // not public; the elements read it, because release 1.2.0 rejects the options for that
   clockSkewMs = 0; // the server's time minus the device's time; not public, but the elements read it
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
@@ -129,6 +128,7 @@ export class BaseClient extends RequestMethods {
     this.tenant = options.tenant || 'default';
     this.encryption.enabled = Boolean(encryption);
     this.threadsEnabled = Boolean(options.threads);
+    this.isPersistent = options.file !== null; // not public, but the elements read it
     this.#platform = platform;
     this.#tab = platform.newId();
     this.#files = new Files(url, (type, fields) => this.#call('ask', type, fields), platform.put);

@@ -31,10 +31,9 @@ import { errorMessage, formatSize } from '../format.js';
 /**
  * A message whose files are uploading, or have failed to.
  * - `message`: what the browser stores, so that the next page can continue.
- * - `end`: set once it is stored. Call it with true to delete the stored message, or with false to leave it to another
- *   page.
+ * - `end`: set once it is stored. Deletes the stored message.
  * @typedef {{item: Pending, message: Kept, files: Chosen[], sent: number, size: number, control: AbortController,
- *   end?: (isOver: boolean) => void}} Upload
+ *   end?: () => void}} Upload
  */
 
 const FILES_MAX = 10; // attachments per message, including thumbnails
@@ -297,16 +296,16 @@ export function startFiles(model) {
       e.preventDefault();
   };
   addEventListener('beforeunload', warn, { signal: model.signal });
-  model.onClose(() => {
-    for (const { control, end } of model.state(State).uploads) {
-      control.abort();
-      end?.(false);
-    }
-  });
+  // Removing an element cancels its uploads. A reload or a navigation does not close the model, and so keeps them.
+  const discardAll = () => {
+    for (const upload of model.state(State).uploads) discardUpload(model, upload);
+  };
+  model.onClose(discardAll);
   model.listen('connection', ({ erased }) => {
-    if (erased) for (const upload of model.state(State).uploads) discardUpload(model, upload);
+    if (erased) discardAll();
   });
-  if (model.showsMessages) keptUploads(model).resume((message, files) => resume(model, message, files));
+  if (model.showsMessages && model.isPersistent)
+    keptUploads(model).resume((message, files) => resume(model, message, files));
 }
 
 // ---- uploads ----
@@ -369,7 +368,7 @@ export const asAttachments = (files) =>
  */
 export async function uploadAndSend(model, id, fields, files, isKept = false) {
   const upload = begin(model, { id, fields, atMs: Date.now() }, files);
-  const keep = () => keptUploads(model).keep(upload.message, files, () => endOf(upload));
+  const keep = () => model.isPersistent && keptUploads(model).keep(upload.message, files, () => endOf(upload));
   if (!isKept) keep();
   const isSent = await run(model, upload);
   if (isKept && upload.item.error) keep();
@@ -377,7 +376,7 @@ export async function uploadAndSend(model, id, fields, files, isKept = false) {
 }
 
 /** @param {Upload} upload @returns {Promise<boolean>} */
-const endOf = (upload) => new Promise((end) => (upload.end = end));
+const endOf = (upload) => new Promise((done) => (upload.end = () => done(true)));
 
 /** Continues an upload that another page has left. @param {Model} model @param {Kept} message @param {Chosen[]} files */
 function resume(model, message, files) {
@@ -449,7 +448,7 @@ async function run(model, upload) {
           contentType: type,
           signal,
           onProgress,
-          ...('resumesUploads' in model.client && { onBegin, resume: message.refs?.[i] }),
+          ...(model.isPersistent && { onBegin, resume: message.refs?.[i] }),
         }));
       attachments.push({ ...stored, ...(width && { width, height }) });
       if (address) model.state(LocalPreviews).keep(stored.ref, address);
@@ -477,7 +476,7 @@ async function run(model, upload) {
 function drop(model, upload) {
   const state = model.state(State);
   state.uploads = state.uploads.filter((one) => one !== upload);
-  upload.end?.(true);
+  upload.end?.();
   model.changed();
 }
 /**

@@ -24,7 +24,7 @@ import { openThread } from './start.js';
 /** @typedef {import('../drafts.js').Draft} Draft */
 
 class State {
-  /** @type {Set<string>} The composers, by threadKey(), whose text the browser has refused to store. */
+  /** @type {Set<string>} The composers, by threadKey(), whose text is only in memory. */
   unsaved = new Set();
   /** @type {Set<string>} The composers whose next reply also goes to the chat. */
   alsoToChat = new Set();
@@ -42,7 +42,8 @@ const draftOf = (/** @type {Model} */ model, /** @type {string} */ key) => model
  */
 function write(model, key, change) {
   const { unsaved } = model.state(State);
-  if (model.drafts.writeLocally(asChat(key), change)) unsaved.delete(key);
+  model.drafts.write(asChat(key), change);
+  if (model.isPersistent && model.drafts.writeLocally(asChat(key), change)) unsaved.delete(key);
   else unsaved.add(key);
   model.changed();
 }
