@@ -1,6 +1,7 @@
-// Code that compiles with the types of release 0.1.0, and must keep compiling. types.test.mjs checks it.
+// Code that compiles with the types of an earlier release, and must keep compiling. types.test.mjs checks it.
 import type { Client, Message, NewMessage, Sent } from '../../web/client/index.js';
 import type { Backend, ItemOf, ListType, Webhooks } from '../../web/client/server/index.js';
+import type { ActionId, Feature } from '../../web/client/ui/index.js';
 
 export function sendUntyped(client: Client, parsed: unknown, form: Record<string, string>) {
   client.send(parsed as object);
@@ -25,3 +26,16 @@ export async function prices(client: InstanceType<typeof Client>, backend: Insta
 
 export const copy = <T extends ListType>(item: ItemOf<T>) => ({ ...item });
 export const payload: Webhooks['events'] = { hook: 'h', tenant: 't', chat: 'c', kind: 'group', events: [] };
+
+// A table with a row for each member of a union of release 1.2.0 must stay complete.
+type OldFeature = 'emoji' | 'events' | 'files' | 'header' | 'info' | 'previews' | 'reactions' | 'receipts' | 'replies';
+type OldMessageId = 'react' | 'reply' | 'copy' | 'edit' | 'pin' | 'forward' | 'thread' | 'readers' | 'reactors';
+type OldChatId = 'search' | 'mark-unread' | 'pin-chat' | 'mute' | 'retention' | 'disappearing' | 'encrypt' | 'verify';
+type OldMemberId = 'message-user' | 'contact' | 'role' | 'remove-member' | 'restrict' | 'block';
+type OldOtherId = 'report' | 'delete' | 'archive' | 'info' | 'leave' | 'delete-chat';
+export const features = (
+  table: Record<OldFeature | 'search' | 'threads' | 'typing' | 'voice', boolean>,
+): Record<Feature, boolean> => table;
+export const labels = (
+  table: Record<OldMessageId | OldChatId | OldMemberId | OldOtherId, string>,
+): Record<ActionId, string> => table;

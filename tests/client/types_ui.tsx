@@ -36,3 +36,5 @@ export const withComponents = (client: Client<Offer>) => (
     <Chat actions={() => [{ id: 'buy', run() {} }]} />
   </main>
 );
+
+export const withoutFormulas = [<parley-chat key="element" no-formulas />, <Chat key="component" no-formulas />];

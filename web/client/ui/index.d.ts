@@ -4,12 +4,11 @@
  */
 import type { Chat, Client, Message, Metadata } from '../index.js';
 
-/** The attribute `no-FEATURE` turns a feature off. */
+/** The attribute `no-FEATURE` turns a feature off. There is also `no-formulas`. */
 export type Feature =
   | 'emoji'
   | 'events'
   | 'files'
-  | 'formulas'
   | 'header'
   | 'info'
   | 'previews'

@@ -15,7 +15,7 @@ import type { LauncherAttributes, ParleyLauncher } from './launcher.js';
 
 export * from './index.js';
 
-type Switches = { [Name in Feature as `no-${Name}`]?: boolean };
+type Switches = { [Name in Feature | 'formulas' as `no-${Name}`]?: boolean };
 type Handlers = { [Type in keyof ParleyEventMap as `on${Type}`]?: (event: ParleyEventMap[Type]) => void };
 
 // biome-ignore lint/suspicious/noExplicitAny: a tag cannot have a type parameter
