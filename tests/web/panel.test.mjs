@@ -295,6 +295,18 @@ test('search filters by sender, days, files and excluded words, also without wor
   await page.click('#find-clear');
   await page.fill('#find-to', day(-1));
   await finds();
+  for (const [from, to, ...found] of [
+    ['1969-07-20', '', 'draft plan'],
+    ['1960-01-01', '1972-01-01'],
+    [day(0), '0202-01-01', 'draft plan'], // a year that is half typed
+    ['', '1972-01-01'],
+    ['0020-01-01', day(0), 'draft plan'],
+  ]) {
+    await page.fill('#find-from', from);
+    await page.fill('#find-to', to);
+    await finds(...found);
+    assert.equal((await page.locator('.find .problem').allTextContents()).join(''), '', `${from} to ${to}`);
+  }
 
   await page.click('#find-clear');
   await page.evaluate(async () => {

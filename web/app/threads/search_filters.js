@@ -12,6 +12,7 @@ import { t } from '../texts.js';
 /** @typedef {import('../../client/index.js').SearchFilters} Options */
 
 const NONE = { sender: '', from: '', to: '', hasFile: false, exclude: '' }; // `from` and `to` are days, as YYYY-MM-DD
+const EARLIEST_MS = 1e11; // in 1973; the SDK and the server reject an earlier time, which is probably in seconds
 
 const STYLES = `
 #find-filters { display: flex; align-items: center; gap: .35rem; min-height: 32px; margin-top: .3rem; padding: 0 .6rem; }
@@ -32,8 +33,11 @@ const STYLES = `
 /** Returns the local midnight at the start of a day, or `later` days after it. @param {string} day */
 function midnight(day, later = 0) {
   const [year, month, date] = day.split('-').map(Number);
-  return new Date(year, month - 1, date + later).getTime();
+  return Math.max(EARLIEST_MS, new Date(year, month - 1, date + later).getTime());
 }
+
+/** While the user types the year 2026, the field has the years 0002, 0020 and 0202. @param {string} day */
+const isComplete = (day) => /^[1-9]/.test(day);
 
 export class SearchFilters {
   #values = { ...NONE };
@@ -64,8 +68,8 @@ export class SearchFilters {
     const { sender, from, to, hasFile, exclude } = this.#values;
     return {
       ...(sender && { sender }),
-      ...(from && { since: Math.max(1, midnight(from)) }),
-      ...(to && { until: Math.max(1, midnight(to, 1)) }),
+      ...(isComplete(from) && { since: midnight(from) }),
+      ...(isComplete(to) && { until: midnight(to, 1) }),
       ...(hasFile && { hasFile }),
       ...(termsOf(exclude).length > 0 && { exclude: exclude.trim() }),
     };
@@ -120,12 +124,13 @@ export class SearchFilters {
 
   view() {
     if (!this.isAvailable || !this.#isOpen) return nothing;
-    const { since = 0, until = Infinity } = this.options;
+    const { from, to } = this.#values;
+    const isReversed = isComplete(to) && from > to;
     const checked = (/** @type {Event} */ e) =>
       this.#set({ hasFile: /** @type {HTMLInputElement} */ (e.target).checked });
     return html`<div class="search-filters" role="group" aria-label=${t.searchFilters}>
       <div><label for="find-sender">${t.searchSender}</label>${this.#sender()}</div>
-      ${this.#field('from', t.searchFrom)}${this.#field('to', t.searchTo)}<p class="problem" role="alert">${since >= until ? t.datesReversed : ''}</p>
+      ${this.#field('from', t.searchFrom)}${this.#field('to', t.searchTo)}<p class="problem" role="alert">${isReversed ? t.datesReversed : ''}</p>
       ${this.#field('exclude', t.searchExclude)}
       <label class="half"><input id="find-files" type="checkbox" .checked=${live(this.#values.hasFile)} @change=${checked}>${t.searchWithFiles}</label>
       <button id="find-clear" class="plain half" type="button" @click=${() => this.clear()}>${t.clearFilters}</button></div>`;
