@@ -52,6 +52,23 @@ test('replies, edits and reactions reach the other user and survive a reload', a
   await close();
 });
 
+test('an unfinished edit survives a reload, and a finished one does not return', async () => {
+  const { one, two, close } = await pair('Edda', 'Finn');
+  const reload = async () => {
+    await one.reload();
+    await bubble(one, 'at ').waitFor();
+  };
+  await choose(one, 'at eight?', 'Edit');
+  await one.fill('#text', 'at ten?');
+  await reload();
+  assert.deepEqual([await one.inputValue('#text'), await one.textContent('#about-what')], ['at ten?', 'Edit message']);
+  await one.press('#text', 'Enter');
+  await bubble(two, 'at ten?').locator('.meta', { hasText: 'edited' }).waitFor();
+  await reload();
+  assert.deepEqual([await one.inputValue('#text'), await one.locator('#about').count()], ['', 0]);
+  await close();
+});
+
 test('offline changes show immediately, and are rolled back with a toast if the server rejects them', async () => {
   const { one, two, close } = await pair('Jana', 'Karl');
   await say(two, 'fine');

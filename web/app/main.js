@@ -5,6 +5,7 @@ import { chatView, renderKeepingScroll } from './conversation.js';
 import { startViews } from './elements/start.js';
 import { styles } from './elements/styles.js';
 import { hideForm, showForm } from './form.js';
+import { startKeptEdits } from './kept_edits.js';
 import { chatList } from './list.js';
 import { html, render } from './lit.js';
 import { reloadAs, findLogin, logIn } from './login.js';
@@ -84,6 +85,7 @@ async function start(login) {
   };
   model.onChange(() => renderKeepingScroll(model, drawChat));
   startViews(model);
+  startKeptEdits();
   startNavigation(model);
   startRouter();
   startKeys();
