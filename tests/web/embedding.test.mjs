@@ -172,6 +172,19 @@ test('the five lines of the guide give a chat, within the size limit', async (t)
   });
 });
 
+test('the info panel asks for a reload if its code is missing, as after an upgrade', async (t) => {
+  const { page } = await visit(
+    t,
+    `<script type="module" src="${lib.base}/ui/index.js"></script>
+    <parley-chat peer="bob" token="${token('inf', 'Inf')}"></parley-chat>`,
+  );
+  await page.route('**/ui/group-*', (route) => route.fulfill({ status: 404 }));
+  await say(page, 'Hello');
+  await message(page, 'Hello').waitFor();
+  await page.click('#about-group');
+  await page.locator('#panel').getByText('Couldn’t load this feature. Reload the page.').waitFor();
+});
+
 test("the edge's script loads long polling if WebSockets fail", async (t) => {
   files.set('/blocked.js', `WebSocket = class extends WebSocket { constructor(url) { super(url + '/blocked'); } };`);
   const { page, scripts } = await visit(

@@ -7,9 +7,9 @@ import { Memo } from './memo.js';
 import { isDeletedFromList } from './navigation/deleted_chats.js';
 import { openChat } from './open.js';
 import { RowWindow } from './row_window.js';
-import { avatarOf, withSender } from './text.js';
+import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
-import { threadBadges, threadViews, unreadThreads } from './threads/start.js';
+import { threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
 import { t } from './texts.js';
 import { authorLabel, describe, formatTimestamp } from './format.js';
 
@@ -237,5 +237,5 @@ export function chatList(model) {
     () => html`${total > 0 && showsUnread && shown.length === 0 ? html`<p class="no-chats" role="status">${t.noUnread}</p>` : nothing}${rowList(model)}
     <button id="archived" class="archived" type="button" ?hidden=${archived === 0} @click=${() => setView(model, { showsArchived: !showsArchived })}>${icon(showsArchived ? 'arrow-left' : 'archive')} ${showsArchived ? t.allChats : t.archivedChats(archived)}</button>`;
   return html`${model.openId ? nothing : nowPlaying(model)}${total > 0 ? filters(model, unread) : model.isListed ? noChats(model) : nothing}
-    ${showsThreads ? threadViews(model)?.threadList(model) : chatRows()}`;
+    ${showsThreads ? (threadViews(model)?.threadList(model) ?? missingPart(model, threadModule)) : chatRows()}`;
 }

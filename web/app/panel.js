@@ -1,10 +1,10 @@
 // The side panel, which shows chat info (group.js), search or a thread (threads/). On a phone it replaces the chat.
 import { searchModule } from './threads/open_search.js';
-import { openRoot, threadViews } from './threads/start.js';
+import { openRoot, threadModule, threadViews } from './threads/start.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { openPanel } from './open.js';
-import { viewsOf } from './text.js';
+import { missingPart, viewsOf } from './text.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { isComposing } from './text/keys.js';
 import { t } from './texts.js';
@@ -44,12 +44,17 @@ export function panel(model) {
   // Load the group info as soon as a group is open, so that it is ready before the user asks for it.
   if (chat?.kind === 'group' || name === 'group') viewsOf(model, groupModule);
   groupModule.value?.followModeration(model);
-  if (name === 'search') return frame(model, t.search, viewsOf(model, searchModule)?.searchPanel(model));
-  if (name === 'group' && chat?.kind === 'group')
-    return frame(model, chat.channel ? t.aboutChannel : t.aboutGroup, groupModule.value?.groupInfo(model, chat));
-  if (name === 'group' && chat) return frame(model, t.aboutChat, groupModule.value?.directInfo(model, chat));
+  if (name === 'search')
+    return frame(model, t.search, viewsOf(model, searchModule)?.searchPanel(model) ?? missingPart(model, searchModule));
+  if (name === 'group' && chat) {
+    const isGroup = chat.kind === 'group';
+    const title = isGroup ? (chat.channel ? t.aboutChannel : t.aboutGroup) : t.aboutChat;
+    const info = isGroup ? groupModule.value?.groupInfo : groupModule.value?.directInfo;
+    return frame(model, title, info?.(model, chat) ?? missingPart(model, groupModule));
+  }
   if (!chat || !openRoot(model)) return nothing;
   const views = threadViews(model);
   const subtitle = model.has('header') ? model.titleOf(chat) : '';
-  return frame(model, t.thread, views?.threadPanel(model, chat), views?.followButton(model, chat), subtitle);
+  const inside = views?.threadPanel(model, chat) ?? missingPart(model, threadModule);
+  return frame(model, t.thread, inside, views?.followButton(model, chat), subtitle);
 }

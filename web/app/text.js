@@ -27,9 +27,18 @@ export const withSender = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
  * @param {import('./text/on_demand.js').OnDemand<T>} part
  */
 export function viewsOf(model, part) {
-  if (!part.value) part.load().then((loaded) => loaded && model.changed());
-  return part.value;
+  const { value, failures } = part;
+  if (!value) part.load().then((loaded) => (loaded || part.failures > failures) && model.changed());
+  return value;
 }
+
+/**
+ * Renders the reason in place of a part whose download has failed.
+ * @param {Model} model
+ * @param {{failures: number}} part
+ */
+export const missingPart = (model, { failures }) =>
+  failures > 0 ? html`<p class="no-chats" role="alert">${model.loadProblem}</p>` : undefined;
 
 // ---- avatars ----
 

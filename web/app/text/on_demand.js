@@ -21,8 +21,8 @@ export const importModule = (load, query) =>
 export class OnDemand {
   /** @type {T | undefined} Set once the library has loaded. */
   value;
+  failures = 0;
   #fetch;
-  #failures = 0;
   #failedMs = 0;
   /** @type {Promise<T | undefined> | undefined} */
   #loading;
@@ -35,10 +35,10 @@ export class OnDemand {
   /** Resolves with undefined if the download fails. */
   async load() {
     if (Date.now() - this.#failedMs < RETRY_MS) return undefined;
-    this.#loading ??= this.#fetch(this.#failures > 0 ? `?retry=${this.#failures}` : '').then(
+    this.#loading ??= this.#fetch(this.failures > 0 ? `?retry=${this.failures}` : '').then(
       (value) => (this.value = value),
       () => {
-        this.#failures++;
+        this.failures++;
         this.#failedMs = Date.now();
         this.#loading = undefined;
         return undefined;
