@@ -26,7 +26,7 @@ function argumentsOf(key) {
 }
 const placeholdersOf = (text) => text.match(/<\w+>|\b4\d\b|undefined|NaN|\[object/g)?.sort();
 
-test('every table has only known keys, with the same placeholders as in English', async (context) => {
+test('every table has the same keys and placeholders as the English one', async () => {
   assert.deepEqual(readdirSync(new URL('texts/', app)).sort(), LANGUAGES.map((language) => `${language}.js`).sort());
   for (const language of LANGUAGES) {
     const table = new Map(entriesOf(await tableOf(language)));
@@ -42,7 +42,7 @@ test('every table has only known keys, with the same placeholders as in English'
     }
     assert.match(table.get('direction'), /^(ltr|rtl)$/);
     const missing = [...english.keys()].filter((key) => !table.has(key));
-    if (missing.length > 0) context.diagnostic(`${language} lacks ${missing.join(', ')}`);
+    assert.deepEqual(missing, [], `${language} lacks ${missing.join(', ')}`);
   }
 });
 

@@ -43,6 +43,9 @@ export default {
   triesIn: (seconds) => (seconds > 0 ? `Neuer Versuch in ${seconds} s` : 'Verbinden…'),
   sentLater: 'Nachrichten werden gesendet, sobald du wieder online bist.',
   noConnection: 'Keine Verbindung.',
+  notLoaded: 'Diese Funktion konnte nicht geladen werden. Lade die Seite neu.',
+  upgraded: 'Eine neue Version ist verfügbar.',
+  reload: 'Neu laden',
   beginsLater: 'Der Chat wird erstellt, sobald du wieder online bist.',
 
   // ---- chat list ----
@@ -66,6 +69,7 @@ export default {
   muted: 'stummgeschaltet',
   pinned: 'angeheftet',
   mentionsYou: 'erwähnt dich',
+  mentionsYouInThread: 'erwähnt dich in einem Thread',
   inListNow: (chat) => `${chat} wurde zu deinen Chats hinzugefügt.`,
   newChat: 'Der neue Chat',
 
@@ -178,6 +182,8 @@ export default {
   unfollowHint: 'Bei neuen Antworten nicht mehr benachrichtigen',
   threads: 'Threads',
   unreadThreads: (n) => `Neue Antworten in ${count(n, 'Thread')}`,
+  activeThreads: 'Aktive Threads',
+  activeCount: (n) => count(n, 'aktiver Thread', 'aktive Threads'),
   noThreads: 'Noch keine Threads',
   noThreadsHow: 'Ein Thread erscheint hier, wenn du ihm folgst, darin antwortest oder darin erwähnt wirst.',
   everyone: 'Alle',
@@ -254,6 +260,7 @@ export default {
     noneRecent: 'Nichts in den letzten Nachrichten.',
     more: 'Ältere anzeigen',
   },
+  filesLost: 'Der Browser hat die Dateien nicht gespeichert. Hänge sie erneut an.',
   fileNotShown: 'Diese Datei kann gerade nicht angezeigt werden.',
   previousFile: 'Zurück',
   nextFile: 'Weiter',
@@ -434,6 +441,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: 'Als ungelesen markieren',
+  markUnreadFrom: 'Ab hier als ungelesen markieren',
   archive: 'Archivieren',
   unarchive: 'Aus dem Archiv holen',
   deleteChat: 'Chat löschen…',
@@ -590,6 +598,14 @@ export default {
   where: 'Suchen in',
   inAll: 'Alle Chats',
   inThis: 'Dieser Chat',
+  searchFilters: 'Filter',
+  searchSender: 'Gesendet von',
+  searchFrom: 'Von',
+  searchTo: 'Bis',
+  searchExclude: 'Ohne diese Wörter',
+  searchWithFiles: 'Mit Dateien',
+  clearFilters: 'Filter entfernen',
+  datesReversed: 'Der erste Tag liegt nach dem letzten Tag.',
   found: 'Ergebnisse',
   more: 'Mehr anzeigen',
   looking: 'Suche läuft…',
@@ -699,6 +715,8 @@ export default {
   yourToken: 'Zugriffstoken',
   pasteToken: 'Füge die Ausgabe von „parley token“ ein',
   withToken: 'Mit Token anmelden',
+  passwordsOff:
+    'Passwörter sind ausgeschaltet. Um sie einzuschalten, füge diese Zeile im Abschnitt „cluster“ von cluster.conf ein und starte den Server neu:',
   notToken: 'Das ist kein gültiges Token.',
   wrongUser: 'Benutzernamen dürfen nur A-Z, a-z, 0-9 und Satzzeichen enthalten, ohne Leerzeichen',
   shortPassword: (n) => `Dein Passwort muss mindestens ${n} Zeichen lang sein.`,

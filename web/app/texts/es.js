@@ -54,6 +54,9 @@ export default {
   triesIn: (seconds) => (seconds > 0 ? `Nuevo intento en ${seconds} s` : 'Reconectando…'),
   sentLater: 'Los mensajes se enviarán cuando vuelvas a tener conexión.',
   noConnection: 'Sin conexión.',
+  notLoaded: 'No se pudo cargar esta función. Recarga la página.',
+  upgraded: 'Hay una nueva versión disponible.',
+  reload: 'Recargar',
   beginsLater: 'El chat se creará cuando vuelvas a tener conexión.',
 
   // ---- chat list ----
@@ -76,6 +79,7 @@ export default {
   muted: 'silenciado',
   pinned: 'fijado',
   mentionsYou: 'te menciona',
+  mentionsYouInThread: 'te menciona en un hilo',
   inListNow: (chat) => `${chat} se añadió a tus chats.`,
   newChat: 'El nuevo chat',
 
@@ -187,6 +191,8 @@ export default {
   unfollowHint: 'Dejar de recibir notificaciones de nuevas respuestas',
   threads: 'Hilos',
   unreadThreads: (n) => `Respuestas nuevas en ${count(n, 'hilo')}`,
+  activeThreads: 'Hilos activos',
+  activeCount: (n) => count(n, 'hilo activo', 'hilos activos'),
   noThreads: 'Aún no hay hilos',
   noThreadsHow: 'Un hilo aparece aquí cuando lo sigues, respondes en él o te mencionan en él.',
   everyone: 'Todos',
@@ -263,6 +269,7 @@ export default {
     noneRecent: 'No hay nada en los mensajes recientes.',
     more: 'Mostrar anteriores',
   },
+  filesLost: 'El navegador no conservó los archivos. Vuelve a adjuntarlos.',
   fileNotShown: 'Este archivo no se puede mostrar en este momento.',
   previousFile: 'Anterior',
   nextFile: 'Siguiente',
@@ -438,6 +445,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: 'Marcar como no leído',
+  markUnreadFrom: 'Marcar como no leído desde aquí',
   archive: 'Archivar',
   unarchive: 'Desarchivar',
   deleteChat: 'Eliminar chat…',
@@ -599,6 +607,14 @@ export default {
   where: 'Buscar en',
   inAll: 'Todos los chats',
   inThis: 'Este chat',
+  searchFilters: 'Filtros',
+  searchSender: 'Enviado por',
+  searchFrom: 'Desde',
+  searchTo: 'Hasta',
+  searchExclude: 'Sin estas palabras',
+  searchWithFiles: 'Con archivos',
+  clearFilters: 'Quitar filtros',
+  datesReversed: 'El primer día es posterior al último.',
   found: 'Resultados',
   more: 'Mostrar más',
   looking: 'Buscando…',
@@ -705,6 +721,8 @@ export default {
   yourToken: 'Token de acceso',
   pasteToken: 'Pega el resultado de «parley token»',
   withToken: 'Iniciar sesión con un token',
+  passwordsOff:
+    'Las contraseñas están desactivadas. Para activarlas, añade esta línea a la sección «cluster» de cluster.conf y reinicia el servidor:',
   notToken: 'Este token no es válido.',
   wrongUser: 'Los nombres de usuario solo pueden contener A-Z, a-z, 0-9 y signos de puntuación, sin espacios',
   shortPassword: (n) => `Tu contraseña debe tener al menos ${n} caracteres.`,

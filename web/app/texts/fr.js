@@ -50,6 +50,9 @@ export default {
   triesIn: (seconds) => (seconds > 0 ? `Nouvel essai dans ${seconds} s` : 'Reconnexion…'),
   sentLater: 'Les messages seront envoyés au retour de la connexion.',
   noConnection: 'Pas de connexion.',
+  notLoaded: 'Impossible de charger cette fonctionnalité. Rechargez la page.',
+  upgraded: 'Une nouvelle version est disponible.',
+  reload: 'Recharger',
   beginsLater: 'La discussion sera créée au retour de la connexion.',
 
   // ---- chat list ----
@@ -73,6 +76,7 @@ export default {
   muted: 'en sourdine',
   pinned: 'épinglée',
   mentionsYou: 'vous mentionne',
+  mentionsYouInThread: 'vous mentionne dans un fil',
   inListNow: (chat) => `${chat} figure maintenant dans vos discussions.`,
   newChat: 'La nouvelle discussion',
 
@@ -177,6 +181,8 @@ export default {
   unfollowHint: 'Ne plus recevoir de notification pour les nouvelles réponses',
   threads: 'Fils',
   unreadThreads: (n) => `Nouvelles réponses dans ${count(n, 'fil')}`,
+  activeThreads: 'Fils actifs',
+  activeCount: (n) => count(n, 'fil actif', 'fils actifs'),
   noThreads: 'Aucun fil pour le moment',
   noThreadsHow: 'Un fil apparaît ici lorsque vous le suivez, que vous y répondez ou que l’on vous y mentionne.',
   everyone: 'Tout le monde',
@@ -253,6 +259,7 @@ export default {
     noneRecent: 'Rien dans les messages récents.',
     more: 'Afficher les plus anciens',
   },
+  filesLost: 'Le navigateur n’a pas conservé les fichiers. Joignez-les de nouveau.',
   fileNotShown: 'Impossible d’afficher ce fichier pour le moment.',
   previousFile: 'Précédent',
   nextFile: 'Suivant',
@@ -434,6 +441,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: 'Marquer comme non lue',
+  markUnreadFrom: 'Marquer comme non lu à partir d’ici',
   archive: 'Archiver',
   unarchive: 'Désarchiver',
   deleteChat: 'Supprimer la discussion…',
@@ -597,6 +605,14 @@ export default {
   where: 'Rechercher dans',
   inAll: 'Partout',
   inThis: 'Cette discussion',
+  searchFilters: 'Filtres',
+  searchSender: 'Envoyé par',
+  searchFrom: 'Du',
+  searchTo: 'Au',
+  searchExclude: 'Sans ces mots',
+  searchWithFiles: 'Avec fichiers',
+  clearFilters: 'Effacer les filtres',
+  datesReversed: 'Le premier jour est postérieur au dernier.',
   found: 'Résultats',
   more: 'Afficher plus',
   looking: 'Recherche…',
@@ -703,6 +719,8 @@ export default {
   yourToken: 'Jeton d’accès',
   pasteToken: 'Collez le résultat de «\u00a0parley token\u00a0»',
   withToken: 'Se connecter avec un jeton',
+  passwordsOff:
+    'Les mots de passe sont désactivés. Pour les activer, ajoutez cette ligne à la section «\u00a0cluster\u00a0» de cluster.conf, puis redémarrez le serveur\u00a0:',
   notToken: 'Ce jeton n’est pas valide.',
   wrongUser: 'Un nom d’utilisateur ne peut contenir que A-Z, a-z, 0-9 et de la ponctuation, sans espaces',
   shortPassword: (n) => `Votre mot de passe doit contenir au moins ${n} caractères.`,

@@ -39,6 +39,9 @@ export default {
   triesIn: (seconds) => (seconds > 0 ? `${seconds}秒後に再試行` : '再接続中…'),
   sentLater: 'メッセージはオンラインに戻ると送信されます。',
   noConnection: '接続がありません。',
+  notLoaded: 'この機能を読み込めませんでした。ページを再読み込みしてください。',
+  upgraded: '新しいバージョンを利用できます。',
+  reload: '再読み込み',
   beginsLater: 'チャットはオンラインに戻ると作成されます。',
 
   // ---- chat list ----
@@ -61,6 +64,7 @@ export default {
   muted: 'ミュート中',
   pinned: 'ピン留め済み',
   mentionsYou: 'あなたへのメンションあり',
+  mentionsYouInThread: 'スレッドであなたへのメンションあり',
   inListNow: (chat) => `${chat}がチャット一覧に追加されました。`,
   newChat: '新しいチャット',
 
@@ -165,6 +169,8 @@ export default {
   unfollowHint: '新しい返信の通知を停止する',
   threads: 'スレッド',
   unreadThreads: (n) => `${n}件のスレッドに新しい返信`,
+  activeThreads: 'アクティブなスレッド',
+  activeCount: (n) => `アクティブなスレッド${n}件`,
   noThreads: 'スレッドはまだありません',
   noThreadsHow: 'フォローしたスレッド、返信したスレッド、メンションされたスレッドがここに表示されます。',
   everyone: '全員',
@@ -241,6 +247,7 @@ export default {
     noneRecent: '最近のメッセージにはありません。',
     more: '以前のものを表示',
   },
+  filesLost: 'ブラウザにファイルが保存されていませんでした。もう一度添付してください。',
   fileNotShown: '現在、このファイルを表示できません。',
   previousFile: '前へ',
   nextFile: '次へ',
@@ -414,6 +421,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: '未読にする',
+  markUnreadFrom: 'ここから未読にする',
   archive: 'アーカイブ',
   unarchive: 'アーカイブを解除',
   deleteChat: 'チャットを削除…',
@@ -560,6 +568,14 @@ export default {
   where: '検索範囲',
   inAll: 'すべてのチャット',
   inThis: 'このチャット',
+  searchFilters: 'フィルター',
+  searchSender: '送信者',
+  searchFrom: '開始日',
+  searchTo: '終了日',
+  searchExclude: '除外する語句',
+  searchWithFiles: 'ファイルあり',
+  clearFilters: 'フィルターを解除',
+  datesReversed: '開始日が終了日より後になっています。',
   found: '検索結果',
   more: 'もっと見る',
   looking: '検索中…',
@@ -664,6 +680,8 @@ export default {
   yourToken: 'アクセストークン',
   pasteToken: '「parley token」の出力を貼り付け',
   withToken: 'トークンでログイン',
+  passwordsOff:
+    'パスワードは無効になっています。有効にするには、cluster.confの「cluster」セクションに次の行を追加し、サーバーを再起動してください。',
   notToken: '有効なトークンではありません。',
   wrongUser: 'ユーザー名に使えるのは半角のA-Z、a-z、0-9と記号のみです（スペース不可）',
   shortPassword: (n) => `パスワードは${n}文字以上にしてください。`,

@@ -41,6 +41,9 @@ export default {
   triesIn: (seconds) => (seconds > 0 ? `Nova tentativa em ${seconds} s` : 'Reconectando…'),
   sentLater: 'As mensagens serão enviadas quando a conexão voltar.',
   noConnection: 'Sem conexão.',
+  notLoaded: 'Não foi possível carregar este recurso. Recarregue a página.',
+  upgraded: 'Há uma nova versão disponível.',
+  reload: 'Recarregar',
   beginsLater: 'A conversa será criada quando a conexão voltar.',
 
   // ---- chat list ----
@@ -63,6 +66,7 @@ export default {
   muted: 'silenciada',
   pinned: 'fixada',
   mentionsYou: 'menciona você',
+  mentionsYouInThread: 'menciona você em um tópico',
   inListNow: (chat) => `${chat} agora está nas suas conversas.`,
   newChat: 'A nova conversa',
 
@@ -175,6 +179,8 @@ export default {
   unfollowHint: 'Parar as notificações de novas respostas',
   threads: 'Tópicos',
   unreadThreads: (n) => `Novas respostas em ${count(n, 'tópico')}`,
+  activeThreads: 'Tópicos ativos',
+  activeCount: (n) => count(n, 'tópico ativo', 'tópicos ativos'),
   noThreads: 'Ainda não há tópicos',
   noThreadsHow: 'Um tópico aparece aqui quando você o segue, responde nele ou recebe uma menção nele.',
   everyone: 'Todos',
@@ -251,6 +257,7 @@ export default {
     noneRecent: 'Nada nas mensagens recentes.',
     more: 'Mostrar anteriores',
   },
+  filesLost: 'O navegador não guardou os arquivos. Anexe-os de novo.',
   fileNotShown: 'Não é possível mostrar este arquivo no momento.',
   previousFile: 'Anterior',
   nextFile: 'Próximo',
@@ -428,6 +435,7 @@ export default {
 
   // ---- chat menu ----
   markUnread: 'Marcar como não lida',
+  markUnreadFrom: 'Marcar como não lida a partir daqui',
   archive: 'Arquivar',
   unarchive: 'Desarquivar',
   deleteChat: 'Excluir conversa…',
@@ -581,6 +589,14 @@ export default {
   where: 'Pesquisar em',
   inAll: 'Todas as conversas',
   inThis: 'Esta conversa',
+  searchFilters: 'Filtros',
+  searchSender: 'Enviada por',
+  searchFrom: 'De',
+  searchTo: 'Até',
+  searchExclude: 'Sem estas palavras',
+  searchWithFiles: 'Com arquivos',
+  clearFilters: 'Limpar filtros',
+  datesReversed: 'O primeiro dia é posterior ao último.',
   found: 'Resultados',
   more: 'Mostrar mais',
   looking: 'Pesquisando…',
@@ -685,6 +701,8 @@ export default {
   yourToken: 'Token de acesso',
   pasteToken: 'Cole o resultado de “parley token”',
   withToken: 'Entrar com um token',
+  passwordsOff:
+    'As senhas estão desativadas. Para ativá-las, adicione esta linha à seção “cluster” de cluster.conf e reinicie o servidor:',
   notToken: 'Este token não é válido.',
   wrongUser: 'Os nomes de usuário só podem conter A-Z, a-z, 0-9 e pontuação, sem espaços',
   shortPassword: (n) => `Sua senha precisa ter pelo menos ${n} caracteres.`,
