@@ -1,7 +1,7 @@
 // A channel in the web app, from its creation to a ban.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, login, openChat, pick, say, until } from './lib.mjs';
+import { bubble, choose, confirmed, login, openChat, pick, say, until } from './lib.mjs';
 
 // Runs `use` in the page, with the app's client and `argument`.
 async function withClient(page, use, argument) {
@@ -31,6 +31,7 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
     'Copy text',
     'Copy link',
     'Forward…',
+    'Mark as unread from here',
     'Report…',
   ]);
   await bob.keyboard.press('Escape');
@@ -40,6 +41,10 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
   await say(ann, 'second post');
   for (const page of [bob, tab]) await bubble(page, 'second post').waitFor();
   await tab.close();
+  await choose(bob, 'first post', 'Mark as unread from here');
+  await confirmed(bob);
+  await openChat(bob, 'News');
+  assert.equal(await bob.textContent('.first-new + .bubble .body'), 'first post');
 
   await ann.selectOption('[data-rule=post]', 'member');
   await ann.selectOption('#slow', '60');
