@@ -274,7 +274,7 @@ test('the composer offers @all to the roles that the rule names', async () => {
 });
 
 test('the hover bar starts a thread, which leaves room for both composers at 1,100 px', async () => {
-  await room('Narrow');
+  const { chat } = await room('Narrow');
   const size = page.viewportSize();
   await page.setViewportSize({ width: 1100, height: 700 });
   await bubble(page, 'Plan').hover();
@@ -284,6 +284,12 @@ test('the hover bar starts a thread, which leaves room for both composers at 1,1
     const { width } = await page.locator(`#${id}`).boundingBox();
     assert.ok(width >= min, `#${id} has ${width} px`);
   }
+  await page.click('#panel-close');
+  await send('bob', { chat, body: 'long '.repeat(30) });
+  await page.click('#find-all');
+  await page.locator('#find').waitFor();
+  const { width } = await bubble(page, 'long').boundingBox();
+  assert.ok(width >= 280, `beside the search and the chat list, the hover bar leaves a message ${width} px`);
   await page.click('#panel-close');
   await page.setViewportSize(size);
   await page.click('#filter-threads');
