@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
 const LINE_MAX = 120;
-const INDEX = 'docs/README.md';
+const INDEX = 'docs/contents.md';
 const LIMITS = 'docs/reference/limits.md';
 
 const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n').filter(Boolean);

@@ -1,4 +1,4 @@
-# build.mjs adds the folders and the navigation, which it reads from docs/README.md.
+# build.mjs adds the folders and the navigation, which it reads from docs/contents.md.
 site_name: parley
 use_directory_urls: false
 theme:

@@ -1,9 +1,10 @@
-// Prepares the input of MkDocs: the manual's index, and every file of the repository that its links lead to.
+// Prepares the input of MkDocs: the manual's home page, and every file of the repository that its links lead to.
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join, relative } from 'node:path';
 import MarkdownIt from 'markdown-it';
 
-const INDEX = 'docs/README.md';
+const HOME = 'docs/README.md';
+const INDEX = 'docs/contents.md';
 const IMAGE = /\.(png|svg)$/;
 const markdown = new MarkdownIt({ html: true });
 
@@ -49,7 +50,7 @@ function convert(page, files) {
 
 /** @param {string} folder */
 export function stagePages(folder) {
-  const files = new Set([INDEX]);
+  const files = new Set([HOME]);
   for (const file of files) {
     const path = join(folder, sitePath(file, '.md'));
     mkdirSync(dirname(path), { recursive: true });
@@ -62,7 +63,7 @@ export function stagePages(folder) {
 export function navigation() {
   /** @param {string} text */
   const pages = (text) =>
-    [...text.matchAll(/^[|-] \[(.+?)\]\((.+?\.md)\)/gm)].map(([, title, path]) => ({
+    [...text.matchAll(/^\| \[(.+?)\]\((.+?\.md)\)/gm)].map(([, title, path]) => ({
       [title]: sitePath(join('docs', path), '.md'),
     }));
   /** @param {string} text Starts with the section's title. @returns {object} */
@@ -70,6 +71,7 @@ export function navigation() {
     const [own, ...subsections] = text.split(/^### /m);
     return { [text.split('\n')[0]]: [...pages(own), ...subsections.map(section)] };
   };
-  const [start, ...sections] = readPage(INDEX).split(/^## /m);
-  return [{ 'Getting started': [{ Introduction: 'index.md' }, ...pages(start)] }, ...sections.map(section)];
+  const [, start, ...sections] = readPage(INDEX).split(/^## /m);
+  const first = [{ Introduction: sitePath(HOME, '.md') }, ...pages(start), { 'All pages': sitePath(INDEX, '.md') }];
+  return [{ 'Getting started': first }, ...sections.map(section)];
 }
