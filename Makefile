@@ -313,7 +313,7 @@ install-command: $(B)/parley page
 deb: $(B)/parley libparley
 	+packaging/deb.sh
 
-# Builds an archive in build/dist that runs on any Linux with this host's architecture.
+# Builds a tarball in build/dist that runs on any Linux with this host's architecture.
 dist: $(B)/parley page $(B)/archive/launcher $(B)/archive/overrides.so
 	+packaging/archive/build.sh $(B)
 

@@ -25,9 +25,10 @@ const anchor = (heading) =>
     .toLowerCase()
     .replace(/[^\p{L}\p{N} _-]/gu, '')
     .replace(/ /g, '-');
+// A renamed section keeps its old anchor in an <a> element.
 const anchors = (page) =>
   read(page)
-    .match(/(?<=^#+ ).+$/gm)
+    .match(/(?<=^#+ ).+$|(?<=<a id=")[^"]+/gm)
     ?.map(anchor) ?? [];
 
 function checkLink(page, target) {

@@ -41,7 +41,7 @@ part_library-sources() {
     "${apt[@]}" update
     (cd "$work/library-sources" && "${apt[@]}" source --download-only --only-source "${sources[@]}" >/dev/null) ||
         die "a library's source is unavailable. Upgrade this host's packages, because Debian keeps only current" \
-            "versions, and use a mirror that has sources. Do not publish the archive without them."
+            "versions, and use a mirror that has sources. Do not publish the tarball without them."
     tar -C "$work" -cf "$out/parley-$version-library-sources.tar" --owner=0 --group=0 library-sources
 }
 

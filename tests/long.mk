@@ -106,7 +106,7 @@ long-openapi:
 
 # ---- packages and other systems; these need root ----
 
-# Tests the portable archive in an empty root and in Debian 11, the container image, and release.sh.
+# Tests the tarball in an empty root and in Debian 11, the container image, and release.sh.
 long-dist:
 	$(MAKE) -s -j$(JOBS) dist
 	scripts/debian.sh 11 true

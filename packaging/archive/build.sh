@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the portable archive in build/dist: parley with the libraries and the loader of this Debian host. Called by
+# Builds the tarball in build/dist: parley with the libraries and the loader of this Debian host. Called by
 # `make dist`.
 #
 # usage: build.sh BUILD_DIR

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Copies this archive to /opt/parley, and adds the command, the systemd units and their list of users to /usr/local.
+# Copies this tarball to /opt/parley, and adds the command, the systemd units and their list of users to /usr/local.
 # The units cannot run it in place, because they have no access to /home and /tmp. `parley install` calls this script.
 #
 # usage: install.sh [--root=DIR]

@@ -1,4 +1,4 @@
-// Tests the portable archive and the container image. `make long-dist` builds the archive and a Debian 11 tree, and
+// Tests the tarball and the container image. `make long-dist` builds the tarball and a Debian 11 tree, and
 // runs this file as root.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';

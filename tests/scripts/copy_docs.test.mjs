@@ -1,4 +1,4 @@
-// Tests the documentation that the portable archive and the Debian package contain.
+// Tests the documentation that the tarball and the Debian package contain.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
