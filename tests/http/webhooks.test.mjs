@@ -244,7 +244,7 @@ test('a rejected event is retried and does not delay other chats', async () => {
 // This test runs early, because the server keeps doubling the retry delay while that receiver is down.
 test('the receiver in the webhooks guide works and receives missed events', async () => {
   const dir = join(cluster.data, 'example');
-  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
+  const code = /## Receive events.*?```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
   mkdirSync(dir);
   symlinkSync(resolve('tests/http/node_modules'), join(dir, 'node_modules'));
   writeFileSync(join(dir, 'hook.key'), `${first}\n`);
