@@ -18,7 +18,7 @@ const printed = [];
 const handlers = {};
 let real, receiver, key, backend;
 
-/** @param {string} url Of the receiver. It also stands in for APNs, which gets no notification in these tests. */
+/** @param {string} url The URL of the receiver. APNs points there too, so that no request leaves the host. */
 const config = (url) => `
 tenant
     closed
@@ -172,6 +172,14 @@ test('the sample for lists counts and finds an unread chat', async (t) => {
   const { chat } = await backend.call('send', { to: 'max', body: 'Sold!' });
   await until('max has the message', () => client.told.includes('Sold!'));
   assert.deepEqual(await runSample('lists', { client, chat }, '[unread, mentions, chats.length]'), [1, 0, 1]);
+});
+
+test('the sample for search finds a message', async (t) => {
+  const [client, found] = [await enter(t, 'sue'), []];
+  await client.send({ to: 'tom', body: 'Crème brûlée?' });
+  await until('sue has the message', () => client.told.length > 0);
+  await runSample('search', { client, signal: undefined, show: (messages) => found.push(...messages) });
+  assert.equal(found.map(({ body }) => body).join(), 'Crème brûlée?');
 });
 
 test('the sample for pagination and retries stores its message once', async () => {
