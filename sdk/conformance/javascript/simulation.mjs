@@ -35,15 +35,16 @@ export class Simulation {
   constructor() {
     Object.defineProperty(Date, 'now', { value: () => this.#now + this.#suspendedMs });
     Object.defineProperty(performance, 'now', { value: () => this.#now });
+    const addTimer = (/** @type {() => void} */ call, ms = 0) => {
+      const timer = { at: this.#now + Math.ceil(ms), call };
+      this.#timers.add(timer);
+      return timer;
+    };
     Object.assign(globalThis, {
-      setTimeout: (call, ms = 0) => {
-        const timer = { at: this.#now + Math.ceil(ms), call };
-        this.#timers.add(timer);
-        return timer;
-      },
+      setTimeout: addTimer,
       clearTimeout: (timer) => this.#timers.delete(timer),
       setInterval: (call, ms) => {
-        const timer = setTimeout(() => {
+        const timer = addTimer(() => {
           timer.at = this.#now + ms;
           this.#timers.add(timer);
           call();
