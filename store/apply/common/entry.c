@@ -149,8 +149,12 @@ bool store_entry_dedupe_exists(store_fsm *fsm, const char *chat, const char *use
     store_key key;
     store_key_dedupe(&key, fsm->slot, chat, user, client_msg_id);
     const Store__DedupeRow *row = store_row_load(fsm, &key, &store__dedupe_row__descriptor, fsm->arena);
-    const store_cold_id id =
-        row != NULL ? (store_cold_id){ .seq = row->seq } : store_cold_ids_find(fsm, chat, user, client_msg_id);
+    store_cold_id id = { 0 };
+    if (row != NULL) {
+        id.seq = row->seq;
+    } else {
+        id = store_cold_ids_find(fsm, chat, user, client_msg_id);
+    }
     if (id.possible_seq != 0) {
         (void)store_cold_miss_require(fsm, chat, id.possible_seq);
     }

@@ -48,7 +48,7 @@ static uint64_t ulid_ms(const char *id)
 static uint64_t uuid_ms(const char *id, bool has_hyphens)
 {
     static const size_t groups[] = { 8, 4, 4, 4, 12 };
-    uint8_t digits[UUID_DIGITS];
+    uint8_t digits[UUID_DIGITS] = { 0 };
     for (size_t i = 0, n = 0; i < sizeof groups / sizeof *groups; n += groups[i++]) {
         if ((has_hyphens && i > 0 && *id++ != '-') || !read_digits(id, groups[i], "0123456789abcdef", digits + n)) {
             return 0;
