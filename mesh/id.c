@@ -66,6 +66,20 @@ bool mesh_tenant_valid(const char *tenant)
     return tenant_valid_n(tenant, strnlen(tenant, MESH_TENANT_MAX + 1));
 }
 
+bool mesh_tenant_is_family(const char *name)
+{
+    size_t n = strnlen(name, MESH_TENANT_MAX + 1);
+    return n >= 2 && n <= MESH_TENANT_MAX && name[n - 1] == '*' && tenant_valid_n(name, n - 1);
+}
+
+bool mesh_tenant_matches(const char *name, const char *tenant)
+{
+    size_t prefix = strcspn(name, "*");
+    size_t n = strcspn(tenant, "/");
+    bool fits = name[prefix] == '*' ? n > prefix : n == prefix;
+    return fits && memcmp(name, tenant, prefix) == 0 && tenant_valid_n(tenant, n);
+}
+
 /* Returns the part after the slash, or NULL if qid does not start with a valid tenant name and a slash. */
 static const char *after_tenant(const char *qid)
 {

@@ -40,6 +40,11 @@ bool mesh_id_user_valid(const char *id);        /* validates a bare user ID */
  * "parley-probe:SUFFIX". */
 bool mesh_id_is_probe(const char *qid);
 bool mesh_tenant_valid(const char *tenant);
+/* Returns true if `name` is a family of tenants: a prefix followed by "*", such as "org-*". */
+bool mesh_tenant_is_family(const char *name);
+/* `name` is a tenant or a family. Returns true if `tenant` is that tenant, or belongs to that family. `tenant` can also
+ * be a qualified ID. A tenant of a family is longer than the family's prefix. */
+bool mesh_tenant_matches(const char *name, const char *tenant);
 bool mesh_qid_valid(const char *qid); /* accepts the qualified ID of a user or a chat */
 bool mesh_qid_chat_valid(const char *qid);
 

@@ -84,7 +84,7 @@ static bool tenants_valid(const char *text)
 {
     size_t count = 0;
     for (char tenant[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&text, tenant); count++) {
-        if (!mesh_tenant_valid(tenant)) {
+        if (!mesh_tenant_valid(tenant) && !mesh_tenant_is_family(tenant)) {
             return false;
         }
     }
@@ -261,13 +261,3 @@ const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf)
     return &conf->hash_key;
 }
 
-bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant)
-{
-    const char *rest = mesh_conf_str(conf, "cluster.tenants");
-    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&rest, word);) {
-        if (strcmp(word, tenant) == 0) {
-            return true;
-        }
-    }
-    return false;
-}

@@ -243,7 +243,6 @@ MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *
 /* Returns true if the config file, the environment or mesh_conf_set has set `name`, even to its default value. */
 bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
-bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
 /* These return the highest number of nodes, and of shards, that the config can grow to at run time. Use them to size
  * arrays. If mesh_conf_allow_growth was not called, they return the current numbers. */
@@ -287,12 +286,19 @@ void mesh_conf_allow_growth(mesh_conf *conf);
  * MESH_FULL if `next` has more than mesh_conf_capacity nodes. */
 MESH_MUST mesh_err mesh_conf_grow(mesh_conf *conf, const mesh_conf *next, char *why, size_t why_size);
 
-/* ---- per-tenant limits (conf_tenants.c) ---- */
-/* Sets one limit of a tenant. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or
- * value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
+/* ---- tenants, their families and their limits (conf_tenants.c) ---- */
+/* Returns true if cluster.tenants has exactly this word, which is a tenant or a family. */
+bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name);
+/* Returns true if `tenant`, or the tenant of a qualified ID, belongs to a family in cluster.tenants. Families do not
+ * overlap, so there is at most one. */
+bool mesh_conf_in_family(const mesh_conf *conf, const char *tenant);
+/* Returns true if one of the two functions above does. Only a verified credential may name a tenant of a family. */
+bool mesh_conf_has_tenant(const mesh_conf *conf, const char *name);
+/* Sets one limit of a tenant or a family. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid name
+ * or value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
-/* Returns the tenant's own limit if it has one, and otherwise the global setting. MESH_TENANT_SOCKETS has no global
- * setting, so a tenant without that limit gets MESH_TENANT_UNSET. */
+/* Returns the first that is set: the tenant's own limit, that of its family, or the global setting. MESH_TENANT_SOCKETS
+ * has no global setting, so a tenant without that limit gets MESH_TENANT_UNSET. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
 /* The same for the tenant of a user or chat ID of the form tenant/id. */
 int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit);

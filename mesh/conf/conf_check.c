@@ -236,6 +236,21 @@ static bool is_set(const check *c, const char *setting)
     return mesh_conf_str(c->conf, setting)[0] != '\0';
 }
 
+/* A tenant belongs to at most one family, whose defaults and API keys apply to it. */
+static void check_families(check *c)
+{
+    const char *list = mesh_conf_str(c->conf, "cluster.tenants");
+    const char *outer = list;
+    for (char a[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&outer, a);) {
+        const char *inner = list;
+        for (char b[MESH_SETTING_MAX + 1]; mesh_tenant_is_family(a) && mesh_conf_next_word(&inner, b);) {
+            if (mesh_tenant_is_family(b) && strlen(b) > strlen(a) && strncmp(a, b, strlen(a) - 1) == 0) {
+                report(c, "cluster.tenants: the families %s and %s overlap", a, b);
+            }
+        }
+    }
+}
+
 static void check_key_set_tenants(check *c, const char *setting)
 {
     const char *list = mesh_conf_str(c->conf, setting);
@@ -419,6 +434,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         check_hook(&c, mesh_conf_hook(conf, i));
     }
+    check_families(&c);
     const char *tenant;
     for (size_t i = 0; (tenant = mesh_conf_tenant_name(conf, i)) != NULL; i++) {
         if (!mesh_conf_has_tenant(conf, tenant)) {

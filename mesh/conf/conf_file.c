@@ -54,6 +54,17 @@ static mesh_err read_file(const load *l, mesh_buf *text)
     return MESH_OK;
 }
 
+static void unmark_families(zconfig_t *root)
+{
+    zconfig_t *section = zconfig_locate(root, "tenant");
+    for (zconfig_t *item = section != NULL ? zconfig_child(section) : NULL; item != NULL; item = zconfig_next(item)) {
+        char *mark = strchr(zconfig_name(item), MESH_CONF_FAMILY_MARK);
+        if (mark != NULL) {
+            *mark = '*';
+        }
+    }
+}
+
 static mesh_err parse_text(const load *l, mesh_buf *text, zconfig_t **root_p)
 {
     unsigned line;
@@ -405,6 +416,7 @@ mesh_err mesh_conf_load_known(mesh_conf *conf, const char *path, mesh_conf_probl
         err = parse_text(&l, &text, &root);
     }
     if (err == MESH_OK) {
+        unmark_families(root);
         err = load_tree(&l, root);
     }
     if (err == MESH_OK) {

@@ -61,6 +61,7 @@ bool mesh_conf_next_word(const char **list_p, char word[MESH_SETTING_MAX + 1]);
 /* Normalizes the text of a config file for zconfig: removes a byte order mark and converts line endings and tabs. Line
  * numbers are preserved. Returns NULL on success, or a description of the problem in line *line. */
 const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
+#define MESH_CONF_FAMILY_MARK '$' /* in the cleaned text, replaces the "*" that ends the name of a section */
 
 /* Like mesh_conf_add_hook, but replaces webhook `at` if that exists. Requires at <= conf->n_hooks. */
 MESH_MUST mesh_err mesh_conf_webhooks_put(mesh_conf *conf, size_t at, const mesh_hook_conf *hook);

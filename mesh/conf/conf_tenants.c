@@ -1,4 +1,4 @@
-/* Per-tenant overrides of rate limits, quotas and policies: the `tenant` section of the config.
+/* The cluster's tenants and families, and their overrides of rate limits, quotas and policies: the `tenant` section.
  * edge/limit/rate_tenant.c and edge/handler/policy.c enforce them. */
 #include "mesh/conf/conf_priv.h"
 
@@ -36,6 +36,33 @@ static const struct {
     [MESH_TENANT_LIST_SUBSCRIBERS] = { "list_subscribers", "cluster.list_subscribers" },
     [MESH_TENANT_FOLLOW_ADDRESSEES] = { "follow_addressees", "store.follow_addressees" },
 };
+
+bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name)
+{
+    const char *rest = mesh_conf_str(conf, "cluster.tenants");
+    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&rest, word);) {
+        if (strcmp(word, name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool mesh_conf_in_family(const mesh_conf *conf, const char *tenant)
+{
+    const char *rest = mesh_conf_str(conf, "cluster.tenants");
+    for (char word[MESH_SETTING_MAX + 1]; strchr(rest, '*') != NULL && mesh_conf_next_word(&rest, word);) {
+        if (mesh_tenant_is_family(word) && mesh_tenant_matches(word, tenant)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool mesh_conf_has_tenant(const mesh_conf *conf, const char *name)
+{
+    return mesh_conf_lists_tenant(conf, name) || (mesh_tenant_valid(name) && mesh_conf_in_family(conf, name));
+}
 
 static const mesh_setting *setting_of(mesh_tenant_limit limit)
 {
@@ -92,7 +119,7 @@ mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *k
     if (limit == MESH_TENANT_LIMITS) {
         return MESH_NOT_FOUND;
     }
-    if (!mesh_tenant_valid(tenant) || !parse(limit, value, &number)) {
+    if ((!mesh_tenant_valid(tenant) && !mesh_tenant_is_family(tenant)) || !parse(limit, value, &number)) {
         return MESH_MALFORMED;
     }
     mesh_tenant_conf *t = find(conf, tenant);
@@ -106,10 +133,21 @@ mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *k
 
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit)
 {
-    const mesh_tenant_conf *t = find(conf, tenant);
-    return t != NULL && t->limits[limit] != MESH_TENANT_UNSET ? t->limits[limit]
-           : limits[limit].setting != NULL                    ? mesh_conf_int(conf, limits[limit].setting)
-                                                              : MESH_TENANT_UNSET;
+    int64_t of_family = MESH_TENANT_UNSET;
+    for (size_t i = 0; i < conf->n_tenants; i++) {
+        const mesh_tenant_conf *t = &conf->tenants[i];
+        if (t->limits[limit] == MESH_TENANT_UNSET) {
+            continue;
+        }
+        if (strcmp(t->name, tenant) == 0) {
+            return t->limits[limit];
+        }
+        if (mesh_tenant_matches(t->name, tenant)) {
+            of_family = t->limits[limit];
+        }
+    }
+    bool global = of_family == MESH_TENANT_UNSET && limits[limit].setting != NULL;
+    return global ? mesh_conf_int(conf, limits[limit].setting) : of_family;
 }
 
 int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit)

@@ -2,7 +2,8 @@
  * terminal.
  *
  * In ZPL, each level is indented by 4 more spaces, a line is `name`, `key = value` or `# comment`, and a quoted value
- * ends at the next quote of the same kind. */
+ * ends at the next quote of the same kind. A name cannot contain "*", so zconfig gets the section of a tenant family
+ * with MESH_CONF_FAMILY_MARK in its place. */
 #include <ctype.h>
 #include <string.h>
 
@@ -66,6 +67,14 @@ static const char *syntax_error(const char *line)
     return is_end(end + 1) ? NULL : "unexpected text after the quoted value";
 }
 
+static void mark_family(char *line)
+{
+    char *star = line + strcspn(line, "*=#");
+    if (*star == '*' && star > line && !isspace((unsigned char)star[-1]) && is_end(star + 1)) {
+        *star = MESH_CONF_FAMILY_MARK;
+    }
+}
+
 /* Appends the normalized line to `out`. *depth is the deepest indentation level allowed for this line, and is updated
  * for the next line. Returns NULL on success, or a description of the error. */
 static const char *normalize_line(const char *line, size_t *depth, mesh_buf *out)
@@ -110,6 +119,7 @@ const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line)
         }
         memcpy(copy, start, n);
         copy[n] = '\0';
+        mark_family(copy);
         problem = normalize_line(copy, &depth, &out);
         if (problem != NULL) {
             break;

@@ -99,3 +99,51 @@ TEST(limits_for_an_unknown_tenant_are_reported)
     assert_int_equal(found, 1);
     mesh_conf_destroy(&conf);
 }
+
+TEST(a_family_has_the_valid_tenants_that_extend_its_prefix)
+{
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(mesh_conf_set(conf, "cluster.tenants", "default org-*"), MESH_OK);
+    assert_true(mesh_conf_has_tenant(conf, "org-1"));
+    assert_true(mesh_conf_has_tenant(conf, "org-*"));
+    assert_false(mesh_conf_lists_tenant(conf, "org-1"));
+    assert_true(mesh_conf_in_family(conf, "org-1/ann"));
+    assert_false(mesh_conf_in_family(conf, "default"));
+    const char *outside[] = { "", "org", "org-", "org-A", "org-1*", "org-1/ann", "org-0123456789012345678901234567-" };
+    for (size_t i = 0; i < sizeof outside / sizeof *outside; i++) {
+        assert_false(mesh_conf_has_tenant(conf, outside[i]));
+    }
+    const char *invalid[] = { "*", "*-org", "org-**", "o*g", "Org-*" };
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
+        assert_int_equal(mesh_conf_set(conf, "cluster.tenants", invalid[i]), MESH_MALFORMED);
+    }
+    mesh_conf_destroy(&conf);
+}
+
+TEST(an_exact_name_overrides_single_limits_of_its_family)
+{
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(load(conf, KEY "tenant\n    org-big\n        rate = 9\n"
+                                    "    org-*\n        rate = 5\n        sockets = 7\n"),
+                     MESH_OK);
+    assert_int_equal(mesh_conf_tenant(conf, "org-1", MESH_TENANT_RATE), 5);
+    assert_int_equal(mesh_conf_tenant_of(conf, "org-big/ann", MESH_TENANT_RATE), 9);
+    assert_int_equal(mesh_conf_tenant(conf, "org-big", MESH_TENANT_SOCKETS), 7);
+    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_SOCKETS), MESH_TENANT_UNSET);
+    mesh_conf_destroy(&conf);
+}
+
+static void count_overlap(void *arg, const char *what)
+{
+    *(unsigned *)arg += strstr(what, "overlap") != NULL;
+}
+
+TEST(overlapping_families_are_reported)
+{
+    unsigned found = 0;
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(mesh_conf_set(conf, "cluster.tenants", "org-eu-* team-* org-big org-*"), MESH_OK);
+    (void)mesh_conf_check(conf, count_overlap, &found);
+    assert_int_equal(found, 1);
+    mesh_conf_destroy(&conf);
+}
