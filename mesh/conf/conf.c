@@ -260,4 +260,3 @@ const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf)
 {
     return &conf->hash_key;
 }
-
