@@ -32,13 +32,14 @@ static int print_token(const char *path, const char *user, const char *tenant, c
 int cmd_token_run(int argc, char **argv)
 {
     const char *name = NULL, *tenant = NULL, *ttl = NULL, *dir = "data", *key = NULL, *user = NULL, *once = NULL,
-               *app = NULL;
+               *app = NULL, *guest = NULL;
     const cmd_option options[] = {
         { "name", "NAME", "display name of the user", &name },
         { "tenant", "TENANT", "tenant that the user belongs to (default: default)", &tenant },
         { "ttl", "SECONDS", "lifetime of the token (default: 30 days, or 1 day with --once)", &ttl },
         { "once", NULL, "create a one-time login code for a web app link, /#code=CODE", &once },
         { "app", NULL, "add the `app` claim, which is required to act as the user of an API key", &app },
+        { "guest", NULL, "add the right `parley-guest`: USER reaches only the chats that USER was added to", &guest },
         { "data", "DIR", "cluster data directory, whose config names the token key (default: data)", &dir },
         { "key", "FILE", "sign with this key file instead of edge.token_key_file or DIR/token.key", &key },
         { NULL, NULL, NULL, NULL },
@@ -65,7 +66,7 @@ int cmd_token_run(int argc, char **argv)
                              MESH_NAME_BYTES(MESH_USER_NAME_MAX));
     }
     char *path = key ? mesh_strdup(key) : cmd_data_token_key(dir);
-    unsigned flags = (once ? EDGE_JWT_AS_CODE : 0u) | (app ? EDGE_JWT_AS_APP : 0u);
+    unsigned flags = (once ? EDGE_JWT_AS_CODE : 0u) | (app ? EDGE_JWT_AS_APP : 0u) | (guest ? EDGE_JWT_AS_GUEST : 0u);
     code = print_token(path, user, tenant, name, seconds, flags);
     free(path);
     return code;

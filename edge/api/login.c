@@ -15,10 +15,12 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/field_check.h"
 #include "edge/upstream/pending.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/utf8.h"
+#include "mesh/version.h"
 
 void edge_login_init(edge_core *core, mesh_time now)
 {
@@ -300,6 +302,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     if (error != NULL) {
         edge_ctx_error(ctx, FAULT_UNAUTHORIZED, error);
         return;
+    }
+    if (claims.guest && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, EDGE_JWT_GUEST_RIGHT)) {
+        return; /* the code stays usable */
     }
     s->user = mesh_strdup(qid.s);
     edge_session_move(s, EDGE_SINGLE_REQUEST);

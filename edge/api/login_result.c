@@ -90,6 +90,7 @@ static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *co
     (void)snprintf(claims->jti, sizeof claims->jti, EDGE_LOGIN_CODE_JTI "%s", digest);
     claims->issued_ms = code->issued_ms;
     claims->rights = code->rights;
+    claims->guest = code->guest;
     claims->app = code->app;
 }
 

@@ -59,6 +59,9 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
     [EDGE_JWT_APP] = { FAULT_UNAUTHORIZED, "app",
                        "token: this user ID is reserved for the app; it requires a token that is signed with the "
                        "server's token key and has the claim app = true" },
+    [EDGE_JWT_GUEST] = { FAULT_UNAUTHORIZED, "guest",
+                         "token: the right " EDGE_JWT_GUEST_RIGHT " is available once the operator completes the "
+                         "upgrade with `parley cluster finalize`" },
     [EDGE_JWT_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user",
                               "token: issued for a different user than the session's" },
 };
@@ -295,21 +298,28 @@ static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, cha
     return any || has_word(allowed, tenant) ? EDGE_JWT_GOOD : EDGE_JWT_TENANT_DENIED;
 }
 
-/* Reads the permissions claim: a space-separated string like `scope` (RFC 8693, 4.2), or an array. Only read_only has
- * an effect; other values may be meant for other services. */
-static edge_jwt_reason read_rights(const json_t *claim, unsigned *rights)
+/* Applies the restrictions in a permissions claim to `out`. The claim is a space-separated string like `scope` (RFC
+ * 8693, 4.2), or an array. Unknown values may be meant for other services. Returns false, without effect, if the claim
+ * has another type. */
+static bool restrict_rights(const json_t *claim, edge_jwt_claims *out)
 {
     static const char read_only[] = "read_only";
-    bool less = has_word(json_is_string(claim) ? json_string_value(claim) : "", read_only);
+    const char *words = json_is_string(claim) ? json_string_value(claim) : "";
+    bool is_read_only = has_word(words, read_only);
+    bool is_guest = has_word(words, EDGE_JWT_GUEST_RIGHT);
     for (size_t i = 0; i < json_array_size(claim); i++) {
         const char *word = json_string_value(json_array_get(claim, i));
         if (word == NULL) {
-            return EDGE_JWT_RIGHTS;
+            return false;
         }
-        less = less || strcmp(word, read_only) == 0;
+        is_read_only = is_read_only || strcmp(word, read_only) == 0;
+        is_guest = is_guest || strcmp(word, EDGE_JWT_GUEST_RIGHT) == 0;
     }
-    *rights = less ? EDGE_RIGHTS_READ_ONLY : EDGE_RIGHTS_USER;
-    return claim == NULL || json_is_string(claim) || json_is_array(claim) ? EDGE_JWT_GOOD : EDGE_JWT_RIGHTS;
+    if (is_read_only) {
+        out->rights = EDGE_RIGHTS_READ_ONLY;
+    }
+    out->guest = out->guest || is_guest;
+    return claim == NULL || json_is_string(claim) || json_is_array(claim);
 }
 
 static edge_jwt_reason validate_times(const json_t *claims, mesh_ms now_ms, mesh_ms skew_ms, mesh_ms *exp_ms)
@@ -369,13 +379,12 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
     if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
-    if (read_rights(json_object_get(claims, app_signed ? "rights" : rules->rights_claim), &out->rights) !=
-        EDGE_JWT_GOOD) {
+    out->rights = EDGE_RIGHTS_USER;
+    if (!restrict_rights(json_object_get(claims, app_signed ? "rights" : rules->rights_claim), out)) {
         return EDGE_JWT_RIGHTS;
     }
-    unsigned rights;
-    if (!app_signed && restricts && read_rights(json_object_get(claims, "rights"), &rights) == EDGE_JWT_GOOD) {
-        out->rights &= rights;
+    if (!app_signed && restricts) {
+        (void)restrict_rights(json_object_get(claims, "rights"), out);
     }
     if (!app_signed && !is_issuer(claims, rules->issuer)) {
         return EDGE_JWT_ISSUER;

@@ -24,7 +24,8 @@
  * reject the codes. */
 #define EDGE_JWT_ONCE "once"
 
-#define EDGE_JWT_ACCOUNT "parley-account" /* the claim with edge_jwt_claims.account, in hex */
+#define EDGE_JWT_GUEST_RIGHT "parley-guest" /* the word in the claim `rights` that sets edge_jwt_claims.guest */
+#define EDGE_JWT_ACCOUNT "parley-account"   /* the claim with edge_jwt_claims.account, in hex */
 
 typedef struct edge_jwt_claims {
     char user[MESH_USER_ID_MAX + 1];  /* a valid user ID without the tenant */
@@ -36,6 +37,7 @@ typedef struct edge_jwt_claims {
     bool app_signed;                  /* signed by the application itself, not with a key from a JWK Set */
     bool app;                         /* the application signed the token and set its claim `app` to true */
     unsigned rights;                  /* permission bits (edge/auth/permissions.h) */
+    bool guest;                       /* the user reaches only the chats that they were added to */
     char device[MESH_ID_MAX + 1];     /* the only device that may use the token; empty for any */
     uint64_t account;                 /* the only account that the token opens (Token.account); 0 for any */
 } edge_jwt_claims;
@@ -84,6 +86,8 @@ typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in e
                                /* Set by the caller: the token's user ID is reserved for an API key, and this token may
                                 * not act as that user. */
                                EDGE_JWT_APP,
+                               /* Set by the caller: the token is a guest's, and the cluster is not finalized. */
+                               EDGE_JWT_GUEST,
                                /* set when the store that holds the user's data reports that the token is revoked */
                                EDGE_JWT_REVOKED,
                                EDGE_JWT_REASONS
@@ -124,9 +128,10 @@ char *edge_jwt_sign(mesh_slice key, const edge_jwt_claims *claims);
 char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s);
 
-enum { EDGE_JWT_AS_CODE = 1 << 0, EDGE_JWT_AS_APP = 1 << 1 };
+enum { EDGE_JWT_AS_CODE = 1 << 0, EDGE_JWT_AS_APP = 1 << 1, EDGE_JWT_AS_GUEST = 1 << 2 };
 /* Creates a token, which the caller frees. tenant and name may be NULL. `flags` is a set of these bits:
  * - EDGE_JWT_AS_APP adds the claim `app`.
+ * - EDGE_JWT_AS_GUEST adds the right `parley-guest`.
  * - EDGE_JWT_AS_CODE creates a one-time code for a login link instead of a token. A code cannot authenticate a session,
  *   but an edge exchanges it for a token (edge/api/login.h). */
 char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const char *name, mesh_ms now_ms,

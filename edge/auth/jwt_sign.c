@@ -102,7 +102,11 @@ static char *sign(mesh_slice key, const edge_jwt_claims *claims, bool once)
     rc |= jwt_add_grant(jwt, "tenant", claims->tenant);
     rc |= jwt_add_grant(jwt, "jti", claims->jti);
     rc |= claims->device[0] != '\0' ? jwt_add_grant(jwt, "device", claims->device) : 0;
-    rc |= claims->rights == EDGE_RIGHTS_READ_ONLY ? jwt_add_grant(jwt, "rights", "read_only") : 0;
+    if (claims->rights == EDGE_RIGHTS_READ_ONLY) {
+        rc |= jwt_add_grant(jwt, "rights", claims->guest ? "read_only " EDGE_JWT_GUEST_RIGHT : "read_only");
+    } else if (claims->guest) {
+        rc |= jwt_add_grant(jwt, "rights", EDGE_JWT_GUEST_RIGHT);
+    }
     rc |= claims->account != 0 ? jwt_add_grant(jwt, EDGE_JWT_ACCOUNT, account) : 0;
     rc |= claims->app ? jwt_add_grant_bool(jwt, "app", 1) : 0;
     rc |= claims->name[0] != '\0' ? jwt_add_grant(jwt, "name", claims->name) : 0;
@@ -127,7 +131,8 @@ char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const
     }
     edge_jwt_claims claims = { .issued_ms = now_ms,
                                .exp_ms = now_ms + ttl_s * 1000,
-                               .app = (flags & EDGE_JWT_AS_APP) != 0 };
+                               .app = (flags & EDGE_JWT_AS_APP) != 0,
+                               .guest = (flags & EDGE_JWT_AS_GUEST) != 0 };
     uint8_t random[16];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(claims.jti, sizeof claims.jti, random, sizeof random);

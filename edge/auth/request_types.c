@@ -57,6 +57,15 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     return (edge_right)rights;
 }
 
+bool edge_request_types_allows_guest(const Client__Request *request)
+{
+    if (request->body_case == CLIENT__REQUEST__BODY_CHAT_RULES) { /* opening a chat is like inviting everyone */
+        return request->chat_rules->join != CLIENT__ACCESS__ACCESS_ANYONE &&
+               request->chat_rules->read != CLIENT__ACCESS__ACCESS_ANYONE;
+    }
+    return (edge_request_types_get(request->body_case)->flags & EDGE_REQUEST_NO_GUESTS) == 0;
+}
+
 /* Returns true if `name` is this request type's name in JSON and in URLs. That name has a dot in place of the first
  * underscore of the protobuf field name: chat_create is "chat.create". */
 static bool has_wire_name(const edge_request_type *type, mesh_slice name)

@@ -26,7 +26,9 @@ typedef enum edge_request_flag {
     EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2,  /* this read is logged even if it succeeds */
     EDGE_REQUEST_AUDIT_AS_READ = 1 << 3, /* this write is not logged if it succeeds */
     /* This read carries a secret that must stay out of URLs, so GET is rejected. */
-    EDGE_REQUEST_POST_ONLY = 1 << 4
+    EDGE_REQUEST_POST_ONLY = 1 << 4,
+    /* A guest is denied this request, because it finds users, starts a chat or lets users into one. */
+    EDGE_REQUEST_NO_GUESTS = 1 << 5
 } edge_request_flag;
 
 /* X(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)
@@ -107,13 +109,15 @@ typedef enum edge_request_flag {
       "Get the total numbers of unread messages and mentions in all of the user's chats.")                             \
     X(MEMBERS, members, edge_handle_members, READ, READ, 0, "members", "chat",                                         \
       "List the members of a chat, ordered by user ID.")                                                               \
-    X(CHAT_CREATE, chat_create, edge_handle_chat_create, MANAGE, WRITE, 0, "ack", "client_msg_id",                     \
+    X(CHAT_CREATE, chat_create, edge_handle_chat_create, MANAGE, WRITE, EDGE_REQUEST_NO_GUESTS,                        \
+      "ack", "client_msg_id",                                                                                          \
       "Create a group, or a direct chat with one user.")                                                               \
     X(CHAT_UPDATE, chat_update, edge_handle_chat_update, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                \
       "Change the name or avatar of a group.")                                                                         \
     X(CHAT_DELETE, chat_delete, edge_handle_chat_delete, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                \
       "Delete a chat and its messages for everyone.")                                                                  \
-    X(CHAT_ADD, chat_add, edge_handle_chat_add, MANAGE, WRITE, 0, "ack", "chat client_msg_id members",                 \
+    X(CHAT_ADD, chat_add, edge_handle_chat_add, MANAGE, WRITE, EDGE_REQUEST_NO_GUESTS,                                 \
+      "ack", "chat client_msg_id members",                                                                             \
       "Add members to a group.")                                                                                       \
     X(CHAT_REMOVE, chat_remove, edge_handle_chat_remove, MANAGE, WRITE, 0, "ack", "chat client_msg_id members",        \
       "Remove members from a group.")                                                                                  \
@@ -140,7 +144,7 @@ typedef enum edge_request_flag {
     X(CHAT_PREVIEW, chat_preview, edge_handle_chat_preview, NONE, READ, EDGE_REQUEST_PUBLIC | EDGE_REQUEST_POST_ONLY,  \
       "chat", "invite",                                                                                                \
       "Get the name and size of the chat that an invite link leads to, before login.")                                 \
-    X(CHAT_INVITE, chat_invite, edge_handle_chat_invite, MANAGE, WRITE, 0, "invite", "chat",                           \
+    X(CHAT_INVITE, chat_invite, edge_handle_chat_invite, MANAGE, WRITE, EDGE_REQUEST_NO_GUESTS, "invite", "chat",      \
       "Create an invite link, optionally with an expiry time and a use limit.")                                        \
     X(CHAT_INVITES, chat_invites, edge_handle_chat_invites, READ, READ, 0, "invites", "chat",                          \
       "List the usable invite links of a chat, without their secrets.")                                                \
@@ -172,9 +176,9 @@ typedef enum edge_request_flag {
       "Replace the user's avatar, locale and time zone.")                                                              \
     X(CARD, card, edge_handle_card, READ, READ, 0, "card", "user",                                                     \
       "Get the public profile of a user.")                                                                             \
-    X(CARDS, cards, edge_handle_cards, READ, READ, 0, "cards", "users",                                                \
+    X(CARDS, cards, edge_handle_cards, READ, READ, EDGE_REQUEST_NO_GUESTS, "cards", "users",                           \
       "Look up a list of user IDs and get the profiles of the registered ones.")                                       \
-    X(USER_SEARCH, user_search, edge_directory_scan_search, READ, READ, 0, "users", "prefix",                             \
+    X(USER_SEARCH, user_search, edge_directory_scan_search, READ, READ, EDGE_REQUEST_NO_GUESTS, "users", "prefix",     \
       "Find users by the start of their name. Requires the setting `edge.user_search`.")                               \
     X(BLOCK, block, edge_handle_block, OWN, WRITE, 0, "done", "user",                                                  \
       "Block a user, or unblock them.")                                                                                \
@@ -288,6 +292,8 @@ const edge_request_type *edge_request_types_get(uint32_t body);
 /* Returns the edge_right bits that this request needs. They come from the table of request types, except that some
  * fields of `send`, such as `forward`, change the permissions needed. */
 edge_right edge_request_types_permissions(const Client__Request *request);
+/* Returns true if a guest may send this request. The store limits it further (Msg.guest). */
+bool edge_request_types_allows_guest(const Client__Request *request);
 /* Returns true if the request may be sent with GET. */
 bool edge_request_types_accepts_get(const edge_request_type *type);
 /* Returns true if an HTTP request to /v1/<name> needs no token. `get` is true if the method is GET. */

@@ -148,6 +148,9 @@ static void add_checks(edge_channel *channel, edge_viewer_state from, edge_viewe
     edge_viewer *viewer;
     while (read->n_check < EDGE_CHANNEL_CHECK_MAX && (viewer = TAILQ_FIRST(&channel->viewers[from])) != NULL) {
         read->check[read->n_check++] = viewer->session->user;
+        if (viewer->session->guest) {
+            read->guests[read->n_guests++] = viewer->session->user;
+        }
         edge_viewer_move(viewer, to);
     }
 }
@@ -175,7 +178,7 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
      * this read reports the channel's latest seq, so only announcements that arrive from now on matter. */
     channel->head = channel->seq;
 
-    char *users[EDGE_CHANNEL_CHECK_MAX];
+    char *users[EDGE_CHANNEL_CHECK_MAX], *guests[EDGE_CHANNEL_CHECK_MAX];
     Mesh__ChannelRead read = MESH__CHANNEL_READ__INIT;
     read.chat = channel->chat;
     read.entries = channel->known;
@@ -184,6 +187,7 @@ static void start_read(const mesh_turn *turn, edge_core *core, edge_channel *cha
     read.counts = now >= channel->counts_at;
     channel->counts_at = read.counts ? now + EDGE_CHANNEL_POLL_MS : channel->counts_at;
     read.check = users;
+    read.guests = guests;
     add_checks(channel, EDGE_VIEWER_HELD, EDGE_VIEWER_RECHECKING, &read);
     add_checks(channel, EDGE_VIEWER_JOINING, EDGE_VIEWER_CHECKING, &read);
     MESH_MSG(msg, CHANNEL_READ, channel_read, &read);

@@ -124,14 +124,15 @@ static void end_viewers(const mesh_turn *turn, edge_core *core, edge_channel *ch
  * to read the channel. */
 static void suspend_removed(const mesh_turn *turn, edge_channel *channel, const Mesh__ChannelPage *page)
 {
-    if (page->n_removed == 0) {
+    if (page->n_removed == 0 && page->n_removed_guests == 0) {
         return;
     }
     user_set removed = set_of(turn->arena, page->removed, page->n_removed);
+    user_set guests = set_of(turn->arena, page->removed_guests, page->n_removed_guests);
     for (edge_viewer *viewer = TAILQ_FIRST(&channel->viewers[EDGE_VIEWER_ACTIVE]), *next; viewer != NULL;
          viewer = next) {
         next = TAILQ_NEXT(viewer, link);
-        if (set_has(removed, viewer)) {
+        if (set_has(removed, viewer) || (viewer->session->guest && set_has(guests, viewer))) {
             edge_viewer_move(viewer, EDGE_VIEWER_JOINING);
         }
     }

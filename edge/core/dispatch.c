@@ -58,6 +58,8 @@ void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, cons
         edge_ctx_error(&ctx, FAULT_HELLO_FIRST, NULL);
     } else if (request->id == 0 && (type->flags & EDGE_REQUEST_ID_OPTIONAL) == 0) {
         edge_ctx_error(&ctx, FAULT_INVALID, "id: must be greater than 0 for a request that has a response");
+    } else if (s->guest && !edge_request_types_allows_guest(request)) {
+        edge_ctx_error(&ctx, FAULT_DENIED, "A guest cannot find users, start chats or let other users into a chat.");
     } else if (authorize(&ctx, request)) {
         edge_dispatch_to_handler(&ctx, request);
     }

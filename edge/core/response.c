@@ -264,6 +264,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_DEVICE, "device: is not in your key directory; register a new device" },
         { FAULT_DETAIL_BACKUP, "keys: the backup would exceed its limit of 200,000 keys or 160 MiB" },
         { FAULT_DETAIL_CREATE, EDGE_POLICY_CREATE_DENIED },
+        { FAULT_DETAIL_GUEST, "A guest cannot use invite links. Ask a member to add you to the chat." },
         { FAULT_DETAIL_MUTED, "You are muted in this chat." },
         { FAULT_DETAIL_RANK, "This ban or mute was imposed by a higher rank, so you cannot lift or replace it." },
         { FAULT_DETAIL_REPORTS,
@@ -303,7 +304,8 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
 
 static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
 {
-    const char *detail = detail_of(ctx->turn, fault);
+    bool is_guest_chat = ctx->session->guest && strcmp(fault->detail, FAULT_DETAIL_CREATE) == 0;
+    const char *detail = is_guest_chat ? "A guest cannot start chats." : detail_of(ctx->turn, fault);
     const char *day = edge_daily_quota_over(ctx->turn, ctx->core, ctx->session, fault);
     mesh_fault code = mesh_fault_get(fault->code)->code;
     if (ctx->id == 0) {

@@ -24,6 +24,7 @@
 #include "mesh/fault.h"
 #include "mesh/id.h"
 #include "mesh/log.h"
+#include "mesh/version.h"
 
 typedef struct login { /* the result of verifying a token */
     edge_jwt_claims claims;
@@ -63,6 +64,14 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     }
     edge_jwt_reason reason = verify_token(ctx->core, ctx->session, device, token, ctx->turn->now, out);
     edge_auth_throttle_record(ctx->core, ctx->session->address, token, reason == EDGE_JWT_GOOD, ctx->turn->now);
+    /* A store of an earlier release would treat a guest as any other user. */
+    if (reason == EDGE_JWT_GOOD && out->claims.guest && mesh_ring_level(ctx->core->ring) < STORE_GROUP_LEVEL_V1_3) {
+        if (mesh_ring_epoch(ctx->core->ring) == 0) { /* the edge has just started, and does not know the level yet */
+            edge_ctx_error(ctx, FAULT_UNAVAILABLE, NULL);
+            return FAULT_UNAVAILABLE;
+        }
+        reason = EDGE_JWT_GUEST;
+    }
     if (reason == EDGE_JWT_GOOD) {
         return FAULT_NONE;
     }
@@ -83,6 +92,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
 static void set_claims(edge_session *s, const login *in)
 {
     s->rights = in->claims.rights;
+    s->guest = in->claims.guest;
     s->app_claim = in->claims.app;
     s->issued_ms = in->claims.issued_ms;
     s->account = in->claims.account;
@@ -184,11 +194,18 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
 }
 
 /* Handles `refresh`, and responds once the store has accepted the new token. An invalid token changes nothing; a
- * revoked one closes the session. */
+ * revoked one closes the session. So does one that adds or removes the guest right, because `welcome` and the open
+ * channels depend on it. Clients reconnect with a new token after that close code. */
 void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
 {
     login in;
     if (check_token(ctx, ctx->session->device, refresh->token, &in) != FAULT_NONE) {
+        return;
+    }
+    if (in.claims.guest != ctx->session->guest) {
+        edge_ctx_error(ctx, FAULT_TOKEN_EXPIRED,
+                       "token: adds or removes the right " EDGE_JWT_GUEST_RIGHT "; start a new session with it");
+        edge_session_close(ctx->turn, ctx->core, ctx->session, EDGE_CLOSE_TOKEN_EXPIRED);
         return;
     }
     use_token(ctx->turn, ctx->core, ctx->session, &in, ctx->id);
@@ -217,7 +234,7 @@ bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_s
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token)
 {
     login in;
-    if (verify_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD) {
+    if (verify_token(core, s, s->device, token, turn->now, &in) != EDGE_JWT_GOOD || in.claims.guest != s->guest) {
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {

@@ -30,7 +30,7 @@ bool edge_policy_allows_create(const edge_ctx *ctx)
 
 void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg)
 {
-    if (!is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
+    if (!ctx->session->guest && !is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
         return;
     }
     if (msg->begin == NULL) {

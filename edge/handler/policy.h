@@ -11,9 +11,9 @@
 
 bool edge_policy_allows_create(const edge_ctx *ctx);
 /* Checks a `send` that names a recipient (`to`). Such a request creates the direct chat if there is none yet, but only
- * the store knows whether the chat exists. If users may not create chats, this function therefore sets
- * msg->begin->existing_only, which the store enforces. Call this after edge_daily_quota_begin, which replaces
- * msg->begin. */
+ * the store knows whether the chat exists. If the user is a guest, or users may not create chats, this function
+ * therefore sets msg->begin->existing_only, which the store enforces. Call this after edge_daily_quota_begin, which
+ * replaces msg->begin. */
 void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg);
 bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);

@@ -200,6 +200,7 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
     welcome.server_time_ms = (uint64_t)turn->now.wall;
     welcome.heartbeat_ms = (uint32_t)core->heartbeat_ms;
     welcome.limits = &limits;
+    welcome.guest = s->guest;
     welcome.node = (char *)(uintptr_t)mesh_conf_node(core->conf, core->self)->name;
     if ((s->features & EDGE_FEATURE_NAMED) != 0) {
         edge_features_put(turn->arena, mesh_ring_level(core->ring), &welcome);

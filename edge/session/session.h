@@ -160,6 +160,7 @@ struct edge_session {
     /* The user that the session's API key belongs to, with the tenant prefix. NULL for a user token. */
     char *key_user;
     bool by_key;    /* authenticated with an API key */
+    bool guest;     /* the token has the right `parley-guest`; never changes during a session */
     bool app_claim; /* the token has the claim `app`, and the application itself signed it */
     /* True if the store may not have received the current token yet. The session must then attach again, so that the
      * store checks the token for revocation. */

@@ -103,6 +103,7 @@ static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_session *s, co
 static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__Msg *msg, const char *key)
 {
     msg->api_key = api_key_of(turn, r->session, msg);
+    msg->guest = r->session->guest;
     msg->corr = r->corr;
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
     edge_pending_stamp(core, msg, key);

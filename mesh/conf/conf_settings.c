@@ -160,8 +160,8 @@ const mesh_setting mesh_conf_settings[] = {
     TEXT("edge.token_name_claim", EDGE, 0, "name",
          "Claim that holds the user's display name in tokens that are signed with a JWK Set key."),
     TEXT("edge.token_rights_claim", EDGE, 0, "rights",
-         "Claim that holds the user's permissions in tokens that are signed with a JWK Set key. The only supported "
-         "value is read_only."),
+         "Claim that holds the user's permissions in tokens that are signed with a JWK Set key. The supported "
+         "values are read_only and parley-guest."),
     WORDS("edge.token_audience", EDGE, 0, "parley",
           "Space-separated audiences accepted in tokens; * disables the check. If set explicitly, an identity "
           "provider's tokens must contain one of them."),

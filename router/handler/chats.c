@@ -233,6 +233,7 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
      * because an admin key may read chats in which its user is not a member. A user's own chat list never needs that
      * access. */
     msg.api_key = part->readable_only ? origin->api_key : NULL;
+    msg.guest = origin->guest;
     msg.payer = origin->payer;
     msg.follow_up = true;
     msg.corr = list->corr;
@@ -360,6 +361,7 @@ void router_chats_selected(const mesh_turn *turn, router_core *core, mesh_peer f
     }
     MESH_MSG(ask, USER_CHATS, user_chats, &rows);
     ask.api_key = msg->api_key;
+    ask.guest = msg->guest;
     ask.payer = msg->payer;
     ask.follow_up = msg->follow_up;
     ask.corr = msg->corr;

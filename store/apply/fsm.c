@@ -125,6 +125,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         fsm->message = (store_fsm_message){
             .trace = msg->trace,
             .api_key = store_admin_key(msg),
+            .guest = msg->guest,
             .quota_check = msg->room,
             .registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION,
             .quotas = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL,
@@ -295,7 +296,8 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
     store_cold_miss_clear(fsm);
     if (store_fsm_owns(fsm, fsm->slot)) {
         uint64_t work = store_kv_work(fsm->kv)->done;
-        fsm->message = (store_fsm_message){ .api_key = store_admin_key(msg), .cold_readable = true };
+        fsm->message =
+            (store_fsm_message){ .api_key = store_admin_key(msg), .guest = msg->guest, .cold_readable = true };
         store_fsm_reader *read = store_message_type_of(msg)->read;
         if (store_identity_check(fsm, arena, msg, answer)) {
             /* Without a reader, this is a write that did not match when it arrived. Its retry will. */

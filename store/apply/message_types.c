@@ -623,6 +623,9 @@ uint32_t store_message_type_level(const Mesh__Msg *msg)
     if (msg->api_key != NULL) {
         level = mesh_max(level, STORE_GROUP_LEVEL_CHANNELS);
     }
+    if (msg->guest) {
+        level = mesh_max(level, STORE_GROUP_LEVEL_V1_3);
+    }
     if (msg->begin != NULL && msg->begin->apps_known) {
         level = mesh_max(level, STORE_GROUP_LEVEL_APPS);
     }

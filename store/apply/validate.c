@@ -113,7 +113,7 @@ bool store_validate_channel_read(const Mesh__Msg *msg)
 {
     const Mesh__ChannelRead *m = msg->channel_read;
     return mesh_qid_chat_valid(m->chat) && strcmp(msg->key, m->chat) == 0 && m->n_check <= CHECKED_VIEWERS_MAX &&
-           users_of(m->check, m->n_check, m->chat);
+           users_of(m->check, m->n_check, m->chat) && m->n_guests <= m->n_check;
 }
 
 bool store_validate_chat_peek(const Mesh__Msg *msg)

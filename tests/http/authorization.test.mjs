@@ -9,6 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { PERMISSIONS, authenticationError, credentials, expectedErrors } from './authorization/credentials.mjs';
 import { Fixture, SECRET, TENANT_SECRET } from './authorization/fixture.mjs';
+import { ALLOWED_TO_GUESTS, DENIED_TO_GUESTS } from './authorization/guests.mjs';
 import { phases, rows } from './authorization/requests.mjs';
 import { Server } from './authorization/server.mjs';
 import { AUTH_ID, transports } from './authorization/transports.mjs';
@@ -61,6 +62,7 @@ class Column {
   #planRefresh() {
     const { credential } = this;
     this.initialClaims = credential.readOnly || credential.revoked ? {} : { rights: 'read_only' };
+    if (credential.guest) this.initialClaims = { rights: 'read_only parley-guest' }; // a refresh must keep that right
     if (credential.foreign) this.authError = 'unauthorized';
     if (this.authError && !credential.revoked) this.effective = { readOnly: true, relation: credential.relation };
   }
@@ -224,6 +226,11 @@ test('every request type in client.proto has a row', () => {
   const [, body] = proto.match(/message Request \{[^}]*oneof body \{([^}]*)\}/);
   const types = [...body.matchAll(/(\w+)\s*=\s*\d+/g)].map(([, name]) => name.replace('_', '.'));
   assert.deepEqual([...new Set(rows.map(({ type }) => type))].sort(), types.sort());
+});
+
+test('every request type is either allowed or denied to guests', () => {
+  const types = new Set(rows.map(({ type }) => type));
+  assert.deepEqual([...ALLOWED_TO_GUESTS, ...DENIED_TO_GUESTS].sort(), [...types].sort());
 });
 
 describe('authorization', () => {

@@ -541,6 +541,8 @@ export interface Welcome {
   defaultPreviews?: boolean;
   /** the user's tenant, for `push.remove`; absent for the tenant "default" */
   tenant?: string;
+  /** the token has the right `parley-guest`, so the user reaches only the chats that they were added to */
+  guest?: boolean;
 }
 
 /**

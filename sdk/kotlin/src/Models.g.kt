@@ -1243,6 +1243,7 @@ class Welcome(json: Json) : Model(json) {
         pushKey: String? = null,
         defaultPreviews: Boolean? = null,
         tenant: String? = null,
+        guest: Boolean? = null,
     ) : this(jsonOf(
         Field("session", session),
         Field("user", user),
@@ -1255,6 +1256,7 @@ class Welcome(json: Json) : Model(json) {
         Field("push_key", pushKey),
         Field("default_previews", defaultPreviews),
         Field("tenant", tenant),
+        Field("guest", guest),
     ))
     constructor(
         session: String? = null,
@@ -1279,6 +1281,31 @@ class Welcome(json: Json) : Model(json) {
         Field("push_key", pushKey),
         Field("default_previews", defaultPreviews),
     ))
+    constructor(
+        session: String? = null,
+        user: String? = null,
+        name: String? = null,
+        serverTimeMs: Long? = null,
+        heartbeatMs: Long? = null,
+        limits: Limits? = null,
+        features: List<String>? = null,
+        node: String? = null,
+        pushKey: String? = null,
+        defaultPreviews: Boolean? = null,
+        tenant: String? = null,
+    ) : this(jsonOf(
+        Field("session", session),
+        Field("user", user),
+        Field("name", name),
+        Field("server_time_ms", serverTimeMs),
+        Field("heartbeat_ms", heartbeatMs),
+        Field("limits", limits),
+        Field("features", features),
+        Field("node", node),
+        Field("push_key", pushKey),
+        Field("default_previews", defaultPreviews),
+        Field("tenant", tenant),
+    ))
     /** ID of this session */
     val session: String get() = json.string("session")
     val user: String get() = json.string("user")
@@ -1300,6 +1327,8 @@ class Welcome(json: Json) : Model(json) {
     val defaultPreviews: Boolean get() = json.bool("default_previews")
     /** the user's tenant, for `push.remove`; absent for the tenant "default" */
     val tenant: String get() = json.string("tenant")
+    /** the token has the right `parley-guest`, so the user reaches only the chats that they were added to */
+    val guest: Boolean get() = json.bool("guest")
 }
 
 /**

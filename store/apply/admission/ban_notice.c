@@ -8,6 +8,7 @@
 #include "store/apply/common/bans.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/model/permissions.h"
 
 static bool is_present(store_fsm *fsm, const store_chat *chat, const char *user)
 {
@@ -29,7 +30,7 @@ void store_ban_notice_send(store_fsm *fsm, store_chat *chat, const Mesh__BanSet 
     if (fsm->level < STORE_GROUP_LEVEL_V1) {
         return;
     }
-    if ((set->off || set->ban->mute) && chat->read_access == MESH__ACCESS__ACCESS_ANYONE &&
+    if ((set->off || set->ban->mute) && store_permissions_admits_outsider(chat, STORE_ACCESS_READ, false) &&
         !is_present(fsm, chat, set->ban->user)) {
         store_roster_log_recheck(fsm, chat, set->ban->user);
     }

@@ -84,6 +84,10 @@ static bool admits(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, co
         store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
         return false;
     }
+    if (fsm->message.guest) {
+        store_entry_respond_detail(arena, answer, FAULT_DENIED, FAULT_DETAIL_GUEST);
+        return false;
+    }
     if (store_bans_get(fsm, chat, join->user, now_ms) == STORE_BAN_BANNED) {
         store_entry_respond_fault(arena, answer, FAULT_DENIED);
         answer->fault->detail = banned;
@@ -101,7 +105,7 @@ void store_join_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     if (role_of(fsm, fsm->arena, chat, join->user) == MESH__ROLE__ROLE_NONE) {
-        bool open = chat->join_access == MESH__ACCESS__ACCESS_ANYONE;
+        bool open = store_permissions_admits_outsider(chat, STORE_ACCESS_JOIN, fsm->message.guest);
         if (!admits(fsm, fsm->arena, chat, join, open, fsm->stamp, answer)) {
             return;
         }
@@ -130,8 +134,8 @@ void store_join_peek(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
         return;
     }
     Mesh__Role role = role_of(fsm, arena, chat, peek->user);
-    bool readable = chat->channel && chat->read_access == MESH__ACCESS__ACCESS_ANYONE;
-    bool open = readable || chat->join_access == MESH__ACCESS__ACCESS_ANYONE;
+    bool readable = chat->channel && store_permissions_admits_outsider(chat, STORE_ACCESS_READ, fsm->message.guest);
+    bool open = readable || store_permissions_admits_outsider(chat, STORE_ACCESS_JOIN, fsm->message.guest);
     if (role != MESH__ROLE__ROLE_NONE ||
         (store_invites_allow_creator(fsm, arena, chat, peek->invite_hash, fsm->read_ms, answer) &&
          admits(fsm, arena, chat, peek, open, fsm->read_ms, answer))) {

@@ -6,6 +6,7 @@
 #include "store/apply/common/bans.h"
 #include "store/apply/common/names.h"
 #include "store/apply/model/admin.h"
+#include "store/apply/model/permissions.h"
 
 Store__SubscriberRow *store_subscriber_get(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user)
 {
@@ -79,7 +80,7 @@ store_member *store_subscriber_lookup_reader_at(store_fsm *fsm, mesh_arena *aren
 {
     store_member *member = store_subscriber_lookup_requester(fsm, arena, chat, user);
     if ((member != NULL && store_member_present(member)) || !chat->channel ||
-        chat->read_access != MESH__ACCESS__ACCESS_ANYONE ||
+        !store_permissions_admits_outsider(chat, STORE_ACCESS_READ, fsm->message.guest) ||
         store_bans_get(fsm, chat, user, now_ms) == STORE_BAN_BANNED) {
         return member;
     }

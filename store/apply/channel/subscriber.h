@@ -32,8 +32,8 @@ store_member *store_subscriber_lookup_requester(store_fsm *fsm, mesh_arena *aren
                                                 const char *user);
 
 /* Like store_subscriber_lookup_requester, for requests that only read. If anyone may read the channel, a user who is
- * not in it gets a temporary record with ROLE_NONE, unless the user is banned. Danger: the result depends on
- * fsm->read_ms, so log entry handlers must not call this function. */
+ * not in it gets a temporary record with ROLE_NONE, unless the user is banned or a guest. Danger: the result depends
+ * on fsm->read_ms, so log entry handlers must not call this function. */
 store_member *store_subscriber_lookup_reader(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                              const char *user);
 /* The same at a given time. A log entry handler passes fsm->stamp. */

@@ -327,7 +327,8 @@ static bool is_viewer_reaction(store_fsm *fsm, const change *c)
 {
     return c->request->op == MESH__CHANGE_OP__CHANGE_REACT && fsm->level >= STORE_GROUP_LEVEL_V1 &&
            (c->by == NULL || !store_member_present(c->by)) && c->chat->channel && !c->chat->deleted &&
-           c->chat->read_access == MESH__ACCESS__ACCESS_ANYONE && c->chat->join_access == MESH__ACCESS__ACCESS_ANYONE &&
+           store_permissions_admits_outsider(c->chat, STORE_ACCESS_READ, fsm->message.guest) &&
+           store_permissions_admits_outsider(c->chat, STORE_ACCESS_JOIN, fsm->message.guest) &&
            store_bans_get(fsm, c->chat, c->request->user, fsm->stamp) != STORE_BAN_BANNED;
 }
 

@@ -74,9 +74,9 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
 
 /* Returns true if the chat is an open room: a channel in which anyone may join and post. A user who is not in an
  * open room is subscribed by their first post. */
-static bool is_open_room(const store_chat *chat)
+static bool is_open_room(const store_fsm *fsm, const store_chat *chat)
 {
-    return chat->channel && chat->join_access == MESH__ACCESS__ACCESS_ANYONE &&
+    return chat->channel && store_permissions_admits_outsider(chat, STORE_ACCESS_JOIN, fsm->message.guest) &&
            store_permissions_role(chat, STORE_POST) == MESH__ROLE__ROLE_MEMBER;
 }
 
@@ -120,7 +120,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
         return store_direct_chat_may_write(*chat_p, send->user);
     }
     const store_member *member = store_subscriber_lookup(fsm, fsm->arena, *chat_p, send->user);
-    if ((member == NULL || !store_member_present(member)) && is_open_room(*chat_p)) {
+    if ((member == NULL || !store_member_present(member)) && is_open_room(fsm, *chat_p)) {
         *enters = true;
         return FAULT_NONE;
     }

@@ -95,6 +95,6 @@ bool store_post_limits_rejects(store_fsm *fsm, const Mesh__Msg *msg, uint64_t no
      * senders, a rate limit error would reveal that the channel exists, so leave their posts to the normal membership
      * check. */
     mesh_arena_reset(fsm->row_arena);
-    return chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
+    return store_permissions_admits_outsider(chat, STORE_ACCESS_JOIN, msg->guest) ||
            store_subscriber_get(fsm, fsm->row_arena, chat, msg->send->user) != NULL;
 }

@@ -63,10 +63,11 @@ Mesh__Restriction *store_bans_describe(mesh_arena *arena, const Mesh__Ban *ban)
     return restriction;
 }
 
-static bool knows_chat(const store_chat *chat, const Mesh__Ban *ban)
+static bool knows_chat(const store_fsm *fsm, const store_chat *chat, const Mesh__Ban *ban)
 {
-    return ban->was_member || chat->join_access == MESH__ACCESS__ACCESS_ANYONE ||
-           chat->read_access == MESH__ACCESS__ACCESS_ANYONE || store_chat_member(chat, ban->user) != NULL;
+    return ban->was_member || store_permissions_admits_outsider(chat, STORE_ACCESS_JOIN, fsm->message.guest) ||
+           store_permissions_admits_outsider(chat, STORE_ACCESS_READ, fsm->message.guest) ||
+           store_chat_member(chat, ban->user) != NULL;
 }
 
 Mesh__Restriction *store_bans_restriction(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user,
@@ -76,7 +77,7 @@ Mesh__Restriction *store_bans_restriction(store_fsm *fsm, mesh_arena *arena, con
         return NULL;
     }
     const Mesh__Ban *ban = store_bans_current(fsm, chat, user, now_ms);
-    return ban != NULL && (has_access || knows_chat(chat, ban)) ? store_bans_describe(arena, ban) : NULL;
+    return ban != NULL && (has_access || knows_chat(fsm, chat, ban)) ? store_bans_describe(arena, ban) : NULL;
 }
 
 void store_bans_explain(store_fsm *fsm, const char *chat_id, const char *user, Mesh__Fault *fault)

@@ -176,6 +176,7 @@ typedef struct store_fsm_message {
      * FAULT_ASK_ROOM lists these users, and the router then runs the check. */
     char **fault_users;
     size_t n_fault_users;
+    bool guest;         /* the request is a guest's (Msg.guest) */
     bool imports;       /* the message imports history, under the rules of feature level 11 */
     bool cold_readable; /* true only during a read that may use cold_cache */
 } store_fsm_message;

@@ -35,6 +35,12 @@ bool store_permissions_may_mention_all(const store_chat *chat, const store_membe
     return chat->kind != MESH__CHAT_KIND__CHAT_GROUP || store_permissions_may(chat, by, STORE_MENTION_ALL);
 }
 
+bool store_permissions_admits_outsider(const store_chat *chat, store_access access, bool guest)
+{
+    Mesh__Access rule = access == STORE_ACCESS_JOIN ? chat->join_access : chat->read_access;
+    return rule == MESH__ACCESS__ACCESS_ANYONE && !guest;
+}
+
 Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
 {
     Mesh__Rules *rules = mesh_arena_alloc(arena, sizeof *rules);

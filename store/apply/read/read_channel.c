@@ -1,6 +1,8 @@
 /* Serves channel_read, with which an edge reads a channel once for all of its viewers. A response lists new entries and
  * the users who were removed from the channel, both as of the same moment. If the edge applies the removals first, it
  * never shows a removed user an entry from after the removal. */
+#include <string.h>
+
 #include "mesh/num.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
@@ -30,6 +32,7 @@ static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_cha
         return MESH_OK;
     }
     page->removed = mesh_arena_alloc(arena, (chat->removals - after + 1) * sizeof *page->removed);
+    page->removed_guests = mesh_arena_alloc(arena, (chat->removals - after + 1) * sizeof *page->removed_guests);
     for (uint64_t number = after + 1; number <= chat->removals; number++) {
         store_key key;
         Store__RemovalRow *row = NULL;
@@ -41,10 +44,15 @@ static mesh_err fill_removals(store_fsm *fsm, mesh_arena *arena, const store_cha
         char *user = err == MESH_OK ? row->user : NULL;
         if (user == NULL || user[0] == '\0') {
             page->recheck = true;
-        } else if (row->request || reader_of(fsm, arena, chat, user) == NULL) {
+            continue;
+        }
+        const store_member *reader = row->request ? NULL : reader_of(fsm, arena, chat, user);
+        if (reader == NULL) {
             /* Report a removed user only if the user still cannot read the channel. The user may have rejoined since
              * the removal, or the channel may be readable by anyone. */
             page->removed[page->n_removed++] = user;
+        } else if (reader->role == MESH__ROLE__ROLE_NONE) {
+            page->removed_guests[page->n_removed_guests++] = user;
         }
     }
     return MESH_OK;
@@ -91,6 +99,16 @@ static mesh_err fill_reactions(store_fsm *fsm, mesh_arena *arena, const store_ch
     return MESH_OK;
 }
 
+/* The response names users, not sessions, so a user who has both kinds of session in one read counts as a guest. */
+static bool is_guest(const Mesh__ChannelRead *ask, const char *user)
+{
+    size_t i = 0;
+    while (i < ask->n_guests && strcmp(ask->guests[i], user) != 0) {
+        i++;
+    }
+    return i < ask->n_guests;
+}
+
 static void fill_checks(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChannelRead *ask,
                         Mesh__ChannelPage *page)
 {
@@ -98,6 +116,7 @@ static void fill_checks(store_fsm *fsm, mesh_arena *arena, const store_chat *cha
     page->denied = mesh_arena_alloc(arena, (ask->n_check + 1) * sizeof *page->denied);
     page->silent = mesh_arena_alloc(arena, (ask->n_check + 1) * sizeof *page->silent);
     for (size_t i = 0; i < ask->n_check; i++) {
+        fsm->message.guest = is_guest(ask, ask->check[i]);
         const store_member *reader = reader_of(fsm, arena, chat, ask->check[i]);
         if (reader == NULL) {
             page->denied[page->n_denied++] = mesh_arena_strdup(arena, ask->check[i]);
@@ -111,6 +130,7 @@ static void fill_checks(store_fsm *fsm, mesh_arena *arena, const store_chat *cha
             page->restrictions[page->n_restrictions++] = restriction;
         }
     }
+    fsm->message.guest = false;
 }
 
 static mesh_err fill_page(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__ChannelRead *ask,

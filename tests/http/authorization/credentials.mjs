@@ -6,6 +6,7 @@
 //   revoked         the token passes the edge's own checks, and only the store knows that it is invalid
 //   permissions     the credential is an API key with these permissions
 //   readOnly        the credential is a read-only user token
+//   guest           the credential is a guest's token
 //   relation        the user's relation to the fixture's chats: 'owner' (the default), 'outsider', 'removed', 'muted'
 //                   (an owner, by an admin key), 'demoted' (from owner to member) or 'viewer' (of a public channel)
 //   banned          the removal was a ban, and the chats are open to all other users
@@ -13,6 +14,7 @@
 //   foreign         the credential belongs to a user with the same ID in another tenant
 //   slow            the credential is also tested with the requests that requests.mjs marks as `slow`
 //   audited         each successful write with the credential must change the result of fixture.snapshot()
+import { DENIED_TO_GUESTS, guestCredentials } from './guests.mjs';
 import { OTHER_TENANT } from './server.mjs';
 
 export const PERMISSIONS = ['read', 'send', 'manage', 'import', 'users', 'export', 'erase', 'as'];
@@ -30,6 +32,7 @@ export const credentials = [
   user('a valid token', {}, { audited: true }),
   key('an API key with all permissions', PERMISSIONS, { audited: true }),
   user('a read-only token', { rights: 'read_only' }, { readOnly: true }),
+  ...guestCredentials,
   user('a token of a non-member', {}, { relation: 'outsider' }),
   user('a token of a removed member', {}, { relation: 'removed' }),
   user('a token of a member who is banned from the chats', {}, { relation: 'removed', banned: true }),
@@ -67,6 +70,7 @@ export function authenticationError(credential, transport) {
 }
 
 function isPermitted(row, credential) {
+  if (credential.guest && DENIED_TO_GUESTS.includes(row.type)) return false;
   if (!credential.permissions) return !row.keyOnly && (row.readOnly || !credential.readOnly);
   return [...row.key, ...(row.noAs ? [] : ['as'])].every((name) => credential.permissions.includes(name));
 }

@@ -28,7 +28,8 @@ export interface TokenOptions {
   aud?: string | string[];
   /** The token is not valid before this time, in Unix seconds. */
   nbf?: number;
-  rights?: 'read_only'[];
+  /** `read_only`: the user may not write. `parley-guest`: the user reaches only the chats that they were added to. */
+  rights?: ('read_only' | 'parley-guest')[];
   /** Allows the token to act as the user of an API key. Never set it for a user ID that an end user chose. */
   app?: boolean;
 }

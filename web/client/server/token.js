@@ -32,6 +32,7 @@ function secondsOf(value) {
   return Number.isFinite(seconds) && seconds > 0 ? Math.ceil(seconds) : undefined;
 }
 
+const RIGHTS = ['read_only', 'parley-guest'];
 /** @type {Rule} */
 const TIME = ['a time in Unix seconds', isTime];
 /** @type {Record<string, Rule>} The server rejects a token that breaks one of these rules. */
@@ -51,8 +52,8 @@ const CLAIMS = {
   ],
   jti: ['a string of at most 255 bytes', (value) => typeof value === 'string' && Buffer.byteLength(value) <= 255],
   rights: [
-    "['read_only'] or empty",
-    (value) => value.length === 0 || (value.split?.(' ') ?? [value].flat()).includes('read_only'),
+    "['read_only'], ['parley-guest'], both or empty",
+    (value) => value.length === 0 || (value.split?.(' ') ?? [value].flat()).some((word) => RIGHTS.includes(word)),
   ],
   app: ['true or false', (value) => typeof value === 'boolean'],
 };

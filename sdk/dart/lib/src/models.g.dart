@@ -970,6 +970,7 @@ final class Welcome extends Model {
       String? pushKey,
       bool? defaultPreviews,
       String? tenant,
+      bool? guest,
   })
     : super(writeFields({
       'session': session,
@@ -983,6 +984,7 @@ final class Welcome extends Model {
       'push_key': pushKey,
       'default_previews': defaultPreviews,
       'tenant': tenant,
+      'guest': guest,
   }));
   const Welcome.fromJson(super.json);
   /// ID of this session
@@ -1006,6 +1008,8 @@ final class Welcome extends Model {
   bool get defaultPreviews => json['default_previews'] as bool? ?? false;
   /// the user's tenant, for `push.remove`; absent for the tenant "default"
   String get tenant => json['tenant'] as String? ?? '';
+  /// the token has the right `parley-guest`, so the user reaches only the chats that they were added to
+  bool get guest => json['guest'] as bool? ?? false;
 }
 
 /// The last frame of a long polling response. To confirm that the response arrived, copy this frame into

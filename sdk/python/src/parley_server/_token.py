@@ -26,7 +26,7 @@ def _is_time(value: Any) -> bool:
 def _is_rights(value: Any) -> bool:
     words = value.split() if isinstance(value, str) else value
     is_list = isinstance(words, list | tuple) and all(isinstance(word, str) for word in words)
-    return is_list and (not words or "read_only" in words)
+    return is_list and (not words or "read_only" in words or "parley-guest" in words)
 
 
 def _matches(pattern: str) -> Callable[[Any], object]:
@@ -39,7 +39,7 @@ _RULES: dict[str, tuple[str, Callable[[Any], object]]] = {
     "name": ("a string", lambda value: isinstance(value, str)),
     "device": ("1 to 64 characters from A-Za-z0-9_.:-", _matches(r"[A-Za-z0-9_.:-]{1,64}")),
     "jti": ("a string of at most 255 bytes", lambda value: isinstance(value, str) and len(value.encode()) <= 255),
-    "rights": ("['read_only'] or empty", _is_rights),
+    "rights": ("['read_only'], ['parley-guest'], both or empty", _is_rights),
     "app": ("True or False", lambda value: isinstance(value, bool)),
 }
 # Arguments of other libraries and likely guesses, with the argument to use instead.
@@ -89,7 +89,8 @@ def sign_token(
         name: The display name, up to 64 characters.
         tenant: The user's tenant, if the cluster has several.
         device: Restricts the token to this device ID.
-        rights: `["read_only"]` for a user who may not write.
+        rights: `["read_only"]` for a user who may not write, and `["parley-guest"]` for a guest, who reaches only the
+            chats that they were added to.
         app: Allows the token to act as the user of an API key.
         claims: Other claims, such as `jti`, `nbf`, or `exp` instead of `expires_in`.
     """

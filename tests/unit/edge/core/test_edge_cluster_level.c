@@ -1,4 +1,7 @@
 /* Tests the error for a request that needs a higher level than the cluster uses. */
+#include <stdlib.h>
+
+#include "edge/auth/jwt.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/version.h"
@@ -32,6 +35,29 @@ EDGE_TEST(edge_without_a_ring_asks_for_a_retry)
     w->core->ring = mesh_ring_new(w->conf);
     assert_false(require_level(w, id, STORE_GROUP_LEVEL));
     assert_error(w, id, 7, FAULT_UNAVAILABLE);
+}
+
+static const char *greet_as_guest(world *w)
+{
+    char *token = edge_jwt_issue(world_key, "gil", NULL, NULL, w->now.wall, 60, EDGE_JWT_AS_GUEST);
+    edge_session_id id = open_socket(w, EDGE_JSON, token);
+    free(token);
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}");
+    return read_output(w, id);
+}
+
+EDGE_TEST(guest_token_is_rejected_before_finalize)
+{
+    world *w = *state;
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1_2);
+    const char *error = greet_as_guest(w);
+    assert_non_null(strstr(error, "\"unauthorized\""));
+    assert_non_null(strstr(error, "parley cluster finalize"));
+    assert_mesh_idle(w);
+
+    mesh_ring_destroy(&w->core->ring);
+    w->core->ring = mesh_ring_new(w->conf);
+    assert_non_null(strstr(greet_as_guest(w), "\"unavailable\""));
 }
 
 static bool keeps_text(world *w)

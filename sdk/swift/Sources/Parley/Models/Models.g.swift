@@ -1227,7 +1227,8 @@ public struct Welcome: ParleyModel {
     node: String? = nil,
     pushKey: String? = nil,
     defaultPreviews: Bool? = nil,
-    tenant: String? = nil
+    tenant: String? = nil,
+    guest: Bool? = nil
   ) {
     json = JSONObject()
     json.set("session", session)
@@ -1241,6 +1242,7 @@ public struct Welcome: ParleyModel {
     json.set("push_key", pushKey)
     json.set("default_previews", defaultPreviews)
     json.set("tenant", tenant)
+    json.set("guest", guest)
   }
   public init(
     session: String?,
@@ -1266,6 +1268,32 @@ public struct Welcome: ParleyModel {
     json.set("push_key", pushKey)
     json.set("default_previews", defaultPreviews)
   }
+  public init(
+    session: String?,
+    user: String?,
+    name: String?,
+    serverTimeMs: Int?,
+    heartbeatMs: Int?,
+    limits: Limits?,
+    features: [String]?,
+    node: String?,
+    pushKey: String?,
+    defaultPreviews: Bool?,
+    tenant: String?
+  ) {
+    json = JSONObject()
+    json.set("session", session)
+    json.set("user", user)
+    json.set("name", name)
+    json.set("server_time_ms", serverTimeMs)
+    json.set("heartbeat_ms", heartbeatMs)
+    json.set("limits", limits)
+    json.set("features", features)
+    json.set("node", node)
+    json.set("push_key", pushKey)
+    json.set("default_previews", defaultPreviews)
+    json.set("tenant", tenant)
+  }
   /// ID of this session
   public var session: String { json.get("session", or: "") }
   public var user: String { json.get("user", or: "") }
@@ -1287,6 +1315,8 @@ public struct Welcome: ParleyModel {
   public var defaultPreviews: Bool { json.get("default_previews", or: false) }
   /// the user's tenant, for `push.remove`; absent for the tenant "default"
   public var tenant: String { json.get("tenant", or: "") }
+  /// the token has the right `parley-guest`, so the user reaches only the chats that they were added to
+  public var guest: Bool { json.get("guest", or: false) }
 }
 
 /// The last frame of a long polling response. To confirm that the response arrived, copy this frame into

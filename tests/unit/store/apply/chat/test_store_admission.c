@@ -1,7 +1,9 @@
 /* Tests invite links, joining, bans, mutes, slow mode and the channel post rate. */
 #include "mesh/msg/invite.h"
+#include "mesh/version.h"
 #include "store/apply/admission/invites.h"
 #include "store/apply/common/bans.h"
+#include "store/apply/message_types.h"
 #include "store/apply/user/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
@@ -458,6 +460,24 @@ TEST(repeated_ban_deletes_a_silent_message_sent_after_the_first)
         ASSERT_KIND(ban(r, "ann", "bob", 0, MUTE | DELETE), SENT);
         relay_all(r);
         assert_true(is_deleted(r, seq));
+    }
+}
+
+TEST(guest_cannot_join_an_open_chat_and_needs_the_new_level)
+{
+    harness *r;
+    EACH_KIND(r)
+    {
+        set_rules(r, MESH__ACCESS__ACCESS_ANYONE, 0);
+        Mesh__ChatJoin ask = MESH__CHAT_JOIN__INIT;
+        MESH_MSG(msg, CHAT_JOIN, chat_join, &ask);
+        ask.user = fixture_qualify(r, "gil");
+        ask.chat = msg.key = fixture_qualify(r, "g");
+        ask.client_msg_id = fixture_id(r);
+        msg.guest = true;
+        assert_int_equal(store_message_type_level(&msg), STORE_GROUP_LEVEL_V1_3);
+        ASSERT_FAULT(fixture_call(r, &msg), FAULT_NOT_FOUND);
+        ASSERT_KIND(join(r, "gil", 0), CHAT_LIST);
     }
 }
 
