@@ -19,6 +19,11 @@ def test_the_server_accepts_a_token_and_applies_its_claims(server):
         pytest.raises(ParleyError, match="denied"),
     ):
         user.send(to="bob", body="hi")
+    with (
+        Backend(server.url, sign_token(secret, 17, rights=["parley-guest"])) as user,
+        pytest.raises(ParleyError, match="guest"),
+    ):
+        user.send(to="cat", body="hi")
 
 
 def test_a_token_with_a_fraction_in_iat_is_valid_right_after_a_revocation(server):

@@ -37,6 +37,19 @@ def test_guests_and_partners_are_named_if_channels_are_open(site, run):
     assert gainers(run("slack", export, "--strict", "--dry-run", status=1)) == expected  # the channel is still open
 
 
+def test_the_users_who_should_be_guests_are_named(run):
+    slack = workspace([say(1, "UFAR", "hi", user_profile={"is_stranger": True})])
+    slack["users.json"] += [
+        {"id": "UGUEST", "is_restricted": True},
+        {"id": "UGONE", "is_ultra_restricted": True, "deleted": True},
+    ]
+    people = users({"id": "gil", "role": "guest"}, {"id": "ann", "role": "user"})
+    for source, export, expected in (("slack", slack, ["UFAR", "UGUEST"]), ("stream", {"a.json": people}, ["gil"])):
+        result = run(source, export, "--dry-run", "--strict")
+        assert sorted(re.findall(r"(?m)^guest: (\S+): .*parley-guest", result.report)) == expected
+        assert f"parley-guest:\n    {' '.join(expected)}\n" in result.out
+
+
 def test_the_workspaces_of_an_organization_are_named(run):
     export = {"org_users.json": [{"id": "UA"}, {"id": "UB"}]}
     for n, user in enumerate(("UA", "UB")):

@@ -13,6 +13,7 @@ from .text import one_line
 
 _SHOWN = 40
 _FIELDS_MAX = 200  # unused ones, per kind of record
+_GUEST = "is a guest only if your backend signs the user's tokens with the right parley-guest"
 
 
 def _has_value(value: object) -> bool:
@@ -28,6 +29,7 @@ class Report:
         self.errors: list[str] = []
         self.totals: Counter[str] = Counter()
         self.gains: dict[str, set[str]] = defaultdict(set)  # the users who gain access, by reason
+        self._guests: set[str] = set()
         self._file = file
         self._unused: dict[str, dict[str, str]] = defaultdict(dict)
         self._run = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
@@ -55,6 +57,13 @@ class Report:
             if user not in self.gains[reason]:
                 self.gains[reason].add(user)
                 self._write("access", one_line(f"{user} ({detail})" if detail else user), reason)
+
+    def guest(self, user: str) -> None:
+        """Records a user who should be a guest. That is a property of tokens, so an import cannot set it."""
+        with self._lock:
+            if user not in self._guests:
+                self._guests.add(user)
+                self._write("guest", one_line(user), _GUEST)
 
     def unused(self, kind: str, record: Json, known: Set[str], where: str) -> None:
         """Notes the fields of a record that have a value, but that the reader does not know."""
@@ -97,6 +106,9 @@ class Report:
             lines.insert(0, f"Dropped or changed ({self._file.name} lists every item):")
         for reason, users in self.gains.items():
             lines += [f"Access is widened. These users {reason}:", f"    {' '.join(sorted(users))}"]
+        if self._guests:
+            lines.append("Guests. Sign the tokens of these users with the right parley-guest:")
+            lines.append(f"    {' '.join(sorted(self._guests))}")
         return "\n".join(lines) or ("" if self.errors else "Nothing was dropped.")
 
     def _write(self, what: str, where: str, reason: str) -> None:

@@ -41,8 +41,7 @@ class SlackUsers:
         if record.get("deleted"):
             return
         if any(map(record.get, _GUEST)):
-            self._guests.add(user)
-            self._report.drop("guest", user, "parley has no guests: the user can start chats and invite like any other")
+            self._add_guest(user, profile)
             return
         self._full_members[folder].append((user, {key: record.get(key) for key in ("team_id", "enterprise_user")}))
         if ranks := [n for n, key in enumerate(_RANKS) if record.get(key)]:
@@ -51,11 +50,16 @@ class SlackUsers:
     def describe(self, user: str, profile: Json) -> None:
         """Also takes the profile in a message, which is all that an export has about some users."""
         if user not in self._users.active and any(map(profile.get, _GUEST)):
-            self._guests.add(user)
+            self._add_guest(user, profile)
         name = next(filter(None, map(profile.get, self._name_keys)), "")
         avatar = profile.get("image_192") or profile.get("image_72") or ""
         self._users.describe(user, name, avatar, profile.get("tz") or "")
         self._users.other_names[user].update(str(profile.get(key) or "")[:64] for key in self._name_keys)
+
+    def _add_guest(self, user: str, profile: Json) -> None:
+        self._guests.add(user)
+        if not profile.get("deleted") and user not in self._users.deactivated:
+            self._report.guest(user)
 
     def workspace(self, folder: str) -> set[str] | None:
         """Returns the users who can join the public channels of the workspace in a folder, if the export lists any."""

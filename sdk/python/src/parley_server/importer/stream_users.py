@@ -28,7 +28,9 @@ class StreamUsers:
         self._users.describe(user, str(value.get("name") or ""), str(value.get("image") or ""))
         if value.get("role") == "admin":
             self.admins.add(user)
-        known = USER.known | {"role"} if value.get("role") in ("user", "admin") else USER.known
+        if value.get("role") == "guest" and not is_gone:
+            self._report.guest(user)
+        known = USER.known | {"role"} if value.get("role") in ("user", "admin", "guest") else USER.known
         self._report.unused("user", value, known.union(reported), user)
         self._restrictions(user, value)
         return user
