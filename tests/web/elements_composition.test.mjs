@@ -86,6 +86,18 @@ test('an empty list shows its slot, and focus() waits for its first chat unless 
   await see('#elsewhere:focus');
 });
 
+test('a guest gets no composer for a direct chat until the other user has started it', async () => {
+  await run(() => {});
+  await page.evaluate(
+    (token) => add('a', { token, peer: 'bea' }).toggleAttribute('lazy'),
+    lib.token('gil', 'Gil', { rights: 'parley-guest' }),
+  );
+  await see('#a p', 'have access');
+  assert.equal(await count('#a #composer:visible'), 0);
+  await run(() => peer.send({ to: 'gil', body: 'Welcome' }));
+  await see('#a .body', 'Welcome');
+});
+
 test('a lazy direct chat is created by the first message', async () => {
   await run(() => {
     add('a', { client: own, peer: 'dot', innerHTML: '<p slot="empty">Ask us</p>' }).toggleAttribute('lazy');

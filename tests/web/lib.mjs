@@ -45,7 +45,7 @@ export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT'
 export const restart = (settings) => server.restart(settings);
 
 /** Signs a JWT as `parley token` does, without starting a process. */
-export const token = (user, name) => server.token(user, { name });
+export const token = (user, name, claims) => server.token(user, { name, ...claims });
 
 /** Sends a request to the HTTP API, and returns its response frame. The request must succeed. */
 export async function call(credential, type, fields) {
@@ -67,8 +67,9 @@ function trackHistory() {
 /**
  * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
  * The service worker downloads all parts of the app, so it is blocked unless `options` allows it.
+ * `claims` go into the user's token.
  */
-export async function login(user, name, options = {}, prepare = async () => {}) {
+export async function login(user, name, { claims, ...options } = {}, prepare = async () => {}) {
   const context = await browser.newContext({ serviceWorkers: 'block', ...options });
   context.setDefaultTimeout(LONG_MS);
   await context.addInitScript(defineDeep);
@@ -84,7 +85,7 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   page.on('requestfinished', (request) => open.delete(request.url()));
   page.on('requestfailed', (request) => open.delete(request.url()));
   const state = page.locator('#state:not(.off)'); // matches the online state in any language
-  await page.goto(`${base}/#token=${token(user, name)}`);
+  await page.goto(`${base}/#token=${token(user, name, claims)}`);
   await until(
     `${name} is online`,
     () => state.count(),

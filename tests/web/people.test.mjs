@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { longId } from '../lib/long_id.mjs';
 import {
   bubble,
+  call,
   choose,
   chooseForChat,
   chooseSetting,
@@ -17,6 +18,7 @@ import {
   pick,
   say,
   startChat,
+  token,
   until,
 } from './lib.mjs';
 
@@ -218,4 +220,50 @@ test('the name field counts the characters that users see', async () => {
   await input.fill(`${families}${'x'.repeat(60)}`);
   assert.equal(await input.inputValue(), `${families}${'x'.repeat(54)}`);
   await done(fay);
+});
+
+test('a guest is offered no way to find users, start chats or let others in', async () => {
+  const gil = await login('gil', 'Gil', { claims: { rights: 'parley-guest' } });
+  const { page } = gil;
+  const visible = (selector) => page.locator(`${selector}:visible`).count();
+  let requests = 0;
+  const host = (type, fields) => call(token('hal', 'Hal'), type, { client_msg_id: `r${requests++}`, ...fields });
+  await page.locator('#welcome').waitFor();
+  assert.match(await page.locator('#welcome button').innerText(), /Copy link to my profile/);
+  assert.equal(await visible('#new-menu'), 0);
+
+  const { chat } = await host('chat.create', { name: 'Project', members: ['gil'] });
+  await host('chat.role', { chat, user: 'gil', role: 'owner' });
+  await openChat(page, 'Project');
+  await chooseForChat(page, 'Group info');
+  await page.locator('#members button', { hasText: 'Hal' }).click();
+  await page.locator('#popup button', { hasText: 'Block' }).waitFor();
+  assert.equal(await page.locator('#popup button', { hasText: 'Send message' }).count(), 0);
+  await page.keyboard.press('Escape');
+  for (const control of ['#add-people', '#new-invite', '#access-join'])
+    assert.equal(await visible(control), 0, control);
+
+  await page.fill('#new-who', 'hal');
+  await page.press('#new-who', 'Enter');
+  await page.locator('#new-error:not(:empty)').waitFor();
+  assert.equal(await visible('#people [role=option]'), 0);
+  await host('send', { to: 'gil', body: 'Welcome aboard' });
+  await row(page, 'Welcome aboard').waitFor();
+  await page.fill('#new-who', 'Hal');
+  await page.locator('#people [data-user=hal]').click();
+  await bubble(page, 'Welcome aboard').waitFor();
+
+  const { chat: news } = await host('chat.create', { name: 'News', channel: true, members: ['gil'] });
+  await host('chat.rules', { chat: news, join: 'anyone', read: 'anyone' });
+  await host('send', { chat: news, body: 'First post' });
+  await openChat(page, 'News');
+  await bubble(page, 'First post').waitFor();
+  await host('chat.remove', { chat: news, members: ['gil'] });
+  await bubble(page, 'First post').waitFor({ state: 'hidden' });
+  assert.equal(await visible('#answer button'), 0);
+
+  await gil.context.setOffline(true);
+  await page.locator('#state.off').waitFor();
+  assert.equal(await visible('#new-menu'), 0);
+  await done(gil);
 });

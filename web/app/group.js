@@ -211,13 +211,14 @@ function members(model, chat) {
   const all = membersOf(model, chat);
   const rest = model.members.ends.get(chat.id);
   const isPartial = model.members.partial.get(chat.id);
+  const mayAdd = isPermitted(chat, 'add') && !model.isGuest;
   // Changes every minute, which forces a re-render of relative times such as "5 minutes ago".
   const minute = Math.floor(Date.now() / 60000);
   const look = (/** @type {[string, Role]} */ one) =>
     guard([...one, minute, model.names.version, model.presenceOf(one[0])], () => member(model, one));
   return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${(chat.channel ? t.subscribers : t.members)(model.members.countOf(chat))}</h3>
-      <button id="add-people" class="plain" type="button" ?hidden=${!isPermitted(chat, 'add')} @click=${() => toggleAddMembers(model, chat)}>${t.addPeople}</button></div>
-    ${isPermitted(chat, 'add') ? addMembersForm(model, chat) : nothing}
+      <button id="add-people" class="plain" type="button" ?hidden=${!mayAdd} @click=${() => toggleAddMembers(model, chat)}>${t.addPeople}</button></div>
+    ${mayAdd ? addMembersForm(model, chat) : nothing}
     <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${isPartial || model.members.countOf(chat) < MANY} .value=${live(state.wanted)}
       @input=${(/** @type {Event} */ e) => findMember(model, chat, /** @type {HTMLInputElement} */ (e.target).value)}>
     <ul id="members" class="members">${repeat(all, ([user]) => user, look)}</ul>

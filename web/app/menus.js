@@ -192,7 +192,7 @@ const openReactionMenu = (model, at, message) =>
 export const canReact = (model, { kind, role, rules, restriction }) =>
   model.has('reactions') &&
   !restriction &&
-  (kind === 'direct' || role !== 'none' || (rules.read === 'anyone' && rules.join === 'anyone'));
+  (kind === 'direct' || role !== 'none' || (rules.read === 'anyone' && rules.join === 'anyone' && !model.isGuest));
 /** @param {Model} model @param {Chat} chat */
 export const canReply = (model, chat) => model.has('replies') && !postingRestriction(model, chat);
 

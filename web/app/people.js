@@ -62,7 +62,10 @@ export function postingRestriction(model, chat) {
   if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
     return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
   if (chat.kind === 'direct' && chat.deleted)
-    return { words: t.chatWasDeleted, actions: { [t.startAgain]: () => client.createDirect(chat.peer) } };
+    return {
+      words: t.chatWasDeleted,
+      actions: model.isGuest ? {} : { [t.startAgain]: () => client.createDirect(chat.peer) },
+    };
   const restricted = restrictionText(chat);
   if (chat.kind === 'group' && !chat.channel && chat.role === 'none')
     return {
@@ -86,7 +89,7 @@ export function postingRestriction(model, chat) {
  */
 export async function openDirectChat(model, user) {
   const chat = model.client.directWith(user);
-  if (chat && chat.role !== 'none' && !chat.request) openChat(model, chat.id);
+  if (chat && (model.isGuest || (chat.role !== 'none' && !chat.request))) openChat(model, chat.id);
   else await createAndOpen(model, () => model.client.createDirect(user));
 }
 /** @param {Model} model @param {string} user */

@@ -24,8 +24,9 @@ export const isEditable = (chat, { encrypted, undecryptable, stream }) =>
 export const isSubscriber = ({ channel, role }) => channel && role === 'member';
 /**
  * Returns true if the user may see the chat's messages. The only unreadable chat is a subscribers-only channel that the
- * user has not joined. A former member of a group can still read the group's messages.
+ * user has not joined, or for a guest any such channel. A former member of a group can still read the group's messages.
+ * @param {import('./view_model.js').Model} model
  * @param {Chat} chat
  */
-export const canRead = ({ channel, role, rules, restriction }) =>
-  !channel || (restriction?.kind !== 'banned' && (role !== 'none' || rules.read === 'anyone'));
+export const canRead = (model, { channel, role, rules, restriction }) =>
+  !channel || (restriction?.kind !== 'banned' && (role !== 'none' || (rules.read === 'anyone' && !model.isGuest)));

@@ -203,6 +203,18 @@ export class Model {
     return 'activeThreads' in this.client && Boolean(this.client.connection.server?.features?.includes(feature));
   }
 
+  #wasGuest = false;
+  /** True if the user cannot find users, start or join chats, or let others into one. Keeps its value while offline. */
+  get isGuest() {
+    const { server } = this.client.connection;
+    if (server) this.#wasGuest = Boolean(server.guest);
+    return this.#wasGuest;
+  }
+  /** A guest can write to a user only if their direct chat exists. @param {string} user */
+  canMessage(user) {
+    return !this.isGuest || Boolean(this.client.directWith(user));
+  }
+
   /** @param {string} feature */
   has(feature) {
     return !this.disabled.has(feature);

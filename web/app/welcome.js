@@ -10,9 +10,10 @@ import { t } from './texts.js';
 /** @param {import('./view_model.js').Model} model */
 export function welcome(model) {
   if (!model.isListed || model.chat || model.nobody || hasChats(model)) return nothing;
-  return html`<div id="welcome" class="welcome" slot="empty"><img src="icon.svg" alt="" width="64" height="64">
-    <h2>${t.welcome(model.names.of(model.me))}</h2><p>${t.welcomeHow}</p>
+  const steps = html`<p>${t.welcomeHow}</p>
     <button type="button" @click=${() => openNewChat(model, t.newDirect)}>${icon('message-square')} ${t.newDirect}</button>
-    <button class="plain" type="button" @click=${() => openNewGroup(model, 'group')}>${icon('users')} ${t.newGroup}</button>
+    <button class="plain" type="button" @click=${() => openNewGroup(model, 'group')}>${icon('users')} ${t.newGroup}</button>`;
+  return html`<div id="welcome" class="welcome" slot="empty"><img src="icon.svg" alt="" width="64" height="64">
+    <h2>${t.welcome(model.names.of(model.me))}</h2>${model.isGuest ? nothing : steps}
     <button class="plain" type="button" @click=${() => copyProfileLink(model)}>${icon('link')} ${t.copyProfileLink}</button></div>`;
 }

@@ -43,6 +43,6 @@ export async function join(model, target) {
  */
 export function joinBar(model, chat) {
   const target = chat.rules.join === 'anyone' ? { chat: chat.id } : model.state(Invitations).byChat.get(chat.id);
-  const words = canRead(chat) ? t.watching : t.notInChannel;
-  return { words, actions: target && canRead(chat) ? { [t.joinChannel]: () => join(model, target) } : {} };
+  const words = canRead(model, chat) ? t.watching : t.notInChannel;
+  return { words, actions: target && canRead(model, chat) ? { [t.joinChannel]: () => join(model, target) } : {} };
 }

@@ -38,7 +38,7 @@ async function openLink(model, target) {
   const chat = await model.client.peek(target);
   if ('invite' in target) model.state(Invitations).byChat.set(chat.id, target);
   const known = model.client.chat(chat.id);
-  if (known && (known.role !== 'none' || (known.channel && canRead(known)))) return openChat(model, chat.id);
+  if (known && (known.role !== 'none' || (known.channel && canRead(model, known)))) return openChat(model, chat.id);
   const size = chat.channel ? t.subscribers(chat.memberCount) : t.members(chat.memberCount);
   const action = chat.channel ? t.joinChannel : t.joinGroup;
   openConfirm(model, { title: t.joinAsk(model.titleOf(chat), size), action }, () => join(model, target));

@@ -120,7 +120,7 @@ export function invitesSection(model, chat) {
   const state = model.state(State);
   if (!isAdminOrOwner(chat)) return nothing;
   return html`<section aria-labelledby="invites-title"><div class="row"><h3 id="invites-title">${t.inviteLinks}</h3>
-    <button id="new-invite" class="plain" type="button" aria-haspopup="menu" @click=${(/** @type {Event} */ e) => askInvite(model, chat, at(e))}>${t.newLink}</button></div>
+    <button id="new-invite" class="plain" type="button" aria-haspopup="menu" ?hidden=${model.isGuest} @click=${(/** @type {Event} */ e) => askInvite(model, chat, at(e))}>${t.newLink}</button></div>
     <ul id="invites" class="entries">${state.lists.chat === chat.id ? state.lists.invites.map((invite) => inviteRow(model, invite)) : nothing}</ul></section>`;
 }
 

@@ -62,6 +62,7 @@ function slowMode(model, chat) {
 /** @param {Model} model @param {Chat} chat @param {'join' | 'read'} rule */
 function access(model, chat, rule) {
   const now = rulesOf(model, chat)[rule] === 'anyone' ? 'anyone' : 'members';
+  if (model.isGuest && now === 'members') return nothing; // a guest can close a chat, but not open one
   const setting = { id: `access-${rule}`, label: t.access[rule], now, options: Object.entries(t.accessChoices[rule]) };
   return choice(model, setting, (value) => model.client.setRules(chat.id, { [rule]: value }));
 }

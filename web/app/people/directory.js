@@ -97,6 +97,6 @@ export async function search(model, text) {
   const ids = new Set([text, text.split(/\s/)[0].toLowerCase()]);
   await waitFor([
     state.loadingMembers,
-    ...(text ? [searchDirectory(model, text), ...[...ids].map((user) => lookUp(model, user))] : []),
+    ...(text && !model.isGuest ? [searchDirectory(model, text), ...[...ids].map((user) => lookUp(model, user))] : []),
   ]);
 }

@@ -35,7 +35,12 @@ export function openMember(model, chat, user, at) {
       ),
     );
   const all = [
-    { id: 'message-user', label: t.writeToThem, icon: 'message-square', run: () => messageUser(model, user) },
+    model.canMessage(user) && {
+      id: 'message-user',
+      label: t.writeToThem,
+      icon: 'message-square',
+      run: () => messageUser(model, user),
+    },
     ...contactItems(model, user, at),
     isOwner && role === 'member' && { id: 'role', label: t.makeAdmin, icon: 'shield', run: make('admin') },
     isOwner && role === 'admin' && { id: 'role', label: t.makeMember, icon: 'shield-off', run: make('member') },

@@ -42,7 +42,7 @@ const STYLES = `
  * @param {string} user
  */
 export function startChat(model, user) {
-  if (isKnown(model, user)) messageUser(model, user);
+  if (isKnown(model, user) || model.isGuest) messageUser(model, user);
   else if (isMissing(model, user))
     openUnknownUser(model, user); // warns that the ID does not exist and suggests similar users
   else confirmUnknown(model, user, () => openUnknownUser(model, user));
@@ -72,7 +72,7 @@ function chatBox(model, options, start) {
   const box = new PeopleBox(model, {
     ...options,
     label: options.others ? t.searchEverything : t.startWith,
-    isLeftOut: (user) => user === model.me && box.text.trim() !== user,
+    isLeftOut: (user) => (user === model.me && box.text.trim() !== user) || !model.canMessage(user),
     isOwnText,
     take: (user) => {
       model.dom.byId('popup').close();
@@ -143,7 +143,7 @@ export function newChatForm(model) {
   return html`<form id="new-form" class="new" @submit=${submit}>
     <button id="find-all" class="quiet" type="button" title=${t.search} aria-label=${t.searchAll} @click=${showAll}>${icon('search')}</button>
     ${box.view()}
-    <button id="new-menu" class="quiet" type="button" aria-haspopup="menu" title=${t.newAny} aria-label=${t.newAny} @click=${() => openKinds(model)}>${icon('square-pen')}</button>
+    <button id="new-menu" class="quiet" type="button" aria-haspopup="menu" title=${t.newAny} aria-label=${t.newAny} ?hidden=${model.isGuest} @click=${() => openKinds(model)}>${icon('square-pen')}</button>
   </form>
   <p id="new-error" class="problem" role="alert">${box.problem}</p>`;
 }

@@ -53,7 +53,9 @@ export class PeopleBox {
     const isNewId = USER_ID.test(query) && !query.includes('://') && !isKnown(this.#model, query);
     const people = this.#people.map((user) => this.#person(user));
     const all = [...people, ...(this.#o.others?.suggestions ?? [])];
-    return isNewId && (people.length === 0 || this.text.trim().startsWith('@')) ? [...all, this.#newId(query)] : all;
+    return isNewId && !this.#model.isGuest && (people.length === 0 || this.text.trim().startsWith('@'))
+      ? [...all, this.#newId(query)]
+      : all;
   }
   get #offered() {
     return this.#o.isInline || (this.#isOpen && this.#query) ? this.#suggestions : [];
@@ -119,7 +121,8 @@ export class PeopleBox {
     if (others && isUndecided()) await waitFor([others.finish()]);
     if (text !== this.text) return;
     const all = this.#suggestions;
-    const chosen = all[this.#highlighted(all)] ?? (USER_ID.test(this.#query) && this.#newId(this.#query));
+    const chosen =
+      all[this.#highlighted(all)] ?? (USER_ID.test(this.#query) && !this.#model.isGuest && this.#newId(this.#query));
     if (chosen) await this.#take(chosen);
     else this.setProblem(this.#nothingFound);
   }
@@ -190,13 +193,14 @@ export class PeopleBox {
 
   /** Renders the input and its suggestions. */
   view() {
-    const { id, list, label, placeholder, isInline } = this.#o;
+    const { id, list, label, isInline, others } = this.#o;
+    const placeholder = others && this.#model.isGuest ? t.search : this.#o.placeholder;
     const offered = this.#offered;
     const at = this.#highlighted(offered);
     const isEmpty = offered.length === 0 && !this.problem;
     const isSearched = this.#search?.isDone && this.#query && (this.#isOpen || isInline);
     const hint = isSearched ? this.#nothingFound : isInline && !this.#query ? t.nameOrIdHelp : '';
-    const status = this.#o.others?.remote.isBusy ? t.looking : nothing;
+    const status = others?.remote.isBusy ? t.looking : nothing;
     return html`<input id=${id} role="combobox" aria-expanded=${offered.length > 0} aria-controls=${list} aria-autocomplete="list"
       aria-activedescendant=${at < 0 ? nothing : `${list}-${at}`} placeholder=${placeholder} aria-label=${label}
       autocomplete="off" spellcheck="false" autocapitalize="none" autocorrect="off" .value=${live(this.text)} @input=${(/** @type {Event} */ e) => this.#typed(e)}

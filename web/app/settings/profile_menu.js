@@ -76,7 +76,9 @@ export function openStatus(at) {
 
 /** @param {Element} at */
 function openContacts(at) {
-  const users = Object.keys(model.client.me.contacts).sort((a, b) => nameOf(a).localeCompare(nameOf(b)));
+  const users = Object.keys(model.client.me.contacts)
+    .filter((user) => model.canMessage(user))
+    .sort((a, b) => nameOf(a).localeCompare(nameOf(b)));
   if (users.length === 0) openList(model, { at, title: t.contacts }, [t.noContacts]);
   else
     openMenu(
