@@ -111,7 +111,7 @@ test('a guest cannot use an invite link, or use it up', async () => {
   assert.equal((await person().call('chat.join', { invite })).role, 'member');
 });
 
-test('a guest who owns a chat can close it, but not open it', async () => {
+test('a guest who owns a chat can close it, but not open it or let a user in', async () => {
   const [ann, guest] = [person(), person(GUEST)];
   const chat = await openRoom(ann, [guest.id]);
   await ann.call('chat.role', { chat, user: guest.id, role: 'owner' });
@@ -119,6 +119,9 @@ test('a guest who owns a chat can close it, but not open it', async () => {
     await guest.call('chat.rules', { chat, [rule]: 'members' });
     await assert.rejects(guest.call('chat.rules', { chat, [rule]: 'anyone' }), { name: 'denied' });
   }
+  const friend = person();
+  await assert.rejects(guest.call('chat.role', { chat, user: friend.id, role: 'admin' }));
+  await assert.rejects(friend.call('history', { chat }), { name: 'not_found' });
 });
 
 test('a ban does not reveal an open chat to a guest', async () => {

@@ -13,7 +13,7 @@ bool store_permissions_manages(const store_member *by);
 bool store_permissions_may_mention_all(const store_chat *chat, const store_member *by);
 
 typedef enum store_access { STORE_ACCESS_JOIN, STORE_ACCESS_READ } store_access;
-/* Returns true if the rule `join` or `read` lets in a user who is not in the chat. It never does for a guest. */
+/* Returns true if the rule `join` or `read` admits a user who is not in the chat. Always false for a guest. */
 bool store_permissions_admits_outsider(const store_chat *chat, store_access access, bool guest);
 
 /* Returns the chat's rules as sent to clients, allocated in arena. A direct chat has only a retention period. */
