@@ -18,7 +18,15 @@ const cargo = (command) =>
     maxBuffer: 1 << 28,
   });
 
-const TARGETS = '--target aarch64-linux-android --target aarch64-apple-ios --target x86_64-unknown-linux-gnu';
+const TARGETS = [
+  'aarch64-linux-android',
+  'aarch64-apple-ios',
+  'aarch64-apple-darwin',
+  'x86_64-pc-windows-msvc',
+  'x86_64-unknown-linux-gnu',
+]
+  .map((target) => `--target ${target}`)
+  .join(' ');
 const linked = new Set(cargo(`tree --edges normal,no-proc-macro --prefix none ${TARGETS}`).match(/^\S+ v\S+/gm));
 /** @type {(Record<'name' | 'version' | 'license' | 'source' | 'manifest_path', string> & {authors: string[]})[]} */
 const packages = JSON.parse(cargo('metadata --format-version 1')).packages;
@@ -53,7 +61,7 @@ const copyleft = crates
   .filter(({ license }) => license.includes('MPL'))
   .map(({ name, version }) => `  ${name} ${version}`);
 console.log(`libparley_crypto contains the Rust crates below, and Rust's standard library (MIT OR Apache-2.0).
-On Android, it also contains SQLite, which is in the public domain.
+Unless it links the system's copy, it also contains SQLite, which is in the public domain.
 
 These crates are used unmodified, under the Mozilla Public License 2.0. To get their source, run \`cargo vendor\` in the
 folder sdk/crypto of parley's source, or download these versions with Cargo:

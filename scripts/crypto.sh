@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Builds and lints sdk/crypto, the encryption library. Needs `scripts/deps.sh rust`.
+# Builds and lints sdk/crypto, the encryption library. Needs Cargo, which `scripts/deps.sh rust` installs on Debian.
+# It must run in bash 3.2, which macOS has.
 #
 # usage: crypto.sh COMMAND
-#   build     the library for this host, as build/crypto/libparley_crypto.so
+#   build     the library for this host, in build/crypto: libparley_crypto.so, .dylib, or parley_crypto.dll
 #   lint      rustfmt and Clippy; with LINT_FIX, formats the sources
 #   notices   the licenses of all linked crates, as build/crypto/THIRD-PARTY-NOTICES.txt
 #   android   build/crypto/android/jniLibs/ABI/libparley_crypto.so; needs the NDK in ANDROID_NDK_HOME
+#   aar       build/crypto/aar/parley-crypto-android-VERSION.aar and its POM, from the output of `android`; needs zip
 #   ios       build/crypto/ios/TARGET/libparley_crypto.a, and with Xcode also ParleyCrypto.xcframework
 #
 # CARGO_TARGET_DIR (build/cargo)   Cargo's own output
@@ -23,6 +25,18 @@ cd sdk/crypto
 ANDROID_API=24
 IOS_VERSION=15.0
 
+case "$(uname -s)" in
+Darwin) host_library=libparley_crypto.dylib ;;
+MINGW* | MSYS* | CYGWIN*) host_library=parley_crypto.dll ;;
+*) host_library=libparley_crypto.so ;;
+esac
+
+# On Linux, the library links the system's SQLite if that is installed. Otherwise Cargo compiles SQLite into it.
+host_options=(--locked --quiet)
+if [ "$(uname -s)" = Linux ] && pkg-config --atleast-version=3.34.1 sqlite3 2>/dev/null; then
+    host_options+=(--no-default-features)
+fi
+
 die() {
     echo "crypto.sh: $*" >&2
     exit 2
@@ -35,8 +49,8 @@ publish() { # FILE DESTINATION
 }
 
 command_build() {
-    cargo build --release --locked --quiet
-    publish "$CARGO_TARGET_DIR/release/libparley_crypto.so" "$out/libparley_crypto.so"
+    cargo build --release "${host_options[@]}"
+    publish "$CARGO_TARGET_DIR/release/$host_library" "$out/$host_library"
 }
 
 # `cargo clippy` checks all dependencies, which is quicker than building them. If `build` has run, its output is used
@@ -44,8 +58,8 @@ command_build() {
 command_lint() {
     [ -z "${LINT_FIX:-}" ] || exec cargo fmt
     cargo fmt --check
-    [ -e "$CARGO_TARGET_DIR/release/libparley_crypto.so" ] || exec cargo clippy --locked --quiet -- -D warnings
-    RUSTC_WORKSPACE_WRAPPER=$(command -v clippy-driver) cargo rustc --release --locked --quiet --crate-type rlib \
+    [ -e "$CARGO_TARGET_DIR/release/$host_library" ] || exec cargo clippy "${host_options[@]}" -- -D warnings
+    RUSTC_WORKSPACE_WRAPPER=$(command -v clippy-driver) cargo rustc --release "${host_options[@]}" --crate-type rlib \
         --config profile.release.package.parley-crypto.opt-level=0 -- -D warnings
 }
 
@@ -87,11 +101,50 @@ command_android() {
     cp "$out/THIRD-PARTY-NOTICES.txt" "$out/android/"
 }
 
+# Android would install a library for another processor, and fail only when the app loads it.
+check_abi() { # LIBRARY ABI
+    local machine header
+    case "$2" in
+    arm64-v8a) machine=b700 ;;
+    armeabi-v7a) machine=2800 ;;
+    x86_64) machine=3e00 ;;
+    *) die "$2 is not a supported Android ABI" ;;
+    esac
+    header=$(od -An -v -tx1 -N20 "$1" | tr -d ' \n') # from the magic number to e_machine
+    [[ $header == 7f454c46*$machine ]] || die "$1 is not an ELF library for $2"
+}
+
+# The AAR has no classes, so that Kotlin, Flutter and React Native apps can all use it. Gradle copies its assets into
+# the app, which therefore ships the licenses.
+command_aar() {
+    local version library abi name content=$out/aar/content
+    version=$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
+    name=parley-crypto-android-$version
+    command -v zip >/dev/null || die "zip is not installed"
+    rm -rf "$out/aar"
+    for library in "$out"/android/jniLibs/*/libparley_crypto.so; do
+        [ -e "$library" ] || die "$out/android/jniLibs has no library; run \`scripts/crypto.sh android\` first"
+        abi=$(basename "$(dirname "$library")")
+        check_abi "$library" "$abi"
+        publish "$library" "$content/jni/$abi/libparley_crypto.so"
+    done
+    [ -s "$out/android/THIRD-PARTY-NOTICES.txt" ] ||
+        die "$out/android/THIRD-PARTY-NOTICES.txt is missing; \`scripts/crypto.sh android\` writes it"
+    mkdir -p "$content/assets/parley_crypto"
+    cp LICENSE "$out/android/THIRD-PARTY-NOTICES.txt" "$content/assets/parley_crypto/"
+    sed "s/@API@/$ANDROID_API/" android/AndroidManifest.xml >"$content/AndroidManifest.xml"
+    { printf 'PK\005\006' && head -c 18 /dev/zero; } >"$content/classes.jar" # an empty archive
+    : >"$content/R.txt"
+    (cd "$content" && zip -q -r -X -D "../$name.aar" .)
+    rm -r "$content"
+    sed "s/@VERSION@/$version/" android/pom.xml >"$out/aar/$name.pom"
+}
+
 # A static library needs no linker, so Linux can build it too. The app links it with the system's SQLite.
 command_ios() {
     local target libraries=()
     for target in ${TARGETS:-aarch64-apple-ios aarch64-apple-ios-sim}; do
-        IPHONEOS_DEPLOYMENT_TARGET=$IOS_VERSION cross "$target" --crate-type staticlib
+        IPHONEOS_DEPLOYMENT_TARGET=$IOS_VERSION cross "$target" --no-default-features --crate-type staticlib
         publish "$CARGO_TARGET_DIR/$target/release/libparley_crypto.a" "$out/ios/$target/libparley_crypto.a"
         libraries+=(-library "$out/ios/$target/libparley_crypto.a" -headers "$PWD/include")
     done
@@ -105,6 +158,7 @@ command_ios() {
     fi
 }
 
-declare -F "command_${1:-}" >/dev/null || die "usage: scripts/crypto.sh build|lint|notices|android|ios"
-command -v cargo >/dev/null || die "Rust is not installed; run scripts/deps.sh rust"
+declare -F "command_${1:-}" >/dev/null || die "usage: scripts/crypto.sh build|lint|notices|android|aar|ios"
+[ "$1" = aar ] || command -v cargo >/dev/null ||
+    die "Cargo is not installed; install Rust with rustup, or on Debian run scripts/deps.sh rust"
 "command_$1"

@@ -259,7 +259,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             with_python=1
             ;;
         rust)
-            want+=("${runner_packages[@]}" libsqlite3-dev sqlite3)
+            want+=("${runner_packages[@]}" libsqlite3-dev sqlite3 zip unzip)
             install_rust rust
             ;;
         rust-src)

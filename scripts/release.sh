@@ -5,6 +5,7 @@
 # usage: release.sh [PART…]
 # parts: source archive deb javascript dart kotlin python chart library-sources (default: all of these)
 #        crypto-linux crypto-android crypto-ios: the encryption library; sdk/crypto/README.md lists what each needs
+#        crypto-aar: an AAR of the libraries in build/crypto/android, which crypto-android builds
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/.."
@@ -87,6 +88,11 @@ part_crypto-android() {
     pack_crypto android android
 }
 
+part_crypto-aar() {
+    scripts/crypto.sh aar
+    cp build/crypto/aar/* "$out/"
+}
+
 part_crypto-ios() {
     scripts/crypto.sh ios
     pack_crypto ios ios
@@ -104,11 +110,13 @@ done
 [ -z "$(git status --porcelain)" ] || echo 'release.sh: warning: the source and Dart archives omit uncommitted changes' >&2
 rm -rf "$out"
 mkdir -p "$out"
+checksum=(sha256sum)
+command -v sha256sum >/dev/null || checksum=(shasum -a 256) # macOS, where crypto-ios runs
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 for part in "$@"; do
     echo "release.sh: building $part"
     "part_$part" >/dev/null
-    (cd "$out" && GLOBIGNORE=SHA256SUMS && sha256sum -- * >SHA256SUMS)
+    (cd "$out" && GLOBIGNORE=SHA256SUMS && "${checksum[@]}" -- * >SHA256SUMS)
 done
 cat "$out/SHA256SUMS"
