@@ -8,6 +8,7 @@ platforms:
   android:
   ios:
   linux:
+  macos:
 dependencies:
   parley:
     path: ../parley_dart

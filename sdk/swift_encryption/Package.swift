@@ -1,5 +1,6 @@
 // swift-tools-version: 6.0
 // End-to-end encryption for the Swift SDK (README.md).
+import Foundation
 import PackageDescription
 
 let library = Target.target(name: "ParleyEncryption", dependencies: [.product(name: "Parley", package: "parley")])
@@ -11,8 +12,10 @@ let package = Package(
   targets: [library]
 )
 
-// An iOS app links the library. Other systems load it at run time.
+// An iOS app links the library. Other systems load it at run time, so a program for macOS needs no framework.
 #if os(macOS)
-  package.targets.append(.binaryTarget(name: "CParleyCrypto", path: "ParleyCrypto.xcframework"))
-  library.dependencies.append(.target(name: "CParleyCrypto", condition: .when(platforms: [.iOS])))
+  if FileManager.default.fileExists(atPath: "\(Context.packageDirectory)/ParleyCrypto.xcframework") {
+    package.targets.append(.binaryTarget(name: "CParleyCrypto", path: "ParleyCrypto.xcframework"))
+    library.dependencies.append(.target(name: "CParleyCrypto", condition: .when(platforms: [.iOS])))
+  }
 #endif

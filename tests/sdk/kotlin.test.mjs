@@ -1,13 +1,13 @@
 // The Kotlin package with a real server: its own checks, the README, the terminal chat and the Android guide.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { KOTLIN_ENCRYPTION, KOTLIN_SDK, POM, readFiles } from '../../scripts/lib/kotlin_build.mjs';
 import { guideSamples } from '../lib/guide_samples.mjs';
-import { library } from './lib/crypto.mjs';
-import { app, OKHTTP, program } from './lib/kotlin.mjs';
+import { app, OKHTTP, program, unpackAar } from './lib/kotlin.mjs';
+import { HOST_ABI, releaseAar } from './lib/packaging.mjs';
 import { needs, RELEASES } from './lib/releases.mjs';
 import { setUp } from './lib/sandbox.mjs';
 
@@ -74,15 +74,17 @@ for (const [release, commit] of Object.entries({ 'this release': null, ...RELEAS
   });
 }
 
-test('the installed parley-encryption runs its README, and passes its checks', async (t) => {
+test('the installed parley-encryption runs its README and its checks, with the library from the AAR', async (t) => {
   const { server, folder, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
   const [, jar] = install('--encryption', join(folder, 'repository')).split('\n');
   assert.match(execFileSync('jar', ['tf', jar], { encoding: 'utf8' }), /^META-INF\/proguard\/.+\.pro$/m);
   const files = { 'src/Main.kt': examplesIn(ENCRYPTION_README)[0], ...readFiles(KOTLIN_ENCRYPTION, 'test') };
   const java = app(folder, files, librariesIn(ENCRYPTION_README));
-  copyFileSync(library(), join(folder, 'libparley_crypto.so'));
+  const aar = unpackAar(folder, releaseAar());
+  assert.deepEqual(aar.manifests, { 23: 'ERROR', 24: 'SUCCESS' }); // by the app's minSdk
+  assert.deepEqual([aar.classes, aar.assets], [0, ['parley_crypto']]);
   const output = async (main, ...users) => {
-    const command = java(main, [`-Djava.library.path=${folder}`]);
+    const command = java(main, [`-Djava.library.path=${join(aar.jni, HOST_ABI)}`]);
     return (await run([...command, server.url, ...users.map((user) => server.token(user))])).stdout;
   };
   assert.equal(await output('MainKt', 'ann', 'bob'), ENCRYPTION_README.match(/^```text\n(.*?)^```/ms)[1]);

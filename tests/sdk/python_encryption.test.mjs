@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, request as httpRequest } from 'node:http';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -243,6 +243,26 @@ test('a bot reports a missing library and a wrong token', async (t) => {
   await assert.rejects(start({ library: join(tempDir(), 'missing.so') }), { name: 'unsupported' });
   await assert.rejects(start({ tokens: ['rejected'] }), { name: 'unauthorized' });
   await assert.rejects(start({ tokens: [site.server.token('ann')] }), { name: 'wrong_user' });
+});
+
+test("the library is found by the system's name for it, in a folder or on the search path", () => {
+  const program = `import sys
+from parley_server.encryption._library import load
+sys.platform = sys.argv[1]
+print(load(None)._name)`;
+  for (const [system, name] of [
+    ['linux', 'libparley_crypto.so'],
+    ['darwin', 'libparley_crypto.dylib'],
+    ['darwin', 'libparley_crypto.so'], // as release 1.2.0 required
+    ['win32', 'parley_crypto.dll'],
+  ]) {
+    const folder = tempDir('library');
+    symlinkSync(library(), join(folder, name));
+    const load = (env) => execFileSync(PYTHON, ['-c', program, system], { env: { ...ENV, ...env }, encoding: 'utf8' });
+    assert.equal(load({ PARLEY_CRYPTO: '', LD_LIBRARY_PATH: folder }), `${name}\n`);
+    if (system === 'darwin' && name.endsWith('.so')) continue;
+    assert.equal(load({ PARLEY_CRYPTO: folder }), `${join(folder, name)}\n`);
+  }
 });
 
 test("the README's bot runs from an installation outside the checkout", async (t) => {

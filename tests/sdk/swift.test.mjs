@@ -1,14 +1,15 @@
 // The Swift package against a real server: its own checks, the README, the guide and the terminal chat.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 import { guideSamples } from '../lib/guide_samples.mjs';
 import { BINDING, compileForIos, librarySymbols, sdkFiles } from './lib/apple.mjs';
 import { library } from './lib/crypto.mjs';
 import { setUp } from './lib/sandbox.mjs';
-import { driver, program, REPOSITORY } from './lib/swift.mjs';
+import { driver, program, REPOSITORY, SWIFT } from './lib/swift.mjs';
 
 // The types of SwiftUI whose names a message of the protocol could have. UIKit's names have a prefix.
 const SWIFTUI_TYPES = `Alert Alignment Anchor Angle Animation App Axis Binding Button Canvas Capsule Circle Color
@@ -55,9 +56,23 @@ test('the Swift packages, installed from a folder, run their READMEs', async (t)
   await t.test('ParleyEncryption', async () => {
     install('sdk/swift_encryption');
     const command = build(...examplesOf('sdk/swift_encryption/README.md'));
-    const { stdout } = await run([...command, server.url, library(), server.token('ann'), server.token('bob')]);
+    const tokens = [server.token('ann'), server.token('bob')];
+    const { stdout } = await run([...command, server.url, dirname(library()), ...tokens]);
     assert.equal(stdout, 'ann: The door code is 4711.\ndirections.txt: Second floor, room 12\n');
   });
+});
+
+test('on a Mac, ParleyEncryption needs the framework only if it is there', () => {
+  const manifest = readFileSync(join(REPOSITORY, 'sdk/swift_encryption/Package.swift'), 'utf8');
+  const targets = (hasFramework) => {
+    const folder = tempDir('manifest');
+    writeFileSync(join(folder, 'Package.swift'), manifest.replace('#if os(macOS)', '#if true'));
+    if (hasFramework) mkdirSync(join(folder, 'ParleyCrypto.xcframework'));
+    const [command, ...args] = [...SWIFT, 'package', '--manifest-cache', 'none', 'dump-package'];
+    return JSON.parse(execFileSync(command, args, { cwd: folder, encoding: 'utf8' })).targets.map(({ name }) => name);
+  };
+  assert.deepEqual(targets(false), ['ParleyEncryption']);
+  assert.deepEqual(targets(true), ['ParleyEncryption', 'CParleyCrypto']);
 });
 
 test("the SDK and the iOS guides compile against stubs of Apple's frameworks", async (t) => {

@@ -10,7 +10,8 @@ import 'src/core.dart';
 
 /// Runs libparley_crypto. Each instance has its own isolate, so the UI does not wait for the disk or for cryptography.
 final class NativeCrypto implements CryptoLibrary {
-  /// [path] is the library's name or path. By default, it is `libparley_crypto.so`, or on iOS the app itself.
+  /// [path] is the library's name, its path, or the folder that contains it. By default, the system searches for the
+  /// library. On iOS, the default is the app itself.
   const NativeCrypto([this.path]);
 
   final String? path;

@@ -4,6 +4,7 @@ import 'dart:io';
 
 import 'package:parley/parley.dart';
 import 'package:parley_encryption/parley_encryption.dart';
+import 'package:parley_encryption/src/core.dart';
 
 import '../../dart/test/checks.dart';
 
@@ -23,6 +24,13 @@ Future<void> main(List<String> arguments) async {
   Future<void> isReady(ParleyClient client) =>
       client.encryption.status.firstWhere((it) => it.state == EncryptionState.ready);
 
+  await check('the library has the name that Cargo gives it on each system', () async {
+    expect(['android', 'macos', 'windows'].map(libraryName).toList(), [
+      'libparley_crypto.so',
+      'libparley_crypto.dylib',
+      'parley_crypto.dll',
+    ]);
+  });
   await check('a lazy device starts with its first encrypted chat, and upload encrypts unless told not to', () async {
     final ann = await start('ann', 'phone', EncryptionOptions(library, storeKey: () => storeKey, lazy: true));
     await ann.send(to: 'bob', body: 'plain');

@@ -8,12 +8,16 @@ import parley.CryptoLibrary
 import java.io.File
 
 /**
- * Runs `libparley_crypto` on I/O threads. The first step loads it from [path], or else from the app's native libraries
- * or `java.library.path`.
+ * Runs `libparley_crypto` on I/O threads. The first step loads it from [path], which is its file or folder, or else
+ * from the app's native libraries or `java.library.path`.
  */
 class NativeCrypto(private val path: String? = null) : CryptoLibrary {
     override fun create(): CryptoInstance = NativeInstance(path)
 }
+
+private const val NAME = "parley_crypto"
+
+private fun libraryAt(path: File) = if (path.isDirectory) File(path, System.mapLibraryName(NAME)) else path
 
 /** Its lock keeps a caller that overlaps its calls from using freed memory. */
 private class NativeInstance(private val path: String?) : CryptoInstance {
@@ -27,7 +31,7 @@ private class NativeInstance(private val path: String?) : CryptoInstance {
     private fun stepNow(input: String): String {
         check(!isClosed) { "the instance is closed" }
         if (core == 0L) {
-            if (path == null) System.loadLibrary("parley_crypto") else System.load(File(path).absolutePath)
+            if (path == null) System.loadLibrary(NAME) else System.load(libraryAt(File(path)).absolutePath)
             core = NativeLibrary.create()
         }
         return checkNotNull(NativeLibrary.step(core, input.toByteArray())) { "the library has no instance" }

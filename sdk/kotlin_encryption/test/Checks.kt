@@ -23,7 +23,8 @@ private suspend fun fails(name: String, work: suspend () -> Unit) {
 suspend fun main(arguments: Array<String>) {
     val (url, token) = arguments
     val key = EncryptionOptions.newStoreKey()
-    suspend fun start(library: CryptoLibrary = NativeCrypto(), storeKey: ByteArray? = key): ParleyClient {
+    val folder = System.getProperty("java.library.path")
+    suspend fun start(library: CryptoLibrary = NativeCrypto(folder), storeKey: ByteArray? = key): ParleyClient {
         val options = EncryptionOptions(library, { checkNotNull(storeKey) })
         return ParleyClient.start(url, "cat", { token }, SqliteStorage("cat.db"), encryption = options)
     }

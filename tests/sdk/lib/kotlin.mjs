@@ -1,7 +1,8 @@
 // Builds the test programs of the Kotlin SDK, and apps that depend on it.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import {
   build,
   buildEncryption,
@@ -104,6 +105,42 @@ const toXml = (coordinates) =>
   coordinates.replace(/(.*):(.*):(.*)/, '<groupId>$1</groupId><artifactId>$2</artifactId><version>$3</version>');
 
 /**
+ * Returns Maven's option for a local repository that keeps this SDK out of the user's, and shares all other downloads.
+ * @param {string} sandbox
+ */
+function ownRepository(sandbox) {
+  const [shared] = classPathOf(build())[2].split('/org/jetbrains/kotlin/');
+  const own = join(sandbox, 'repository');
+  for (const name of readdirSync(shared))
+    if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
+  return `-Dmaven.repo.local=${own}`;
+}
+
+/**
+ * Resolves a released AAR with Maven, and returns what the Android Gradle plugin's libraries find in it.
+ * @param {string} sandbox As for `app`.
+ * @param {{folder: string, version: string}} release
+ * @returns {{jni: string, assets: string[], classes: number, manifests: Record<string, string>}}
+ */
+export function unpackAar(sandbox, { folder, version }) {
+  cpSync(folder, join(sandbox, 'repository/parley/parley-crypto-android', version), { recursive: true });
+  // Later versions of the plugin are not on Maven Central.
+  const pom = `<project>
+    <modelVersion>4.0.0</modelVersion>
+    ${toXml('example:app:1')}
+    <dependencies>
+      <dependency>${toXml(`parley:parley-crypto-android:${version}`)}<type>aar</type></dependency>
+      <dependency>${toXml('com.android.tools.build:builder:2.3.0')}</dependency>
+    </dependencies>
+  </project>`;
+  const cwd = project({ 'pom.xml': pom }, sandbox);
+  const [aar, ...jars] = dependencies(cwd, 'classpath', [ownRepository(sandbox)]);
+  execFileSync('unzip', ['-q', aar, '-d', 'aar'], { cwd });
+  const [command, ...args] = java(jars, fileURLToPath(new URL('ReadAar.java', import.meta.url)));
+  return JSON.parse(execFileSync(command, [...args, aar, join(cwd, 'aar')], { cwd, encoding: 'utf8' }));
+}
+
+/**
  * Compiles an app with Maven, and returns a function that gives the command for one of its classes.
  * @param {string} sandbox A folder outside the checkout, with the SDK in `repository`. The project is created there.
  * @param {import('../../../scripts/lib/kotlin_build.mjs').Files} files The sources in `src`, or in `test` if they also
@@ -122,13 +159,8 @@ export function app(sandbox, files, libraries, compilerOption) {
     ${compilerOption ? plugins.replace('-Xjdk-release=1.8', () => compilerOption) : plugins}
   </project>`;
   const folder = project({ 'pom.xml': pom, ...files }, sandbox);
-  // The app has a local repository of its own, to keep this SDK out of the user's. It shares all other downloads.
-  const [shared] = classPathOf(build())[2].split('/org/jetbrains/kotlin/');
-  const own = join(sandbox, 'repository');
-  for (const name of readdirSync(shared))
-    if (!existsSync(join(own, name))) symlinkSync(join(shared, name), join(own, name));
   const goals = ['kotlin:compile', 'kotlin:test-compile'];
-  const jars = dependencies(folder, 'classpath', [`-Dmaven.repo.local=${own}`, ...goals]);
+  const jars = dependencies(folder, 'classpath', [ownRepository(sandbox), ...goals]);
   // With Android's classes, the libraries would assume that they run on a phone.
   const desktop = jars.filter((jar) => !jar.includes('android-all'));
   const classPath = [join(folder, 'target/classes'), join(folder, 'target/test-classes'), ...desktop];

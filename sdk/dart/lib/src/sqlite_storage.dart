@@ -83,5 +83,6 @@ Future<void> _serve((SendPort, String, String) arguments) async {
 String get _defaultLibrary => switch (Platform.operatingSystem) {
   'ios' || 'macos' => '/usr/lib/libsqlite3.dylib',
   'android' => 'libsqlite3.so',
+  'windows' => 'winsqlite3.dll',
   _ => 'libsqlite3.so.0',
 };

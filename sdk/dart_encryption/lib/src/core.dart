@@ -5,15 +5,35 @@ import 'dart:io';
 typedef _Handle = Pointer<Void>;
 typedef _Text = Pointer<Uint8>;
 
-final _system = DynamicLibrary.process();
+final _system = Platform.isWindows ? DynamicLibrary.open('ucrtbase.dll') : DynamicLibrary.process();
 final _calloc = _system.lookupFunction<_Text Function(Size, Size), _Text Function(int, int)>('calloc');
 final _free = _system.lookupFunction<Void Function(_Text), void Function(_Text)>('free');
 final _strlen = _system.lookupFunction<Size Function(_Text), int Function(_Text)>('strlen');
 
+/// The name that Cargo gives the library on a [Platform.operatingSystem].
+String libraryName(String system) => switch (system) {
+  'macos' => 'libparley_crypto.dylib',
+  'windows' => 'parley_crypto.dll',
+  _ => 'libparley_crypto.so',
+};
+
+DynamicLibrary _open(String? path) {
+  final name = libraryName(Platform.operatingSystem);
+  if (path != null) {
+    final folder = Directory(path).absolute;
+    return DynamicLibrary.open(folder.existsSync() ? '${folder.path}${Platform.pathSeparator}$name' : path);
+  }
+  if (Platform.isIOS) return _system;
+  try {
+    return DynamicLibrary.open('libparley_crypto.so'); // apps for release 1.2.0 use this name on every system
+  } on ArgumentError {
+    return DynamicLibrary.open(name);
+  }
+}
+
 /// One instance behind the four functions of parley_crypto.h. Its calls block.
 final class Core implements Finalizable {
-  Core(String? path)
-    : _library = path == null && Platform.isIOS ? _system : DynamicLibrary.open(path ?? 'libparley_crypto.so') {
+  Core(String? path) : _library = _open(path) {
     if (_handle == nullptr) throw StateError('the system has refused the resources for an instance');
     _finalizer.attach(this, _handle, detach: this); // a hot restart kills all isolates
   }

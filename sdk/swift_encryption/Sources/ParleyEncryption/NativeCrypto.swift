@@ -3,14 +3,16 @@ import Parley
 
 #if canImport(CParleyCrypto)
   import CParleyCrypto
+#elseif os(iOS)
+  #warning("Copy ParleyCrypto.xcframework into sdk/swift_encryption, and reset the package caches.")
 #endif
 
 /// parley's encryption library, for `EncryptionOptions` and `PreviewOptions`. Each instance has a queue of its own.
 public struct NativeCrypto: CryptoLibrary {
   private let path: String?
 
-  /// An iOS app has linked the library, and needs no `path`. On Linux, the default is `libparley_crypto.so` in the
-  /// system's search path. If the library is missing, the client's calls fail with `unsupported`.
+  /// An iOS app has linked the library, and needs no `path`. Elsewhere, `path` is the library's file or folder, and the
+  /// default is the system's search path. If the library is missing, the client's calls fail with `unsupported`.
   public init(path: String? = nil) { self.path = path }
 
   public func create() -> any CryptoInstance { Instance(path: path) }
@@ -18,6 +20,21 @@ public struct NativeCrypto: CryptoLibrary {
 
 private struct Unavailable: Error, CustomStringConvertible {
   let description: String
+}
+
+#if os(macOS)
+  private let libraryName = "libparley_crypto.dylib"
+#else
+  private let libraryName = "libparley_crypto.so"
+#endif
+
+private func openLibrary(_ path: String?) -> UnsafeMutableRawPointer? {
+  guard let path else {
+    // Apps for release 1.2.0 use the first name on every system.
+    return dlopen("libparley_crypto.so", RTLD_NOW) ?? dlopen(libraryName, RTLD_NOW)
+  }
+  let inFolder = URL(fileURLWithPath: path).appendingPathComponent(libraryName).path
+  return dlopen(FileManager.default.fileExists(atPath: inFolder) ? inFolder : path, RTLD_NOW)
 }
 
 /// The functions of parley_crypto.h.
@@ -35,7 +52,7 @@ private struct Functions {
       }
     #endif
     func failure() -> Unavailable { Unavailable(description: dlerror().map { String(cString: $0) } ?? "") }
-    guard let library = dlopen(path ?? "libparley_crypto.so", RTLD_NOW) else { throw failure() }
+    guard let library = openLibrary(path) else { throw failure() }
     func find<Function>(_ name: String) throws -> Function {
       guard let address = dlsym(library, "parley_crypto_\(name)") else { throw failure() }
       return unsafeBitCast(address, to: Function.self)

@@ -53,7 +53,7 @@ class EncryptedBot:
         recovery_key: From `secrets.token_urlsafe(32)`. With it, a device with a new folder keeps the bot's identity.
         device: Needed only if the token has the claim `device`, which it must equal.
         on_event: Receives the name and the detail of each event. By default, a problem causes a ParleyWarning.
-        library: The path of libparley_crypto.so. By default, $PARLEY_CRYPTO, or else the system's search path.
+        library: The native library's file or folder. By default, $PARLEY_CRYPTO, or else the system's search path.
         retry_for, timeout, http_client: As for AsyncBackend.
     """
 

@@ -5,6 +5,7 @@ import ctypes
 import itertools
 import json
 import os
+import sys
 from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -13,16 +14,26 @@ from .._arguments import Fields, plain
 from .._errors import ParleyError
 
 
-def load(path: str | os.PathLike[str] | None) -> ctypes.CDLL:
+def _open(path: str, name: str) -> ctypes.CDLL:
+    if path:
+        return ctypes.CDLL(os.path.abspath(os.path.join(path, name)) if os.path.isdir(path) else path)
     try:
-        native = ctypes.CDLL(os.fspath(path or os.environ.get("PARLEY_CRYPTO") or "libparley_crypto.so"))
+        return ctypes.CDLL("libparley_crypto.so")  # programs for release 1.2.0 use this name on every system
+    except OSError:
+        return ctypes.CDLL(name)
+
+
+def load(path: str | os.PathLike[str] | None) -> ctypes.CDLL:
+    name = {"darwin": "libparley_crypto.dylib", "win32": "parley_crypto.dll"}.get(sys.platform, "libparley_crypto.so")
+    try:
+        native = _open(os.fspath(path or os.environ.get("PARLEY_CRYPTO", "")), name)
         native.parley_crypto_new.restype = ctypes.c_void_p
         native.parley_crypto_step.restype = ctypes.c_void_p
         native.parley_crypto_step.argtypes = [ctypes.c_void_p, ctypes.c_char_p]
         for function in (native.parley_crypto_free, native.parley_crypto_close):
             function.restype, function.argtypes = None, [ctypes.c_void_p]
     except (OSError, AttributeError) as error:
-        message = f"cannot load the encryption library; set PARLEY_CRYPTO to the path of libparley_crypto.so ({error})"
+        message = f"cannot load the encryption library; set PARLEY_CRYPTO to the path of {name} ({error})"
         raise ParleyError("unsupported", message) from None
     return native
 
