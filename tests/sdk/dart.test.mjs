@@ -15,9 +15,12 @@ const STUBS = resolve('tests/sdk/flutter');
 const VECTORS = resolve('sdk/conformance/vectors');
 const PHOTO = join(VECTORS, 'rotated');
 
+const [LARGE_APP, SMALL_APP] = readFileSync('docs/clients/flutter.md', 'utf8').split('\n## From an empty project');
+
+/** @param {string} text */
+const blocksOf = (text) => [...text.matchAll(/^```(?:dart|yaml|text)\n([^]*?)^```/gm)].map(([, code]) => code);
 /** @param {string} page */
-const codeIn = (page) =>
-  [...readFileSync(page, 'utf8').matchAll(/^```(?:dart|yaml|text)\n([^]*?)^```/gm)].map(([, code]) => code);
+const codeIn = (page) => blocksOf(readFileSync(page, 'utf8'));
 
 /** Turns each line of a program's output into a subtest. */
 async function report(t, { stdout }) {
@@ -74,15 +77,39 @@ test('the installed package parley_encryption runs its README', async (t) => {
   writeFileSync(join(app, 'pubspec.yaml'), `name: app\nenvironment:\n  sdk: ^3.8.0\n${dependencies}`);
   writeFileSync(join(app, 'bin/main.dart'), main);
   await run([dart, '--suppress-analytics', 'pub', 'get', '--offline'], app);
-  const command = [dart, 'bin/main.dart', server.url, server.token('ann'), server.token('bob')];
-  assert.equal((await run(['env', `LD_LIBRARY_PATH=${dirname(library())}`, ...command], app)).stdout, output);
+  const command = [dart, 'bin/main.dart', server.url, dirname(library()), server.token('ann'), server.token('bob')];
+  assert.equal((await run(command, app)).stdout, output);
+});
+
+test("the Flutter guide's small app is installed as written, and sends an encrypted message", async (t) => {
+  const { server, folder, run } = await setUp(t, { EDGE_ENCRYPT_CHATS: 'anyone' });
+  const app = join(folder, 'hello');
+  mkdirSync(join(app, 'lib'), { recursive: true });
+  writeFileSync(join(app, 'pubspec.yaml'), 'name: hello\nenvironment:\n  sdk: ^3.8.0\n');
+  writeFileSync(join(app, 'lib/chat.dart'), blocksOf(SMALL_APP)[0]);
+  cpSync(join(STUBS, 'small_app.dart'), join(app, 'small_app.dart'));
+  let commands = SMALL_APP.match(/^ {4}(cp -R \S+\/sdk\/|flutter pub add ).*/gm).join(' &&\n');
+  for (const name of ['flutter_secure_storage', 'path_provider']) {
+    cpSync(join(STUBS, `${name}.dart`), join(folder, name, `lib/${name}.dart`));
+    writeFileSync(join(folder, name, 'pubspec.yaml'), `name: ${name}\nenvironment:\n  sdk: ^3.8.0\n`);
+    commands = commands.replace(name, `'${name}:{path: ../${name}}'`);
+  }
+  commands = commands.replaceAll('/path/to/parley', '"$1"');
+  commands = commands.replaceAll('flutter pub add', '"$0" --suppress-analytics pub add --offline');
+  await run(['sh', '-c', commands, dart, resolve('.')], app);
+  const command = [dart, 'small_app.dart', server.url, server.token('ann'), server.token('bob')];
+  const { stdout } = await run(['env', `LD_LIBRARY_PATH=${dirname(library())}`, ...command], app);
+  assert.equal(stdout, 'waiting: no_keys\nann: Hello\nlocked Keychain: locked {}\nunlocked Keychain: ready\n');
 });
 
 test('the Dart code of the guides passes the analyzer, with stubs for Flutter and its plugins', () => {
   const app = tempDir('flutter');
-  const blocks = codeIn('docs/clients/flutter.md');
+  const blocks = blocksOf(LARGE_APP);
   const [storage, main] = [blocks.pop(), blocks.join('\n')];
   const [, encryption] = /^```dart\n([^]*?)^```/m.exec(readFileSync('docs/clients/phone-encryption.md', 'utf8'));
+  const [chat, screen] = blocksOf(SMALL_APP);
+  writeFileSync(join(app, 'chat.dart'), chat);
+  writeFileSync(join(app, 'screen.dart'), screen);
   writeFileSync(join(app, 'storage.dart'), storage);
   writeFileSync(join(app, 'encryption.dart'), encryption);
   writeFileSync(join(app, 'samples.dart'), `import 'package:parley/parley.dart';\n${guideSamples('Dart')}`);

@@ -4,9 +4,11 @@ class IOSOptions {
   const IOSOptions({KeychainAccessibility? accessibility});
 }
 
+final keychain = <String, String?>{};
+
 class FlutterSecureStorage {
   const FlutterSecureStorage({IOSOptions iOptions = const IOSOptions()});
 
-  external Future<String?> read({required String key});
-  external Future<void> write({required String key, required String? value});
+  Future<String?> read({required String key}) async => keychain[key];
+  Future<void> write({required String key, required String? value}) async => keychain[key] = value;
 }

@@ -1,4 +1,6 @@
 // The parts of path_provider that the Flutter guide uses.
 import 'dart:io';
 
-external Future<Directory> getApplicationSupportDirectory();
+var supportDirectory = Directory('support');
+
+Future<Directory> getApplicationSupportDirectory() => supportDirectory.create();
