@@ -174,7 +174,8 @@ int cmd_key_run(int argc, char **argv)
     const cmd_option options[] = {
         { "rights", "WORDS", "make: permissions of the key, one or more of " EDGE_PERMISSIONS_ALL, &cli.rights },
         { "user", "USER", "make: user that the key acts as when a request specifies none (default: app)", &cli.user },
-        { "tenant", "TENANT", "make: tenant whose users the key can access (default: default)", &cli.tenant },
+        { "tenant", "TENANT",
+          "make: tenant whose users the key can access, or a family such as 'org-*' (default: default)", &cli.tenant },
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { NULL, NULL, NULL, NULL },
     };

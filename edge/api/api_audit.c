@@ -30,7 +30,7 @@ void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_j
                                                            : (row->flags & EDGE_REQUEST_AUDIT_AS_READ) != 0;
     d->routine = itself && routine && (key->rights & EDGE_RIGHT_ADMIN) == 0;
     memcpy(d->key, key->name, sizeof d->key);
-    (void)snprintf(d->user, sizeof d->user, "%s/%s", key->tenant, user);
+    (void)snprintf(d->user, sizeof d->user, "%s/%s", as->tenant != NULL ? as->tenant : key->tenant, user);
     (void)snprintf(d->action, sizeof d->action, "%.*s", (int)type.size, (const char *)type.data);
     (void)snprintf(d->on, sizeof d->on, "%s", edge_json_target_id(request));
     s->web->audit = d;

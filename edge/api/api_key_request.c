@@ -2,6 +2,7 @@
 #include "edge/api/api_key_request.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,13 +35,39 @@ const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *c
     return NULL;
 }
 
+/* Returns the tenant in which the request acts. Otherwise responds with an error and returns NULL. */
+static const char *select_tenant(const edge_ctx *ctx, const edge_api_key *key, const edge_json_as *as)
+{
+    const char *tenant = as->of_family ? as->tenant : key->tenant;
+    char why[96 + 2 * MESH_TENANT_MAX];
+    if (tenant == NULL) {
+        (void)snprintf(why, sizeof why, "tenant: is required, because this API key is for the family %s", key->tenant);
+        edge_ctx_error(ctx, FAULT_INVALID, why);
+        return NULL;
+    }
+    if (!mesh_tenant_valid(tenant)) {
+        edge_ctx_error(ctx, FAULT_INVALID, "tenant: must be 1 to 32 characters from a-z 0-9 -");
+        return NULL;
+    }
+    if (!mesh_tenant_matches(key->tenant, tenant)) {
+        (void)snprintf(why, sizeof why, "tenant: %s is outside this API key's family %s", tenant, key->tenant);
+        edge_ctx_error(ctx, FAULT_DENIED, why);
+        return NULL;
+    }
+    return edge_upstream_require_tenant(ctx, tenant) ? tenant : NULL;
+}
+
 bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
                                 const edge_json_as *as)
 {
     const char *user = as->user != NULL ? as->user : key->user;
     mesh_qid qid;
     const edge_ctx ctx = { turn, core, s, 0 };
-    if (mesh_qid_make(key->tenant, user, &qid) != MESH_OK) {
+    const char *tenant = select_tenant(&ctx, key, as);
+    if (tenant == NULL) {
+        return false;
+    }
+    if (mesh_qid_make(tenant, user, &qid) != MESH_OK) {
         edge_ctx_error(&ctx, FAULT_INVALID, edge_field_check_user(&ctx, "as", user));
         return false;
     }
@@ -63,7 +90,7 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->rights = admin ? key->rights : key->rights & ~(unsigned)EDGE_RIGHT_ADMIN;
     s->by_key = true;
     mesh_qid own;
-    s->key_user = mesh_qid_make(key->tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;
+    s->key_user = mesh_qid_make(tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;
     s->web->as_name = as->name != NULL;
     s->web->as_other = strcmp(user, key->user) != 0;
     /* A revocation applies only to the tokens issued before it. Give the session the latest possible issue time, so

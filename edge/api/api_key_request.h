@@ -1,6 +1,6 @@
 /* Authenticates HTTP requests that the backend sends with an API key. The edge handles them like single HTTP requests
  * with a user token (edge/core/api_request.h). A request acts as the user named in its `as` field. If it has no `as`
- * field, it acts as the key's own user. */
+ * field, it acts as the key's own user. With the key of a tenant family, the field `tenant` selects the tenant. */
 #ifndef EDGE_API_KEY_REQUEST_H
 #define EDGE_API_KEY_REQUEST_H
 
@@ -12,7 +12,7 @@
  * error and returns NULL. */
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Binds s to the user that the request acts as, and moves s to state EDGE_SINGLE_REQUEST. If the key may not act as
- * that user, responds with an error and returns false. */
+ * that user or in that tenant, responds with an error and returns false. */
 bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
                                 const edge_json_as *as);
 

@@ -149,10 +149,15 @@ static Client__OpenReport *report_of(mesh_arena *arena, const Mesh__ReportItem *
 static void put_reports(const edge_ctx *ctx, const Mesh__TenantPage *page)
 {
     Client__ReportList list = CLIENT__REPORT_LIST__INIT;
+    char tenant[MESH_TENANT_MAX + 1] = "";
+    if (mesh_conf_in_family(ctx->core->conf, ctx->session->user)) {
+        memcpy(tenant, ctx->session->user, strcspn(ctx->session->user, "/"));
+    }
     list.reports = mesh_arena_alloc(ctx->turn->arena, page->n_reports * sizeof *list.reports + 1);
     for (size_t i = 0; i < page->n_reports; i++) {
         if (page->reports[i]->entry != NULL) {
-            list.reports[list.n_reports++] = report_of(ctx->turn->arena, page->reports[i]);
+            list.reports[list.n_reports] = report_of(ctx->turn->arena, page->reports[i]);
+            list.reports[list.n_reports++]->tenant = tenant;
         }
     }
     list.next = cursor_of(ctx->turn->arena, page);

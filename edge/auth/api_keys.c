@@ -8,8 +8,10 @@
 #include "mesh/text_file.h"
 
 #define RESERVED "#reserved "
+#define FAMILY "#family "
 #define PREFIX "parley_"
 #define PREFIX_SIZE (sizeof PREFIX - 1)
+#define LINE_SIZE 512
 #define SECRET 32 /* number of random bytes in an API key */
 
 static const char HEAD[] = "# API keys: name, tenant, user, permissions, creation date, hash. Written by `parley key`; "
@@ -38,12 +40,11 @@ const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *n
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case)
 {
     const char *id = mesh_qid_bare(qid);
-    size_t tenant = (size_t)(id - qid) - 1;
     bool found = false;
     for (size_t i = 0; i < keys->n && !found; i++) {
         const edge_api_key *key = &keys->all[i];
-        found = strlen(key->tenant) == tenant && memcmp(key->tenant, qid, tenant) == 0 &&
-                (any_case ? strcasecmp(key->user, id) : strcmp(key->user, id)) == 0;
+        found = (any_case ? strcasecmp(key->user, id) : strcmp(key->user, id)) == 0 &&
+                mesh_tenant_matches(key->tenant, qid);
     }
     return found;
 }
@@ -52,22 +53,29 @@ static bool is_reserved(const edge_api_keys *keys, const char *qid)
 {
     bool found = false;
     for (size_t i = 0; i < keys->n_reserved && !found; i++) {
-        found = strcmp(keys->reserved[i].s, qid) == 0;
+        const char *reserved = keys->reserved[i].s;
+        char tenant[MESH_TENANT_MAX + 1];
+        (void)snprintf(tenant, sizeof tenant, "%.*s", (int)strcspn(reserved, "/"), reserved);
+        found = strcmp(mesh_qid_bare(reserved), mesh_qid_bare(qid)) == 0 && mesh_tenant_matches(tenant, qid);
     }
     return found;
 }
 
-/* Adds the user ID of a revoked API key to the reserved IDs. qid must be a valid ID with its tenant prefix. */
-static void reserve(edge_api_keys *keys, const char *qid)
+/* Adds the user of a revoked API key to the reserved IDs. `tenant` is a valid tenant or family. */
+static void reserve(edge_api_keys *keys, const char *tenant, const char *user)
 {
-    if (is_reserved(keys, qid)) {
-        return;
+    mesh_qid id;
+    (void)snprintf(id.s, sizeof id.s, "%.*s/%.*s", MESH_TENANT_MAX, tenant, MESH_USER_ID_MAX, user);
+    for (size_t i = 0; i < keys->n_reserved; i++) {
+        if (strcmp(keys->reserved[i].s, id.s) == 0) {
+            return;
+        }
     }
     if (keys->n_reserved == EDGE_API_KEYS_MAX) {
         keys->n_reserved--;
         memmove(keys->reserved, keys->reserved + 1, keys->n_reserved * sizeof *keys->reserved);
     }
-    memcpy(keys->reserved[keys->n_reserved++].s, qid, strlen(qid) + 1);
+    keys->reserved[keys->n_reserved++] = id;
 }
 
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid)
@@ -77,14 +85,16 @@ bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid)
 
 void edge_api_keys_revoke(edge_api_keys *keys, const edge_api_key *key)
 {
-    mesh_qid user;
-    mesh_err err = mesh_qid_make(key->tenant, key->user, &user);
+    const edge_api_key revoked = *key;
     size_t at = (size_t)(key - keys->all);
     keys->n--;
     memmove(&keys->all[at], &keys->all[at + 1], (keys->n - at) * sizeof *keys->all);
-    if (err == MESH_OK && !edge_api_keys_have_user(keys, user.s, false)) {
-        reserve(keys, user.s);
+    for (size_t i = 0; i < keys->n; i++) {
+        if (strcmp(keys->all[i].tenant, revoked.tenant) == 0 && strcmp(keys->all[i].user, revoked.user) == 0) {
+            return;
+        }
     }
+    reserve(keys, revoked.tenant, revoked.user);
 }
 
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text)
@@ -119,16 +129,30 @@ static bool is_day(const char *day)
     return true;
 }
 
+static void read_reserved(const char *line, edge_api_keys *keys)
+{
+    char tenant[LINE_SIZE], user[LINE_SIZE];
+    if (sscanf(line, RESERVED "%511[^/]/%511s", tenant, user) == 2 &&
+        (mesh_tenant_valid(tenant) || mesh_tenant_is_family(tenant)) && mesh_id_user_valid(user)) {
+        reserve(keys, tenant, user);
+    }
+}
+
 /* Parses one line of the key file, given without its newline. Returns false if the line is invalid. */
 static bool read_line(const char *line, edge_api_key *key)
 {
     char rights[65], hash[2 * EDGE_API_KEY_HASH + 1], more;
     edge_api_key read = { 0 };
     size_t n = 0;
+    bool of_family = strncmp(line, FAMILY, strlen(FAMILY)) == 0;
+    if (of_family) {
+        line += strlen(FAMILY);
+    }
     if (sscanf(line, "%32s %32s %255s %64s %10s %64s %c", read.name, read.tenant, read.user, rights, read.created, hash,
                &more) != 6 ||
-        !mesh_tenant_valid(read.name) || !mesh_tenant_valid(read.tenant) || !mesh_id_user_valid(read.user) ||
-        !edge_permissions_parse(rights, &read.rights) || !is_day(read.created) ||
+        !mesh_tenant_valid(read.name) ||
+        !(of_family ? mesh_tenant_is_family(read.tenant) : mesh_tenant_valid(read.tenant)) ||
+        !mesh_id_user_valid(read.user) || !edge_permissions_parse(rights, &read.rights) || !is_day(read.created) ||
         sodium_hex2bin(read.hash, sizeof read.hash, hash, strlen(hash), NULL, &n, NULL) != 0 || n != sizeof read.hash) {
         return false;
     }
@@ -139,22 +163,20 @@ static bool read_line(const char *line, edge_api_key *key)
 /* Parses the NUL-terminated contents of the key file. After an error, *line_number identifies the line. */
 static mesh_err read_lines(const char *text, edge_api_keys *keys, unsigned *line_number)
 {
-    char line[512];
+    char line[LINE_SIZE];
     for (*line_number = 1; *text != '\0'; ++*line_number) {
         size_t n = strcspn(text, "\n");
         size_t kept = n < sizeof line ? n : sizeof line - 1;
         memcpy(line, text, kept);
         line[kept] = '\0';
         text += n + (text[n] == '\n');
-        char user[sizeof line];
-        if (sscanf(line, RESERVED "%511s", user) == 1 && mesh_qid_valid(user)) {
-            reserve(keys, user);
-        }
-        if (line[0] == '#' || line[strspn(line, " \t")] == '\0') {
+        read_reserved(line, keys);
+        edge_api_key key;
+        bool is_key = kept == n && read_line(line, &key);
+        if (!is_key && (line[0] == '#' || line[strspn(line, " \t")] == '\0')) {
             continue;
         }
-        edge_api_key key;
-        if (kept < n || !read_line(line, &key) || edge_api_keys_named(keys, key.name) != NULL) {
+        if (!is_key || edge_api_keys_named(keys, key.name) != NULL) {
             return MESH_MALFORMED;
         }
         if (keys->n == EDGE_API_KEYS_MAX) {
@@ -195,7 +217,8 @@ void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out)
         const edge_api_key *key = &keys->all[i];
         char hash[2 * EDGE_API_KEY_HASH + 1];
         sodium_bin2hex(hash, sizeof hash, key->hash, sizeof key->hash);
-        mesh_buf_printf(out, "%s %s %s ", key->name, key->tenant, key->user);
+        mesh_buf_printf(out, "%s%s %s %s ", mesh_tenant_is_family(key->tenant) ? FAMILY : "", key->name, key->tenant,
+                        key->user);
         edge_permissions_print(key->rights, out);
         mesh_buf_printf(out, " %s %s\n", key->created, hash);
     }

@@ -7,7 +7,10 @@
  *   backend default app read,send,as 2026-01-31 9f86d0…
  *
  * USER is the user that the key acts as by default. A slow hash is unnecessary because 32 random bytes cannot be
- * guessed. `parley key` writes the file. Edges read it at startup and whenever it changes. */
+ * guessed. `parley key` writes the file. Edges read it at startup and whenever it changes.
+ *
+ * TENANT can be a family, such as org-*. The line then starts with "#family ". Release 1.2.0 reads that as a comment,
+ * and would otherwise reject the whole file. */
 #ifndef EDGE_API_KEYS_H
 #define EDGE_API_KEYS_H
 
@@ -24,10 +27,10 @@
 
 typedef struct edge_api_key {
     char name[EDGE_API_KEY_NAME_MAX + 1];
-    char tenant[MESH_TENANT_MAX + 1];
-    char user[MESH_USER_ID_MAX + 1]; /* user ID without the tenant */
-    unsigned rights;                 /* permission bits (edge/auth/permissions.h) */
-    char created[11];                /* creation date, such as 2026-01-31 */
+    char tenant[MESH_TENANT_MAX + 1]; /* a tenant or a family */
+    char user[MESH_USER_ID_MAX + 1];  /* user ID without the tenant */
+    unsigned rights;                  /* permission bits (edge/auth/permissions.h) */
+    char created[11];                 /* creation date, such as 2026-01-31 */
     uint8_t hash[EDGE_API_KEY_HASH];
 } edge_api_key;
 
@@ -36,7 +39,7 @@ typedef struct edge_api_keys { /* the set of API keys; a zero-initialized struct
     size_t n;
     /* The user IDs that revoked keys acted as by default (edge_api_key.user), oldest first. They stay reserved, because
      * those users still own the chats that the keys created. The key file has a line "#reserved TENANT/USER" for each
-     * ID. Older versions of parley read that line as a comment. */
+     * ID. Older versions of parley read that line as a comment. TENANT can be a family. */
     mesh_qid reserved[EDGE_API_KEYS_MAX];
     size_t n_reserved;
 } edge_api_keys;
@@ -46,8 +49,8 @@ bool edge_api_key_has_prefix(mesh_slice text);
 /* Authenticates the text of a key. Returns the matching key, or NULL. */
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text);
 const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL if not found */
-/* Returns true if qid (a user ID with its tenant prefix) is the default user of any current key. If any_case is true,
- * user IDs are compared case-insensitively. */
+/* Returns true if qid (a user ID with its tenant prefix) is the default user of any current key. The key of a family
+ * has that user in each of its tenants. If any_case is true, user IDs are compared case-insensitively. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
 /* Returns true if a current key acts as the user `qid` by default, or if a revoked key did. */
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);

@@ -23,9 +23,11 @@ typedef struct edge_json_error {
     size_t size;
 } edge_json_error;
 
-/* The user that an API key request acts as, from the fields `as` and `as_name`. Each is NULL if absent. */
+/* The user that an API key request acts as, from the fields `as`, `as_name` and `tenant`. Each is NULL if absent. */
 typedef struct edge_json_as {
-    const char *user, *name;
+    const char *user, *name, *tenant;
+    /* The caller sets this for the key of a tenant family. Otherwise `tenant` is not read, and is an unknown field. */
+    bool of_family;
 } edge_json_as;
 
 /* Parses one line into a message allocated in arena. `desc` is the descriptor of Request or Event, both of which

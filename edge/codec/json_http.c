@@ -98,9 +98,16 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
     return MESH_OK;
 }
 
+/* Returns true if `name` is a field of edge_json_as. */
+static bool is_identity(const char *name, bool of_family)
+{
+    return strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0 || (of_family && strcmp(name, "tenant") == 0);
+}
+
 /* Appends "name=value" to `out` as a JSON member. An item of an array goes to lists[the index of its field] instead. */
-static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice argument, mesh_arena *arena,
-                             mesh_buf *lists, mesh_buf *out, edge_json_ignored *ignored, edge_json_error *error)
+static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice argument, bool of_family,
+                             mesh_arena *arena, mesh_buf *lists, mesh_buf *out, edge_json_ignored *ignored,
+                             edge_json_error *error)
 {
     static const ProtobufCFieldDescriptor strict = { .name = "strict",
                                                      .label = PROTOBUF_C_LABEL_NONE,
@@ -115,7 +122,7 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     }
     const ProtobufCFieldDescriptor *field =
         strcmp(name, strict.name) == 0 ? &strict : protobuf_c_message_descriptor_get_field_by_name(desc, name);
-    bool as = strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0; /* see edge_json_as */
+    bool as = is_identity(name, of_family);
     if (field == NULL && !as) {
         edge_json_ignored_add(ignored, "?", name);
         return MESH_OK;
@@ -159,7 +166,7 @@ static void ignore_query(mesh_slice query, mesh_arena *arena, edge_json_ignored 
     }
 }
 
-static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena, mesh_buf *out,
+static mesh_err put_query(const char *type, mesh_slice query, bool of_family, mesh_arena *arena, mesh_buf *out,
                           edge_json_ignored *ignored, edge_json_error *error)
 {
     const ProtobufCFieldDescriptor *body = edge_json_find_body(&client__request__descriptor, type);
@@ -173,7 +180,7 @@ static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena,
     while (err == MESH_OK && query.size > 0) {
         mesh_slice argument = next_argument(&query);
         if (argument.size > 0) {
-            err = put_argument(desc, argument, arena, lists, out, ignored, error);
+            err = put_argument(desc, argument, of_family, arena, lists, out, ignored, error);
         }
     }
     for (unsigned i = 0; i < desc->n_fields; i++) {
@@ -199,7 +206,8 @@ mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_
         ignore_query(query, arena, ignored);
     }
     mesh_buf line = { 0 };
-    mesh_err err = get ? put_query(name, query, arena, &line, ignored, error) : put_body(body, &line, error);
+    bool of_family = as != NULL && as->of_family;
+    mesh_err err = get ? put_query(name, query, of_family, arena, &line, ignored, error) : put_body(body, &line, error);
     if (err == MESH_OK) {
         err = edge_json_parse_fields(name, mesh_buf_slice(&line), arena, request_p, as, ignored, error);
         if (err != MESH_OK && error->fault == FAULT_UNKNOWN_TYPE) {

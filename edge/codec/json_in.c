@@ -398,13 +398,18 @@ static json_t *load(mesh_slice line, edge_json_error *error)
     return root;
 }
 
+static bool read_identity(reader *r, const json_t *root, edge_json_as *as)
+{
+    return read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name) &&
+           (!as->of_family || read_as(r, root, "tenant", &as->tenant));
+}
+
 static bool read_root(reader *r, json_t *root, const ProtobufCMessageDescriptor *desc, ProtobufCMessage **message_p,
                       uint64_t *id_p, edge_json_as *as)
 {
     ProtobufCMessage *message = mesh_arena_alloc(r->arena, desc->sizeof_message);
     protobuf_c_message_init(desc, message);
-    if (!read_frame(r, root, desc, message, id_p) ||
-        (as != NULL && !(read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name)))) {
+    if (!read_frame(r, root, desc, message, id_p) || (as != NULL && !read_identity(r, root, as))) {
         return false;
     }
     *message_p = message;
@@ -445,9 +450,13 @@ mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena 
     json_t *root = load(fields, error);
     bool ok = root != NULL && add_field(root, "type", json_string(type), error) &&
               add_field(root, "id", json_integer(EDGE_JSON_CALL_ID), error) &&
-              read_root(&r, root, &client__request__descriptor, &message, &id, as) &&
-              (edge_json_ignored_find(ignored, root, edge_json_find_body(message->descriptor, type)->descriptor) ||
-               refuse(error, FAULT_MALFORMED, "strict must be true or false"));
+              read_root(&r, root, &client__request__descriptor, &message, &id, as);
+    if (ok && as != NULL && as->of_family) {
+        json_object_del(root, "tenant"); /* so that it is not reported as an unknown field */
+    }
+    if (ok && !edge_json_ignored_find(ignored, root, edge_json_find_body(message->descriptor, type)->descriptor)) {
+        ok = refuse(error, FAULT_MALFORMED, "strict must be true or false");
+    }
     json_decref(root);
     if (!ok) {
         return MESH_MALFORMED;

@@ -135,6 +135,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     edge_json_ignored ignored;
     ignored.count = 0;
     ignored.strict = core->strict_fields;
+    *as = (edge_json_as){ .of_family = s->web->of_family };
     if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &ignored,
                              &error) != MESH_OK) {
         mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
@@ -151,7 +152,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
 static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s,
                                         const edge_api_request *call)
 {
-    edge_json_as as = { NULL, NULL };
+    edge_json_as as;
     const Client__Request *request = parse(turn, core, s, call, &as);
     if (request != NULL && as.user != NULL && strcmp(as.user, mesh_qid_bare(s->user)) != 0) {
         edge_session_error(turn, core, s, 0, FAULT_DENIED, "as: only an API key can act for other users");
@@ -200,10 +201,16 @@ static bool needs_display_name(const edge_session *s, const Client__Request *req
     return s->name == NULL && ((unsigned)right & (EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE)) != 0;
 }
 
+static bool is_of_family(const edge_api_key *key)
+{
+    return key != NULL && mesh_tenant_is_family(key->tenant);
+}
+
 static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
-    edge_json_as as = { NULL, NULL };
+    edge_json_as as;
     const edge_api_key *key = edge_api_key_request_key(turn, core, s);
+    s->web->of_family = is_of_family(key);
     /* Reject a POST with a query string. POST ignores the query, so a backend that put `as` there would act as the
      * wrong user without noticing. */
     if (key != NULL && !call->get && call->query.size > 0) {
@@ -233,7 +240,9 @@ static bool take_public(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (!edge_request_types_is_public(call->name, call->get)) {
         return false;
     }
-    edge_json_as ignored = { NULL, NULL };
+    /* The key grants nothing here, but a backend sends `tenant` with every request, also in strict mode. */
+    s->web->of_family = is_of_family(edge_api_keys_find(&core->api_keys, call->token));
+    edge_json_as ignored;
     const Client__Request *request = parse(turn, core, s, call, &ignored);
     if (request != NULL) {
         edge_dispatch_to_handler(&(edge_ctx){ turn, core, s, request->id }, request);

@@ -112,7 +112,8 @@ static void put_parameters(edge_json_schemas *to, const ProtobufCMessageDescript
         put_field(to, desc, &desc->fields[i], has_word(needs, name), out);
         mesh_buf_puts(out, "}");
     }
-    mesh_buf_puts(out, "],");
+    /* This comes last, so that the arguments of generated clients keep their positions. */
+    mesh_buf_puts(out, ",{\"$ref\":\"#/components/parameters/tenant\"}],");
 }
 
 /* Appends the tag and summary of the request, and the credentials and permission that it needs. */
@@ -184,11 +185,14 @@ static const char HEAD[] =
 
 #define RETRY_AFTER "\"headers\":{\"Retry-After\":{\"schema\":{\"type\":\"integer\"}}}"
 #define USER_ID "\"type\":\"string\",\"pattern\":\"^[!-~]{1,255}$\""
-/* JSON Schema of the fields `as` and `as_name`, with which an API key acts as another user. */
+#define ABOUT_TENANT                                                                                                   \
+    "\"description\":\"The tenant to act in, with the key of a tenant family or without a credential.\""
+/* JSON Schema of the fields `as`, `as_name` and `tenant`, with which an API key acts as another user. */
 static const char AS[] =
     "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
     "\"as\":{" USER_ID ",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
-    "\"as_name\":{\"type\":\"string\",\"minLength\":1,\"description\":\"The sender name to show on the message.\"}}}";
+    "\"as_name\":{\"type\":\"string\",\"minLength\":1,\"description\":\"The sender name to show on the message.\"},"
+    "\"tenant\":{\"type\":\"string\"," ABOUT_TENANT "}}}";
 #define ABOUT_STRICT                                                                                                   \
     "\"description\":\"Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields.\""
 /* JSON Schema of the request and response fields that concern unknown fields (edge/codec/json_ignored.h). */
@@ -202,6 +206,7 @@ static const char UNKNOWN_FIELDS[] =
 static const char PARAMETERS[] =
     "\"parameters\":{\"as\":{\"name\":\"as\",\"in\":\"query\",\"description\":\"The user that an API key acts as.\","
     "\"schema\":{" USER_ID "}},"
+    "\"tenant\":{\"name\":\"tenant\",\"in\":\"query\"," ABOUT_TENANT ",\"schema\":{\"type\":\"string\"}},"
     "\"strict\":{\"name\":\"strict\",\"in\":\"query\"," ABOUT_STRICT ",\"schema\":{\"type\":\"boolean\"}}},";
 
 /* Appends the list of tags, in the order of the request table. */

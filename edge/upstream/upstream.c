@@ -9,6 +9,7 @@
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
 #include "mesh/id.h"
+#include "mesh/version.h"
 
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id)
 {
@@ -73,6 +74,13 @@ bool edge_upstream_require_level(const edge_ctx *ctx, uint32_t level, const char
                    "%s: is available once the operator completes the upgrade with `parley cluster finalize`", feature);
     edge_ctx_error(ctx, FAULT_UNSUPPORTED, message);
     return false;
+}
+
+bool edge_upstream_require_tenant(const edge_ctx *ctx, const char *tenant)
+{
+    return mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_V1_3 ||
+           mesh_conf_lists_tenant(ctx->core->conf, tenant) ||
+           edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, "tenant");
 }
 
 void edge_upstream_busy(const edge_ctx *ctx)

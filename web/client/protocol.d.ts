@@ -1335,6 +1335,8 @@ export interface OpenReport<M = Metadata> {
   message: Message<M>;
   /** the first 20 users who reported it */
   reporters: Reporter<M>[];
+  /** the chat's tenant if it belongs to a family, and otherwise absent */
+  tenant?: string;
 }
 
 /** One page of the tenant's open reports. */

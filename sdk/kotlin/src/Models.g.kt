@@ -3233,6 +3233,19 @@ class OpenReport(json: Json) : Model(json) {
         seq: Long? = null,
         message: Message? = null,
         reporters: List<Reporter>? = null,
+        tenant: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("message", message),
+        Field("reporters", reporters),
+        Field("tenant", tenant),
+    ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        message: Message? = null,
+        reporters: List<Reporter>? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("seq", seq),
@@ -3247,6 +3260,8 @@ class OpenReport(json: Json) : Model(json) {
     val message: Message? get() = json.childOrNull("message")?.let { Message(it) }
     /** the first 20 users who reported it */
     val reporters: List<Reporter> get() = json.list<Json>("reporters").map { Reporter(it) }
+    /** the chat's tenant if it belongs to a family, and otherwise absent */
+    val tenant: String get() = json.string("tenant")
 }
 
 /** One page of the tenant's open reports. */

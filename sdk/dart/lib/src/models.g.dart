@@ -2251,8 +2251,8 @@ final class Reporter extends Model {
 
 /// A reported message.
 final class OpenReport extends Model {
-  OpenReport({String? chat, int? seq, Message? message, List<Reporter>? reporters})
-    : super(writeFields({'chat': chat, 'seq': seq, 'message': message, 'reporters': reporters}));
+  OpenReport({String? chat, int? seq, Message? message, List<Reporter>? reporters, String? tenant})
+    : super(writeFields({'chat': chat, 'seq': seq, 'message': message, 'reporters': reporters, 'tenant': tenant}));
   const OpenReport.fromJson(super.json);
   /// the chat of the message
   String get chat => json['chat'] as String? ?? '';
@@ -2262,6 +2262,8 @@ final class OpenReport extends Model {
   Message? get message => readModel(json['message'], Message.fromJson);
   /// the first 20 users who reported it
   List<Reporter> get reporters => readModels(json['reporters'], Reporter.fromJson);
+  /// the chat's tenant if it belongs to a family, and otherwise absent
+  String get tenant => json['tenant'] as String? ?? '';
 }
 
 /// One page of the tenant's open reports.

@@ -17,6 +17,8 @@ class AboutArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -41,6 +43,8 @@ class AccountCodeArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -66,7 +70,7 @@ class AccountCreateArguments(TypedDict, total=False):
     name: str | None
     """Display name, at most 64 characters."""
     tenant: str | None
-    """The account's tenant; \"default\" if absent."""
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -83,6 +87,8 @@ class AccountDeleteArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -102,7 +108,7 @@ class AccountLoginArguments(TypedDict, total=False):
     device: str | None
     """Restricts the token to this device ID."""
     tenant: str | None
-    """The account's tenant; \"default\" if absent."""
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -121,6 +127,8 @@ class AccountLogoutArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -135,6 +143,8 @@ class AccountPasswordArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -157,6 +167,8 @@ class AudienceArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -171,6 +183,8 @@ class BlockArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -185,6 +199,8 @@ class BlocksArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -206,6 +222,8 @@ class CardArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -241,6 +259,8 @@ class CardSetArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -253,6 +273,8 @@ class CardsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -274,6 +296,8 @@ class ChatAddArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -310,6 +334,8 @@ class ChatAnswerArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -324,6 +350,8 @@ class ChatArchiveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -348,6 +376,8 @@ class ChatBanArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -364,6 +394,8 @@ class ChatBansArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -400,6 +432,8 @@ class ChatConvertArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -444,6 +478,8 @@ class ChatCreateArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -458,6 +494,8 @@ class ChatDeleteArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -474,6 +512,8 @@ class ChatEventArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -486,6 +526,8 @@ class ChatGetArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -856,6 +898,8 @@ class ChatImportArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -881,6 +925,8 @@ class ChatInviteArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -910,6 +956,8 @@ class ChatInvitesArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -933,6 +981,8 @@ class ChatJoinArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -947,6 +997,8 @@ class ChatLeaveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -963,6 +1015,8 @@ class ChatListArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1003,6 +1057,8 @@ class ChatMuteArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1017,6 +1073,8 @@ class ChatNotifyArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1031,6 +1089,8 @@ class ChatPeekArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1045,6 +1105,8 @@ class ChatPinArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1054,7 +1116,7 @@ class ChatPreviewArguments(TypedDict, total=False):
     invite: Required[str]
     """The secret of an invite link."""
     tenant: str | None
-    """The tenant in which the link was created; empty means \"default\"."""
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -1075,6 +1137,8 @@ class ChatRemoveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1093,6 +1157,8 @@ class ChatRoleArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1141,6 +1207,8 @@ class ChatRulesArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1155,6 +1223,8 @@ class ChatTagArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1169,6 +1239,8 @@ class ChatThreadsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1201,6 +1273,8 @@ class ChatUninviteArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1221,6 +1295,8 @@ class ChatUnreadArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1249,6 +1325,8 @@ class ChatUpdateArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1279,6 +1357,8 @@ class ChatsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1304,6 +1384,8 @@ class ConnectArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1332,6 +1414,8 @@ class ContactAddArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1344,6 +1428,8 @@ class ContactRemoveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1358,6 +1444,8 @@ class ContactsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1393,6 +1481,8 @@ class DownloadArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1433,6 +1523,8 @@ class DraftArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1445,6 +1537,8 @@ class HeadsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1479,6 +1573,8 @@ class HistoryArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1521,6 +1617,8 @@ class KeysBackupArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1543,6 +1641,8 @@ class KeysClaimArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1585,6 +1685,8 @@ class KeysQueryArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1649,6 +1751,8 @@ class KeysRestoreArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1705,6 +1809,8 @@ class KeysSendArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1753,6 +1859,8 @@ class KeysSetArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1781,6 +1889,8 @@ class KeysSyncArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1821,6 +1931,8 @@ class MembersArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1873,6 +1985,8 @@ class MessageDeleteArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1911,6 +2025,8 @@ class MessageEditArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1935,6 +2051,8 @@ class MessagePinArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1961,6 +2079,8 @@ class MessageReactArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1971,6 +2091,8 @@ class PingArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1990,6 +2112,8 @@ class ProfileArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2003,7 +2127,7 @@ class PushRemoveArguments(TypedDict, total=False):
     secret: Required[str]
     """The `secret` of `device.push`, which no later registration can use."""
     tenant: str | None
-    """`tenant` in `welcome`; \"default\" if absent."""
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2022,6 +2146,8 @@ class PushesArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2090,6 +2216,8 @@ class ReadArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2100,6 +2228,8 @@ class ReadAllArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2122,6 +2252,8 @@ class ReportArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2138,6 +2270,8 @@ class ReportResolveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2152,6 +2286,8 @@ class ReportsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2180,6 +2316,8 @@ class OpenReport(TypedDict, total=False):
     """The message as it was when first reported."""
     reporters: Required[list[Reporter]]
     """The first 20 users who reported it."""
+    tenant: str
+    """The chat's tenant if it belongs to a family, and otherwise absent."""
 
 
 class ReportList(TypedDict, total=False):
@@ -2214,6 +2352,8 @@ class SearchArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2283,6 +2423,8 @@ class SendArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2321,6 +2463,8 @@ class SettingsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2337,6 +2481,8 @@ class StatusArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2359,6 +2505,8 @@ class StreamAppendArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2389,6 +2537,8 @@ class StreamFinishArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2407,6 +2557,8 @@ class StreamStopArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2427,6 +2579,8 @@ class ThreadFollowArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2447,6 +2601,8 @@ class ThreadReadArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2465,6 +2621,8 @@ class ThreadsArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2489,6 +2647,8 @@ class TypingArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2499,6 +2659,8 @@ class UnreadArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2536,6 +2698,8 @@ class UploadArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2554,6 +2718,8 @@ class UserBanArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2568,6 +2734,8 @@ class UserBansArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2600,6 +2768,8 @@ class UserEraseArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2626,6 +2796,8 @@ class UserErasedArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2640,6 +2812,8 @@ class UserExportArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2768,6 +2942,8 @@ class UserListArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2787,6 +2963,8 @@ class UserPresenceArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2825,6 +3003,8 @@ class UserRevokeArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2841,6 +3021,8 @@ class UserSearchArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2863,6 +3045,8 @@ class UserSetArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2883,6 +3067,8 @@ class WhoArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2946,6 +3132,8 @@ class StreamArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 

@@ -3167,7 +3167,21 @@ public struct Reporter: ParleyModel {
 public struct OpenReport: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(chat: String? = nil, seq: Int? = nil, message: Message? = nil, reporters: [Reporter]? = nil) {
+  public init(
+    chat: String? = nil,
+    seq: Int? = nil,
+    message: Message? = nil,
+    reporters: [Reporter]? = nil,
+    tenant: String? = nil
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("message", message)
+    json.set("reporters", reporters)
+    json.set("tenant", tenant)
+  }
+  public init(chat: String?, seq: Int?, message: Message?, reporters: [Reporter]?) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("seq", seq)
@@ -3182,6 +3196,8 @@ public struct OpenReport: ParleyModel {
   public var message: Message? { json.get("message") }
   /// the first 20 users who reported it
   public var reporters: [Reporter] { json.get("reporters", or: []) }
+  /// the chat's tenant if it belongs to a family, and otherwise absent
+  public var tenant: String { json.get("tenant", or: "") }
 }
 
 /// One page of the tenant's open reports.
