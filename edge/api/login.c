@@ -221,19 +221,32 @@ static bool to_lower(char *id)
     return changed;
 }
 
+/* A login only reads, but a sign-up in a family would let a caller without any credential create a tenant. */
+static const char *tenant_error(const mesh_conf *conf, const char *tenant, const struct edge_login_request *in)
+{
+    if (!mesh_tenant_valid(tenant) || !mesh_conf_has_tenant(conf, tenant)) {
+        return "tenant: unknown tenant";
+    }
+    if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !mesh_conf_lists_tenant(conf, tenant)) {
+        return "tenant: sign-up is disabled in a family of tenants; only the app's backend creates these accounts";
+    }
+    return NULL;
+}
+
 /* Starts a sign-up or login. Validates the fields, and sets the session's user to the ID in the request, although
  * the password has not been verified yet. */
 static void enter(const edge_ctx *ctx, const char *tenant, const char *user, struct edge_login_request *in)
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
+    const char *wrong_tenant = tenant_error(ctx->core->conf, tenant, in);
     const char *error =
         !mesh_id_user_valid(user)                             ? edge_field_check_user(ctx, "user", user)
         : in->device[0] != '\0' && !mesh_id_valid(in->device) ? edge_field_check_id(ctx, "device", in->device)
         : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)
             ? password_error(ctx, "password", in->password)
-        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
-        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
+        : wrong_tenant != NULL                         ? wrong_tenant
+        : mesh_qid_make(tenant, user, &qid) != MESH_OK ? "user: must be a valid ID"
         : in->name != NULL && in->name[0] != '\0' && !edge_unicode_is_name(in->name, MESH_USER_NAME_MAX)
             ? edge_field_check_name(ctx, "name", in->name, MESH_USER_NAME_MAX)
             : NULL;
@@ -292,6 +305,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     }
     if (edge_jwt_check(&rules, code->code, ctx->turn->now.wall, &claims, &reason) != MESH_OK || claims.jti[0] == '\0' ||
         !mesh_conf_has_tenant(ctx->core->conf, claims.tenant) ||
+        (claims.unscoped && !mesh_conf_lists_tenant(ctx->core->conf, claims.tenant)) ||
         mesh_qid_make(claims.tenant, claims.user, &qid) != MESH_OK) {
         bool ended = reason == EDGE_JWT_EXPIRED;
         edge_ctx_error(ctx, ended ? FAULT_TOKEN_EXPIRED : FAULT_UNAUTHORIZED,
@@ -305,6 +319,9 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     }
     if (claims.guest && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, EDGE_JWT_GUEST_RIGHT)) {
         return; /* the code stays usable */
+    }
+    if (!edge_upstream_require_tenant(ctx, claims.tenant)) {
+        return;
     }
     s->user = mesh_strdup(qid.s);
     edge_session_move(s, EDGE_SINGLE_REQUEST);

@@ -278,8 +278,23 @@ static edge_jwt_reason check_audience(const json_t *claims, const char *audience
     return is_for_us(aud, audience) ? EDGE_JWT_GOOD : EDGE_JWT_AUDIENCE;
 }
 
-/* Reads the tenant claim into `out`. `allowed` lists the tenants that the signing key may sign for. If it lists exactly
- * one tenant, the claim is optional. */
+/* `names` is a space-separated list of tenants and families. */
+static bool covers_tenant(const char *names, const char *tenant)
+{
+    for (const char *at = names + strspn(names, " "); *at != '\0'; at += strspn(at, " ")) {
+        size_t n = strcspn(at, " ");
+        char name[MESH_TENANT_MAX + 2];
+        (void)snprintf(name, sizeof name, "%.*s", (int)n, at);
+        if (mesh_tenant_is_family(name) && mesh_tenant_matches(name, tenant)) {
+            return true;
+        }
+        at += n;
+    }
+    return has_word(names, tenant);
+}
+
+/* Reads the tenant claim into `out`. `allowed` lists the tenants and families that the signing key may sign for. If it
+ * lists exactly one tenant, the claim is optional. */
 static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, char out[MESH_TENANT_MAX + 1])
 {
     allowed += strspn(allowed, " ");
@@ -289,13 +304,13 @@ static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, cha
      * name to a valid length. */
     char only[MESH_TENANT_MAX + 2];
     (void)snprintf(only, sizeof only, "%.*s", (int)n, allowed);
-    bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0';
+    bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0' && !mesh_tenant_is_family(only);
     const char *tenant = claim != NULL ? json_string_value(claim) : single ? only : "default";
     if (tenant == NULL || !mesh_tenant_valid(tenant)) {
         return EDGE_JWT_TENANT;
     }
     memcpy(out, tenant, strlen(tenant) + 1);
-    return any || has_word(allowed, tenant) ? EDGE_JWT_GOOD : EDGE_JWT_TENANT_DENIED;
+    return any || covers_tenant(allowed, tenant) ? EDGE_JWT_GOOD : EDGE_JWT_TENANT_DENIED;
 }
 
 /* Applies the restrictions in a permissions claim to `out`. The claim is a space-separated string like `scope` (RFC
@@ -394,6 +409,7 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
         return reason;
     }
     out->app_signed = app_signed;
+    out->unscoped = !app_signed && provider->set.tenants[strspn(provider->set.tenants, " ")] == '\0';
     out->app = app_signed && json_is_true(json_object_get(claims, "app"));
     memcpy(out->user, user, strlen(user) + 1);
     if (name != NULL && edge_unicode_is_name(name, MESH_USER_NAME_MAX)) {

@@ -35,6 +35,7 @@ typedef struct edge_jwt_claims {
     mesh_ms issued_ms;                /* issue time (iat) in Unix milliseconds; 0 if absent, invalid or in the future */
     char jti[MESH_JTI_MAX + 1];       /* token ID; empty if absent or too long */
     bool app_signed;                  /* signed by the application itself, not with a key from a JWK Set */
+    bool unscoped;                    /* signed by an identity provider whose tenants are not configured */
     bool app;                         /* the application signed the token and set its claim `app` to true */
     unsigned rights;                  /* permission bits (edge/auth/permissions.h) */
     bool guest;                       /* the user reaches only the chats that they were added to */

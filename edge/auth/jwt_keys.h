@@ -47,7 +47,7 @@ MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice se
 /* The origin of a JWK Set, and the restrictions on tokens that are signed with its keys. */
 typedef struct edge_jwt_keys_set {
     bool local;          /* read from the operator's file, not fetched from a provider */
-    const char *tenants; /* tenants that the keys may sign for, space separated; empty or "*" allows all */
+    const char *tenants; /* space-separated tenants and families that the keys may sign for; empty or "*" for all */
     /* If true, a token must have one of the claims listed in `audience_claims`. If false, only the aud claim is
      * checked, and a token may omit that claim. */
     bool audience_required;

@@ -213,12 +213,25 @@ static bool is_set(const mesh_conf *conf, const char *setting)
     return mesh_conf_str(conf, setting)[0] != '\0';
 }
 
-static bool has_several_tenants(const mesh_conf *conf)
+/* Warns if the key set in `setting` has no list of tenants although the cluster needs one. */
+static void warn_unscoped(const mesh_conf *conf, const char *setting, mesh_conf_problem *warn, void *arg)
 {
+    char scope[64], what[256];
+    (void)snprintf(scope, sizeof scope, "%s_tenants", setting);
+    if (!is_set(conf, setting) || is_set(conf, scope)) {
+        return;
+    }
     const char *at = mesh_conf_str(conf, "cluster.tenants");
+    bool has_family = strchr(at, '*') != NULL;
     at += strspn(at, " ");
     at += strcspn(at, " ");
-    return at[strspn(at, " ")] != '\0';
+    if (has_family || at[strspn(at, " ")] != '\0') {
+        (void)snprintf(what, sizeof what,
+                       "%s is not set, so the keys of %s can sign tokens for every %s. Set it to the tenants of that "
+                       "provider, or to * for all.",
+                       scope, setting, has_family ? "listed tenant, and for no family" : "tenant");
+        warn(arg, what);
+    }
 }
 
 void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
@@ -228,14 +241,8 @@ void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *a
         warn(arg, "edge.token_audience is not set, so a token without aud from any application of the identity "
                   "provider is accepted. Set it to the audience or client ID of your application.");
     }
-    if (file && has_several_tenants(conf) && !is_set(conf, "edge.token_jwks_file_tenants")) {
-        warn(arg, "edge.token_jwks_file_tenants is not set, so the keys of edge.token_jwks_file can sign tokens for "
-                  "every tenant. Set it to the tenants of that provider, or to * for all.");
-    }
-    if (url && has_several_tenants(conf) && !is_set(conf, "edge.token_jwks_url_tenants")) {
-        warn(arg, "edge.token_jwks_url_tenants is not set, so the keys of edge.token_jwks_url can sign tokens for "
-                  "every tenant. Set it to the tenants of that provider, or to * for all.");
-    }
+    warn_unscoped(conf, JWKS_FILE, warn, arg);
+    warn_unscoped(conf, JWKS_URL, warn, arg);
     if (set_file_has_token_key(conf)) {
         warn(arg, "edge.token_jwks_file has a key that looks like a previous token.key, so its tokens without iss "
                   "count as your backend's. Move it to edge.token_previous_key_file, or give a provider's key a kid.");

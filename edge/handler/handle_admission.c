@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "edge/limit/auth_throttle.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/client_event.h"
@@ -201,10 +202,16 @@ void edge_handle_chat_preview(const edge_ctx *ctx, const Client__ChatPreview *pr
         edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, "This request must be a single HTTP request. Use chat.peek instead.");
         return;
     }
+    const char *tenant = preview->tenant[0] != '\0' ? preview->tenant : "default";
+    /* A visitor has a rate limit in each tenant, and a family has any number of those. */
+    if (mesh_conf_in_family(ctx->core->conf, tenant) &&
+        !edge_auth_throttle_hello(ctx->turn, ctx->core, ctx->session, ctx->id)) {
+        return;
+    }
     Mesh__ChatJoin to = MESH__CHAT_JOIN__INIT;
     if (preview->invite[0] == '\0') {
         edge_upstream_invalid(ctx, "invite: is required");
-    } else if (!become_visitor(ctx, preview->tenant[0] != '\0' ? preview->tenant : "default")) {
+    } else if (!become_visitor(ctx, tenant)) {
         edge_upstream_invalid(ctx, "tenant: unknown tenant");
     } else if (parse_target(ctx, "", preview->invite, &to)) {
         MESH_MSG(msg, CHAT_PEEK, chat_peek, &to);

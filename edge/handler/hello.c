@@ -20,6 +20,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/field_check.h"
+#include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/id.h"
@@ -46,6 +47,10 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
         mesh_qid_make(out->claims.tenant, out->claims.user, &out->user) != MESH_OK) {
         return EDGE_JWT_TENANT_UNKNOWN;
     }
+    /* A provider creates the tenants of a family only if the operator has allowed that. */
+    if (out->claims.unscoped && !mesh_conf_lists_tenant(core->conf, out->claims.tenant)) {
+        return EDGE_JWT_TENANT_DENIED;
+    }
     if (!edge_app_user_allows(core, out->user.s, &out->claims)) {
         return EDGE_JWT_APP;
     }
@@ -54,6 +59,15 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
         return EDGE_JWT_OTHER_DEVICE;
     }
     return s->user != NULL && strcmp(out->user.s, s->user) != 0 ? EDGE_JWT_OTHER_USER : EDGE_JWT_GOOD;
+}
+
+/* Returns FAULT_NONE, or responds with an error and returns the fault whose close code suits it. */
+static uint32_t check_tenant(const edge_ctx *ctx, const char *tenant)
+{
+    if (edge_upstream_require_tenant(ctx, tenant)) {
+        return FAULT_NONE;
+    }
+    return mesh_ring_epoch(ctx->core->ring) == 0 ? FAULT_UNAVAILABLE : FAULT_UNAUTHORIZED;
 }
 
 /* Returns FAULT_NONE if the token is valid. Otherwise logs the reason, responds with an error and returns the fault. */
@@ -73,7 +87,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
         reason = EDGE_JWT_GUEST;
     }
     if (reason == EDGE_JWT_GOOD) {
-        return FAULT_NONE;
+        return check_tenant(ctx, out->claims.tenant);
     }
     ctx->core->key_missing = ctx->core->key_missing || edge_jwt_lacks_key(reason);
     const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);

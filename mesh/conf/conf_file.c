@@ -128,8 +128,10 @@ static mesh_err set(load *l, const mesh_setting *setting, const char *where, con
     case MESH_SETTING_HEX:
         return reject(l, "%s: must be 32 hex digits", where);
     case MESH_SETTING_TENANTS:
-        return reject(l, "%s: '%s' is not a list of tenant names, each 1 to %d characters from [a-z0-9-]", where, value,
-                      MESH_TENANT_MAX);
+        return reject(l,
+                      "%s: '%s' is not a list of tenant names, each 1 to %d characters from [a-z0-9-], or of families "
+                      "such as org-*",
+                      where, value, MESH_TENANT_MAX);
     case MESH_SETTING_RANGES:
         return reject(l, "%s: '%s' is not a list of IP addresses or CIDR ranges such as 10.0.0.7 fd00::/8", where,
                       value);

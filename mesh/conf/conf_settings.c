@@ -37,7 +37,8 @@ const mesh_setting mesh_conf_settings[] = {
       "Key (32 hex digits) of the hash that assigns users and chats to slots. Never change it, and include it in every "
       "backup." },
     { "cluster.tenants", ALL, 0, MESH_SETTING_TENANTS, "default", 0, 0,
-      "Space-separated list of the tenants that the cluster serves." },
+      "Space-separated list of the tenants that the cluster serves. A family such as `org-*` stands for every tenant "
+      "with that prefix." },
     TEXT("cluster.edge_pool", ROUTER, 0, "",
          "Edges whose names start with this text form a pool, whose members may be absent. Empty means no pool."),
     { "cluster.presence", ALL, 0, MESH_SETTING_SWITCH, "on", 0, 0,
@@ -146,11 +147,11 @@ const mesh_setting mesh_conf_settings[] = {
          "PEM file with the CA certificates to trust when fetching edge.token_jwks_url. Empty uses the system's "
          "certificates."),
     WORDS("edge.token_jwks_file_tenants", EDGE, 0, "",
-          "Space-separated tenants for which the keys in edge.token_jwks_file may sign tokens. Empty or * means all "
-          "tenants."),
+          "Space-separated tenants and families for which the keys in edge.token_jwks_file may sign tokens. * means "
+          "all tenants, and empty means those that cluster.tenants lists by name."),
     WORDS("edge.token_jwks_url_tenants", EDGE, 0, "",
-          "Space-separated tenants for which the keys from edge.token_jwks_url may sign tokens. Empty or * means all "
-          "tenants."),
+          "Space-separated tenants and families for which the keys from edge.token_jwks_url may sign tokens. * means "
+          "all tenants, and empty means those that cluster.tenants lists by name."),
     WORDS("edge.token_issuer", EDGE, 0, "",
           "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty or * "
           "disables "

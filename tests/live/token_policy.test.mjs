@@ -90,6 +90,27 @@ class PolicyServer extends Server {
   }
 }
 
+test("a provider's keys sign for a family only if the setting says so", async (t) => {
+  const CLUSTER_TENANTS = 'default org-listed org-* team-*';
+  const server = await PolicyServer.create(t, { CLUSTER_TENANTS });
+  async function accepted() {
+    const all = [];
+    for (const tenant of [undefined, 'org-listed', 'org-1', 'team-1']) {
+      const result = await server.tryLogin(providerToken({ aud: 'parley', tenant }));
+      if (result === 'accepted') all.push(tenant ?? 'default');
+      else assert.match(result, /not allowed .* this tenant/);
+    }
+    return all;
+  }
+  assert.deepEqual(await accepted(), ['default', 'org-listed']);
+  assert.match(server.checkConfig().stderr, /token_jwks_file_tenants is not set.* for no family/);
+  assert.equal(await server.tryLogin(server.token({ tenant: 'org-1' })), 'accepted');
+  await server.restart({ CLUSTER_TENANTS, EDGE_TOKEN_JWKS_FILE_TENANTS: 'org-*' });
+  assert.deepEqual(await accepted(), ['org-listed', 'org-1']);
+  await server.restart({ CLUSTER_TENANTS, EDGE_TOKEN_JWKS_FILE_TENANTS: '*' });
+  assert.deepEqual(await accepted(), ['default', 'org-listed', 'org-1', 'team-1']);
+});
+
 test('a new installation', async (t) => {
   const server = await PolicyServer.create(t, { EDGE_TOKEN_JWKS_FILE_TENANTS: 'acme' });
 

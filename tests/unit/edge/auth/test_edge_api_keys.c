@@ -171,3 +171,34 @@ TEST(get_is_accepted_only_for_reads_without_a_secret)
     assert_false(edge_request_types_accepts_get(edge_request_types_get(CLIENT__REQUEST__BODY_CHAT_PEEK)));
     assert_false(edge_request_types_accepts_get(edge_request_types_get(CLIENT__REQUEST__BODY_SEND)));
 }
+
+static void write_and_read(edge_api_keys *keys)
+{
+    unsigned line;
+    mesh_buf text = { 0 };
+    edge_api_keys_print(keys, &text);
+    mesh_buf_put(&text, "", 1);
+    for (const char *at = (const char *)text.data; *at != '\0'; at = strchr(at, '\n') + 1) {
+        assert_int_equal(*at, '#'); /* release 1.2.0 rejects a file with a family in any other line */
+    }
+    assert_int_equal(read_text((const char *)text.data, keys, &line), MESH_OK);
+    mesh_buf_fini(&text);
+}
+
+TEST(key_of_a_family_reserves_its_user_in_every_tenant_also_after_revocation)
+{
+    edge_api_keys keys = { .n = 1 };
+    keys.all[0] = named("family", EDGE_RIGHT_READ);
+    strcpy(keys.all[0].tenant, "org-*");
+    write_and_read(&keys);
+    assert_int_equal(keys.n, 1);
+    assert_true(edge_api_keys_have_user(&keys, "org-1/app", false));
+    assert_true(edge_api_keys_have_user(&keys, "org-2/App", true));
+    assert_false(edge_api_keys_have_user(&keys, "org-/app", false));
+    edge_api_keys_revoke(&keys, &keys.all[0]);
+    write_and_read(&keys);
+    assert_false(edge_api_keys_have_user(&keys, "org-1/app", false));
+    assert_true(edge_api_keys_reserve_user(&keys, "org-1/app"));
+    assert_false(edge_api_keys_reserve_user(&keys, "org-1/ann"));
+    assert_false(edge_api_keys_reserve_user(&keys, "default/app"));
+}

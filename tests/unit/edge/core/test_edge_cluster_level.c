@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "edge/auth/jwt.h"
+#include "edge/core/api_request.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/version.h"
@@ -58,6 +59,69 @@ EDGE_TEST(guest_token_is_rejected_before_finalize)
     mesh_ring_destroy(&w->core->ring);
     w->core->ring = mesh_ring_new(w->conf);
     assert_non_null(strstr(greet_as_guest(w), "\"unavailable\""));
+}
+
+static edge_session_id say_hello(world *w, const char *tenant)
+{
+    char *token = edge_jwt_create(world_key, "alice", tenant, NULL, w->now.wall / 1000, 3600);
+    edge_session_id id = open_socket(w, EDGE_JSON, token);
+    send_json(w, id, "{\"id\":7,\"type\":\"hello\",\"device\":\"d\"}");
+    free(token);
+    return id;
+}
+
+static mesh_slice slice(const char *text)
+{
+    return (mesh_slice){ (const uint8_t *)text, strlen(text) };
+}
+
+/* Posts a request that the edge answers by itself, and checks the name of its error. */
+static void assert_post_fails(world *w, const char *token, const char *type, const char *body, const char *error)
+{
+    static uint64_t callers;
+    edge_reply reply;
+    const edge_api_request call = {
+        .caller = ++callers, .name = slice(type), .token = slice(token), .codec = EDGE_JSON, .body = slice(body)
+    };
+    assert_int_equal(edge_api_request_take(w->core, &call, w->now, w->out), MESH_OK);
+    assert_true(edge_api_request_next(w->core, w->now, w->out, &reply));
+    mesh_buf_put(&reply.body, "", 1);
+    assert_non_null(strstr((const char *)reply.body.data, error));
+    mesh_buf_fini(&reply.body);
+}
+
+EDGE_TEST(no_credential_enters_a_family_before_finalize)
+{
+    world *w = *state;
+    char key[EDGE_API_KEY_MAX + 1], body[1024];
+    edge_api_keys keys = { .n = 1,
+                           .all = { { .name = "k", .tenant = "org-*", .user = "app", .rights = EDGE_RIGHT_READ } } };
+    edge_api_key_generate(&keys.all[0], key);
+    assert_int_equal(mesh_conf_set(w->conf, "cluster.tenants", "default org-listed org-*"), MESH_OK);
+    edge_core_set_api_keys(w->core, &keys);
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1_2);
+
+    assert_non_null(strstr(read_output(w, say_hello(w, "org-1")), "parley cluster finalize"));
+    assert_int_equal(w->close_code, EDGE_CLOSE_UNAUTHORIZED);
+    assert_post_fails(w, key, "chats", "{\"tenant\":\"org-1\"}", "unsupported");
+    char *code = edge_jwt_issue(world_key, "alice", "org-1", NULL, w->now.wall, 3600, EDGE_JWT_AS_CODE);
+    snprintf(body, sizeof body, "{\"code\":\"%s\",\"client_msg_id\":\"m\"}", code);
+    free(code);
+    assert_post_fails(w, "", "account.code", body, "parley cluster finalize");
+    assert_mesh_idle(w);
+
+    (void)say_hello(w, "org-listed");
+    assert_int_equal(edge_collect(w), 1);
+}
+
+EDGE_TEST(login_to_a_family_is_retried_until_the_edge_knows_the_level)
+{
+    world *w = *state;
+    assert_int_equal(mesh_conf_set(w->conf, "cluster.tenants", "org-*"), MESH_OK);
+    mesh_ring_destroy(&w->core->ring);
+    w->core->ring = mesh_ring_new(w->conf);
+    assert_non_null(strstr(read_output(w, say_hello(w, "org-1")), "\"unavailable\""));
+    assert_int_equal(w->close_code, EDGE_CLOSE_UNAVAILABLE);
 }
 
 static bool keeps_text(world *w)
