@@ -251,6 +251,13 @@ static void check_families(check *c)
     }
 }
 
+static void check_hook_family(check *c, const mesh_hook_conf *hook)
+{
+    if (mesh_tenant_is_family(hook->tenant) && !mesh_conf_lists_tenant(c->conf, hook->tenant)) {
+        report(c, "hook %s: the family %s is not in cluster.tenants", hook->name, hook->tenant);
+    }
+}
+
 static void check_key_set_tenants(check *c, const char *setting)
 {
     const char *list = mesh_conf_str(c->conf, setting);
@@ -433,6 +440,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     }
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         check_hook(&c, mesh_conf_hook(conf, i));
+        check_hook_family(&c, mesh_conf_hook(conf, i));
     }
     check_families(&c);
     const char *tenant;
@@ -508,6 +516,9 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
             report_new_setting(&to, setting->name);
         }
         mesh_conf_tenants_overriding(conf, setting->name, report_new_setting, &to);
+    }
+    if (strchr(mesh_conf_str(conf, "cluster.tenants"), '*') != NULL) {
+        report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "every family of tenants");
     }
     if (mesh_conf_int(conf, "store.max_open_files") < 64) {
         report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "store.max_open_files below 64");

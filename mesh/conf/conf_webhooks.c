@@ -151,22 +151,46 @@ mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path)
     return MESH_OK;
 }
 
+static void check_streams_of(const mesh_conf *conf, const char *tenant, mesh_conf_problem *warn, void *arg)
+{
+    char what[2 * MESH_SETTING_MAX];
+    uint32_t events = 0;
+    for (size_t i = 0; i < conf->n_hooks; i++) {
+        const mesh_hook_conf *hook = &conf->hooks[i];
+        if (hook->tenant[0] == '\0' || strcmp(hook->tenant, tenant) == 0 || mesh_tenant_matches(hook->tenant, tenant)) {
+            events |= hook->events;
+        }
+    }
+    if ((events & (HOOK_MESSAGE | MESH_HOOK_STREAM)) == HOOK_MESSAGE &&
+        mesh_conf_tenant(conf, tenant, MESH_TENANT_BACKEND_STREAMS) == 0) {
+        (void)snprintf(what, sizeof what,
+                       "tenant %s: a user can stream a text and delete it before the message webhook receives it. "
+                       "Set edge.stream_messages to backend, or add `stream` to the webhook's events.",
+                       tenant);
+        warn(arg, what);
+    }
+}
+
+/* Returns true if cluster.tenants lists the tenant of webhook `at`, or if an earlier webhook has the same one. */
+static bool is_named_before(const mesh_conf *conf, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (strcmp(conf->hooks[i].tenant, conf->hooks[at].tenant) == 0) {
+            return true;
+        }
+    }
+    return mesh_conf_lists_tenant(conf, conf->hooks[at].tenant);
+}
+
 void mesh_conf_check_streams(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
 {
     const char *list = mesh_conf_str(conf, "cluster.tenants");
-    for (char tenant[MESH_SETTING_MAX + 1], what[2 * MESH_SETTING_MAX]; mesh_conf_next_word(&list, tenant);) {
-        uint32_t events = 0;
-        for (size_t i = 0; i < conf->n_hooks; i++) {
-            const mesh_hook_conf *hook = &conf->hooks[i];
-            events |= hook->tenant[0] == '\0' || strcmp(hook->tenant, tenant) == 0 ? hook->events : 0;
-        }
-        if ((events & (HOOK_MESSAGE | MESH_HOOK_STREAM)) == HOOK_MESSAGE &&
-            mesh_conf_tenant(conf, tenant, MESH_TENANT_BACKEND_STREAMS) == 0) {
-            (void)snprintf(what, sizeof what,
-                           "tenant %s: a user can stream a text and delete it before the message webhook receives it. "
-                           "Set edge.stream_messages to backend, or add `stream` to the webhook's events.",
-                           tenant);
-            warn(arg, what);
+    for (char tenant[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&list, tenant);) {
+        check_streams_of(conf, tenant, warn, arg);
+    }
+    for (size_t i = 0; i < conf->n_hooks; i++) {
+        if (mesh_conf_in_family(conf, conf->hooks[i].tenant) && !is_named_before(conf, i)) {
+            check_streams_of(conf, conf->hooks[i].tenant, warn, arg);
         }
     }
 }
@@ -234,7 +258,8 @@ bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const cha
         return number_field(&hook->undelivered_threads, 0, 1, value);
     }
     if (is(key, "tenant")) {
-        return mesh_tenant_valid(value) && copy_field(hook->tenant, sizeof hook->tenant, value);
+        return (mesh_tenant_valid(value) || mesh_tenant_is_family(value)) &&
+               copy_field(hook->tenant, sizeof hook->tenant, value);
     }
     if (is(key, "before_ms")) {
         return number_field(&hook->before_ms, MESH_MODERATION_MS_MIN, MESH_MODERATION_MS_MAX, value);
@@ -269,7 +294,7 @@ const char *mesh_conf_webhooks_expected(const char *key)
            : is(key, "before_profiles")      ? "expected 0 or 1"
            : is(key, "before_custom_events") ? "expected 0 or 1"
            : is(key, "before_default")       ? "expected allow or refuse"
-           : is(key, "tenant")               ? "expected a tenant name"
+           : is(key, "tenant")               ? "expected a tenant name, or a family such as org-*"
                                              : "too long, or has indented lines below it";
 }
 

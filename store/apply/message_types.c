@@ -279,7 +279,7 @@ static uint32_t hooks_level(const Mesh__Msg *msg)
 {
     uint32_t level = 0;
     for (size_t i = 0; i < msg->hooks->n_hooks; i++) {
-        if (msg->hooks->hooks[i]->undelivered_threads) {
+        if (msg->hooks->hooks[i]->undelivered_threads || mesh_tenant_is_family(msg->hooks->hooks[i]->tenant)) {
             return STORE_GROUP_LEVEL_V1_3;
         }
         if (msg->hooks->hooks[i]->tenant[0] != '\0') {

@@ -25,6 +25,10 @@ bool store_webhooks_differ(const store_webhooks *h, mesh_arena *arena, Mesh__Hoo
         if (hook->before_default != MESH_MODERATION_NONE) {
             continue;
         }
+        /* A replica of an earlier release would match no chat to a family, and so apply the log differently. */
+        if (mesh_tenant_is_family(hook->tenant) && h->fsm->level < STORE_GROUP_LEVEL_V1_3) {
+            continue;
+        }
         Mesh__Hook *item = log->hooks[log->n_hooks++] = mesh_arena_alloc(arena, sizeof *item);
         mesh__hook__init(item);
         item->name = (char *)(uintptr_t)hook->name;

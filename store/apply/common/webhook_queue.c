@@ -152,17 +152,40 @@ static Mesh__HookKind kind_of(const Mesh__Entry *entry)
     }
 }
 
-bool store_webhook_queue_wants(const store_webhook *hook, const Mesh__Entry *entry)
+static bool subscribes(const store_webhook *hook, const char *chat, Mesh__HookKind kind)
+{
+    return (hook->kinds & 1u << kind) != 0 && store_webhook_queue_covers_chat(hook, chat);
+}
+
+static bool is_overridden(const store_fsm *fsm, const store_webhook *hook, const char *chat, Mesh__HookKind kind)
+{
+    if (!mesh_tenant_is_family(hook->tenant)) {
+        return false;
+    }
+    for (size_t i = 0; i < fsm->n_hooks; i++) {
+        if (mesh_tenant_valid(fsm->hooks[i].tenant) && subscribes(&fsm->hooks[i], chat, kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool takes(const store_fsm *fsm, const store_webhook *hook, const char *chat, Mesh__HookKind kind)
+{
+    return subscribes(hook, chat, kind) && !is_overridden(fsm, hook, chat, kind);
+}
+
+bool store_webhook_queue_wants(const store_fsm *fsm, const store_webhook *hook, const char *chat,
+                               const Mesh__Entry *entry)
 {
     /* A streamed message is reported at its end, when it has its text. */
     Mesh__HookKind kind = entry->ends_stream ? MESH__HOOK_KIND__HOOK_MESSAGE : kind_of(entry);
-    return !mesh_stream_entry_is_start(entry) && !entry->repeats_end && (hook->kinds & 1u << kind) != 0;
+    return !mesh_stream_entry_is_start(entry) && !entry->repeats_end && takes(fsm, hook, chat, kind);
 }
 
 bool store_webhook_queue_covers_chat(const store_webhook *hook, const char *chat)
 {
-    size_t size = strlen(hook->tenant);
-    return size == 0 || (strncmp(chat, hook->tenant, size) == 0 && chat[size] == '/');
+    return hook->tenant[0] == '\0' || mesh_tenant_matches(hook->tenant, chat);
 }
 
 const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm)
@@ -257,7 +280,7 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
         Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
         Mesh__HookNews *before;
         store_key key;
-        if (!store_webhook_queue_wants(hook, entry) || !store_webhook_queue_covers_chat(hook, chat->id)) {
+        if (!store_webhook_queue_wants(fsm, hook, chat->id, entry)) {
             continue;
         }
         store_key_webhook(&key, chat->slot, chat->id, hook->name);
@@ -278,7 +301,7 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
 
 static bool receives(const store_fsm *fsm, size_t hook, const store_chat *chat, Mesh__HookKind kind)
 {
-    return (fsm->hooks[hook].kinds & 1u << kind) != 0 && store_webhook_queue_covers_chat(&fsm->hooks[hook], chat->id);
+    return takes(fsm, &fsm->hooks[hook], chat->id, kind);
 }
 
 bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind)

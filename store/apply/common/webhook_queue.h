@@ -71,9 +71,11 @@ MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key,
 /* Deletes a queue row, and hides it from later messages of this log entry. */
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key);
 
-/* Returns true if the webhook subscribes to this kind of entry. */
-bool store_webhook_queue_wants(const store_webhook *hook, const Mesh__Entry *entry);
-/* Returns true if the chat belongs to the webhook's tenant, or the webhook covers all tenants. */
+/* Returns true if the webhook covers the chat and subscribes to this kind of entry. The webhook of a family leaves a
+ * kind of event to any webhook that names the chat's tenant and subscribes to that kind. */
+bool store_webhook_queue_wants(const store_fsm *fsm, const store_webhook *hook, const char *chat,
+                               const Mesh__Entry *entry);
+/* Returns true if the chat belongs to the webhook's tenant or family, or the webhook covers all tenants. */
 bool store_webhook_queue_covers_chat(const store_webhook *hook, const char *chat);
 /* Returns NULL if there is no webhook with this name. */
 const store_webhook *store_webhook_queue_find(const store_fsm *fsm, const char *name);

@@ -94,8 +94,7 @@ static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice v
     if (entry == NULL) {
         return MESH_CORRUPT;
     }
-    if (m->probe || !store_webhook_queue_covers_chat(m->hook, m->job->chat) ||
-        !store_webhook_queue_wants(m->hook, entry)) {
+    if (m->probe || !store_webhook_queue_wants(m->fsm, m->hook, m->job->chat, entry)) {
         return MESH_OK;
     }
     entry->chat = m->job->chat;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/buf.h"
 #include "mesh/conf/conf.h"
 #include "tests/fixtures/test.h"
 
@@ -145,5 +146,46 @@ TEST(overlapping_families_are_reported)
     assert_int_equal(mesh_conf_set(conf, "cluster.tenants", "org-eu-* team-* org-big org-*"), MESH_OK);
     (void)mesh_conf_check(conf, count_overlap, &found);
     assert_int_equal(found, 1);
+    mesh_conf_destroy(&conf);
+}
+
+static void keep_about_families(void *arg, const char *what)
+{
+    if (strstr(what, "famil") != NULL || strstr(what, "tenant org-") != NULL) {
+        mesh_buf_printf(arg, "%.32s|", what);
+    }
+}
+
+TEST(webhooks_of_a_family_are_checked)
+{
+    mesh_buf found = { 0 };
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(load(conf, KEY "hook\n"
+                                    "    a\n        url = http://a/\n        secret_file = s\n"
+                                    "        events = message\n        tenant = team-*\n"
+                                    "    b\n        url = http://a/\n        secret_file = s\n"
+                                    "        events = message\n        tenant = org-1\n"),
+                     MESH_OK);
+    assert_int_equal(mesh_conf_set(conf, "cluster.tenants", "default org-*"), MESH_OK);
+    (void)mesh_conf_check(conf, keep_about_families, &found);
+    mesh_conf_check_streams(conf, keep_about_families, &found);
+    mesh_conf_check_downgrade(conf, keep_about_families, &found);
+    mesh_buf_put(&found, "", 1);
+    assert_string_equal((const char *)found.data, "hook a: the family team-* is not|tenant org-1: a user can stream |"
+                                                  "remove every family of tenants b|");
+    mesh_buf_fini(&found);
+    mesh_conf_destroy(&conf);
+}
+
+TEST(the_list_of_tenants_holds_512_bytes)
+{
+    char list[MESH_SETTING_MAX + 2] = "";
+    mesh_conf *conf = mesh_conf_new();
+    for (size_t i = 0; i < 512; i++) {
+        list[i] = i % 9 == 8 ? ' ' : 'a';
+    }
+    assert_int_equal(mesh_conf_set(conf, "cluster.tenants", list), MESH_OK);
+    list[512] = ' ';
+    assert_int_not_equal(mesh_conf_set(conf, "cluster.tenants", list), MESH_OK);
     mesh_conf_destroy(&conf);
 }

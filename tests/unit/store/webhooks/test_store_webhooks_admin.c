@@ -1,7 +1,9 @@
 /* Tests the operator's controls for a webhook: the tenant filter and immediate retry. */
+#include <stdio.h>
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
+#include "mesh/version.h"
 #include "store/core/core_state.h"
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/webhooks.h"
@@ -48,6 +50,60 @@ TEST(tenant_webhook_gets_no_events_of_other_tenants)
     fixture_respond_webhook(r, job, true, "");
     job = fixture_wait_webhook_job(r, 30000);
     assert_string_equal(job->hook_job->news[0]->user, "acme/bob");
+    fixture_destroy(r);
+}
+
+static void add_hook(harness *r, const char *name, const char *tenant, const char *events)
+{
+    mesh_hook_conf hook = { .url = "http://backend.test/", .secret_file = "none" };
+    (void)snprintf(hook.name, sizeof hook.name, "%s", name);
+    (void)snprintf(hook.tenant, sizeof hook.tenant, "%s", tenant);
+    assert_int_equal(mesh_conf_webhooks_parse_events(events, &hook.events), MESH_OK);
+    assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
+}
+
+/* Sends a message, and checks that only the webhook `name` receives it, or none if `name` is NULL. */
+static void assert_receiver(harness *r, const char *tenant, const char *name)
+{
+    send_in_tenant(r, tenant);
+    if (name != NULL) {
+        const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
+        assert_string_equal(job->hook_job->hook, name);
+        fixture_respond_webhook(r, job, true, "");
+    }
+    fixture_sleep(r, 5000);
+    assert_null(fixture_find_webhook_job(r));
+}
+
+TEST(webhook_of_a_tenant_overrides_that_of_its_family_for_its_own_events)
+{
+    harness *r = fixture_ready();
+    add_hook(r, "family", "org-*", "message");
+    add_hook(r, "big", "org-big", "message");
+    add_hook(r, "reads", "org-reads", "read");
+    fixture_push_up(r, FIXTURE_P1, 21);
+    fixture_run(r);
+    assert_receiver(r, "org-1", "family");
+    assert_receiver(r, "org-big", "big");
+    assert_receiver(r, "org-reads", "family");
+    assert_receiver(r, "org-", NULL);
+    assert_receiver(r, "default", NULL);
+    fixture_destroy(r);
+}
+
+TEST(webhook_of_a_family_enters_the_log_after_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V1_2);
+    harness *r = fixture_ready();
+    add_hook(r, "family", "org-*", "message");
+    add_hook(r, "shop", "shop", "message");
+    fixture_push_up(r, FIXTURE_P1, 21);
+    fixture_run(r);
+    assert_receiver(r, "org-listed", NULL);
+    assert_receiver(r, "shop", "shop");
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V1_3);
+    fixture_sleep(r, 1000);
+    assert_receiver(r, "org-1", "family");
     fixture_destroy(r);
 }
 
