@@ -270,6 +270,9 @@ static bool next_notification_task(push_core *core, push_service *service, mesh_
                      { .badge = 0 } };
     push_payload_build(message, &count, device, core->conf.styles, core->conf.previews, core->conf.ttl,
                        notification->decided_at, &task->payload);
+    if (core->conf.cluster != NULL && mesh_conf_in_family(core->conf.cluster, message->user)) {
+        memcpy(task->payload.tenant, message->user, strcspn(message->user, "/"));
+    }
     task->payload.over_budget = !can_afford(notification, 1);
     return true;
 }

@@ -12,6 +12,7 @@
 #ifndef PUSH_CORE_H
 #define PUSH_CORE_H
 
+#include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 #include "push/payload.h"
 #include "push/response.h"
@@ -37,6 +38,7 @@ typedef struct push_core_conf {
     bool has[PUSH_PLATFORMS]; /* by platform: true if credentials are configured */
     bool previews, fcm_data_only;
     const push_styles *styles; /* borrowed; may be NULL */
+    const mesh_conf *cluster;  /* for its families of tenants; borrowed; may be NULL */
     mesh_ms ttl;
     const char *zone_dir;
     uint64_t seed;

@@ -142,9 +142,12 @@ static void set_number(json_t *object, const char *key, uint64_t number, bool on
                         only_strings ? json_sprintf("%" PRIu64, number) : json_integer((json_int_t)number));
 }
 
-/* Adds the number of unread threads unless it is 0, and returns `object`. */
-static json_t *with_threads(json_t *object, const push_payload *note, bool only_strings)
+/* Adds the optional members that silent notifications have too, and returns `object`. */
+static json_t *with_common(json_t *object, const push_payload *note, bool only_strings)
 {
+    if (note->tenant[0] != '\0') {
+        set_text(object, "tenant", note->tenant);
+    }
     if (note->threads > 0) {
         set_number(object, "threads", note->threads, only_strings);
     }
@@ -162,7 +165,7 @@ static json_t *with_chat(json_t *object, const push_payload *note, bool only_str
     if (note->thread != 0) {
         set_number(object, "thread", note->thread, only_strings);
     }
-    return with_threads(object, note, only_strings);
+    return with_common(object, note, only_strings);
 }
 
 static void set_android_style(json_t *object, const push_style *style)
@@ -208,9 +211,9 @@ static json_t *aps(const push_payload *note, json_t *shown)
 
 void push_json_apns(const push_payload *note, mesh_buf *out)
 {
-    print(note->silent ? with_threads(json_pack("{s:{s:i}, s:b, s:i}", "aps", "content-available", 1, "read", 1,
-                                                "badge", (int)note->badge),
-                                      note, false)
+    print(note->silent ? with_common(json_pack("{s:{s:i}, s:b, s:i}", "aps", "content-available", 1, "read", 1, "badge",
+                                               (int)note->badge),
+                                     note, false)
                        : with_chat(json_pack("{s:o}", "aps", aps(note, alert(note))), note, false),
           out);
 }
@@ -218,7 +221,7 @@ void push_json_apns(const push_payload *note, mesh_buf *out)
 /* Builds a data-only FCM message, which the app receives in the background. */
 static json_t *silent_message(const push_payload *note, const char *ttl, const char *badge)
 {
-    json_t *data = with_threads(json_pack("{s:s, s:s}", "read", "1", "badge", badge), note, true);
+    json_t *data = with_common(json_pack("{s:s, s:s}", "read", "1", "badge", badge), note, true);
     return json_pack("{s:o, s:{s:s, s:s, s:s}, s:{s:{s:s, s:s, s:s}, s:{s:{s:i}}}}", "data", data, "android",
                      "priority", "normal", "ttl", ttl, "collapse_key", note->tag, "apns", "headers", "apns-push-type",
                      "background", "apns-priority", "5", "apns-collapse-id", note->tag, "payload", "aps",

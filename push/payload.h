@@ -29,9 +29,10 @@ typedef struct push_payload {
     char tag[PUSH_PAYLOAD_HASH + 1];
     /* hash of the ID of the chat with the newest message; empty for a test notification */
     char chat[PUSH_PAYLOAD_HASH + 1];
-    char chat_id[MESH_ID_MAX + 1]; /* empty unless the tenant sends chat IDs */
-    uint64_t seq;                  /* the newest message of chat_id */
-    uint64_t thread;               /* the followed thread to which that message belongs, or 0 */
+    char chat_id[MESH_ID_MAX + 1];    /* empty unless the tenant sends chat IDs */
+    uint64_t seq;                     /* the newest message of chat_id */
+    uint64_t thread;                  /* the followed thread to which that message belongs, or 0 */
+    char tenant[MESH_TENANT_MAX + 1]; /* empty unless it belongs to a family; set by push/core.c */
     push_style style;
     bool per_chat;    /* the notification covers only `chat` */
     bool silent;      /* shows nothing; tells the app that the messages were read */

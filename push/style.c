@@ -87,8 +87,10 @@ static bool check_option(const char *key, json_t *value, char *why)
 
 static bool check_tenant(const char *key, json_t *value, char *why)
 {
-    return is(key, ANY) || mesh_tenant_valid(key) ? check_object(key, value, check_option, why)
-                                                  : fail(why, key, "must be a tenant name or *");
+    if (!is(key, ANY) && !mesh_tenant_valid(key) && !mesh_tenant_is_family(key)) {
+        return fail(why, key, "must be a tenant name, a family such as org-*, or *");
+    }
+    return check_object(key, value, check_option, why);
 }
 
 push_styles *push_style_parse(mesh_slice text, char why[PUSH_STYLE_WHY])
@@ -159,11 +161,22 @@ static const char *string(const json_t *object, const char *key)
     return json_string_value(json_object_get(object, key));
 }
 
+/* Tries the name of the user's tenant, and then ever shorter prefixes: org-1, org-*, org*, and last "*". */
+static const json_t *find_tenant(const json_t *tenants, const char *user)
+{
+    char name[MESH_TENANT_MAX + 1];
+    mesh_utf8_format(name, sizeof name, "%.*s", (int)strcspn(user, "/"), user);
+    const json_t *found = json_object_get(tenants, name);
+    for (size_t n = strlen(name); !found && n > 0; n--) {
+        name[n - 1] = '*';
+        found = json_object_getn(tenants, name, n);
+    }
+    return found;
+}
+
 push_style push_style_find(const push_styles *styles, const char *user, const char *locale, bool group)
 {
-    const json_t *tenants = styles ? styles->tenants : NULL;
-    const json_t *own = json_object_getn(tenants, user, strcspn(user, "/"));
-    const json_t *tenant = own ? own : json_object_get(tenants, ANY);
+    const json_t *tenant = styles ? find_tenant(styles->tenants, user) : NULL;
     const json_t *texts = find_language(json_object_get(tenant, "templates"), locale);
     return (push_style){ .title = string(texts, group && string(texts, "group_title") ? "group_title" : "title"),
                          .body = string(texts, group && string(texts, "group_body") ? "group_body" : "body"),

@@ -205,6 +205,23 @@ describe('notification content', { concurrency: true }, () => {
     assert.deepEqual(aps, { alert: { body: 'New message' }, badge: 1, 'mutable-content': 1 });
   });
 
+  test('a payload names its tenant only in a family, whose style an exact name overrides', async (t) => {
+    const styles = { 'org-*': { sound: 'family' }, 'org-big': { sound: 'own' }, '*': { sound: 'any' } };
+    const node = new Node({ ...settings, styles_file: stylesFile(styles) }, { PARLEY_CLUSTER_TENANTS: 'other org-*' });
+    t.after(() => node.stop());
+    const found = [];
+    for (const [i, tenant] of ['org-1', 'org-big', 'other'].entries()) {
+      await node.notify({ platform: 'apns', token: `fa0${i}` }, { user: `${tenant}/ann` });
+      const payload = JSON.parse(gateway.requests.find(({ path }) => path.endsWith(`/fa0${i}`)).body);
+      found.push([payload.tenant, payload.aps.sound]);
+    }
+    assert.deepEqual(found, [
+      ['org-1', 'family'],
+      ['org-big', 'own'],
+      [undefined, 'any'],
+    ]);
+  });
+
   test('config check reports an invalid style', async () => {
     for (const [style, error] of [
       [{ templates: { en: { body: '{txet}' } } }, /body: invalid placeholder/],

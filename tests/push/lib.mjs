@@ -129,9 +129,9 @@ export class Node {
   #corr = 0;
 
   // Starts a push node with the test driver tests/push/stand.c. `settings` are those of the config's `push` section,
-  // named without the `push.` prefix.
-  constructor(settings = {}) {
-    const env = { PARLEY_CLUSTER_HASH_KEY: '0'.repeat(32), ...environment(settings) };
+  // named without the `push.` prefix. `variables` adds to its environment.
+  constructor(settings = {}, variables = {}) {
+    const env = { PARLEY_CLUSTER_HASH_KEY: '0'.repeat(32), ...environment(settings), ...variables };
     this.process = spawn(program, { env, stdio: ['pipe', 'pipe', 'pipe'] });
     this.process.stderr.on('data', (text) => (this.log += text));
     // Resolves with the exit code or signal, once the process has ended and its log is complete.

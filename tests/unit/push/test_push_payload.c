@@ -161,3 +161,25 @@ TEST(template_keeps_every_digit_of_a_large_integer)
     assert_true(push_template_render("{metadata.id} {metadata.n}", &values, text, sizeof text));
     assert_string_equal(text, "18446744073709551615 7");
 }
+
+TEST(every_kind_of_payload_names_the_tenant_of_a_family)
+{
+    mesh_buf out = { 0 };
+    push_payload note = make(push_fixture_new(), true);
+    strcpy(note.tenant, "org-1");
+    for (unsigned kind = 0; kind < 6; kind++) {
+        note.silent = kind == 1 || kind == 3;
+        note.data_only = kind == 4;
+        if (kind < 2) {
+            push_json_apns(&note, &out);
+        } else if (kind < 5) {
+            push_json_fcm(&note, "token", false, &out);
+        } else {
+            push_json_web(&note, &out);
+        }
+        mesh_buf_put(&out, "", 1);
+        assert_non_null(strstr((const char *)out.data, "\"tenant\":\"org-1\""));
+        mesh_buf_clear(&out);
+    }
+    mesh_buf_fini(&out);
+}
