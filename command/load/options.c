@@ -222,8 +222,7 @@ static bool parse_test(const texts *t, load_options *o)
         cmd_args_fail("unexpected argument '%s'", o->words[1]);
         return false;
     }
-    if (o->tenant != NULL && !mesh_tenant_valid(o->tenant)) {
-        cmd_args_fail("invalid tenant '%s': use 1 to 32 characters from a-z 0-9 -", o->tenant);
+    if (!cmd_args_tenant(o->tenant)) {
         return false;
     }
     if (t->start_at != NULL && !cmd_args_int("start-at", t->start_at, 0, now_s - 3600, now_s + 3600, &start_s)) {

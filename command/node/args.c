@@ -10,6 +10,7 @@
 
 #include "command/node/account.h"
 #include "command/node/suggest.h"
+#include "mesh/id.h"
 #include "mesh/text_file.h"
 
 #define BLANKS " \t\r\n"
@@ -68,6 +69,20 @@ static char *skip_blanks(char *text)
     text += strspn(text, BLANKS);
     text += mesh_text_file_has_bom((mesh_slice){ (const uint8_t *)text, strlen(text) }) ? 3 : 0;
     return text + strspn(text, BLANKS);
+}
+
+bool cmd_args_tenant(const char *text)
+{
+    if (text != NULL && !mesh_tenant_valid(text)) {
+        cmd_args_fail("invalid tenant '%s': use 1 to 32 characters from a-z 0-9 -", text);
+        return false;
+    }
+    return true;
+}
+
+bool cmd_args_tenant_or_family(const char *text)
+{
+    return (text != NULL && mesh_tenant_is_family(text)) || cmd_args_tenant(text);
 }
 
 char *cmd_args_next_item(char **rest)

@@ -35,6 +35,9 @@ bool cmd_args_number(const char *what, const char *text, int64_t min, int64_t ma
 /* Checks the decimal number at the start of option --name. Returns false after printing an error if its point could be
  * a thousands separator, as in 200.000. */
 bool cmd_args_unambiguous(const char *name, const char *text);
+/* These check the value of --tenant, which may be NULL. They return false after printing an error. */
+bool cmd_args_tenant(const char *text);
+bool cmd_args_tenant_or_family(const char *text);
 /* Like strsep, for a list whose items are separated by commas or whitespace. Returns the next item without surrounding
  * whitespace, and sets *rest to NULL after the last one. A stray comma yields an empty item. */
 char *cmd_args_next_item(char **rest);

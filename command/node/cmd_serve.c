@@ -95,7 +95,7 @@ static void print_banner(const char *dir, const mesh_conf *conf)
         snprintf(page, sizeof page, "http://%s:%d/", client_url_host(&edge).s, port);
     }
     printf("parley is up in this process; data in %s\n\n  open  %s\n\n", dir, page);
-    if (can_sign(conf)) {
+    if (can_sign(conf) && mesh_conf_has_tenant(conf, "default")) {
         print_demo(dir, page, port, parley, data);
     } else {
         puts("next, in another terminal:");
@@ -141,7 +141,7 @@ static bool await_message(const char *dir, const mesh_conf *conf)
 {
     client_url url = cmd_data_edge(conf);
     char why[256];
-    char *token = cmd_data_app_token(dir, CLIENT_PROBE_USER, NULL);
+    char *token = cmd_data_probe_token(dir);
     mesh_err err = token ? client_probe(&url, token, START_MS, store_serve_lacks_space, why, sizeof why) : MESH_IO;
     free(token);
     if (err == MESH_CLOSED && store_serve_lacks_space() && !mesh_loop_stopping()) {

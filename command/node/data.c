@@ -400,9 +400,37 @@ char *cmd_data_token(const char *dir, const char *user, const char *tenant, cons
     return make(dir, user, tenant, name, ttl_s, 0);
 }
 
-char *cmd_data_app_token(const char *dir, const char *user, const char *name)
+char *cmd_data_app_token(const char *dir, const char *user, const char *tenant, const char *name)
 {
-    return make(dir, user, NULL, name, CMD_TOKEN_TTL_S, EDGE_JWT_AS_APP);
+    return make(dir, user, tenant, name, CMD_TOKEN_TTL_S, EDGE_JWT_AS_APP);
+}
+
+/* Prefers a listed tenant, because a family needs a finalized cluster. */
+static void choose_probe_tenant(const char *names, char tenant[MESH_TENANT_MAX + 1])
+{
+    for (const char *at = names + strspn(names, " "); *at != '\0'; at += strspn(at, " ")) {
+        const size_t n = strcspn(at, " *");
+        const bool is_family = at[n] == '*';
+        snprintf(tenant, MESH_TENANT_MAX + 1, "%.*s%s", (int)n, at, is_family ? MESH_PROBE_USER : "");
+        if (!is_family) {
+            return;
+        }
+        at += n + 1;
+    }
+}
+
+char *cmd_data_probe_token(const char *dir)
+{
+    char why[512], tenant[MESH_TENANT_MAX + 1] = "";
+    char *path = cmd_data_path(dir, "cluster.conf");
+    mesh_conf *conf = mesh_conf_new();
+    if (mesh_conf_load_known(conf, path, ignore, NULL, why, sizeof why) == MESH_OK &&
+        !mesh_conf_lists_tenant(conf, "default")) {
+        choose_probe_tenant(mesh_conf_str(conf, "cluster.tenants"), tenant);
+    }
+    mesh_conf_destroy(&conf);
+    free(path);
+    return cmd_data_app_token(dir, MESH_PROBE_USER, tenant[0] != '\0' ? tenant : NULL, NULL);
 }
 
 char *cmd_data_code(const char *dir, const char *user, const char *name)

@@ -67,7 +67,10 @@ char *cmd_data_token(const char *dir, const char *user, const char *tenant, cons
 
 /* Like cmd_data_token, but valid for CMD_TOKEN_TTL_S and with the `app` claim. With this claim, the token can also act
  * as the user that an API key acts as (see edge/handler/app_user.h). */
-char *cmd_data_app_token(const char *dir, const char *user, const char *name);
+char *cmd_data_app_token(const char *dir, const char *user, const char *tenant, const char *name);
+
+/* Returns such a token for MESH_PROBE_USER. Its tenant is `default`, or another one if dir/cluster.conf lacks that. */
+char *cmd_data_probe_token(const char *dir);
 
 /* Like cmd_data_token, but returns a one-time login code for the web app, valid for CMD_CODE_TTL_S. */
 char *cmd_data_code(const char *dir, const char *user, const char *name);

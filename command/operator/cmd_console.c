@@ -87,8 +87,9 @@ typedef struct console {
      * in no URL, because other users can read a URL in the browser's command line. */
     char code[SECRET_SIZE];
     bool moderates;
-    const char *data;  /* the data directory */
-    cmd_user requests; /* owns op */
+    const char *data;   /* the data directory */
+    const char *tenant; /* the tenant or family whose reports are listed; NULL for all */
+    cmd_user requests;  /* owns op */
 } console;
 
 /* ---- dashboard endpoints ---- */
@@ -131,7 +132,7 @@ static cmd_user *fresh_requests(console *c)
 static void put_reports(console *c, mesh_buf *out)
 {
     cmd_user *u = fresh_requests(c);
-    json_t *root = cmd_reports_json(c->op, u->cluster.view);
+    json_t *root = cmd_reports_json(c->op, u->cluster.view, c->tenant);
     cmd_report_names_add(u, json_object_get(root, "reports"));
     json_object_set_new(root, "read_only", json_boolean(!c->moderates));
     cmd_json_put(&root, out);
@@ -153,15 +154,16 @@ static void put_push(console *c, const char *user, mesh_buf *out)
     mesh_buf_puts(out, problem != NULL ? problem : "");
 }
 
-/* Parses the `user` query parameter. An ID without a tenant, such as "bob", belongs to the default tenant. */
-static bool find_user(struct MHD_Connection *connection, mesh_qid *user)
+/* Parses the `user` query parameter. An ID without a tenant, such as "bob", belongs to the tenant of --tenant, or else
+ * to `default`. */
+static bool find_user(const console *c, struct MHD_Connection *connection, mesh_qid *user)
 {
     const char *id = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "user");
     if (id != NULL && mesh_qid_valid(id)) {
         snprintf(user->s, sizeof user->s, "%s", id);
         return true;
     }
-    return id != NULL && mesh_qid_make("default", id, user) == MESH_OK;
+    return id != NULL && mesh_qid_make(c->tenant != NULL ? c->tenant : "default", id, user) == MESH_OK;
 }
 
 /* ---- access ---- */
@@ -274,7 +276,7 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
         return review(c, connection, path, out);
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
-    } else if (!find_user(connection, &user)) {
+    } else if (!find_user(c, connection, &user)) {
         mesh_buf_puts(out, "invalid user ID\n");
         return 400;
     } else if (strcmp(path, "/sessions") == 0) {
@@ -368,10 +370,12 @@ static int serve(console *c, uint16_t port)
 
 int cmd_console_run(int argc, char **argv)
 {
-    const char *dir = "data", *port = "0", *moderate = NULL;
+    const char *dir = "data", *port = "0", *moderate = NULL, *tenant = NULL;
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "port", "PORT", "port to listen on at 127.0.0.1 (default: any free port)", &port },
+        { "tenant", "TENANT", "list only the reports of this tenant or family, and look up bare user IDs in the tenant",
+          &tenant },
         { "moderate", NULL, "allow closing reports, deleting their messages and banning the senders", &moderate },
         { 0 },
     };
@@ -387,7 +391,7 @@ int cmd_console_run(int argc, char **argv)
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
     }
-    if (!cmd_args_number("--port", port, 0, UINT16_MAX, &number)) {
+    if (!cmd_args_number("--port", port, 0, UINT16_MAX, &number) || !cmd_args_tenant_or_family(tenant)) {
         return CMD_EXIT_USAGE;
     }
     if (!cmd_cluster_open(&c.requests.cluster, dir)) {
@@ -398,6 +402,7 @@ int cmd_console_run(int argc, char **argv)
     c.requests.corr = (uint64_t)mesh_clock_now().wall << 8;
     c.moderates = moderate != NULL;
     c.data = dir;
+    c.tenant = tenant;
     status = serve(&c, (uint16_t)number);
     cmd_cluster_close(&c.requests.cluster);
     return status;

@@ -40,11 +40,19 @@ static void print_text(const uint8_t *text, size_t n)
     putchar('"');
 }
 
+typedef struct listing {
+    const char *tenant; /* a tenant or a family; NULL for all */
+    size_t listed;
+} listing;
+
 static bool print_item(void *arg, const Mesh__ReportItem *item)
 {
     const Mesh__Entry *entry = item->entry;
-    size_t *listed = arg;
-    (*listed)++;
+    listing *all = arg;
+    if (all->tenant != NULL && !mesh_tenant_matches(all->tenant, entry->chat)) {
+        return true;
+    }
+    all->listed++;
     printf("%s %" PRIu64 "  ", entry->chat, entry->seq);
     print_time(entry->ts_ms);
     printf("  %s  ", entry->sender);
@@ -84,14 +92,14 @@ static int status_of(cmd_reports_result result, uint32_t shard)
     return result == CMD_REPORTS_OK ? 0 : 1;
 }
 
-static int list(cmd_operator *op, const cmd_view *view)
+static int list(cmd_operator *op, const cmd_view *view, const char *tenant)
 {
     int status = 0;
-    size_t listed = 0;
+    listing all = { .tenant = tenant };
     for (uint32_t shard = 0; shard < cmd_view_shards(view); shard++) {
-        status |= status_of(cmd_reports_list(op, view, shard, print_item, &listed), shard);
+        status |= status_of(cmd_reports_list(op, view, shard, print_item, &all), shard);
     }
-    if (status == 0 && listed == 0) {
+    if (status == 0 && all.listed == 0) {
         puts("no reports");
     }
     return status;
@@ -114,9 +122,11 @@ int cmd_reports_run(int argc, char **argv)
 {
     const char *dir = "data";
     const char *done = NULL;
+    const char *tenant = NULL;
     const char *words[2];
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { "tenant", "TENANT", "list only the reports of this tenant or family (default: all)", &tenant },
         { "done", NULL, "mark the report for CHAT SEQ (as shown in the list) as resolved and remove it", &done },
         { 0 },
     };
@@ -136,6 +146,12 @@ int cmd_reports_run(int argc, char **argv)
     if ((done != NULL) != (n == 2)) {
         return cmd_args_fail("--done and the arguments CHAT SEQ must be used together");
     }
+    if (!cmd_args_tenant_or_family(tenant)) {
+        return CMD_EXIT_USAGE;
+    }
+    if (tenant != NULL && done != NULL) {
+        return cmd_args_fail("--tenant applies only to the list; with --done, CHAT includes the tenant");
+    }
     if (n == 2 && !mesh_qid_chat_valid(words[0])) {
         return cmd_args_fail("invalid chat '%s': expected TENANT/ID, as shown in the list", words[0]);
     }
@@ -148,7 +164,7 @@ int cmd_reports_run(int argc, char **argv)
         return 1;
     }
     cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_poll(op));
-    status = n == 2 ? resolve(op, view, words[0], seq) : list(op, view);
+    status = n == 2 ? resolve(op, view, words[0], seq) : list(op, view, tenant);
     cmd_view_destroy(&view);
     cmd_operator_close(&op);
     return status;

@@ -109,6 +109,7 @@ cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, u
 /* ---- JSON ---- */
 
 typedef struct report_list {
+    const char *tenant;
     json_t *items;
     bool more;
 } report_list;
@@ -134,6 +135,9 @@ json_t *cmd_reports_message(const Mesh__Entry *entry)
 static bool put_item(void *arg, const Mesh__ReportItem *item)
 {
     report_list *list = arg;
+    if (list->tenant != NULL && !mesh_tenant_matches(list->tenant, item->entry->chat)) {
+        return true;
+    }
     if (json_array_size(list->items) == CMD_REPORTS_JSON_MAX) {
         list->more = true;
         return false;
@@ -155,9 +159,9 @@ static bool put_item(void *arg, const Mesh__ReportItem *item)
     return true;
 }
 
-json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view)
+json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view, const char *tenant)
 {
-    report_list list = { .items = json_array() };
+    report_list list = { .tenant = tenant, .items = json_array() };
     json_t *unavailable = json_array();
     for (uint32_t shard = 0; shard < cmd_view_shards(view) && !list.more; shard++) {
         if (cmd_reports_list(op, view, shard, put_item, &list) != CMD_REPORTS_OK) {

@@ -24,8 +24,8 @@ cmd_reports_result cmd_reports_list(cmd_operator *op, const cmd_view *view, uint
 cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, uint32_t shard,
                                        const Mesh__ReportDone *report);
 /* Returns the reports of all shards as a JSON object. `reports` is the list, `more` is true if the list was cut, and
- * `unavailable` lists the shards that could not be read. */
-json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view);
+ * `unavailable` lists the shards that could not be read. `tenant` selects a tenant or a family, and is NULL for all. */
+json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view, const char *tenant);
 json_t *cmd_reports_message(const Mesh__Entry *entry); /* the fields that a report has of its message */
 
 #endif

@@ -217,6 +217,11 @@ static bool load_cluster(prober *p, mesh_buf *key)
     if (p->conf == NULL) {
         return false;
     }
+    if (mesh_tenant_is_family(p->settings.tenant)) {
+        cmd_args_fail("%s is a family: pass --tenant with one of its tenants, such as %.*sprobe", p->settings.tenant,
+                      (int)strlen(p->settings.tenant) - 1, p->settings.tenant);
+        return false;
+    }
     if (!mesh_conf_has_tenant(p->conf, p->settings.tenant)) {
         cmd_args_fail("the cluster has no tenant '%s': pass --tenant with one of: %s", p->settings.tenant,
                       mesh_conf_str(p->conf, "cluster.tenants"));

@@ -29,10 +29,11 @@ static client_session_conf session_conf(const talk_state_file *saved, const char
 int cmd_chat_run(int argc, char **argv)
 {
     const char *url = NULL, *port = NULL, *dir = NULL, *token = NULL, *user = NULL, *name = NULL, *device = NULL,
-               *state = NULL, *linger = NULL, *json = NULL, *app = NULL;
+               *state = NULL, *linger = NULL, *json = NULL, *app = NULL, *tenant = NULL;
     const cmd_option options[] = {
         { "user", "USER", "log in as this user, with a token signed by the key in the data directory", &user },
         { "name", "NAME", "with --user: display name of the user", &name },
+        { "tenant", "TENANT", "with --user: tenant that the user belongs to (default: default)", &tenant },
         { "app", NULL, "with --user: add the `app` claim, which is required to act as the user of an API key", &app },
         { "token", "TOKEN", "log in with this token (see `parley token`); @FILE reads the token from a file", &token },
         { "data", "DIR", "cluster data directory, used for its token key and port (default: data)", &dir },
@@ -66,6 +67,12 @@ int cmd_chat_run(int argc, char **argv)
     if (app != NULL && user == NULL) {
         return cmd_args_fail("--app requires --user; for --token, create the token with `parley token USER --app`");
     }
+    if (tenant != NULL && user == NULL) {
+        return cmd_args_fail("--tenant requires --user; a token already names its tenant");
+    }
+    if (!cmd_args_tenant(tenant)) {
+        return CMD_EXIT_USAGE;
+    }
     if (user != NULL && !mesh_id_user_valid(user)) {
         return cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, user);
     }
@@ -79,8 +86,8 @@ int cmd_chat_run(int argc, char **argv)
     if (state && !talk_state_file_open(&saved, state)) {
         return 1;
     }
-    char *made = app    ? cmd_data_app_token(dir ? dir : "data", user, name)
-                 : user ? cmd_data_token(dir ? dir : "data", user, NULL, name, CMD_TOKEN_TTL_S)
+    char *made = app    ? cmd_data_app_token(dir ? dir : "data", user, tenant, name)
+                 : user ? cmd_data_token(dir ? dir : "data", user, tenant, name, CMD_TOKEN_TTL_S)
                         : talk_identity_token(token);
     if (!made) {
         return 1;

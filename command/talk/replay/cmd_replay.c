@@ -17,6 +17,7 @@ typedef struct player {
     mesh_loop *loop;
     talk_replay *replay;
     mesh_buf key;
+    const char *tenant; /* NULL for the default tenant */
 } player;
 
 static mesh_ms turn(void *arg, mesh_time now)
@@ -35,7 +36,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 static char *token(void *arg, const char *user)
 {
     player *p = arg;
-    return edge_jwt_create(mesh_buf_slice(&p->key), user, NULL, NULL, mesh_clock_now().wall / 1000, 24 * 3600);
+    return edge_jwt_create(mesh_buf_slice(&p->key), user, p->tenant, NULL, mesh_clock_now().wall / 1000, 24 * 3600);
 }
 
 static bool add_file(player *p, const char *path, const char *expect)
@@ -114,11 +115,12 @@ static bool load_key(player *p, const char *dir)
 int cmd_replay_run(int argc, char **argv)
 {
     const char *url = NULL, *port = NULL, *dir = "data", *speed = NULL, *seed = NULL, *expect = NULL, *cut = NULL,
-               *patience = NULL;
+               *patience = NULL, *tenant = NULL;
     const cmd_option options[] = {
         { "url", "URL", "server URL (default: ws://127.0.0.1:8080/v1/ws)", &url },
         { "port", "PORT", "connect to this port on the local host instead of a URL", &port },
         { "data", "DIR", "cluster data directory, used for its token key and port (default: data)", &dir },
+        { "tenant", "TENANT", "tenant of the log's users (default: default)", &tenant },
         { "speed", "N", "lines per second; 0 sends as fast as they are acknowledged (default: 0)", &speed },
         { "expect", "FILE", "verify deliveries against this list from scripts/irc-list.mjs; requires a single log",
           &expect },
@@ -150,10 +152,13 @@ int cmd_replay_run(int argc, char **argv)
         !cmd_args_int("patience", patience, 60, 1, 3600, &n_patience) || !cmd_data_target(url, port, dir, &conf.url)) {
         return CMD_EXIT_USAGE;
     }
+    if (!cmd_args_tenant(tenant)) {
+        return CMD_EXIT_USAGE;
+    }
     if (expect && n != 1) {
         return cmd_args_fail("--expect requires exactly one log file");
     }
-    player p = { .loop = NULL };
+    player p = { .tenant = tenant };
     if (!load_key(&p, dir)) {
         return 1;
     }

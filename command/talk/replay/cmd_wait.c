@@ -33,7 +33,7 @@ int cmd_wait_run(int argc, char **argv)
     if (!cmd_args_int("limit", limit, 30, 1, 3600, &seconds) || !cmd_data_target(url, port, dir, &target)) {
         return CMD_EXIT_USAGE;
     }
-    char *token = cmd_data_app_token(dir, CLIENT_PROBE_USER, NULL);
+    char *token = cmd_data_probe_token(dir);
     if (!token) {
         return 1;
     }

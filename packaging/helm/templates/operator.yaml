@@ -24,7 +24,7 @@ spec:
             - --url
             - ws://{{ include "parley.name" . }}:{{ .Values.service.port }}/v1/ws
             - --tenant
-            - {{ dig "cluster" "tenants" "default" .Values.settings | toString | regexFind "[^ ]+" | quote }}
+            - {{ dig "cluster" "tenants" "default" .Values.settings | toString | regexFind "[^ ]+" | replace "*" "parley-probe" | trunc 32 | quote }}
           ports:
             - { name: admin, containerPort: 9090 }
           readinessProbe:
