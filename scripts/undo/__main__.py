@@ -8,13 +8,13 @@ from pathlib import Path
 from api import Api, Failure, Rejected
 from copy_chats import copy_chats
 from send_lines import send_lines
-from undone import Journal, check_key_tenant, read_lines, select_tenant
+from undone import Journal, check_key_tenant, covers, read_lines, select_tenant
 
 
 def parse_arguments() -> argparse.Namespace:
     common = argparse.ArgumentParser(add_help=False)
     common.add_argument("--to", required=True, metavar="URL", help="the cluster to change; its key is in PARLEY_KEY")
-    common.add_argument("--tenant", help="the tenant of the keys; required if the file has another one than `default`")
+    common.add_argument("--tenant", help="the tenant to act in, if not `default`; `send` also takes a family")
     parser = argparse.ArgumentParser(prog="undo", description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
     send = commands.add_parser("send", parents=[common], help="send the lines of undone.jsonl to a cluster")
@@ -40,7 +40,10 @@ def send(arguments: argparse.Namespace) -> bool:
     lines = read_lines(arguments.file)
     tenant, key = select_tenant(lines, arguments.tenant), key_in("PARLEY_KEY")
     check_key_tenant(arguments.file, key, tenant)
-    api = Api(arguments.to, key)
+    first = next((line["tenant"] for line in lines.values() if covers(tenant, line["tenant"])), tenant)
+    api = Api(arguments.to, key, first)
+    if tenant.endswith("*") and not api.tenant:
+        raise Failure(f"--tenant {tenant} needs the key of that family")
     return send_lines(api, lines, tenant, Journal(arguments.file, api.url))
 
 
@@ -61,7 +64,11 @@ def deleted_chats(arguments: argparse.Namespace, trial: Api) -> list[str]:
 def copy(arguments: argparse.Namespace) -> bool:
     if not (arguments.chats or arguments.list or arguments.deleted):
         raise Failure("name the chats to copy, or pass --list or --deleted")
-    trial, live = Api(arguments.trial, key_in("PARLEY_TRIAL_KEY")), Api(arguments.to, key_in("PARLEY_KEY"))
+    tenant = arguments.tenant or "default"
+    if tenant.endswith("*"):
+        raise Failure("chats are copied for one tenant at a time; pass its name as --tenant")
+    trial = Api(arguments.trial, key_in("PARLEY_TRIAL_KEY"), tenant)
+    live = Api(arguments.to, key_in("PARLEY_KEY"), tenant)
     if trial.url == live.url:
         raise Failure("--from and --to are the same cluster")
     chats = arguments.chats

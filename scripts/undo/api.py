@@ -29,17 +29,21 @@ class Rejected(Exception):
 
 
 class Api:
-    def __init__(self, url: str, key: str) -> None:
-        """Checks for admin access, without which a chat would seem not to exist."""
+    def __init__(self, url: str, key: str, tenant: str) -> None:
+        """Checks for admin access, without which a chat would seem not to exist. Only a family's key sends `tenant`."""
         if not url.startswith(("http://", "https://")):
             raise Failure(f"{url} is not a URL such as http://127.0.0.1:8080")
         self.url = url.rstrip("/")
         self._key = key
+        self.tenant: str | None = None
         deadline = time.monotonic() + NEW_KEY_S
         while (frame := self._post("chat.list", {"limit": 1})).get("name") == "unauthorized":
             if time.monotonic() > deadline:
                 break
             time.sleep(0.2)
+        if frame.get("name") == "invalid" and frame.get("message", "").startswith("tenant:"):
+            self.tenant = tenant
+            frame = self._post("chat.list", {"limit": 1})
         if frame.get("name") in ("unauthorized", "denied"):
             raise Failure(f"{self.url} rejects the key: {frame.get('message')}")
 
@@ -84,6 +88,8 @@ class Api:
         return body
 
     def _post(self, type: str, fields: Json) -> Json:
+        if self.tenant:
+            fields = fields | {"tenant": self.tenant}
         request = Request(f"{self.url}/v1/{type}", json.dumps(fields, ensure_ascii=False).encode())
         request.add_header("Content-Type", "application/json")
         request.add_unredirected_header("Authorization", f"Bearer {self._key}")

@@ -5,20 +5,20 @@ import time
 from collections import Counter
 
 from api import Api, Json, Rejected
-from undone import Journal
+from undone import Journal, covers
 
 ERASURE_S = 600  # the longest wait for one erasure
 
 
 def send_lines(api: Api, lines: dict[int, Json], tenant: str, journal: Journal) -> bool:
-    """Returns false if a line has failed."""
+    """`tenant` may be a family if the key is that of a family. Returns false if a line has failed."""
     journal.path.open("a").close()  # fails now, rather than after the first request
     last = {_subject(line): number for number, line in lines.items()}
     failed: set[str | None] = set()
     results: Counter[str] = Counter()
     for number, line in lines.items():
         subject = _subject(line)
-        if line["tenant"] != tenant:
+        if not covers(tenant, line["tenant"]):
             result, detail = "skipped", f"it is for the tenant {line['tenant']}"
         elif "manual" in line:
             result, detail = "manual", line["manual"]
@@ -30,6 +30,8 @@ def send_lines(api: Api, lines: dict[int, Json], tenant: str, journal: Journal) 
         elif subject and subject in failed:  # otherwise, the next run would send a ban after its lifting
             result, detail = "failed", "an earlier line about this ban has failed"
         else:
+            if api.tenant:
+                api.tenant = line["tenant"]
             result, detail = _attempt(api, line)
             if result == "failed":
                 failed.add(subject)

@@ -25,10 +25,15 @@ def read_lines(path: Path) -> dict[int, Json]:
     return lines
 
 
+def covers(name: str, tenant: str) -> bool:
+    """`name` is a tenant, or a family such as org-*."""
+    return tenant == name or (name.endswith("*") and tenant.startswith(name[:-1]) and tenant != name[:-1])
+
+
 def select_tenant(lines: dict[int, Json], chosen: str | None) -> str:
     """A request acts in the tenant of its key, where the same ID can belong to another user."""
     tenants = sorted({line["tenant"] for line in lines.values()})
-    if tenants and (chosen not in tenants if chosen else tenants != ["default"]):
+    if tenants and (not any(covers(chosen, tenant) for tenant in tenants) if chosen else tenants != ["default"]):
         raise Failure(f"the file has lines for {', '.join(tenants)}; pass one as --tenant, with a key of that tenant")
     return chosen or "default"
 
@@ -36,12 +41,12 @@ def select_tenant(lines: dict[int, Json], chosen: str | None) -> str:
 def check_key_tenant(path: Path, key: str, tenant: str) -> None:
     """No request returns a key's tenant, but the restored directory has the key file beside undone.jsonl."""
     try:
-        rows = [row.split() for row in path.with_name("api.keys").read_text().splitlines()]
+        rows = [row.removeprefix("#family ").split() for row in path.with_name("api.keys").read_text().splitlines()]
     except OSError:
         return
     digest = hashlib.blake2b(key.encode(), digest_size=32).hexdigest()
     for row in rows:
-        if digest in row[2:] and row[1] != tenant:
+        if digest in row[2:] and not covers(row[1], tenant):
             raise Failure(f"the key {row[0]} belongs to the tenant {row[1]}, not to {tenant}")
 
 
