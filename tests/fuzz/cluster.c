@@ -166,7 +166,7 @@ static void configure(void)
     const char *const settings[][2] = {
         { "cluster.accounts", "on" },         { "cluster.users", "known" },   { "edge.user_search", "1" },
         { "media.dir", fuzz_dir() },          { "media.free_min_mib", "1" },  { "media.user_mib", "1" },
-        { "router.presence_cache_mib", "1" }, { "edge.compress_http", "on" },
+        { "router.presence_cache_mib", "1" }, { "edge.compress_http", "on" }, { "cluster.tenants", "default org-*" },
     };
     static const mesh_hook_conf hook = {
         .name = "unused", .url = "http://127.0.0.1/", .secret_file = "unused", .before_default = MESH_MODERATION_ALLOW
@@ -185,6 +185,9 @@ static void configure(void)
     *key = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app" };
     (void)edge_permissions_parse(EDGE_PERMISSIONS_ALL, &key->rights);
     edge_api_key_generate(key, cluster.api_key);
+    edge_api_key *family = &state.api_keys.all[state.api_keys.n++];
+    *family = (edge_api_key){ .name = "family", .tenant = "org-*", .user = "app", .rights = key->rights };
+    edge_api_key_generate(family, cluster.family_key);
     cluster.token = edge_jwt_create(fuzz_slice(TOKEN_KEY), "ann", NULL, "Ann", cluster.now.wall / 1000, 3600);
     cluster.router = ROUTER;
 }

@@ -15,8 +15,9 @@ typedef struct fuzz_cluster {
     mesh_out *out; /* the edge's messages */
     mesh_peer router;
     mesh_time now;
-    char *token;                        /* for ann */
-    char api_key[EDGE_API_KEY_MAX + 1]; /* has all permissions */
+    char *token;                           /* for ann */
+    char api_key[EDGE_API_KEY_MAX + 1];    /* has all permissions */
+    char family_key[EDGE_API_KEY_MAX + 1]; /* the same for the tenants org-* */
     /* If set, may change each message to the edge. A message that no longer decodes is dropped. */
     void (*intercept)(Mesh__Msg *msg, mesh_arena *arena);
 } fuzz_cluster;

@@ -30,6 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_conf *conf = mesh_conf_new();
     if (mesh_conf_load(conf, fuzz_file((mesh_slice){ data, size }), why, sizeof why) == MESH_OK) {
         mesh_conf_dump(conf, stdout);
+        (void)mesh_conf_check(conf, fuzz_print_problem, NULL);
         mesh_conf_check_downgrade(conf, fuzz_print_problem, NULL);
         mesh_conf_check_streams(conf, fuzz_print_problem, NULL);
     }

@@ -1,5 +1,6 @@
 /* Fuzzes the HTTP API: parses a request head, reads the body in two pieces and runs the request on a cluster. A request
- * without a token gets a user's valid one, and the token "key" becomes an API key. fuzz_token.c covers tokens. */
+ * without a token gets a user's valid one, and the tokens "key" and "family" become API keys. fuzz_token.c covers
+ * tokens. */
 #include <assert.h>
 
 #include "edge/http/http_body.h"
@@ -10,6 +11,9 @@
 static void ask(const fuzz_cluster *c, const edge_http_head *head, mesh_slice body)
 {
     mesh_slice token = edge_http_head_is(head->token, "key") ? fuzz_slice(c->api_key) : head->token;
+    if (edge_http_head_is(head->token, "family")) {
+        token = fuzz_slice(c->family_key);
+    }
     (void)fuzz_cluster_call((edge_api_request){ .get = head->method == EDGE_GET,
                                                 .name = edge_http_head_api_path(head),
                                                 .query = head->query,

@@ -38,6 +38,11 @@ void seeds_texts(const char *dir)
     text("node\n    a\n        role = nothing\n    a\n        shard = 99999999999999999999\n");
     text("cluster\n    hash_key = 00112233445566778899aabbccddeeff\n    listen_host = \"::\"\n    later = 1\n"
          "tenant\n    default\n        later = 1\n");
+    text("cluster\n    hash_key = 00112233445566778899aabbccddeeff\n    tenants = \"org-* org-eu-* a\"\n"
+         "tenant\n    org-*\n        rate = 5\n    org-1\n        rate = 9\n"
+         "hook\n    a\n        url = http://a/\n        secret_file = s\n        events = message\n        tenant = "
+         "org-*\n"
+         "    b\n        url = http://a/\n        secret_file = s\n        events = read\n        tenant = org-1\n");
 
     seeds_begin(dir, "token");
     text("1{\"alg\":\"HS256\",\"typ\":\"JWT\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"name\":\"Ann\",\"tenant\":"
@@ -88,6 +93,7 @@ void seeds_texts(const char *dir)
     text("{\"*\":{\"sound\":\"a\",\"category\":\"b\",\"android_channel\":\"c\",\"mutable_content\":false}}");
     text("{\"default\":{\"templates\":{\"pt\":{\"title\":\"{chat}\",\"group_body\":\"{text}\"},\"*\":{}}}}\nhi\n{}\npt_"
          "BR");
+    text("{\"def*\":{\"sound\":\"a\"},\"org-*\":{}}");
 
     seeds_begin(dir, "search");
     text("\"new york\" 1.2.3 www.a.b/c\nNew, York 1.2.3 www.a.b/c");
@@ -112,6 +118,10 @@ void seeds_texts(const char *dir)
          "POST /v1/poll HTTP/1.1\r\nHost: x\r\nContent-Length: 23\r\n\r\n{\"type\":\"ping\",\"id\":1}\n");
     text("GET /v1/who?chat=%00&seq=-1 HTTP/1.1\r\nHost: x\r\n\r\n");
     text("GET /v1/events?device=tab HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip\r\n\r\n");
+    text("POST /v1/send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\nContent-Length: 60\r\n\r\n"
+         "{\"tenant\":\"org-1\",\"to\":\"app\",\"client_msg_id\":\"a\",\"body\":\"x\"}"
+         "GET /v1/reports?tenant=org-2 HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n"
+         "GET /v1/chats?tenant=default HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n");
 }
 
 void seeds_formats(const char *dir)

@@ -77,7 +77,8 @@ class Column {
 
   #request(row, sessionToken) {
     const as = this.credential.permissions && !this.transport.session && !row.noAs ? this.fixture.user : undefined;
-    return { type: row.type, as, client_msg_id: randomUUID(), ...row.fields(this.fixture, sessionToken) };
+    const tenant = this.credential.names;
+    return { type: row.type, as, tenant, client_msg_id: randomUUID(), ...row.fields(this.fixture, sessionToken) };
   }
 
   #checkLeaks(where, frame) {

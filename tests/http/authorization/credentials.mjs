@@ -11,11 +11,14 @@
 //                   (an owner, by an admin key), 'demoted' (from owner to member) or 'viewer' (of a public channel)
 //   banned          the removal was a ban, and the chats are open to all other users
 //   neverConnected  on each transport, the user starts without a device, settings or contacts
-//   foreign         the credential belongs to a user with the same ID in another tenant
+//   foreign         the credential belongs to a user with the same ID in this other tenant
+//   keyTenant       the tenant or family of an API key, if that is not its user's tenant
+//   names           the value of the field `tenant` in each request
+//   refused         the error for every request with this valid API key
 //   slow            the credential is also tested with the requests that requests.mjs marks as `slow`
 //   audited         each successful write with the credential must change the result of fixture.snapshot()
 import { DENIED_TO_GUESTS, guestCredentials } from './guests.mjs';
-import { OTHER_TENANT } from './server.mjs';
+import { FAMILY, OTHER_TENANT, SIBLING } from './server.mjs';
 
 export const PERMISSIONS = ['read', 'send', 'manage', 'import', 'users', 'export', 'erase', 'as'];
 
@@ -40,7 +43,8 @@ export const credentials = [
   user('a token of a demoted owner', {}, { relation: 'demoted' }),
   user('a token of a viewer without membership', {}, { relation: 'viewer' }),
   user('a token of a user who never connected', {}, { neverConnected: true }),
-  user('a token of another tenant', { tenant: OTHER_TENANT }, { foreign: true }),
+  user('a token of another tenant', { tenant: OTHER_TENANT }, { foreign: OTHER_TENANT }),
+  user('a token of another tenant of the family', { tenant: SIBLING }, { foreign: SIBLING, names: 'default' }),
   user('an expired token', { iat: seconds(-7200), exp: seconds(-3600) }, { rejected: 'token_expired' }),
   user('a token revoked by its jti', { iat: seconds(-60), jti: 'stolen' }, revoked({ jti: 'stolen' })),
   user('a token of a revoked user', { iat: seconds(-60) }, revoked({})),
@@ -60,7 +64,12 @@ export const credentials = [
   ),
   key('an API key for a removed member', PERMISSIONS, { relation: 'removed' }),
   key('an admin key acting as a non-member', ['read', 'send', 'manage', 'as', 'admin'], { relation: 'outsider' }),
-  key('an API key of another tenant', PERMISSIONS, { foreign: true }),
+  key('an API key of another tenant', PERMISSIONS, { foreign: OTHER_TENANT }),
+  key('an API key of another tenant of the family', PERMISSIONS, { foreign: SIBLING, names: 'default' }),
+  key('a family key', PERMISSIONS, { keyTenant: FAMILY, names: 'default', audited: true }),
+  key('a family key in another tenant', PERMISSIONS, { keyTenant: FAMILY, names: SIBLING, foreign: SIBLING }),
+  key('a family key outside its family', PERMISSIONS, { keyTenant: FAMILY, names: OTHER_TENANT, refused: 'denied' }),
+  key('a family key without a tenant', PERMISSIONS, { keyTenant: FAMILY, refused: 'invalid' }),
   key('a revoked API key', PERMISSIONS, { rejected: 'unauthorized' }),
 ];
 
@@ -83,6 +92,7 @@ export function expectedErrors(row, credential, transport) {
   if (row.public && !transport.session && !wrongMethod) return row.error ? [row.error] : [];
   const rejected = authenticationError(credential, transport);
   if (rejected) return [rejected];
+  if (credential.refused) return [credential.refused];
 
   const errors = [];
   if (row.via === (transport.session ? 'http' : 'session')) errors.push('unknown_type');

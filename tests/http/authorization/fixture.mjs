@@ -1,7 +1,6 @@
 // The users, chats and messages that one credential of the authorization matrix acts on.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { OTHER_TENANT } from './server.mjs';
 
 export const PASSWORD = 'correct horse';
 export const SECRET = 'secret-text'; // marks texts that only current members may see
@@ -23,7 +22,7 @@ export class Fixture {
   static async create(server, credential) {
     const fixture = new Fixture(server, credential);
     await fixture.#createUsers('default', TENANT_SECRET);
-    if (credential.foreign) await fixture.#createUsers(OTHER_TENANT, 'Namesake');
+    if (credential.foreign) await fixture.#createUsers(credential.foreign, 'Namesake');
     await fixture.#createChats();
     await credential.prepare?.(fixture);
     return fixture;
@@ -117,7 +116,7 @@ export class Fixture {
 
   async setPassword() {
     this.password = PASSWORD;
-    const tenant = this.credential.foreign ? OTHER_TENANT : 'default';
+    const tenant = this.credential.foreign ?? 'default';
     await this.server.backend('account.password', { as: this.user, new_password: PASSWORD }, { tenant });
   }
 

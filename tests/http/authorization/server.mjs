@@ -1,4 +1,4 @@
-// One `parley serve` for the authorization matrix, with accounts, files, push notifications and two tenants.
+// One `parley serve` for the authorization matrix, with accounts, files, push notifications and several tenants.
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
@@ -13,6 +13,8 @@ import { startServer } from '../../lib/server.mjs';
 import { request } from '../../lib/poller.mjs';
 
 export const OTHER_TENANT = 'other';
+export const FAMILY = 'def*'; // includes `default`, the tenant of the fixtures
+export const SIBLING = 'def-2'; // exists only through that family
 
 export class Server {
   keys = new Map(); // API keys by the name of their credential
@@ -30,7 +32,7 @@ export class Server {
         ...(await this.#startPushGateway()),
         CLUSTER_ACCOUNTS: 'on',
         CLUSTER_USERS: 'known',
-        CLUSTER_TENANTS: `default ${OTHER_TENANT}`,
+        CLUSTER_TENANTS: `default ${OTHER_TENANT} ${FAMILY}`,
         EDGE_USER_SEARCH: 1,
         EDGE_RATE: 1000000,
         EDGE_BURST: 1000000,
@@ -98,10 +100,10 @@ export class Server {
         created.set(id, this.command('key', 'make', name, '--rights', permissions.join(), '--tenant', tenant));
       return created.get(id);
     };
-    for (const tenant of ['default', OTHER_TENANT]) this.#backendKeys[tenant] = create(allPermissions, tenant);
+    for (const tenant of ['default', OTHER_TENANT, SIBLING]) this.#backendKeys[tenant] = create(allPermissions, tenant);
     this.adminKey = create(['manage', 'admin'], 'default');
-    for (const { name, permissions, foreign, rejected } of credentials) {
-      this.keys.set(name, create(permissions, foreign ? OTHER_TENANT : 'default', Boolean(rejected)));
+    for (const { name, permissions, foreign, keyTenant, rejected } of credentials) {
+      this.keys.set(name, create(permissions, keyTenant ?? foreign ?? 'default', Boolean(rejected)));
     }
     const revoked = this.keys.get(credentials.find(({ rejected }) => rejected).name);
     await this.#reloadUntil(revoked, 200);
