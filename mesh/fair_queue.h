@@ -1,0 +1,58 @@
+/* Divides slots for concurrent work, and the room in a bounded queue, among tenants and then among a tenant's users.
+ *
+ * Nothing is reserved, so a user who is alone can use everything. Fairness comes from two choices:
+ *   - A free slot goes to the tenant with the fewest running items, and within it to the user with the fewest. Equal
+ *     ones take turns. A user's items start in the order in which they began to wait.
+ *   - In a full queue, a new item displaces one of the tenant or user that has the most.
+ *
+ * The caller enforces the number of slots and of items. It embeds a mesh_fair_item in each of its own items. */
+#ifndef MESH_FAIR_QUEUE_H
+#define MESH_FAIR_QUEUE_H
+
+#include <stdbool.h>
+#include <sys/queue.h>
+
+#include "mesh/id.h"
+
+typedef struct mesh_fair_queue mesh_fair_queue;
+
+typedef struct mesh_fair_owner {
+    uint64_t tenant, user; /* hashes; never 0 */
+} mesh_fair_owner;
+
+typedef enum mesh_fair_state {
+    MESH_FAIR_IDLE,    /* takes room in the queue, but needs no slot now */
+    MESH_FAIR_WAITING, /* waits for a slot */
+    MESH_FAIR_RUNNING  /* has a slot */
+} mesh_fair_state;
+
+typedef struct mesh_fair_item { /* zero-initialize it; must not move while it is in a queue */
+    mesh_fair_state state;
+    /* private */
+    void *data;
+    struct mesh_fair_account *user;
+    TAILQ_ENTRY(mesh_fair_item) all, waiting;
+} mesh_fair_item;
+
+/* Returns the owner for `user` in the tenant of the qualified ID `qid`. Work without a known user has the user "". */
+mesh_fair_owner mesh_fair_queue_owner(const char *qid, const char *user);
+
+mesh_fair_queue *mesh_fair_queue_new(const mesh_hash_key *key); /* key is as in mesh_table_new */
+void mesh_fair_queue_destroy(mesh_fair_queue **queue_p);        /* does not access the remaining items */
+
+/* Adds an idle item. `data` is what the functions below return for it. */
+void mesh_fair_queue_add(mesh_fair_queue *queue, mesh_fair_item *item, mesh_fair_owner owner, void *data);
+void mesh_fair_queue_remove(mesh_fair_queue *queue, mesh_fair_item *item); /* no effect if it is in no queue */
+void mesh_fair_queue_set(mesh_fair_item *item, mesh_fair_state state);
+
+/* Returns the waiting item that should get the next slot, or NULL. Takes time in proportion to the running items. */
+void *mesh_fair_queue_next(const mesh_fair_queue *queue);
+/* Returns the item that should make room for one of `owner`, or NULL if the owner has its share. That is the newest
+ * item that `can_drop` accepts, of a tenant or user that has at least two more than the owner. */
+void *mesh_fair_queue_excess(const mesh_fair_queue *queue, mesh_fair_owner owner, bool (*can_drop)(const void *data));
+
+size_t mesh_fair_queue_running(const mesh_fair_queue *queue);
+size_t mesh_fair_queue_users(const mesh_fair_queue *queue);                               /* those that have items */
+size_t mesh_fair_queue_tenant_items(const mesh_fair_queue *queue, mesh_fair_owner owner); /* in any state */
+
+#endif
