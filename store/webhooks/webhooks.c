@@ -20,18 +20,36 @@
 static struct hook_list *list_of(hook_queue *q, const hook_chat *chat)
 {
     switch (chat->state) {
-    case HOOK_READY:
-        return &q->ready;
     case HOOK_WAITS:
         return &q->waits;
     case HOOK_OUT:
         return &q->out;
     case HOOK_TO_LOG:
         return &q->to_log;
+    case HOOK_READY:
+    case HOOK_DUE:
     case HOOK_LOGGED:
     default:
         return NULL;
     }
+}
+
+static void update_shares(hook_queue *q, hook_chat *chat)
+{
+    const bool is_out = chat->state == HOOK_OUT;
+    if (is_out) {
+        mesh_fair_queue_set(&chat->share, MESH_FAIR_RUNNING);
+    } else {
+        mesh_fair_queue_set(&chat->share, chat->state == HOOK_READY ? MESH_FAIR_WAITING : MESH_FAIR_IDLE);
+    }
+    if (chat->state != HOOK_DUE && !(is_out && chat->failures > 0)) {
+        mesh_fair_queue_remove(q->retries, &chat->retry);
+        return;
+    }
+    if (chat->retry.state == MESH_FAIR_IDLE) {
+        mesh_fair_queue_add(q->retries, &chat->retry, chat->owner, chat);
+    }
+    mesh_fair_queue_set(&chat->retry, is_out ? MESH_FAIR_RUNNING : MESH_FAIR_WAITING);
 }
 
 /* Changes a chat's state and moves the chat to the list for that state. All transitions use this function. `due` is the
@@ -42,12 +60,9 @@ static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
     if (list != NULL) {
         TAILQ_REMOVE(list, chat, link);
     }
-    q->n_out -= chat->state == HOOK_OUT ? 1 : 0;
-    q->n_out += state == HOOK_OUT ? 1 : 0;
-    q->n_retries -= chat->state == HOOK_OUT && chat->is_retry ? 1 : 0;
-    q->n_retries += state == HOOK_OUT && chat->is_retry ? 1 : 0;
     chat->state = state;
     chat->due = due;
+    update_shares(q, chat);
     list = list_of(q, chat);
     if (list == NULL) {
         return;
@@ -66,28 +81,72 @@ static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
 static void forget(hook_queue *q, hook_chat *chat)
 {
     move(q, chat, HOOK_LOGGED, 0);
+    mesh_fair_queue_remove(q->shares, &chat->share);
     mesh_table_remove(q->chats, mesh_table_str(chat->id));
     mesh_buf_fini(&chat->done);
     free(chat);
 }
 
-void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
+/* Makes the chat ready, behind the other chats of the user who caused its next event. */
+static void requeue(hook_queue *q, hook_chat *chat)
 {
-    (void)h;
-    if (mesh_table_get(q->chats, mesh_table_str(id)) != NULL) {
-        return; /* the chat is already queued, and its rows are checked again before it leaves the queue */
+    mesh_fair_queue_remove(q->shares, &chat->share);
+    chat->owner.user = chat->next_user;
+    mesh_fair_queue_add(q->shares, &chat->share, chat->owner, chat);
+    move(q, chat, HOOK_READY, 0);
+}
+
+static uint64_t unknown_user(void)
+{
+    return mesh_fair_queue_owner("", "").user;
+}
+
+static bool can_forget(const void *data)
+{
+    const hook_chat *chat = data;
+    return chat->state == HOOK_READY || chat->state == HOOK_WAITS || chat->state == HOOK_DUE;
+}
+
+/* Returns true if a chat of this owner fits. A chat that is left out keeps its rows, so a later scan finds it. */
+static bool make_room(hook_queue *q, mesh_fair_owner owner)
+{
+    if (mesh_table_size(q->chats) < STORE_WEBHOOKS_CHATS) {
+        return true;
     }
-    if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS) {
-        q->rescan = true;
+    q->rescan = true;
+    hook_chat *chat = mesh_fair_queue_excess(q->shares, owner, can_forget);
+    if (chat == NULL) {
+        return false;
+    }
+    forget(q, chat);
+    return true;
+}
+
+void store_webhooks_add(hook_queue *q, const char *id, const char *user)
+{
+    const mesh_fair_owner owner = mesh_fair_queue_owner(id, user);
+    hook_chat *chat = mesh_table_get(q->chats, mesh_table_str(id));
+    if (chat != NULL) { /* its rows are checked again before it leaves the queue */
+        if (user[0] != '\0' && chat->next_user == unknown_user()) {
+            chat->next_user = owner.user;
+            if (chat->state == HOOK_READY) {
+                requeue(q, chat);
+            }
+        }
+        return;
+    }
+    if (!make_room(q, owner)) {
         return;
     }
     size_t size = strlen(id) + 1;
-    hook_chat *chat = mesh_alloc(sizeof *chat + size);
+    chat = mesh_alloc(sizeof *chat + size);
     memcpy(chat->id, id, size);
     mesh_table_put(q->chats, mesh_table_str(chat->id), chat);
     chat->max_events = STORE_WEBHOOK_QUEUE_EVENTS;
     chat->state = HOOK_LOGGED;
-    move(q, chat, HOOK_READY, 0);
+    chat->owner = owner;
+    chat->next_user = owner.user;
+    requeue(q, chat);
 }
 
 static void queue_open(store_webhooks *h, hook_queue *q, const char *name)
@@ -95,7 +154,8 @@ static void queue_open(store_webhooks *h, hook_queue *q, const char *name)
     *q = (hook_queue){ .scanning = true };
     (void)snprintf(q->name, sizeof q->name, "%s", name);
     q->chats = mesh_table_new_seeded(mesh_rand_next(&h->rand));
-    TAILQ_INIT(&q->ready);
+    q->shares = mesh_fair_queue_new(h->fsm->hash_key);
+    q->retries = mesh_fair_queue_new(h->fsm->hash_key);
     TAILQ_INIT(&q->waits);
     TAILQ_INIT(&q->out);
     TAILQ_INIT(&q->to_log);
@@ -109,6 +169,8 @@ static void queue_close(hook_queue *q)
         free(chat);
     }
     mesh_table_destroy(&q->chats);
+    mesh_fair_queue_destroy(&q->shares);
+    mesh_fair_queue_destroy(&q->retries);
     q->name[0] = '\0';
 }
 
@@ -180,20 +242,12 @@ void store_webhooks_noted(store_webhooks *h)
         hook_queue *q = find(h, hooked->hook);
         /* If the webhook has no queue yet, store_webhooks_turn creates one, and its initial scan finds this chat. */
         if (q != NULL) {
-            store_webhooks_add(h, q, hooked->chat);
+            store_webhooks_add(q, hooked->chat, hooked->user);
         }
     }
 }
 
 /* ---- responses ---- */
-
-static void set_slow(hook_queue *q, uint64_t user, bool is_slow)
-{
-    uint64_t *place = &q->slow_users[user % STORE_WEBHOOKS_SLOW_USERS];
-    if (is_slow || *place == user) {
-        *place = is_slow ? user : 0;
-    }
-}
 
 static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
@@ -203,12 +257,19 @@ static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failu
     return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
 }
 
+/* Returns the failed chat that is retried next, or NULL. */
+static hook_chat *next_retry(const hook_queue *q)
+{
+    hook_chat *chat = mesh_fair_queue_next(q->retries);
+    return chat != NULL ? chat : TAILQ_FIRST(&q->waits);
+}
+
 /* Resets the failure state after a successful delivery. If the webhook was paused, its waiting chats are retried
  * immediately. */
 static void recover(hook_queue *q)
 {
     hook_chat *chat;
-    while (q->failures >= STORE_WEBHOOKS_FAILURES && (chat = TAILQ_FIRST(&q->waits)) != NULL) {
+    while (q->failures >= STORE_WEBHOOKS_FAILURES && (chat = next_retry(q)) != NULL) {
         move(q, chat, HOOK_READY, 0);
     }
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {
@@ -299,7 +360,6 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
             continue;
         }
         mesh_ms took = now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS);
-        set_slow(q, chat->user, answer->interrupted || took >= STORE_WEBHOOKS_SLOW_MS);
         if (answer->ok) {
             recover(q);
             note_answer(q, took, now);
@@ -360,7 +420,7 @@ void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done)
     hook_queue *q = find(h, done->hook);
     hook_chat *chat = q != NULL ? mesh_table_get(q->chats, mesh_table_str(done->chat)) : NULL;
     if (chat != NULL && chat->state == HOOK_LOGGED) {
-        move(q, chat, HOOK_READY, 0);
+        requeue(q, chat);
     }
 }
 
@@ -384,20 +444,6 @@ static uint64_t user_of(const Mesh__HookJob *job)
     return mesh_suspects_id(job->n_entries > 0 ? job->entries[0]->sender : job->news[0]->user);
 }
 
-/* Returns true if the user's requests are slow, and already occupy a quarter of the concurrency. With the half for
- * retries, that leaves a quarter for other users, however many chats this user writes to. */
-static bool exceeds_share(const store_webhooks *h, const hook_queue *q, uint64_t user)
-{
-    size_t n = 0;
-    if (q->slow_users[user % STORE_WEBHOOKS_SLOW_USERS] != user) {
-        return false;
-    }
-    for (const hook_chat *chat = TAILQ_FIRST(&q->out); chat != NULL; chat = TAILQ_NEXT(chat, link)) {
-        n += chat->user == user ? 1 : 0;
-    }
-    return n >= mesh_max(h->concurrency / 4, 1);
-}
-
 static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_peer to, Mesh__HookJob *job, mesh_time now,
                      mesh_out *out)
 {
@@ -405,7 +451,7 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     chat->corr = ++h->corr != 0 ? h->corr : ++h->corr;
     chat->events = job->n_entries + job->n_news;
     chat->user = user_of(job);
-    chat->is_retry = chat->state == HOOK_WAITS || chat->failures > 0;
+    chat->next_user = unknown_user();
     job->truncated = chat->truncated;
     move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_TIMEOUT_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
@@ -434,8 +480,6 @@ static void assign_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_p
     mesh_wire_pack(&msg, &chat->done);
     if (job == NULL) {
         move(q, chat, HOOK_TO_LOG, 0);
-    } else if (chat->state == HOOK_READY && exceeds_share(h, q, user_of(job))) {
-        move(q, chat, HOOK_WAITS, now.mono);
     } else {
         send_job(h, q, chat, to, job, now, out);
     }
@@ -450,6 +494,9 @@ static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
     while ((chat = TAILQ_FIRST(&q->out)) != NULL && chat->due <= now.mono) {
         fail(h, q, chat, &silence, now);
     }
+    while ((chat = TAILQ_FIRST(&q->waits)) != NULL && chat->due <= now.mono) {
+        move(q, chat, HOOK_DUE, chat->due);
+    }
 }
 
 /* Returns the chat that gets the next job, and sets *at_p to the earliest time for it. Returns NULL if there is none or
@@ -457,15 +504,16 @@ static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
 static hook_chat *next_chat(const store_webhooks *h, const hook_queue *q, mesh_ms now, mesh_ms *at_p)
 {
     bool paused = q->failures >= STORE_WEBHOOKS_FAILURES, all_wait = paused && q->unreachable;
-    hook_chat *retry = q->n_retries < (paused ? 1 : (h->concurrency + 1) / 2) ? TAILQ_FIRST(&q->waits) : NULL;
-    hook_chat *ready = TAILQ_FIRST(&q->ready);
+    size_t n_out = mesh_fair_queue_running(q->shares), n_retries = mesh_fair_queue_running(q->retries);
+    hook_chat *retry = n_retries < (paused ? 1 : (h->concurrency + 1) / 2) ? next_retry(q) : NULL;
+    hook_chat *ready = mesh_fair_queue_next(q->shares);
     mesh_ms retry_at = retry != NULL ? mesh_later(retry->due, q->paused_until) : MESH_NEVER;
     mesh_ms ready_at = ready != NULL ? mesh_later(now, all_wait ? q->paused_until : 0) : MESH_NEVER;
-    if (q->n_out >= (all_wait ? 1 : h->concurrency)) {
+    if (n_out >= (all_wait ? 1 : h->concurrency)) {
         return NULL;
     }
     /* With no job in flight, a ready chat goes first. Otherwise retries could occupy the only slot forever. */
-    bool retries = q->n_out == 0 ? mesh_later(retry_at, now) < ready_at : retry_at <= ready_at;
+    bool retries = n_out == 0 ? mesh_later(retry_at, now) < ready_at : retry_at <= ready_at;
     *at_p = retries ? retry_at : ready_at;
     return retries ? retry : ready;
 }

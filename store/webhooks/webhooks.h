@@ -14,6 +14,10 @@
  * Each webhook has its own queues, concurrency limit and backoff. A failing webhook does not delay the others, and
  * messages never wait for webhooks. An event that the backend always rejects blocks only its own chat.
  *
+ * Tenants and users share a webhook's concurrency and its STORE_WEBHOOKS_CHATS (mesh/fair_queue.h). A chat belongs to
+ * the user who caused its first event since its last job. The chats that a scan finds, or that a job has left with
+ * events, count as one more user of their tenant.
+ *
  * This state is not persistent. A new leader rebuilds it by scanning all rows, STORE_WEBHOOKS_SCAN_ROWS per turn. It
  * also scans after slots arrive from another shard, and after chats were dropped because a webhook had more than
  * STORE_WEBHOOKS_CHATS pending.
@@ -21,8 +25,6 @@
  * Failure handling:
  *   - A push node crashes with a job: the job is reassigned. The backend may receive the same events twice.
  *   - A batch fails: the retry has half as many events. A single event that is too large is sent truncated.
- *   - A request is slow or times out: until a request for the same user is fast, that user's first attempts use at most
- * a quarter of the concurrency. The rest wait with the retries.
  *   - The events of STORE_WEBHOOKS_FAILURES users in a row fail, or the backend is unreachable: retries are paused, and
  *     one job at a time probes for recovery (circuit breaker). First attempts wait only for an unreachable backend,
  *     because one user's content, such as a group name, also appears in the requests for other users' events.
@@ -36,6 +38,7 @@
 
 #define STORE_WEBHOOKS_CHATS 10000   /* chats in memory per webhook */
 #define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per webhook in one event loop iteration */
+#define STORE_WEBHOOKS_SCAN_MS 100   /* interval between such steps while half of STORE_WEBHOOKS_CHATS are in memory */
 /* jobs built per webhook in one event loop iteration; kept low so that messages are not delayed */
 #define STORE_WEBHOOKS_TURN 4
 /* The `undelivered` event fires when a message stays undelivered for a configured delay. The interval between the

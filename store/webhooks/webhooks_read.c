@@ -42,9 +42,9 @@ bool store_webhooks_differ(const store_webhooks *h, mesh_arena *arena, Mesh__Hoo
 }
 
 /* Counts the chats whose deliveries are failing, and finds the one that has been failing longest. */
-static void read_refused(const struct hook_list *list, Mesh__HookState *state)
+static void read_refused(mesh_table *chats, Mesh__HookState *state)
 {
-    for (const hook_chat *chat = TAILQ_FIRST(list); chat != NULL; chat = TAILQ_NEXT(chat, link)) {
+    for (const hook_chat *chat = mesh_table_first(chats); chat != NULL; chat = mesh_table_next(chats)) {
         if (chat->failures == 0) {
             continue;
         }
@@ -68,9 +68,7 @@ static void read_queue(const store_webhooks *h, const hook_queue *q, mesh_time n
     state->error = (char *)(uintptr_t)q->error;
     state->error_ms = (uint64_t)q->error_at;
     state->answer_ms = (uint64_t)q->answer_ms;
-    read_refused(&q->waits, state);
-    read_refused(&q->ready, state);
-    read_refused(&q->out, state);
+    read_refused(q->chats, state);
 }
 
 void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer)

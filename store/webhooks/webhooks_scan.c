@@ -33,11 +33,6 @@ unsigned store_webhooks_kind_of(mesh_slice key)
 
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now)
 {
-    if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2) {
-        /* Pause the scan while the queue is at least half full. The scan resumes once enough chats have left the queue,
-         * so no timer is needed. */
-        return MESH_NEVER;
-    }
     if (!q->scanning && q->rescan) {
         q->scanning = true;
         q->rescan = false;
@@ -45,12 +40,18 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
     if (!q->scanning) {
         return MESH_NEVER;
     }
+    /* The scan slows down while the queue is half full. It must not stop, because one tenant may keep the queue full
+     * while the rows of another one lie ahead. */
+    if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS / 2 && now.mono < q->scanned_at + STORE_WEBHOOKS_SCAN_MS) {
+        return q->scanned_at + STORE_WEBHOOKS_SCAN_MS;
+    }
+    q->scanned_at = now.mono;
     store_scan scan = store_scan_resume(h->fsm->kv, STORE_TABLE_WEBHOOK_QUEUE, &q->cursor, STORE_WEBHOOKS_SCAN_ROWS);
     while (store_scan_next(&scan)) {
         const char *hook;
         const char *chat = store_webhooks_chat_of(scan.key, &hook);
         if (strcmp(hook, q->name) == 0 && store_webhooks_kind_of(scan.key) < STORE_WEBHOOK_QUEUE_DUE) {
-            store_webhooks_add(h, q, chat);
+            store_webhooks_add(q, chat, "");
         }
     }
     q->scanning = !store_fsm_close_scan(h->fsm, &scan);

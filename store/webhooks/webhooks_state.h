@@ -4,6 +4,7 @@
 
 #include <sys/queue.h>
 
+#include "mesh/fair_queue.h"
 #include "mesh/rand.h"
 #include "mesh/suspects.h"
 #include "mesh/table.h"
@@ -11,41 +12,40 @@
 #include "store/webhooks/webhooks.h"
 
 #define STORE_WEBHOOKS_ERROR_MAX 100 /* maximum length of a stored error text */
-#define STORE_WEBHOOKS_SLOW_USERS 64
-#define STORE_WEBHOOKS_SLOW_MS 1000
 
-typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_OUT, HOOK_TO_LOG, HOOK_LOGGED } hook_state;
+/* A chat in HOOK_DUE has finished its backoff, and waits for a slot. */
+typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_DUE, HOOK_OUT, HOOK_TO_LOG, HOOK_LOGGED } hook_state;
 
 typedef struct hook_chat {
     hook_state state;
-    mesh_ms due;                 /* in state HOOK_WAITS: end of the backoff; in HOOK_OUT: response deadline */
-    mesh_peer node;              /* in HOOK_OUT: the push node that has the job */
-    uint64_t corr;               /* in HOOK_OUT: correlation ID of the job */
-    unsigned failures;           /* consecutive failures */
-    mesh_ms failing_since;       /* wall-clock time of the first of the consecutive failures */
-    mesh_buf done;               /* in HOOK_OUT and HOOK_TO_LOG: the serialized HookDone to write to the Raft log */
-    size_t events;               /* in HOOK_OUT: number of events in the job */
-    uint64_t user;               /* in HOOK_OUT: mesh_suspects_id of the user who caused the job's first event */
-    size_t max_events;           /* batch size; a failure halves it and a success doubles it */
-    bool truncated;              /* the backend has rejected the next event as too large, even on its own */
-    bool is_retry;               /* in HOOK_OUT: the job counts toward the limit on retries */
-    TAILQ_ENTRY(hook_chat) link; /* links the chat into the list for its state; HOOK_LOGGED has no list */
+    mesh_ms due;           /* in state HOOK_WAITS: end of the backoff; in HOOK_OUT: response deadline */
+    mesh_peer node;        /* in HOOK_OUT: the push node that has the job */
+    uint64_t corr;         /* in HOOK_OUT: correlation ID of the job */
+    unsigned failures;     /* consecutive failures */
+    mesh_ms failing_since; /* wall-clock time of the first of the consecutive failures */
+    mesh_buf done;         /* in HOOK_OUT and HOOK_TO_LOG: the serialized HookDone to write to the Raft log */
+    size_t events;         /* in HOOK_OUT: number of events in the job */
+    uint64_t user;         /* in HOOK_OUT: mesh_suspects_id of the user who caused the job's first event */
+    size_t max_events;     /* batch size; a failure halves it and a success doubles it */
+    bool truncated;        /* the backend has rejected the next event as too large, even on its own */
+    mesh_fair_owner owner;
+    uint64_t next_user;          /* owner.user after the current job; that of the user "" until a new event arrives */
+    mesh_fair_item share, retry; /* in the queue's `shares` and `retries` */
+    TAILQ_ENTRY(hook_chat) link; /* links the chat into the list for its state, if there is one */
     char id[];
 } hook_chat;
 TAILQ_HEAD(hook_list, hook_chat);
 
-typedef struct hook_queue {                     /* the state of one webhook */
-    char name[MESH_NODE_NAME_MAX + 1];          /* empty if this queue is unused */
-    mesh_table *chats;                          /* owns the chats, keyed by ID */
-    struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
-    size_t n_out, n_retries;                    /* jobs in flight, and those among them that count as retries */
+typedef struct hook_queue {              /* the state of one webhook */
+    char name[MESH_NODE_NAME_MAX + 1];   /* empty if this queue is unused */
+    mesh_table *chats;                   /* owns the chats, keyed by ID */
+    struct hook_list waits, out, to_log; /* waits and out are sorted by `due` */
+    mesh_fair_queue *shares;             /* all chats; the ready ones wait, and those with a job run */
+    mesh_fair_queue *retries;            /* the chats in HOOK_DUE, which wait, and the running retries */
     /* Consecutive failed deliveries; too many pause the webhook. If the backend keeps rejecting the events of one chat,
      * that counts only once. counts() in webhooks.c has the exact rule. */
     unsigned failures;
     mesh_suspects suspects;
-    /* The users whose last request got no response within STORE_WEBHOOKS_SLOW_MS, indexed by mesh_suspects_id modulo
-     * the size. */
-    uint64_t slow_users[STORE_WEBHOOKS_SLOW_USERS];
     bool unreachable;        /* the last failed request did not reach the backend */
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
@@ -55,7 +55,8 @@ typedef struct hook_queue {                     /* the state of one webhook */
     /* State of the scan for pending events (webhooks_scan.c). scanning: a scan is running. rescan: a new scan is
      * due. */
     bool scanning, rescan;
-    store_key cursor; /* where the scan resumes */
+    store_key cursor;   /* where the scan resumes */
+    mesh_ms scanned_at; /* time of its last step */
 } hook_queue;
 
 struct store_webhooks {
@@ -82,8 +83,8 @@ struct store_webhooks {
 };
 
 /* webhooks.c */
-/* queues a chat that may have pending events */
-void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *chat);
+/* Queues a chat that may have pending events. `user` has caused the newest one, or is "". */
+void store_webhooks_add(hook_queue *q, const char *chat, const char *user);
 
 /* These two functions in webhooks_scan.c continue the scan for pending events and the cleanup of removed webhooks.
  * Both return the next deadline. */

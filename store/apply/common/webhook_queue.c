@@ -123,11 +123,11 @@ void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 
 /* Lists the chat in fsm->entry.webhook_chats, so that the leader schedules a job for it once this log entry is applied.
  */
-static void schedule(store_fsm *fsm, const store_webhook *hook, const char *chat)
+static void schedule(store_fsm *fsm, const store_webhook *hook, const char *chat, const char *user)
 {
     store_webhook_pending *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
     *hooked = (store_webhook_pending){ fsm->entry.webhook_chats, mesh_arena_strdup(fsm->arena, hook->name),
-                                       mesh_arena_strdup(fsm->arena, chat) };
+                                       mesh_arena_strdup(fsm->arena, chat), mesh_arena_strdup(fsm->arena, user) };
     fsm->entry.webhook_chats = hooked;
 }
 
@@ -295,7 +295,7 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
         }
-        schedule(fsm, hook, chat->id);
+        schedule(fsm, hook, chat->id, entry->sender);
     }
 }
 
@@ -336,7 +336,7 @@ void store_webhook_queue_put(store_fsm *fsm, const store_chat *chat, Mesh__HookN
         if (receives(fsm, i, chat, row.kind)) {
             event_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-            schedule(fsm, &fsm->hooks[i], chat->id);
+            schedule(fsm, &fsm->hooks[i], chat->id, row.user);
         }
     }
 }
@@ -358,7 +358,7 @@ void store_webhook_queue_piece(store_fsm *fsm, const store_chat *chat, const Mes
             row.known_pieces = before != NULL ? before->known_pieces : message->pieces;
             row.known_bytes = before != NULL ? before->known_bytes : (uint32_t)message->body.len;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-            schedule(fsm, &fsm->hooks[i], chat->id);
+            schedule(fsm, &fsm->hooks[i], chat->id, message->sender);
         }
     }
 }

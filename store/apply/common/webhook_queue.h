@@ -45,6 +45,7 @@
 typedef struct store_webhook_pending {
     struct store_webhook_pending *next;
     const char *hook, *chat;
+    const char *user; /* who caused the event; may be "" */
 } store_webhook_pending;
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */

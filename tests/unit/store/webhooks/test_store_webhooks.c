@@ -2,7 +2,7 @@
 #include "mesh/conf/conf_priv.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/core/core_state.h"
-#include "store/webhooks/webhooks.h"
+#include "store/webhooks/webhooks_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/webhooks.h"
 
@@ -445,19 +445,25 @@ static size_t collect_jobs(harness *r, const Mesh__Msg **jobs, size_t n)
     return n;
 }
 
-static void expect_room_for_others(bool times_out)
+/* If `user` is NULL, each chat has another sender. */
+static void send_to_many(harness *r, const char *user, size_t chats)
+{
+    for (size_t i = 0; i < chats; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof name, "user%zu", i);
+        fixture_send_direct(r, user != NULL ? user : name, user != NULL ? name : "bob", "hi");
+    }
+}
+
+static void expect_next_slot_for_others(bool times_out)
 {
     enum { CHATS = 60 };
     harness *r = fixture_with_webhook("message");
     const size_t concurrency = (size_t)mesh_conf_int(r->conf, "push.webhook_concurrency");
     const Mesh__Msg *jobs[3 * CHATS];
-    for (size_t i = 0; i < CHATS; i++) {
-        char name[16];
-        (void)snprintf(name, sizeof name, "user%zu", i);
-        fixture_send_direct(r, "joe", name, "hang");
-    }
+    send_to_many(r, "joe", CHATS);
     size_t n = collect_jobs(r, jobs, 0), done = 0;
-    assert_int_equal(n, concurrency); /* a user without timeouts has no limit */
+    assert_int_equal(n, concurrency);
     fixture_sleep(r, times_out ? 0 : 2000);
     for (; done < concurrency; done++) {
         if (times_out) {
@@ -466,13 +472,15 @@ static void expect_room_for_others(bool times_out)
             fixture_respond_webhook(r, jobs[done], true, "");
         }
     }
-    fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
     n = collect_jobs(r, jobs, n);
+    assert_int_equal(n - done, concurrency); /* no slot is idle */
     assert_int_equal(ask_state(r)->refused, times_out ? concurrency : 0);
     fixture_send_direct(r, "ann", "bob", "hi");
-    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
+    fixture_respond_webhook(r, jobs[done++], true, "");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 0);
     assert_string_equal(job->hook_job->entries[0]->sender, "default/ann");
     fixture_respond_webhook(r, job, true, "");
+    fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
     for (; done < n; n = collect_jobs(r, jobs, n)) {
         fixture_respond_webhook(r, jobs[done++], true, "");
     }
@@ -481,14 +489,86 @@ static void expect_room_for_others(bool times_out)
     fixture_destroy(r);
 }
 
-TEST(user_whose_events_time_out_in_many_chats_leaves_room_for_others)
+TEST(user_whose_events_time_out_uses_all_slots_and_yields_the_next_one)
 {
-    expect_room_for_others(true);
+    expect_next_slot_for_others(true);
 }
 
-TEST(user_whose_events_are_slow_in_many_chats_leaves_room_for_others)
+TEST(user_whose_events_are_slow_uses_all_slots_and_yields_the_next_one)
 {
-    expect_room_for_others(false);
+    expect_next_slot_for_others(false);
+}
+
+TEST(tenant_gets_half_of_the_slots_despite_a_backlog_of_many_users)
+{
+    harness *r = fixture_with_webhook("message");
+    const size_t concurrency = (size_t)mesh_conf_int(r->conf, "push.webhook_concurrency");
+    const Mesh__Msg *jobs[100];
+    send_to_many(r, NULL, 3 * concurrency);
+    assert_int_equal(collect_jobs(r, jobs, 0), concurrency);
+    r->tenant = "acme";
+    send_to_many(r, "ann", concurrency);
+    for (size_t i = 0; i <= concurrency / 2; i++) {
+        fixture_respond_webhook(r, jobs[i], true, "");
+        const char *chat = fixture_wait_webhook_job(r, 0)->hook_job->chat;
+        assert_true(mesh_tenant_matches(i < concurrency / 2 ? "acme" : "default", chat));
+    }
+    fixture_destroy(r);
+}
+
+TEST(retry_does_not_wait_behind_those_of_another_tenant)
+{
+    enum { CHATS = 30 };
+    harness *r = fixture_with_webhook("message");
+    const Mesh__Msg *jobs[2 * CHATS];
+    send_to_many(r, "joe", CHATS);
+    for (size_t done = 0, n = 0; done < CHATS; done++) {
+        if (done == n) {
+            n = collect_jobs(r, jobs, n);
+        }
+        fixture_respond_webhook(r, jobs[done], false, "answered 500");
+    }
+    fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
+    assert_true(collect_jobs(r, jobs, 0) > 0);
+    r->tenant = "acme";
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 0), false, "answered 500");
+    fixture_sleep(r, 2 * STORE_WEBHOOKS_BACKOFF_MS);
+    assert_null(fixture_find_webhook_job(r));
+    time_out(r, jobs[0]);
+    assert_string_equal(fixture_wait_webhook_job(r, 0)->hook_job->chat, fixture_direct(r, "ann", "bob"));
+    fixture_destroy(r);
+}
+
+static bool is_in_memory(harness *r, const char *chat)
+{
+    return mesh_table_get(r->core->hooks->queues[0].chats, mesh_table_str(chat)) != NULL;
+}
+
+TEST(backlog_of_one_tenant_does_not_keep_other_chats_out_of_memory)
+{
+    harness *r = fixture_with_webhook("message");
+    fixture_send_direct(r, "ann", "bob", "before the restart");
+    store_kv_batch *batch = store_kv_batch_new();
+    for (unsigned i = 0; i < STORE_WEBHOOKS_CHATS + 500; i++) { /* the scan finds these first */
+        char chat[32];
+        store_key key;
+        (void)snprintf(chat, sizeof chat, "acme/g%u", i);
+        store_key_webhook(&key, 0, chat, "app");
+        store_kv_batch_put(batch, store_key_slice(&key), (mesh_slice){ NULL, 0 });
+    }
+    assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);
+    store_kv_batch_destroy(&batch);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r); /* without a push node, the backlog stays */
+    fixture_sleep(r, 15000);
+    assert_true(is_in_memory(r, fixture_direct(r, "ann", "bob")));
+    fixture_send_direct(r, "cat", "dan", "hi");
+    assert_true(is_in_memory(r, fixture_direct(r, "cat", "dan")));
+    assert_int_equal(ask_state(r)->chats, STORE_WEBHOOKS_CHATS);
+    assert_true(ask_state(r)->more);
+    fixture_destroy(r);
 }
 
 /* After days of failures, only one request per hour probes the webhook, however many chats are waiting. */
