@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
+#include "mesh/fair_queue.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "mesh/suspects.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/model/metrics.h"
@@ -15,10 +15,12 @@
 
 /* The probe reads an object that does not exist, so that one unreadable segment cannot keep the breaker open. */
 #define PROBE_NAME "0000/0-0"
+#define TABLE_SIZE (STORE_COLD_FETCHES_MAX + STORE_COLD_QUEUED_MAX)
 
 typedef enum fetch_state {
     UNUSED,
     FAILED,
+    QUEUED,
     READING,
     PROBING,  /* the read has failed; a probe tells damage from an outage */
     VERIFIED, /* waits for its turn to be recalled */
@@ -28,8 +30,8 @@ typedef enum fetch_state {
 typedef struct fetch {
     fetch_state state;
     store_cold_need need; /* the most pressing one */
-    mesh_ms since;        /* when it started or failed */
-    uint64_t user;        /* mesh_suspects_id of the user who started it, or 0 */
+    mesh_ms since;        /* when it was queued, started or failed */
+    mesh_fair_item share; /* from QUEUED on */
     char chat[MESH_QID_MAX + 1];
     uint64_t first_seq;
     char segment[STORE_COLD_NAME_MAX + 1];
@@ -41,7 +43,8 @@ typedef struct fetch {
 
 struct store_cold_fetcher {
     store_cold_context *cx;
-    fetch fetches[STORE_COLD_FETCHES_MAX];
+    fetch fetches[TABLE_SIZE];
+    mesh_fair_queue *shares;
     size_t n; /* the fetches from this index on are unused */
     unsigned failures;
     char failed_segment[STORE_COLD_NAME_MAX + 1]; /* of the last fetch that counts in `failures` */
@@ -54,6 +57,7 @@ store_cold_fetcher *store_cold_fetch_new(store_cold_context *cx)
 {
     store_cold_fetcher *fetcher = mesh_alloc(sizeof *fetcher);
     fetcher->cx = cx;
+    fetcher->shares = mesh_fair_queue_new(cx->fsm->hash_key);
     return fetcher;
 }
 
@@ -62,6 +66,7 @@ void store_cold_fetch_destroy(store_cold_fetcher **fetcher_p)
     for (size_t i = 0; i < (*fetcher_p)->n; i++) {
         mesh_buf_fini(&(*fetcher_p)->fetches[i].sealed);
     }
+    mesh_fair_queue_destroy(&(*fetcher_p)->shares);
     free(*fetcher_p);
     *fetcher_p = NULL;
 }
@@ -130,25 +135,34 @@ static fetch *find(store_cold_fetcher *fetcher, const char *chat, uint64_t first
     return NULL;
 }
 
-/* Returns an unused fetch, or else a failed one. Returns NULL if `limit` fetches are active. */
-static fetch *allocate(store_cold_fetcher *fetcher, size_t limit)
+/* All transitions use this function. */
+static void move(store_cold_fetcher *fetcher, fetch *f, fetch_state state)
 {
-    size_t active = 0, best = 0;
-    for (size_t i = 0; i < STORE_COLD_FETCHES_MAX; i++) {
-        active += fetcher->fetches[i].state >= READING ? 1 : 0;
+    f->state = state;
+    if (state < QUEUED) {
+        mesh_fair_queue_remove(fetcher->shares, &f->share);
+    } else {
+        mesh_fair_queue_set(&f->share, state == QUEUED ? MESH_FAIR_WAITING : MESH_FAIR_RUNNING);
+    }
+}
+
+static bool is_queued(const void *data)
+{
+    const fetch *f = data;
+    return f->state == QUEUED;
+}
+
+/* Returns an unused fetch, a failed one, or else a queued one of an owner with more than its share. Returns NULL if
+ * there is none. */
+static fetch *allocate(store_cold_fetcher *fetcher, mesh_fair_owner owner)
+{
+    size_t best = 0;
+    for (size_t i = 1; i < TABLE_SIZE && fetcher->fetches[best].state != UNUSED; i++) {
         best = fetcher->fetches[i].state < fetcher->fetches[best].state ? i : best;
     }
     fetcher->n = mesh_max(fetcher->n, best + 1);
-    return active < limit ? &fetcher->fetches[best] : NULL;
-}
-
-static bool has_share(const store_cold_fetcher *fetcher, uint64_t user)
-{
-    size_t active = 0;
-    for (const fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
-        active += f->state >= READING && f->user == user ? 1 : 0;
-    }
-    return user == 0 || active < STORE_COLD_USER_FETCHES;
+    fetch *f = &fetcher->fetches[best];
+    return f->state < QUEUED ? f : mesh_fair_queue_excess(fetcher->shares, owner, is_queued);
 }
 
 static bool is_deleted(const store_cold_context *cx, const char *id)
@@ -157,56 +171,86 @@ static bool is_deleted(const store_cold_context *cx, const char *id)
     return store_chats_get(cx->fsm->chats, id, &chat) == MESH_OK && chat->deleted;
 }
 
-static void start(store_cold_context *cx, fetch *f)
+/* Returns the next state of the fetch. */
+static fetch_state start(store_cold_context *cx, fetch *f)
 {
     mesh_arena_reset(cx->arena);
     const Store__ColdBlockRow *block = store_cold_context_block(cx, f->chat, f->first_seq);
+    f->since = cx->now.mono;
     if (f->need == STORE_COLD_WAITING_JOB && (block == NULL || is_deleted(cx, f->chat))) {
-        f->state = VERIFIED; /* an empty recall resumes the job */
-    } else if (block != NULL) {
-        store_cold_job *job = store_cold_context_read_job(block);
-        job->urgent = true;
-        memcpy(f->segment, job->name, sizeof f->segment);
-        f->offset = block->offset;
-        f->request = store_cold_context_start(cx, &job);
-        f->state = READING;
+        return VERIFIED; /* an empty recall resumes the job */
     }
+    if (block == NULL) {
+        return UNUSED;
+    }
+    store_cold_job *job = store_cold_context_read_job(block);
+    job->urgent = true;
+    memcpy(f->segment, job->name, sizeof f->segment);
+    f->offset = block->offset;
+    f->request = store_cold_context_start(cx, &job);
+    return READING;
 }
 
-static uint64_t user_of(const Mesh__Payer *payer)
+static bool has_slot(const store_cold_fetcher *fetcher, size_t limit)
 {
-    return payer != NULL ? mesh_suspects_id(payer->user) : 0;
+    return mesh_fair_queue_running(fetcher->shares) < limit;
 }
 
-/* Starts a fetch, unless `limit` fetches are active or the user has used up their share. */
-static bool add(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need, uint64_t user,
-                size_t limit)
+/* Gives the free slots to queued fetches. Returns the earliest deadline of these. */
+static mesh_ms start_queued(store_cold_fetcher *fetcher)
 {
-    fetch *f = allocate(fetcher, limit);
-    if (f == NULL || !has_share(fetcher, user)) {
+    mesh_ms next = MESH_NEVER;
+    fetch *f;
+    while (has_slot(fetcher, STORE_COLD_FETCHES_MAX) && (f = mesh_fair_queue_next(fetcher->shares)) != NULL) {
+        bool is_stale = store_cold_fetch_is_down(fetcher) || fetcher->cx->now.mono >= f->since + STORE_COLD_FETCH_MS;
+        move(fetcher, f, is_stale ? UNUSED : start(fetcher->cx, f));
+        if (f->state == READING) {
+            next = mesh_earlier(next, f->request.deadline);
+        }
+    }
+    return next;
+}
+
+static const char *user_of(const Mesh__Payer *payer)
+{
+    return payer != NULL ? payer->user : "";
+}
+
+/* Starts or queues a fetch. Returns false if the queue is full and the user has their share of it. */
+static bool add(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need,
+                const char *user)
+{
+    const mesh_fair_owner owner = mesh_fair_queue_owner(chat, user);
+    fetch *f = allocate(fetcher, owner);
+    if (f == NULL) {
         return false;
     }
-    *f = (fetch){ .need = need, .user = user, .since = fetcher->cx->now.mono, .first_seq = first_seq };
+    move(fetcher, f, UNUSED);
+    *f = (fetch){ .need = need, .since = fetcher->cx->now.mono, .first_seq = first_seq };
     snprintf(f->chat, sizeof f->chat, "%s", chat);
-    start(fetcher->cx, f);
+    mesh_fair_queue_add(fetcher->shares, &f->share, owner, f);
+    move(fetcher, f, QUEUED);
+    (void)start_queued(fetcher);
     return true;
 }
 
-static bool want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need, uint64_t user)
+static bool want(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, store_cold_need need,
+                 const char *user)
 {
     fetch *f = find(fetcher, chat, first_seq);
     if (f != NULL) {
         f->need = need > f->need ? need : f->need;
         return f->state != FAILED && f->state != PROBING;
     }
-    const size_t limit = need == STORE_COLD_WAITING_JOB ? STORE_COLD_JOB_FETCHES : STORE_COLD_FETCHES_MAX;
-    (void)add(fetcher, chat, first_seq, need, user, limit);
+    if (need != STORE_COLD_WAITING_JOB || has_slot(fetcher, STORE_COLD_JOB_FETCHES)) {
+        (void)add(fetcher, chat, first_seq, need, user);
+    }
     return true;
 }
 
 /* A block from before feature level 13 can end in the next pack. */
 static void want_packs(store_cold_fetcher *fetcher, const char *id, uint64_t first_seq, store_cold_need need,
-                       uint64_t user)
+                       const char *user)
 {
     store_cold_context *cx = fetcher->cx;
     store_chat *chat;
@@ -240,7 +284,8 @@ bool store_cold_fetch_want(store_cold_fetcher *fetcher, const char *chat, uint64
 bool store_cold_fetch_ahead(store_cold_fetcher *fetcher, const char *chat, uint64_t first_seq, const Mesh__Payer *payer)
 {
     return fetcher->failures == 0 && find(fetcher, chat, first_seq) == NULL &&
-           add(fetcher, chat, first_seq, STORE_COLD_READ, user_of(payer), STORE_COLD_AHEAD_FETCHES);
+           has_slot(fetcher, STORE_COLD_AHEAD_FETCHES) &&
+           add(fetcher, chat, first_seq, STORE_COLD_READ, user_of(payer));
 }
 
 /* ---- finishing a fetch ---- */
@@ -290,23 +335,24 @@ static mesh_ms advance(store_cold_fetcher *fetcher, fetch *f)
             update_breaker(fetcher, job);
             store_cold_damage_found(cx, f->segment, f->offset + 1, f->why);
         }
-        f->state = FAILED;
+        move(fetcher, f, FAILED);
     } else if (job != NULL) {
         bool timed_out = job->err != MESH_OK && cx->now.mono >= f->request.deadline;
         record_read(fetcher, f, job);
         count_duration(fetcher, cx->now.mono - f->since);
-        f->state = timed_out ? FAILED : receive(cx, f, job);
+        move(fetcher, f, timed_out ? FAILED : receive(cx, f, job));
         f->since = cx->now.mono;
     }
     store_cold_job_destroy(&job);
     if (f->state == FAILED && cx->now.mono >= f->since + STORE_COLD_RETRY_MS) {
-        f->state = UNUSED;
+        move(fetcher, f, UNUSED);
     }
     return f->request.id != 0 ? f->request.deadline : f->state == FAILED ? f->since + STORE_COLD_RETRY_MS : MESH_NEVER;
 }
 
-static void recall(store_cold_context *cx, fetch *f)
+static void recall(store_cold_fetcher *fetcher, fetch *f)
 {
+    store_cold_context *cx = fetcher->cx;
     Store__ColdBlockRow block = STORE__COLD_BLOCK_ROW__INIT;
     block.first_seq = f->first_seq;
     block.segment = f->segment;
@@ -315,14 +361,14 @@ static void recall(store_cold_context *cx, fetch *f)
     mesh_stats_add(cx->fsm->stats, f->need == STORE_COLD_WRITE ? STORE_M_COLD_RECALLS_WRITE : STORE_M_COLD_RECALLS_JOB,
                    1);
     mesh_buf_fini(&f->sealed);
-    f->state = LOGGED;
+    move(fetcher, f, LOGGED);
 }
 
 void store_cold_fetch_recalled(store_cold_fetcher *fetcher, const Mesh__ColdRecall *applied)
 {
     fetch *f = find(fetcher, applied->chat, applied->first_seq);
     if (f != NULL && f->state == LOGGED) {
-        f->state = UNUSED;
+        move(fetcher, f, UNUSED);
     }
 }
 
@@ -334,9 +380,9 @@ static bool is_ready(const store_cold_fetcher *fetcher, const fetch *f)
         return f->state == VERIFIED;
     }
     for (const fetch *pack = fetcher->fetches; pack < fetcher->fetches + fetcher->n; pack++) {
-        if ((pack->state == READING || pack->state == VERIFIED) && pack->need != STORE_COLD_READ &&
-            store_cold_block_is_pack(pack->first_seq) && pack->since <= f->since + STORE_COLD_FETCH_MS &&
-            strcmp(pack->chat, f->chat) == 0) {
+        if ((pack->state == QUEUED || pack->state == READING || pack->state == VERIFIED) &&
+            pack->need != STORE_COLD_READ && store_cold_block_is_pack(pack->first_seq) &&
+            pack->since <= f->since + STORE_COLD_FETCH_MS && strcmp(pack->chat, f->chat) == 0) {
             return false;
         }
     }
@@ -356,6 +402,7 @@ mesh_ms store_cold_fetch_turn(store_cold_fetcher *fetcher)
     for (fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
         next = mesh_earlier(next, advance(fetcher, f));
     }
+    next = mesh_earlier(next, start_queued(fetcher));
     for (fetch *f = fetcher->fetches; f < fetcher->fetches + fetcher->n; f++) {
         if (is_ready(fetcher, f) && (first == NULL || precedes(f, first))) {
             first = f;
@@ -363,7 +410,7 @@ mesh_ms store_cold_fetch_turn(store_cold_fetcher *fetcher)
     }
     if (first != NULL && !store_kv_full(cx->fsm->kv)) {
         if (cx->now.mono >= cx->recall_at) {
-            recall(cx, first);
+            recall(fetcher, first);
         }
         next = mesh_earlier(next, cx->recall_at);
     }

@@ -1,6 +1,9 @@
 /* Fetches the blocks that requests and waiting jobs need. A read gets its block through the cache. For a write or a
  * job, the block is recalled. All who need the same block share one fetch.
  *
+ * Tenants and users share the STORE_COLD_FETCHES_MAX fetches (mesh/fair_queue.h). The fetches of further requests are
+ * queued, so that a free slot does not simply go to the client that retries most often.
+ *
  * The block's filter pack is recalled before it, because a change to a message would otherwise drop the pack, and all
  * its filters would be built again. The block does not wait for a pack that cannot be read.
  *
@@ -14,7 +17,7 @@
 #define STORE_COLD_FAILURES_MAX 5
 #define STORE_COLD_RETRY_MS 1000 /* interval between probes, and between fetches of a block that failed */
 #define STORE_COLD_JOB_FETCHES 8 /* a waiting job starts no fetch while this many are active */
-#define STORE_COLD_USER_FETCHES (STORE_COLD_FETCHES_MAX / 2)      /* one user's share */
+#define STORE_COLD_QUEUED_MAX 96 /* fetches that wait for a slot, each for at most STORE_COLD_FETCH_MS */
 #define STORE_COLD_AHEAD_FETCHES (3 * STORE_COLD_FETCHES_MAX / 4) /* a search fetches ahead while fewer are active */
 
 typedef enum store_cold_need { STORE_COLD_READ, STORE_COLD_WAITING_JOB, STORE_COLD_WRITE } store_cold_need;

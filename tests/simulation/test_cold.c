@@ -1,5 +1,6 @@
 /* Cold storage in a whole cluster: the daily pass, outages, damage, erasure, and clusters that share a bucket. */
 #include "store/apply/cold/cold_block.h"
+#include "store/apply/cold/cold_index.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/ownership.h"
 #include "store/cold/cold.h"
@@ -333,21 +334,24 @@ TEST(hanging_cold_store_affects_only_old_pages)
     end(&w);
 }
 
-TEST(slow_fetches_of_one_user_leave_room_for_others)
+TEST(queued_fetches_start_without_a_retry_when_slots_are_free)
 {
     enum { BLOCKS = STORE_COLD_FETCHES_MAX + 4 };
     world w = start((sim_conf){ .seed = 8, .no_search_index = true }, 0);
     for (unsigned i = 0; i < BLOCKS; i++) {
         add_segment(&w);
     }
+    const unsigned gets = w.bucket->jobs[STORE_COLD_GET];
     w.bucket->faults.hanging = true;
     for (unsigned i = 1; i < BLOCKS; i++) {
         read_entry(&w, 2 + 4 * i);
         sim_run(w.s, 50);
     }
-    unsigned gets = w.bucket->jobs[STORE_COLD_GET];
     answered(sim_history(w.bob, w.chat, 3, 0, false, 1));
-    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + 1);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + STORE_COLD_FETCHES_MAX);
+    w.bucket->faults.hanging = false;
+    sim_run(w.s, 1000);
+    assert_int_equal(w.bucket->jobs[STORE_COLD_GET], gets + BLOCKS);
     end(&w);
 }
 
@@ -706,5 +710,53 @@ TEST(segments_follow_their_slot_to_another_shard)
     pass_days(&w, 20);
     assert_int_equal(w.bucket->jobs[STORE_COLD_DELETE], 1);
     assert_first_try_succeeds(read_entry(&w, 6));
+    end(&w);
+}
+
+/* Completes the oldest GET that the context has queued. */
+static void finish_get(const world *w, store_cold_context *cx)
+{
+    store_cold_job *job = cx->finished = cx->queued;
+    const sim_object *object = w->bucket->objects;
+    cx->queued = job->next;
+    job->next = NULL;
+    while (strcmp(object->name, job->name) != 0) {
+        object = object->next;
+    }
+    mesh_buf_put(&job->data, object->bytes.data + job->offset, job->size);
+}
+
+TEST(lone_user_gets_all_fetches_and_a_newcomer_the_next_free_one)
+{
+    enum { BLOCKS = STORE_COLD_FETCHES_MAX + 3 };
+    world w = start((sim_conf){ .seed = 1, .no_search_index = true }, 0);
+    for (unsigned i = 0; i < BLOCKS; i++) {
+        add_segment(&w);
+    }
+    const store_core *core = sim_store_at(w.s, sim_leader(w.s, 0));
+    store_cold_context cx = { .fsm = core->fsm, .conf = &w.bucket->conf, .arena = mesh_arena_new() };
+    store_cold_fetcher *fetcher = store_cold_fetch_new(&cx);
+    const Store__ColdBlockRow *block = NULL;
+    Mesh__Payer payer = MESH__PAYER__INIT;
+    char chat[MESH_QID_MAX + 1];
+    snprintf(chat, sizeof chat, "default/%s", w.chat);
+    store_scan scan = store_scan_table(core->kv, STORE_TABLE_COLD_BLOCK);
+    for (unsigned i = 0; i < BLOCKS && store_scan_next(&scan); i++) {
+        block = store_cold_index_unpack(scan.value, w.s->arena);
+        payer.user = (char *)(i < BLOCKS - 1 ? "default/ann" : "default/bob");
+        assert_true(store_cold_fetch_want(fetcher, chat, block->first_seq, STORE_COLD_READ, &payer));
+    }
+    assert_int_equal(store_scan_close(&scan, MESH_OK), MESH_OK);
+    assert_int_equal(cx.jobs, STORE_COLD_FETCHES_MAX);
+    finish_get(&w, &cx);
+    (void)store_cold_fetch_turn(fetcher);
+    assert_int_equal(cx.jobs, STORE_COLD_FETCHES_MAX + 1);
+    for (store_cold_job *job; (job = cx.queued) != NULL; store_cold_job_destroy(&job)) {
+        cx.queued = job->next;
+        bool is_bobs = strcmp(job->name, block->segment) == 0 && job->offset == block->offset;
+        assert_int_equal(is_bobs, job->next == NULL);
+    }
+    store_cold_fetch_destroy(&fetcher);
+    mesh_arena_destroy(&cx.arena);
     end(&w);
 }

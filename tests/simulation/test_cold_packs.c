@@ -275,9 +275,9 @@ TEST(export_skips_blocks_by_the_summaries_in_a_pack)
     end(&w);
 }
 
-TEST(search_fetches_ahead_within_the_share_of_its_user)
+TEST(search_fetches_ahead_while_a_quarter_of_the_slots_is_free)
 {
-    enum { BLOCKS = 2 * STORE_COLD_USER_FETCHES };
+    enum { BLOCKS = STORE_COLD_FETCHES_MAX };
     world w = start((sim_conf){ .seed = 12 }, 0);
     while (w.head <= BLOCKS * BLOCK) {
         post(&w, w.ann, "quokka wombat"); /* every block may match a phrase of these words */
@@ -300,6 +300,6 @@ TEST(search_fetches_ahead_within_the_share_of_its_user)
         snprintf(after, sizeof after, "0.%u.%s", (BLOCKS - 11 * i) * BLOCK, w.chat);
         search(&w, "quokka", after, false);
     }
-    assert_int_equal(gets(&w), idle + STORE_COLD_USER_FETCHES);
+    assert_int_equal(gets(&w), idle + STORE_COLD_AHEAD_FETCHES);
     end(&w);
 }
