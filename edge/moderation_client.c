@@ -52,6 +52,9 @@ static void on_done(void *arg, void *number, const mesh_http_reply *reply)
     uint64_t ticket = (uintptr_t)number;
     mesh_webhook_verdict verdict = { 0 };
     char why[MESH_HOOK_WHY + 1];
+    if (reply->transport_error == MESH_HTTP_ANSWERED) {
+        edge_moderation_set_multiplexed(client->core, reply->is_multiplexed);
+    }
     if (reply->transport_error != MESH_HTTP_ANSWERED || reply->status < 200 || reply->status > 299) {
         report_verdict(client, ticket, classify_failure(reply), mesh_webhook_describe_failure(reply, why));
     } else if (reply->is_too_large) {
@@ -107,7 +110,7 @@ edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_c
     }
     const mesh_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &client->allow,
-                                  .connections = EDGE_MODERATION_CLIENT_CONNECTIONS,
+                                  .connections = EDGE_MODERATION_CALLS,
                                   .plain = true,
                                   .answer_ms = hook->before_ms,
                                   .body_max = EDGE_MODERATION_CLIENT_RESPONSE_MAX };

@@ -9,7 +9,6 @@
 #include "edge/handler/moderation.h"
 #include "mesh/loop.h"
 
-#define EDGE_MODERATION_CLIENT_CONNECTIONS (2 * EDGE_MODERATION_USER_CALLS) /* maximum connections to the backend */
 #define EDGE_MODERATION_CLIENT_RESPONSE_MAX (1280 * 1024) /* maximum response size; fits the longest text in JSON */
 
 typedef struct edge_moderation_client edge_moderation_client;

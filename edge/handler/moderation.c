@@ -17,31 +17,25 @@
 #include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/num.h"
 #include "mesh/utf8.h"
-
-typedef struct sender {
-    size_t n, bytes; /* number and size of the user's held messages */
-    size_t n_calls;
-    struct edge_held_message_list queued; /* messages that wait for one of the user's calls to end */
-    char user[];
-} sender;
 
 struct edge_held_message {
     edge_session *session; /* NULL if the session has closed during the call */
-    sender *from;
-    uint64_t id;      /* ID of the client's request */
-    mesh_buf msg;     /* the encoded mesh message */
-    uint64_t ticket;  /* identifies the running webhook call, or is 0 */
-    bool queued;      /* the message is in from->queued */
-    mesh_ms deadline; /* when the wait for the verdict times out */
-    bool called;      /* the message has left the list of calls for the I/O layer */
+    mesh_fair_item share;  /* waits for a call, has one, or is idle once there is a verdict */
+    uint64_t id;           /* ID of the client's request */
+    mesh_buf msg;          /* the encoded mesh message */
+    uint64_t ticket;       /* identifies the running webhook call, or is 0 */
+    mesh_ms deadline;      /* when the wait for the verdict times out */
+    bool called;           /* the message has left the list of calls for the I/O layer */
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
     char *text;
     edge_on_response *on_response;             /* see edge_moderation_submit_profile */
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
-    TAILQ_ENTRY(edge_held_message) asked;      /* link in awaiting_verdict or from->queued */
+    TAILQ_ENTRY(edge_held_message) asked;      /* link in awaiting_verdict */
     TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
+    char user[];                               /* see user_of */
 };
 
 void edge_moderation_init(edge_core *core)
@@ -49,7 +43,7 @@ void edge_moderation_init(edge_core *core)
     edge_moderation *b = core->moderation = mesh_alloc(sizeof *b);
     b->hook = mesh_conf_int(core->conf, "cluster.trial") != 0 ? NULL : mesh_conf_moderation_hook(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
-    b->senders = mesh_table_new(mesh_conf_hash_key(core->conf));
+    b->shares = mesh_fair_queue_new(mesh_conf_hash_key(core->conf));
     TAILQ_INIT(&b->awaiting_verdict);
     TAILQ_INIT(&b->calls);
 }
@@ -78,10 +72,7 @@ void edge_moderation_fini(edge_core *core)
     for (edge_held_message *held; (held = mesh_table_take(core->moderation->tickets)) != NULL;) {
         free(held);
     }
-    for (sender *from; (from = mesh_table_take(core->moderation->senders)) != NULL;) {
-        free(from);
-    }
-    mesh_table_destroy(&core->moderation->senders);
+    mesh_fair_queue_destroy(&core->moderation->shares);
     mesh_table_destroy(&core->moderation->tickets);
     mesh_buf_fini(&core->moderation->scratch);
     free(core->moderation);
@@ -99,7 +90,7 @@ static bool may_ask(const edge_moderation *b, const char *user, mesh_ms now)
         return true;
     }
     return now >= b->paused_until &&
-           (probe == NULL || (TAILQ_NEXT(probe, asked) == NULL && strcmp(probe->from->user, user) != 0));
+           (probe == NULL || (TAILQ_NEXT(probe, asked) == NULL && strcmp(probe->user, user) != 0));
 }
 
 static void report_error(edge_core *core, const char *why, mesh_time now)
@@ -163,26 +154,22 @@ static const char *user_of(const edge_ctx *ctx, const Mesh__Msg *msg)
     return msg->body_case == MESH__MSG__BODY_USER_ADD ? "sign-up" : ctx->session->user;
 }
 
-static sender *get_sender(edge_moderation *b, const char *user)
+static mesh_fair_owner owner_of(const char *user)
 {
-    sender *from = mesh_table_get(b->senders, mesh_table_str(user));
-    if (from == NULL) {
-        size_t size = strlen(user) + 1;
-        from = mesh_alloc(sizeof *from + size);
-        memcpy(from->user, user, size);
-        TAILQ_INIT(&from->queued);
-        mesh_table_put(b->senders, mesh_table_str(from->user), from);
-    }
-    return from;
+    return mesh_fair_queue_owner(user, user);
 }
 
-static void start_calls(edge_moderation *b, sender *from, mesh_ms now)
+static size_t max_calls(const edge_moderation *b)
+{
+    size_t multiplexed = b->is_multiplexed ? EDGE_MODERATION_CALLS_PER_USER * mesh_fair_queue_users(b->shares) : 0;
+    return mesh_min(mesh_max(multiplexed, EDGE_MODERATION_CALLS), EDGE_MODERATION_MAX);
+}
+
+static void start_calls(edge_moderation *b, mesh_ms now)
 {
     edge_held_message *held;
-    while (from->n_calls < EDGE_MODERATION_USER_CALLS && (held = TAILQ_FIRST(&from->queued)) != NULL) {
-        TAILQ_REMOVE(&from->queued, held, asked);
-        from->n_calls++;
-        held->queued = false;
+    while (mesh_fair_queue_running(b->shares) < max_calls(b) && (held = mesh_fair_queue_next(b->shares)) != NULL) {
+        mesh_fair_queue_set(&held->share, MESH_FAIR_RUNNING);
         held->ticket = ++b->last_ticket;
         held->deadline = now + b->hook->before_ms;
         mesh_table_put(b->tickets, mesh_table_u64(&held->ticket), held);
@@ -199,21 +186,18 @@ static void take_call(edge_moderation *b, edge_held_message *held)
     }
 }
 
-static void end_call(edge_moderation *b, edge_held_message *held, mesh_ms now)
+static void end_call(edge_moderation *b, edge_held_message *held)
 {
     mesh_table_remove(b->tickets, mesh_table_u64(&held->ticket));
     TAILQ_REMOVE(&b->awaiting_verdict, held, asked);
     take_call(b, held);
     held->ticket = 0;
-    held->from->n_calls--;
-    start_calls(b, held->from, now);
+    mesh_fair_queue_set(&held->share, MESH_FAIR_IDLE);
 }
 
 static void destroy(edge_moderation *b, edge_held_message *held)
 {
-    if (held->from->n == 0 && held->from->n_calls == 0) {
-        free(mesh_table_remove(b->senders, mesh_table_str(held->from->user)));
-    }
+    mesh_fair_queue_remove(b->shares, &held->share);
     free(held->text);
     free(held);
 }
@@ -222,14 +206,9 @@ static void destroy(edge_moderation *b, edge_held_message *held)
 static void drop(edge_core *core, edge_held_message *held)
 {
     edge_moderation *b = core->moderation;
-    if (held->queued) {
-        TAILQ_REMOVE(&held->from->queued, held, asked);
-    }
     TAILQ_REMOVE(&held->session->held, held, of_session);
     held->session->n_held--;
     held->session = NULL;
-    held->from->n--;
-    held->from->bytes -= held->msg.size;
     b->n--;
     b->bytes -= held->msg.size;
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
@@ -262,7 +241,7 @@ static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_held_message *held;
-    while ((held = TAILQ_FIRST(&s->held)) != NULL && held->ticket == 0 && !held->queued) {
+    while ((held = TAILQ_FIRST(&s->held)) != NULL && held->share.state == MESH_FAIR_IDLE) {
         Mesh__Msg *msg = unpack(held, turn->arena);
         uint64_t id = held->id;
         edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
@@ -277,23 +256,23 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     edge_moderation *b = ctx->core->moderation;
-    edge_held_message *held = mesh_alloc(sizeof *held);
-    sender *from = held->from = get_sender(b, user_of(ctx, msg));
+    const char *user = user_of(ctx, msg);
+    const size_t size = strlen(user) + 1;
+    edge_held_message *held = mesh_alloc(sizeof *held + size);
+    memcpy(held->user, user, size);
+    mesh_fair_queue_add(b->shares, &held->share, owner_of(user), held);
     held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
     mesh_wire_pack(msg, &held->msg);
-    from->n++;
-    from->bytes += held->msg.size;
     TAILQ_INSERT_TAIL(&ctx->session->held, held, of_session);
     ctx->session->n_held++;
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    held->queued = checked && may_ask(b, from->user, ctx->turn->now.mono);
-    if (held->queued) {
-        TAILQ_INSERT_TAIL(&from->queued, held, asked);
-        start_calls(b, from, ctx->turn->now.mono);
+    if (checked && may_ask(b, user, ctx->turn->now.mono)) {
+        mesh_fair_queue_set(&held->share, MESH_FAIR_WAITING);
+        start_calls(b, ctx->turn->now.mono);
     } else {
         /* The circuit breaker is open or there is nothing to check, so the webhook is not called. The message is held
          * only to keep it behind the session's earlier messages. */
@@ -342,17 +321,40 @@ bool edge_moderation_applies(const edge_ctx *ctx, const Mesh__Msg *msg)
     return ctx->core->moderation->hook != NULL && !s->by_key && writes_something(ctx->core, msg) && !is_probe(s, msg);
 }
 
+static bool has_session(const void *data)
+{
+    const edge_held_message *held = data;
+    return held->session != NULL;
+}
+
+static bool is_full(const edge_moderation *b, size_t limit)
+{
+    return b->n >= limit || b->bytes >= EDGE_MODERATION_BYTES;
+}
+
+/* Returns true if msg can be held. At a limit, rejects the newest messages of users who have more than their share. */
+static bool make_room(const edge_ctx *ctx, const Mesh__Msg *msg)
+{
+    edge_moderation *b = ctx->core->moderation;
+    size_t limit = is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX;
+    for (; is_full(b, limit); limit = EDGE_MODERATION_MAX) {
+        edge_held_message *held = mesh_fair_queue_excess(b->shares, owner_of(user_of(ctx, msg)), has_session);
+        if (held == NULL) {
+            return false;
+        }
+        const edge_ctx displaced = { ctx->turn, ctx->core, held->session, held->id };
+        drop(ctx->core, held);
+        edge_upstream_busy(&displaced);
+    }
+    return true;
+}
+
 static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     const edge_moderation *b = ctx->core->moderation;
-    const char *user = user_of(ctx, msg);
-    const sender *from = mesh_table_get(b->senders, mesh_table_str(user));
-    bool share_used =
-        from != NULL && (from->n >= EDGE_MODERATION_USER_MAX || from->bytes >= EDGE_MODERATION_USER_BYTES);
-    if (!may_ask(b, user, ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
+    if (!may_ask(b, user_of(ctx, msg), ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
         edge_moderation_apply_default(ctx, msg, on_response);
-    } else if (share_used || b->n >= (is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX) ||
-               b->bytes >= EDGE_MODERATION_BYTES) {
+    } else if (!make_room(ctx, msg)) {
         edge_upstream_busy(ctx);
     } else {
         hold(ctx, msg, on_response, checked);
@@ -446,10 +448,10 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
         fail(core, NULL, result.text, turn->now);
         return none;
     case EDGE_VERDICT_NONE:
-        fail(core, held->from->user, result.text, turn->now);
+        fail(core, held->user, result.text, turn->now);
         return blames_size(b, held) ? uncheckable(turn, held) : none;
     case EDGE_VERDICT_BAD_REQUEST:
-        fail(core, held->from->user, result.text, turn->now);
+        fail(core, held->user, result.text, turn->now);
         return b->failures < EDGE_MODERATION_FAILURES ? uncheckable(turn, held) : none;
     case EDGE_VERDICT_BAD_CONTENT:
         report_error(core, result.text, turn->now);
@@ -479,17 +481,33 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
     return result;
 }
 
-static void settle(const mesh_turn *turn, edge_core *core, edge_held_message *held, edge_verdict result)
+static void conclude(const mesh_turn *turn, edge_core *core, edge_held_message *held, edge_verdict verdict)
 {
-    end_call(core->moderation, held, turn->now.mono);
-    if (held->session == NULL) {
-        destroy(core->moderation, held);
-        return;
-    }
-    edge_verdict verdict = judge(turn, core, held, result);
+    mesh_fair_queue_set(&held->share, MESH_FAIR_IDLE);
     held->kind = verdict.kind;
     held->text = mesh_strdup(verdict.text);
     release(turn, core, held->session);
+}
+
+static void settle(const mesh_turn *turn, edge_core *core, edge_held_message *held, edge_verdict result)
+{
+    edge_moderation *b = core->moderation;
+    end_call(b, held);
+    if (held->session == NULL) {
+        destroy(b, held);
+    } else {
+        conclude(turn, core, held, judge(turn, core, held, result));
+    }
+    /* Once the circuit breaker is open, the queued messages must not wait for one timeout after another. */
+    while (is_paused(b, turn->now.mono) && (held = mesh_fair_queue_next(b->shares)) != NULL) {
+        conclude(turn, core, held, (edge_verdict){ EDGE_VERDICT_NONE, "" });
+    }
+    start_calls(b, turn->now.mono);
+}
+
+void edge_moderation_set_multiplexed(edge_core *core, bool is_multiplexed)
+{
+    core->moderation->is_multiplexed = is_multiplexed;
 }
 
 void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,

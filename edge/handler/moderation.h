@@ -8,6 +8,9 @@
  * Requests with an API key are exempt. The held messages of a session are sent to the routers in their original order.
  * Other requests and other sessions do not wait for them.
  *
+ * Tenants and users share the calls and the room for held messages (mesh/fair_queue.h). The timeout starts with a
+ * message's call, so a flood cannot make messages skip moderation.
+ *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. An allowed message is
  * then sent unchanged. A changed or rejected one is sent as send_judged, or as change_judged if it is an edit.
@@ -30,16 +33,16 @@
 
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
+#include "mesh/fair_queue.h"
 #include "mesh/suspects.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* maximum messages that wait for moderation; more get FAULT_BUSY */
 #define EDGE_MODERATION_EVENTS_MAX 500            /* custom events get FAULT_BUSY once this many messages wait */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
-#define EDGE_MODERATION_USER_MAX 256              /* one user's share of EDGE_MODERATION_MAX */
-#define EDGE_MODERATION_USER_BYTES (EDGE_MODERATION_BYTES / 2)
-/* Maximum concurrent calls for one user; further messages are queued. Without this limit, one user's slow calls could
- * occupy all connections to the backend, and the calls of other users would time out. */
-#define EDGE_MODERATION_USER_CALLS 32
+#define EDGE_MODERATION_CALLS 64 /* concurrent calls, and connections to the backend; further messages are queued */
+/* Over HTTP/2, a call needs no connection of its own. The limit is then this number for each user with held messages,
+ * if that is more. */
+#define EDGE_MODERATION_CALLS_PER_USER 32
 /* Escaping can make a text 6 times as long, so a larger message may exceed a backend's typical limit of 100 KB. */
 #define EDGE_MODERATION_LARGE_BYTES (16u * 1024)
 #define EDGE_MODERATION_FAILURES 5
@@ -55,7 +58,8 @@ typedef struct edge_moderation {       /* moderation state; one instance per edg
     const struct mesh_hook_conf *hook; /* NULL if moderation is disabled */
     /* messages without a verdict, by the ID (ticket) of their webhook call */
     mesh_table *tickets;
-    mesh_table *senders;                            /* the users who have held messages or running calls, by user ID */
+    mesh_fair_queue *shares; /* the held messages and the running calls */
+    bool is_multiplexed;
     struct edge_held_message_list awaiting_verdict; /* messages without a verdict, ordered by deadline */
     struct edge_held_message_list calls; /* the messages whose webhook call the I/O layer has not started yet */
     uint64_t last_ticket;
@@ -107,6 +111,8 @@ void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *ou
 /* ---- for the I/O layer ---- */
 /* Gets the next message to submit to the webhook, or returns false. *msg_p is valid until the next call on core. */
 bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p);
+/* Reports whether the backend uses HTTP/2. */
+void edge_moderation_set_multiplexed(edge_core *core, bool is_multiplexed);
 void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
                                 mesh_out *out);
 

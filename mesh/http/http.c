@@ -99,6 +99,13 @@ static void transfer_destroy(transfer *t)
     free(t);
 }
 
+static bool is_multiplexed(const transfer *t)
+{
+    long version = CURL_HTTP_VERSION_NONE;
+    curl_easy_getinfo(t->easy, CURLINFO_HTTP_VERSION, &version);
+    return version >= CURL_HTTP_VERSION_2_0;
+}
+
 static void finish(transfer *t, mesh_http_error error, int status)
 {
     const mesh_http_reply reply = { .transport_error = error,
@@ -106,6 +113,7 @@ static void finish(transfer *t, mesh_http_error error, int status)
                                     .tls = t->tls_failed ? t->error : NULL,
                                     .is_whole = t->is_whole,
                                     .is_too_large = t->is_too_large,
+                                    .is_multiplexed = error == MESH_HTTP_ANSWERED && is_multiplexed(t),
                                     .token_at = t->token_at,
                                     .retry_after = t->retry_after[0] ? t->retry_after : NULL,
                                     .date = t->date[0] ? t->date : NULL,
@@ -143,10 +151,8 @@ static mesh_http_error transport_error_of(const transfer *t, CURLcode code)
 static bool is_body_complete(const transfer *t, CURLcode code, long status)
 {
     curl_off_t length = -1;
-    long version = CURL_HTTP_VERSION_NONE;
     curl_easy_getinfo(t->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
-    curl_easy_getinfo(t->easy, CURLINFO_HTTP_VERSION, &version);
-    bool has_end = length >= 0 || t->is_chunked || status == 204 || version >= CURL_HTTP_VERSION_2_0;
+    bool has_end = length >= 0 || t->is_chunked || status == 204 || is_multiplexed(t);
     return code == CURLE_OK && (has_end || t->answer.size > 0);
 }
 

@@ -22,6 +22,7 @@ typedef struct mesh_http_reply { /* valid during the callback only */
     const char *tls;         /* TLS or certificate error message, or NULL */
     bool is_whole;           /* the complete body was received */
     bool is_too_large;       /* the body exceeded the size limit */
+    bool is_multiplexed;     /* the connection uses HTTP/2 */
     mesh_ms token_at;        /* creation time of the request's auth token (monotonic) */
     const char *retry_after; /* Retry-After header, or NULL */
     const char *date;        /* Date header, or NULL */

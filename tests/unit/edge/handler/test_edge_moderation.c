@@ -246,14 +246,19 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
     (void)next_call(w, "hi");
 }
 
-static edge_session_id login_user(world *w, unsigned n)
+static edge_session_id login_in(world *w, const char *tenant, unsigned n)
 {
     char user[16];
     (void)snprintf(user, sizeof user, "user%u", n);
     free(w->token);
-    w->token = edge_jwt_issue(world_key, user, NULL, NULL, w->now.wall, 3600, 0);
+    w->token = edge_jwt_issue(world_key, user, tenant, NULL, w->now.wall, 3600, 0);
     edge_collect(w);
     return login(w);
+}
+
+static edge_session_id login_user(world *w, unsigned n)
+{
+    return login_in(w, NULL, n);
 }
 
 TEST_WITH(one_user_neither_opens_the_breaker_nor_keeps_it_open, setup, world_teardown)
@@ -278,37 +283,101 @@ TEST_WITH(one_user_neither_opens_the_breaker_nor_keeps_it_open, setup, world_tea
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
 }
 
-TEST_WITH(calls_of_one_user_are_limited_across_reconnects, setup, world_teardown)
+static void send_many(world *w, edge_session_id id, unsigned n, const char *body)
+{
+    for (unsigned i = 0; i < n; i++) {
+        send(w, id, i + 1, body);
+    }
+}
+
+static void take_all_calls(world *w, uint64_t tickets[EDGE_MODERATION_CALLS], const char *body)
+{
+    for (unsigned i = 0; i < EDGE_MODERATION_CALLS; i++) {
+        tickets[i] = next_call(w, body);
+    }
+    assert_false(has_call(w));
+}
+
+TEST_WITH(lone_user_gets_all_calls_and_they_count_across_reconnects, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    uint64_t ticket = 0;
-    for (unsigned i = 0; i < EDGE_MODERATION_USER_CALLS; i++) {
-        send(w, id, i + 1, "slow");
-        ticket = next_call(w, "slow");
-    }
-    send(w, id, 100, "dropped");
+    uint64_t tickets[EDGE_MODERATION_CALLS];
+    send_many(w, id, EDGE_MODERATION_CALLS + 1, "slow");
+    take_all_calls(w, tickets, "slow");
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     send(w, login(w), 1, "queued");
     send(w, login_user(w, 1), 1, "other");
-    (void)next_call(w, "other");
     assert_false(has_call(w));
-    respond(w, ticket, EDGE_VERDICT_ALLOW, "");
+    respond(w, tickets[0], EDGE_VERDICT_ALLOW, "");
+    (void)next_call(w, "other");
+    respond(w, tickets[1], EDGE_VERDICT_ALLOW, "");
     (void)next_call(w, "queued");
 }
 
-TEST_WITH(one_user_cannot_fill_the_waiting_limit, setup, world_teardown)
+TEST_WITH(tenant_gets_half_of_the_calls_as_they_end, setup, world_teardown)
 {
     world *w = *state;
-    edge_session_id ids[] = { login(w), login_at(w, EDGE_JSON, "b", 0), login_at(w, EDGE_JSON, "c", 0) };
-    for (unsigned i = 0; i < EDGE_MODERATION_USER_MAX; i++) {
-        send(w, ids[i % 2], 1, "hi");
+    uint64_t tickets[EDGE_MODERATION_CALLS];
+    for (unsigned i = 0; i < 4; i++) {
+        send_many(w, login_user(w, i), EDGE_MODERATION_CALLS, "flood");
     }
-    send(w, ids[2], 2, "hi");
-    assert_error(w, ids[2], 2, FAULT_BUSY);
-    send(w, login_user(w, 1), 1, "hi");
-    assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), EDGE_MODERATION_USER_MAX + 1);
+    take_all_calls(w, tickets, "flood");
+    send_many(w, login_in(w, "acme", 0), EDGE_MODERATION_CALLS, "acme");
+    for (unsigned i = 0; i <= EDGE_MODERATION_CALLS / 2; i++) {
+        respond(w, tickets[i], EDGE_VERDICT_ALLOW, "");
+        (void)next_call(w, i < EDGE_MODERATION_CALLS / 2 ? "acme" : "flood");
+    }
+}
+
+TEST_WITH(more_calls_run_over_http2, setup, world_teardown)
+{
+    world *w = *state;
+    unsigned calls = 0;
+    edge_moderation_set_multiplexed(w->core, true);
+    for (unsigned i = 0; i < 4; i++) {
+        send_many(w, login_user(w, i), EDGE_MODERATION_CALLS, "hi");
+    }
+    while (has_call(w)) {
+        calls++;
+    }
+    assert_int_equal(calls, 4 * EDGE_MODERATION_CALLS_PER_USER);
+}
+
+TEST_WITH(queued_messages_get_the_default_when_the_breaker_opens, setup, world_teardown)
+{
+    enum { EACH = 10, USERS = 20 };
+    world *w = *state;
+    for (unsigned i = 0; i < USERS; i++) {
+        send_many(w, login_user(w, i), EACH, "hangs");
+    }
+    advance_clock(w, MESH_MODERATION_MS);
+    advance_clock(w, MESH_MODERATION_MS); /* for the calls that started before the fifth user's timeout */
+    assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), 0);
+    assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_DEFAULT), USERS * EACH);
+    edge_collect(w);
+}
+
+TEST_WITH(lone_user_can_fill_the_waiting_limit_and_makes_room_for_others, setup, world_teardown)
+{
+    enum { SESSIONS = 10, EACH = EDGE_MODERATION_MAX / SESSIONS };
+    world *w = *state;
+    edge_session_id id = 0;
+    w->core->burst = 2 * EDGE_MODERATION_MAX;
+    for (unsigned i = 0; i < SESSIONS; i++) {
+        const char device[] = { (char)('a' + i), '\0' };
+        id = login_at(w, EDGE_JSON, device, 0);
+        send_many(w, id, EACH, "hi");
+    }
+    assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), EDGE_MODERATION_MAX);
+    send(w, id, EACH + 1, "hi");
+    assert_error(w, id, EACH + 1, FAULT_BUSY);
+    edge_session_id other = login_user(w, 1);
+    send(w, other, 1, "hi");
+    assert_error(w, id, EACH, FAULT_BUSY);
+    assert_string_equal(read_output(w, other), "");
+    assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), EDGE_MODERATION_MAX);
 }
 
 TEST_WITH(closed_session_cancels_its_webhook_calls, setup, world_teardown)
