@@ -19,6 +19,7 @@
 #include "edge/handler/moderation.h"
 #include "edge/http/http_app_version.h"
 #include "edge/http/http_media.h"
+#include "edge/limit/rate_tenant.h"
 #include "edge/listener.h"
 #include "edge/media/media_sharing.h"
 #include "edge/media_check.h"
@@ -28,6 +29,7 @@
 #include "edge/reload.h"
 #include "edge/session/stall.h"
 #include "edge/ws/ws.h"
+#include "mesh/conf/family_limits.h"
 #include "mesh/fault.h"
 #include "mesh/file.h"
 #include "mesh/link/hint_socket.h"
@@ -394,6 +396,12 @@ static uint64_t check_uploader(void *arg, const char *user)
     return edge_revocation_check_ban(s->core, user, s->out);
 }
 
+static size_t max_transfers(void *arg, const char *user)
+{
+    const serve *s = arg;
+    return edge_rate_tenant_transfers(s->core, user);
+}
+
 static void on_damage_record(void *arg)
 {
     serve *s = arg;
@@ -418,6 +426,7 @@ static void start_files(serve *s)
                                        .release = on_release,
                                        .release_arg = s,
                                        .check_user = check_uploader,
+                                       .max_transfers = max_transfers,
                                        .on_record = on_damage_record };
         s->files = edge_media_conns_new(&conf);
         s->sharing = edge_media_sharing_new(uv, edge_media_get_dir(s->media), s->name);
@@ -475,6 +484,12 @@ static void log_privacy_setting(void *arg, const char *what)
     mesh_log(MESH_WARN, "privacy_setting_unsafe", "advice=%s", what);
 }
 
+static void log_family_setting(void *arg, const char *what)
+{
+    (void)arg;
+    mesh_log(MESH_WARN, "family_setting_unsafe", "advice=%s", what);
+}
+
 static void log_unsafe_setting(void *arg, const char *what)
 {
     (void)arg;
@@ -488,6 +503,7 @@ static mesh_err start(serve *s, mesh_peer self)
     };
     edge_key_files_warn(s->conf, log_unsafe_setting, NULL);
     mesh_conf_check_privacy(s->conf, log_privacy_setting, NULL);
+    mesh_family_limits_check(s->conf, log_family_setting, NULL);
     edge_jwt_keys *keys = NULL;
     mesh_err err = edge_key_files_read(s->conf, (mesh_slice){ 0 }, &keys);
     if (err == MESH_OK) {

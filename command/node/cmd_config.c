@@ -10,6 +10,7 @@
 #include "command/node/data.h"
 #include "edge/auth/key_files.h"
 #include "edge/net/tls.h"
+#include "mesh/conf/family_limits.h"
 #include "mesh/s3/s3_provider.h"
 #include "push/apns.h"
 #include "push/crypt.h"
@@ -171,6 +172,7 @@ static int check(const mesh_conf *conf, const char *path)
     edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
     edge_key_files_warn_secrets(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_privacy(conf, print_warning, (void *)(uintptr_t)path);
+    mesh_family_limits_check(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_streams(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_downgrade(conf, print_note, NULL);
     if (n > 0) {

@@ -84,7 +84,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     edge_key_wait_init(core);
     edge_moderation_init(core);
     edge_auth_throttle_init(core);
-    core->tenants = mesh_table_new(NULL);
+    edge_rate_tenant_init(core);
     edge_core_set_limits(core, conf->conf);
     edge_discovery_init(core, now);
     edge_health_init(core);

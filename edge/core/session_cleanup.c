@@ -45,7 +45,7 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
 {
     leave_mesh(core, s);
     edge_rate_user_leave(core, s);
-    edge_rate_tenant_leave(s);
+    edge_rate_tenant_leave(core, s);
     edge_session_unready(core, s);
     edge_timer_wheel_remove(&core->wheel, s);
     TAILQ_REMOVE(&core->all, s, all);

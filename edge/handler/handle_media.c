@@ -126,6 +126,12 @@ static void put_upload(const edge_ctx *ctx, const Client__Upload *upload, const 
     put_link(ctx, &link, &url, until, ref);
 }
 
+static bool can_queue_job(const edge_ctx *ctx)
+{
+    const char *user = ctx->session->user;
+    return edge_media_multipart_has_room(ctx->core->multipart, user, mesh_conf_in_family(ctx->core->conf, user));
+}
+
 static void queue_job(const edge_ctx *ctx, const Client__Request *request, const char *ref,
                       edge_media_multipart_step first)
 {
@@ -142,7 +148,7 @@ static void serve_upload(const edge_ctx *ctx, const Client__Request *request, co
 {
     const Client__Upload *upload = request->upload;
     const bool has_parts = is_multipart(ctx, upload);
-    if (has_parts && edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
+    if (has_parts && can_queue_job(ctx)) {
         queue_job(ctx, request, ref, is_new ? EDGE_MULTIPART_CREATE : EDGE_MULTIPART_FIND_FILE);
     } else if (has_parts && !is_new) {
         edge_upstream_busy(ctx);
@@ -208,7 +214,7 @@ static bool continues(const edge_ctx *ctx, const Client__Upload *upload)
  * storage would discard. Its upload therefore continues only if the storage is known to lack the file. */
 static void continue_if_unfinished(const edge_ctx *ctx, const Client__Request *request)
 {
-    if (ctx->core->multipart != NULL && edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
+    if (ctx->core->multipart != NULL && can_queue_job(ctx)) {
         queue_job(ctx, request, request->upload->ref, EDGE_MULTIPART_PROBE);
     } else {
         charge_upload(ctx, request);
@@ -222,8 +228,7 @@ static void start_upload(const edge_ctx *ctx, const Client__Request *request)
         serve_upload(ctx, request, request->upload->ref, false);
     } else if (may_continue) {
         continue_if_unfinished(ctx, request);
-    } else if (is_multipart(ctx, request->upload) &&
-               !edge_media_multipart_has_room(ctx->core->multipart, ctx->session->user)) {
+    } else if (is_multipart(ctx, request->upload) && !can_queue_job(ctx)) {
         edge_upstream_busy(ctx); /* before the quota is charged */
     } else {
         charge_upload(ctx, request);

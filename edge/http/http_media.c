@@ -14,6 +14,7 @@
 #include "edge/http/http_tus.h"
 #include "edge/media/media_reservations.h"
 #include "mesh/alloc.h"
+#include "mesh/fair_queue.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -35,13 +36,11 @@ typedef struct transfer {
     uv_poll_t poll;
     edge_media_conns *set;
     TAILQ_ENTRY(transfer) all;
-    TAILQ_ENTRY(transfer) ready; /* link in the queue for a worker thread, while is_queued is true */
+    mesh_fair_item share; /* waits for a worker thread, or runs in one */
     edge_conn_limit *address;
     edge_http_media_io m;
-    edge_media_end end; /* result of the last I/O step */
-    /* A transfer is queued for a worker thread (is_queued), is running in a worker thread (is_working), or is
-     * waiting for its socket (is_waiting). */
-    bool is_queued, is_working, is_waiting;
+    edge_media_end end;  /* result of the last I/O step */
+    bool is_waiting;     /* waits for its socket */
     bool reserves_space; /* a PUT that has reserved disk space, or is about to */
     mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
@@ -56,11 +55,11 @@ TAILQ_HEAD(transfer_list, transfer);
 
 struct edge_media_conns {
     edge_media_conns_conf conf;
-    struct transfer_list all, ready;
+    struct transfer_list all;
+    mesh_fair_queue *shares;
     size_t count;
     size_t checking; /* transfers that wait for a ban check */
     size_t held;     /* transfers with is_held */
-    unsigned jobs;
     bool stopping;
     mesh_ms scan_at;
     mesh_stats *stats;
@@ -83,12 +82,9 @@ static void on_worked(uv_work_t *job, int status);
 static void start_jobs(edge_media_conns *set)
 {
     transfer *t;
-    while (set->jobs < EDGE_MEDIA_JOBS && (t = TAILQ_FIRST(&set->ready)) != NULL) {
-        TAILQ_REMOVE(&set->ready, t, ready);
-        t->is_queued = false;
-        t->is_working = true;
+    while (mesh_fair_queue_running(set->shares) < EDGE_MEDIA_JOBS && (t = mesh_fair_queue_next(set->shares)) != NULL) {
+        mesh_fair_queue_set(&t->share, MESH_FAIR_RUNNING);
         t->work.data = t;
-        set->jobs++;
         int rc = uv_queue_work(set->conf.uv, &t->work, work, on_worked);
         assert(rc == 0);
     }
@@ -97,8 +93,7 @@ static void start_jobs(edge_media_conns *set)
 static void queue(transfer *t)
 {
     t->is_waiting = false;
-    t->is_queued = true;
-    TAILQ_INSERT_TAIL(&t->set->ready, t, ready);
+    mesh_fair_queue_set(&t->share, MESH_FAIR_WAITING);
     start_jobs(t->set);
 }
 
@@ -126,6 +121,7 @@ static void end(transfer *t)
 {
     edge_media_conns *set = t->set;
     TAILQ_REMOVE(&set->all, t, all);
+    mesh_fair_queue_remove(set->shares, &t->share);
     set->count--;
     mesh_buf_fini(&t->request);
     mesh_buf_fini(&t->m.reply);
@@ -349,8 +345,7 @@ static void on_worked(uv_work_t *job, int status)
     (void)status;
     transfer *t = job->data;
     edge_media_conns *set = t->set;
-    t->is_working = false;
-    set->jobs--;
+    mesh_fair_queue_set(&t->share, MESH_FAIR_IDLE);
     if (t->m.is_resumable && t->m.part.fd >= 0) {
         edge_media_reservations_renew(set->reservations, t->m.link.id, t->m.span.from, mesh_clock_now().mono);
     }
@@ -458,11 +453,20 @@ bool edge_media_conns_on_response(edge_media_conns *set, const Mesh__Msg *msg)
     return false;
 }
 
+static bool exceeds_share(const transfer *t, mesh_fair_owner owner)
+{
+    const edge_media_conns_conf *conf = &t->set->conf;
+    return conf->max_transfers != NULL && mesh_qid_valid(t->m.link.user) &&
+           mesh_fair_queue_tenant_items(t->set->shares, owner) > conf->max_transfers(conf->release_arg, t->m.link.user);
+}
+
 static void validate_request(transfer *t)
 {
     const bool is_put = t->head.method == EDGE_PUT, upload = is_put || t->m.is_resumable;
     const char *error = edge_media_signed_url_read(edge_media_key(t->set->conf.media), upload, t->head.path,
                                                    t->head.query, mesh_clock_now().wall, &t->m.link);
+    const mesh_fair_owner owner = mesh_fair_queue_owner(t->m.link.user, t->m.link.user);
+    mesh_fair_queue_add(t->set->shares, &t->share, owner, t);
     unsigned status = 0;
     if (error == NULL && t->m.is_resumable) {
         status = edge_http_tus_validate(&t->head, t->m.link.size, &t->m.span.from, &error);
@@ -473,6 +477,8 @@ static void validate_request(transfer *t)
         refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
     } else if (is_put && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_UPLOADS_PER_URL) {
         refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
+    } else if (exceeds_share(t, owner)) {
+        refuse(t, FAULT_BUSY, 0, "this tenant has too many concurrent file transfers");
     } else {
         t->reserves_space = is_put;
         if (!begin_check(t)) {
@@ -520,7 +526,7 @@ edge_media_conns *edge_media_conns_new(const edge_media_conns_conf *conf)
     set->reservations = edge_media_reservations_new(conf->uv, edge_media_get_dir(conf->media));
     set->recent = edge_media_verified_new();
     TAILQ_INIT(&set->all);
-    TAILQ_INIT(&set->ready);
+    set->shares = mesh_fair_queue_new(NULL);
     return set;
 }
 
@@ -533,16 +539,17 @@ void edge_media_conns_destroy(edge_media_conns **conns_p)
     set->stopping = true;
     for (transfer *t = TAILQ_FIRST(&set->all), *after; t != NULL; t = after) {
         after = TAILQ_NEXT(t, all);
-        if (!t->is_working) {
+        if (t->share.state != MESH_FAIR_RUNNING) {
             close_now(t);
             end(t);
         }
     }
-    while (set->jobs > 0) {
+    while (mesh_fair_queue_running(set->shares) > 0) {
         uv_run(set->conf.uv, UV_RUN_ONCE);
     }
     edge_media_reservations_destroy(&set->reservations);
     edge_media_verified_destroy(&set->recent);
+    mesh_fair_queue_destroy(&set->shares);
     mesh_stats_destroy(&set->stats);
     free(set);
     *conns_p = NULL;

@@ -3,7 +3,8 @@
  *
  * The event loop only waits for sockets and advances the state. Blocking I/O runs in at most EDGE_MEDIA_JOBS threads of
  * the libuv pool, in steps of up to EDGE_MEDIA_PIECE bytes (edge/http/http_media_io.h). A large file or a slow disk
- * therefore delays other files but never messages. Files are streamed, not buffered in memory.
+ * therefore delays other files but never messages. Files are streamed, not buffered in memory. Tenants and
+ * users share the threads fairly (mesh/fair_queue.h).
  *
  * A transfer that is idle for EDGE_MEDIA_IDLE_MS ends. As in edge/http/http_conn.h, a request gets a response before
  * the edge closes its connection.
@@ -44,6 +45,8 @@ typedef struct edge_media_conns_conf {
     /* Optional callback that asks the store whether `user`, who requested a signed URL, is banned. `arg` is
      * release_arg. Returns the correlation ID of the query, or 0 if the query cannot be sent. */
     uint64_t (*check_user)(void *arg, const char *user);
+    /* Optional callback that returns the maximum concurrent transfers of the tenant of `user`. `arg` is release_arg. */
+    size_t (*max_transfers)(void *arg, const char *user);
     /* Optional callback after a download has created or removed the record of a damaged file. `arg` is release_arg. */
     void (*on_record)(void *arg);
 } edge_media_conns_conf;

@@ -7,7 +7,11 @@
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
+#include "mesh/conf/family_limits.h"
 #include "mesh/fault.h"
+#include "mesh/num.h"
+
+#define EVICTION_TRIES 8
 
 struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
@@ -17,26 +21,42 @@ struct edge_rate_tenant {
     edge_token_bucket limit;
 };
 
-/* Returns the default number of sockets that one tenant may use on this edge. It applies to tenants with no socket
- * limit of their own. */
-static size_t share(const edge_core *core)
+static bool has_several_tenants(const edge_core *core)
 {
     const char *tenants = mesh_conf_str(core->conf, "cluster.tenants");
     size_t first = strspn(tenants, " ");
     first += strcspn(tenants + first, " ");
-    bool several = tenants[first + strspn(tenants + first, " ")] != '\0';
-    size_t percent = several ? (size_t)mesh_conf_int(core->limits, "edge.tenant_share") : 100;
+    return tenants[first + strspn(tenants + first, " ")] != '\0' || strchr(tenants, '*') != NULL;
+}
+
+/* Returns the number of sockets that the tenant may use on this edge. */
+static size_t sockets_of(const edge_core *core, const char *tenant)
+{
+    int64_t own = mesh_conf_tenant(core->limits, tenant, MESH_TENANT_SOCKETS);
+    if (own != MESH_TENANT_UNSET) {
+        return (size_t)own;
+    }
+    size_t percent = has_several_tenants(core) ? (size_t)mesh_conf_int(core->limits, "edge.tenant_share") : 100;
+    if (mesh_conf_in_family(core->conf, tenant)) {
+        percent = mesh_min(percent, MESH_FAMILY_SOCKETS_PERCENT);
+    }
     return (core->max_sessions * percent + 99) / 100;
 }
 
 static void set_limits(const edge_core *core, edge_rate_tenant *t)
 {
+    const bool in_family = mesh_conf_in_family(core->conf, t->name);
     for (unsigned i = 0; i < MESH_TENANT_LIMITS; i++) {
-        t->limits[i] = mesh_conf_tenant(core->limits, t->name, (mesh_tenant_limit)i);
+        t->limits[i] = in_family ? mesh_family_limits_get(core->limits, t->name, (mesh_tenant_limit)i)
+                                 : mesh_conf_tenant(core->limits, t->name, (mesh_tenant_limit)i);
     }
-    if (t->limits[MESH_TENANT_SOCKETS] == MESH_TENANT_UNSET) {
-        t->limits[MESH_TENANT_SOCKETS] = (int64_t)share(core);
-    }
+    t->limits[MESH_TENANT_SOCKETS] = (int64_t)sockets_of(core, t->name);
+}
+
+void edge_rate_tenant_init(edge_core *core)
+{
+    core->tenants = mesh_table_new(NULL);
+    core->idle_tenants = mesh_table_new(NULL);
 }
 
 void edge_rate_tenant_set_limits(edge_core *core)
@@ -53,6 +73,7 @@ void edge_rate_tenant_fini(edge_core *core)
         free(t);
     }
     mesh_table_destroy(&core->tenants);
+    mesh_table_destroy(&core->idle_tenants);
 }
 
 static int64_t burst(const edge_rate_tenant *t)
@@ -60,19 +81,52 @@ static int64_t burst(const edge_rate_tenant *t)
     return t->limits[MESH_TENANT_RATE] * EDGE_RATE_TENANT_BURST_S;
 }
 
-/* Returns the tenant's entry, creating it if necessary. Entries are never evicted, because only configured tenants have
- * one. */
+static bool has_refilled(edge_rate_tenant *t, mesh_ms now)
+{
+    uint32_t ignored;
+    return t->limits[MESH_TENANT_RATE] == 0 ||
+           edge_token_bucket_has(&t->limit, t->limits[MESH_TENANT_RATE], burst(t), burst(t) * EDGE_TOKEN_BUCKET_REQUEST,
+                                 now, &ignored);
+}
+
+/* Returns true if there is room for another tenant. Entries stay until the room is needed, because a tenant that uses
+ * only HTTP is idle after each request. */
+static bool make_room(edge_core *core, mesh_ms now)
+{
+    if (mesh_table_size(core->idle_tenants) < EDGE_RATE_TENANT_IDLE_MAX) {
+        return true;
+    }
+    for (unsigned i = 0; i < EVICTION_TRIES; i++) {
+        edge_rate_tenant *t = mesh_table_take(core->idle_tenants);
+        if (has_refilled(t, now)) {
+            free(mesh_table_remove(core->tenants, mesh_table_str(t->name)));
+            return true;
+        }
+        mesh_table_put(core->idle_tenants, mesh_table_str(t->name), t);
+    }
+    return false;
+}
+
+static void name_of(const char *user, char name[MESH_TENANT_MAX + 1])
+{
+    size_t size = (size_t)(mesh_qid_bare(user) - user - 1);
+    memcpy(name, user, size);
+    name[size] = '\0';
+}
+
+/* Returns the tenant's entry, or NULL if it has none and the table is full. A new entry is idle. */
 static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     char name[MESH_TENANT_MAX + 1] = "";
-    memcpy(name, user, (size_t)(mesh_qid_bare(user) - user - 1));
+    name_of(user, name);
     edge_rate_tenant *t = mesh_table_get(core->tenants, mesh_table_str(name));
-    if (t == NULL) {
+    if (t == NULL && make_room(core, turn->now.mono)) {
         t = mesh_alloc(sizeof *t);
         memcpy(t->name, name, sizeof name);
         set_limits(core, t);
         edge_token_bucket_init(&t->limit, burst(t), turn->now.mono);
         mesh_table_put(core->tenants, mesh_table_str(t->name), t);
+        mesh_table_put(core->idle_tenants, mesh_table_str(t->name), t);
     }
     return t;
 }
@@ -80,22 +134,25 @@ static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, con
 bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
 {
     edge_rate_tenant *t = find_or_add(turn, core, s->user);
-    if ((int64_t)t->sessions >= t->limits[MESH_TENANT_SOCKETS]) {
+    if (t == NULL || (int64_t)t->sessions >= t->limits[MESH_TENANT_SOCKETS]) {
         uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_JITTER_MS);
         mesh_stats_add(core->stats, EDGE_METRIC_TENANT_FULL, 1);
         edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
         return false;
     }
-    t->sessions++;
+    if (t->sessions++ == 0) {
+        mesh_table_remove(core->idle_tenants, mesh_table_str(t->name));
+    }
     s->tenant = t;
     return true;
 }
 
-void edge_rate_tenant_leave(edge_session *s)
+void edge_rate_tenant_leave(edge_core *core, edge_session *s)
 {
-    if (s->tenant != NULL) {
-        s->tenant->sessions--;
-        s->tenant = NULL;
+    edge_rate_tenant *t = s->tenant;
+    s->tenant = NULL;
+    if (t != NULL && --t->sessions == 0) {
+        mesh_table_put(core->idle_tenants, mesh_table_str(t->name), t);
     }
 }
 
@@ -125,4 +182,14 @@ void edge_rate_tenant_charge(const edge_session *s, int64_t cost)
 uint64_t edge_rate_tenant_limit(const edge_session *s, mesh_tenant_limit limit)
 {
     return s->tenant != NULL ? (uint64_t)s->tenant->limits[limit] : 0;
+}
+
+size_t edge_rate_tenant_transfers(const edge_core *core, const char *user)
+{
+    char name[MESH_TENANT_MAX + 1];
+    if (!mesh_conf_in_family(core->conf, user)) {
+        return SIZE_MAX;
+    }
+    name_of(user, name);
+    return sockets_of(core, name);
 }

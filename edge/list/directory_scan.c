@@ -14,7 +14,11 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 
-#define STEPS_MAX 32  /* store requests per page */
+#define STEPS_MAX 32 /* store requests per page */
+/* With thousands of tenants, a store must seek in nearly every slot, which costs far more than the rows that users pay
+ * for at the edge. A tenant of a family therefore pays one request for this many visits to one table. */
+#define FAMILY_VISITS 64
+#define USER_TABLES 4 /* tables that `user.list` visits */
 #define PREFIX_MAX 64 /* code points */
 
 static Client__ListedChat *listed_chat(mesh_arena *arena, const Mesh__ListedChat *from)
@@ -81,6 +85,14 @@ static void send_step(const edge_ctx *ctx, Mesh__DirectoryScan scan)
     }
 }
 
+static void charge_tenant(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
+{
+    const int64_t visits = (int64_t)scan->visited * (scan->target == MESH__SCAN_TARGET__SCAN_USERS ? USER_TABLES : 1);
+    if (mesh_conf_in_family(ctx->core->conf, ctx->session->user)) {
+        edge_rate_tenant_charge(ctx->session, visits * EDGE_TOKEN_BUCKET_REQUEST / FAMILY_VISITS);
+    }
+}
+
 static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     (void)saved;
@@ -88,6 +100,7 @@ static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice s
         return false;
     }
     const Mesh__DirectoryScan *scan = response->directory_scan;
+    charge_tenant(ctx, scan);
     if (scan->slot < MESH_SLOTS && scan->n_users + scan->n_chats < scan->limit && scan->steps < STEPS_MAX) {
         send_step(ctx, *scan);
     } else {

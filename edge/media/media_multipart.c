@@ -16,14 +16,17 @@
 
 /* ---- the queue ---- */
 
-bool edge_media_multipart_has_room(const edge_media_multipart *queue, const char *user)
+bool edge_media_multipart_has_room(const edge_media_multipart *queue, const char *user, bool in_family)
 {
-    size_t all = 0, own = 0;
+    const size_t prefix = (size_t)(mesh_qid_bare(user) - user);
+    size_t all = 0, own = 0, of_tenant = 0;
     for (const edge_media_multipart_job *job = TAILQ_FIRST(&queue->jobs); job != NULL; job = TAILQ_NEXT(job, link)) {
         all++;
         own += strcmp(job->user.s, user) == 0;
+        of_tenant += strncmp(job->user.s, user, prefix) == 0;
     }
-    return all < EDGE_MEDIA_MULTIPART_JOBS && own < EDGE_MEDIA_MULTIPART_USER_JOBS;
+    return all < EDGE_MEDIA_MULTIPART_JOBS && own < EDGE_MEDIA_MULTIPART_USER_JOBS &&
+           (!in_family || of_tenant < EDGE_MEDIA_MULTIPART_TENANT_JOBS);
 }
 
 edge_media_multipart_job *edge_media_multipart_add(edge_media_multipart *queue, const char *user, const char *ref,

@@ -19,10 +19,11 @@
 #include "mesh/s3/s3_call.h"
 
 #define EDGE_MEDIA_MULTIPART_RECORD "parley.upload."
-#define EDGE_MEDIA_MULTIPART_PARTS 1000   /* per file; a larger file gets larger parts */
-#define EDGE_MEDIA_MULTIPART_JOBS 256     /* per edge; a further request gets FAULT_BUSY */
-#define EDGE_MEDIA_MULTIPART_USER_JOBS 16 /* the same per user */
-#define EDGE_MEDIA_MULTIPART_ID_SIZE 1028 /* buffer size for the bucket's upload ID */
+#define EDGE_MEDIA_MULTIPART_PARTS 1000     /* per file; a larger file gets larger parts */
+#define EDGE_MEDIA_MULTIPART_JOBS 256       /* per edge; a further request gets FAULT_BUSY */
+#define EDGE_MEDIA_MULTIPART_USER_JOBS 16   /* the same per user */
+#define EDGE_MEDIA_MULTIPART_TENANT_JOBS 64 /* the same per tenant of a family */
+#define EDGE_MEDIA_MULTIPART_ID_SIZE 1028   /* buffer size for the bucket's upload ID */
 
 typedef enum edge_media_multipart_step {
     /* A new upload. */
@@ -67,7 +68,7 @@ typedef struct edge_media_multipart {
     TAILQ_HEAD(, edge_media_multipart_job) jobs;
 } edge_media_multipart;
 
-bool edge_media_multipart_has_room(const edge_media_multipart *queue, const char *user);
+bool edge_media_multipart_has_room(const edge_media_multipart *queue, const char *user, bool in_family);
 /* Queues a job for the file `ref`. The caller sets `session`, `client_id` and `request`. `part_size` is the setting.
  * `first` is EDGE_MULTIPART_CREATE, EDGE_MULTIPART_FIND_FILE or EDGE_MULTIPART_PROBE. */
 edge_media_multipart_job *edge_media_multipart_add(edge_media_multipart *queue, const char *user, const char *ref,

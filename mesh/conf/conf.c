@@ -207,6 +207,7 @@ mesh_conf *mesh_conf_new(void)
         assert(err == MESH_OK);
         conf->values[i].is_explicit = false;
     }
+    mesh_conf_tenants_init(conf);
     return conf;
 }
 

@@ -29,11 +29,14 @@ struct mesh_conf {
     size_t n_hooks;
     mesh_tenant_conf *tenants; /* tenants with their own limits */
     size_t n_tenants;
+    /* for each per-tenant limit, its global setting in `values`, or NULL */
+    const mesh_conf_value *tenant_defaults[MESH_TENANT_LIMITS];
     mesh_buf notes;           /* an array of mesh_note (notes.h) */
     mesh_conf_value values[]; /* indexed like the settings table */
 };
 
 void mesh_notes_fini(mesh_conf *conf);
+void mesh_conf_tenants_init(mesh_conf *conf);
 
 extern const mesh_setting mesh_conf_settings[]; /* defined in conf_settings.c */
 extern const size_t mesh_conf_settings_count;

@@ -185,9 +185,10 @@ const mesh_setting mesh_conf_settings[] = {
         "times this value. A sign-up counts as 5 attempts. 0 means unlimited."),
     INT("edge.tenant_share", EDGE, RELOADED, "80", 1, 100,
         "Maximum share of an edge's connections that one tenant may use, in percent. Applies only if there are several "
-        "tenants."),
+        "tenants. A tenant of a family gets at most 10."),
     INT("edge.tenant_rate", EDGE, RELOADED, "0", 0, 1000000,
-        "Rate limit for all users of one tenant on one edge together, in messages per second. 0 means unlimited."),
+        "Rate limit for all users of one tenant on one edge together, in messages per second. 0 means unlimited, or "
+        "1000 for a tenant of a family."),
     INT("edge.heartbeat_ms", EDGE, 0, "30000", 1000, 600000,
         "Heartbeat interval in milliseconds. The edge pings a client that has been silent for this long, and "
         "disconnects it after 2.5 times this interval."),
@@ -361,7 +362,8 @@ const mesh_setting mesh_conf_settings[] = {
     WORDS("media.types", EDGE, 0, "*",
           "Space-separated content types that may be uploaded, such as image/* application/pdf. * allows all types."),
     INT("media.user_mib", EDGE, RELOADED, "0", 0, 1048576,
-        "Daily upload quota per user, in MiB per 24 hours. 0 means unlimited."),
+        "Daily upload quota per user, in MiB per 24 hours. 0 means unlimited, or 10 times media.max_mib in a tenant of "
+        "a family."),
     INT("media.keep_days", EDGE, 0, "0", 0, 36500,
         "File retention period in days. Older files are deleted. 0 keeps files forever."),
     INT("media.trash_days", EDGE, 0, "3", 1, 36500,

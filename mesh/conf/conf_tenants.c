@@ -75,6 +75,15 @@ static const mesh_setting *setting_of(mesh_tenant_limit limit)
     return setting;
 }
 
+/* Finding a setting by its name is too slow for a lookup per message, or for thousands of tenants. */
+void mesh_conf_tenants_init(mesh_conf *conf)
+{
+    for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
+        const mesh_setting *setting = setting_of((mesh_tenant_limit)limit);
+        conf->tenant_defaults[limit] = setting != NULL ? &conf->values[setting - mesh_conf_settings] : NULL;
+    }
+}
+
 static bool parse(mesh_tenant_limit limit, const char *text, int64_t *out)
 {
     const mesh_setting *setting = setting_of(limit);
@@ -146,8 +155,8 @@ int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_
             of_family = t->limits[limit];
         }
     }
-    bool global = of_family == MESH_TENANT_UNSET && limits[limit].setting != NULL;
-    return global ? mesh_conf_int(conf, limits[limit].setting) : of_family;
+    bool global = of_family == MESH_TENANT_UNSET && conf->tenant_defaults[limit] != NULL;
+    return global ? conf->tenant_defaults[limit]->number : of_family;
 }
 
 int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit)

@@ -7,6 +7,7 @@
 
 #include "mesh/buf.h"
 #include "mesh/conf/conf.h"
+#include "mesh/conf/family_limits.h"
 #include "tests/fixtures/test.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n    tenants = \"default acme\"\n"
@@ -187,5 +188,26 @@ TEST(the_list_of_tenants_holds_512_bytes)
     assert_int_equal(mesh_conf_set(conf, "cluster.tenants", list), MESH_OK);
     list[512] = ' ';
     assert_int_not_equal(mesh_conf_set(conf, "cluster.tenants", list), MESH_OK);
+    mesh_conf_destroy(&conf);
+}
+
+static void count_warning(void *arg, const char *what)
+{
+    assert_non_null(strstr(what, "tenant org-*: "));
+    ++*(unsigned *)arg;
+}
+
+TEST(family_without_protection_causes_warnings)
+{
+    static const char *const settings[][2] = { { "rate", "0" }, { "user_mib", "0" }, { "sockets", "50000" } };
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(mesh_conf_set(conf, "cluster.tenants", "default team-* org-*"), MESH_OK);
+    for (unsigned i = 0; i < 3; i++) {
+        unsigned found = 0;
+        assert_int_equal(mesh_conf_set_tenant(conf, "team-big", settings[i][0], settings[i][1]), MESH_OK);
+        assert_int_equal(mesh_conf_set_tenant(conf, "org-*", settings[i][0], settings[i][1]), MESH_OK);
+        mesh_family_limits_check(conf, count_warning, &found);
+        assert_int_equal(found, i + 1);
+    }
     mesh_conf_destroy(&conf);
 }

@@ -564,3 +564,18 @@ EDGE_TEST(files_are_unsupported_without_storage)
     send_file(w, id, "c1", "parley:x", 9);
     assert_error(w, id, 6, FAULT_INVALID);
 }
+
+TEST(tenant_of_a_family_is_limited_to_its_share_of_multipart_jobs)
+{
+    static edge_media_multipart_job jobs[EDGE_MEDIA_MULTIPART_TENANT_JOBS];
+    edge_media_multipart queue;
+    TAILQ_INIT(&queue.jobs);
+    for (unsigned i = 0; i < EDGE_MEDIA_MULTIPART_TENANT_JOBS; i++) {
+        snprintf(jobs[i].user.s, sizeof jobs[i].user.s, "org-1/u%u", i);
+        assert_true(edge_media_multipart_has_room(&queue, jobs[i].user.s, true));
+        TAILQ_INSERT_TAIL(&queue.jobs, &jobs[i], link);
+    }
+    assert_false(edge_media_multipart_has_room(&queue, "org-1/ann", true));
+    assert_true(edge_media_multipart_has_room(&queue, "org-1/ann", false));
+    assert_true(edge_media_multipart_has_room(&queue, "org-10/ann", true));
+}

@@ -36,6 +36,13 @@ static void release(void *arg, edge_conn_limit *address)
     f->open--;
 }
 
+static size_t max_transfers(void *arg, const char *user)
+{
+    (void)arg;
+    (void)user;
+    return 2;
+}
+
 static void end(void *arg)
 {
     fixture *f = arg;
@@ -62,7 +69,9 @@ static fixture *begin(void)
     assert_int_equal(edge_media_new(f->conf, &f->media), MESH_OK);
     assert_int_equal(uv_loop_init(&f->uv), 0);
     f->addresses = edge_conn_limit_new(100, &NO_PROXIES);
-    edge_media_conns_conf conf = { .uv = &f->uv, .media = f->media, .release = release, .release_arg = f };
+    edge_media_conns_conf conf = {
+        .uv = &f->uv, .media = f->media, .release = release, .release_arg = f, .max_transfers = max_transfers
+    };
     f->conns = edge_media_conns_new(&conf);
     fixture_keep(f, end);
     return f;
@@ -195,6 +204,33 @@ static int begin_half(fixture *f)
     assert_int_equal(files(f), 1);
     mesh_buf_fini(&up);
     return fd;
+}
+
+static int upload_as(fixture *f, const char *user, const char *status)
+{
+    mesh_buf up = { 0 };
+    edge_media_put_upload(f->media, ID, user, "image/png", 10, mesh_clock_now().wall, &up);
+    int fd = request(f, "PUT", &up, "Content-Length: 10\r\nExpect: 100-continue\r\n", "");
+    expect_status(f, fd, status);
+    mesh_buf_fini(&up);
+    return fd;
+}
+
+TEST(tenant_is_limited_to_its_share_of_transfers)
+{
+    fixture *f = begin();
+    int fds[4];
+    fds[0] = upload_as(f, "org-1/ann", "HTTP/1.1 100");
+    fds[1] = upload_as(f, "org-1/bob", "HTTP/1.1 100");
+    fds[2] = upload_as(f, "org-1/cat", "HTTP/1.1 503");
+    fds[3] = upload_as(f, "org-2/ann", "HTTP/1.1 100");
+    for (size_t i = 0; i < 4; i++) {
+        close(fds[i]);
+    }
+    while (f->open > 0) {
+        uv_run(&f->uv, UV_RUN_ONCE);
+    }
+    close(upload_as(f, "org-1/cat", "HTTP/1.1 100"));
 }
 
 TEST(incomplete_upload_is_deleted)

@@ -1,6 +1,8 @@
 /* Tests the per-tenant socket and rate limits, which keep one tenant's load from affecting the others. */
 #include "edge/core/api_request.h"
 #include "edge/limit/rate_tenant.h"
+#include "edge/session/core_state.h"
+#include "mesh/conf/family_limits.h"
 #include "tests/fixtures/edge/edge.h"
 
 enum { CAPACITY = 10 };
@@ -160,4 +162,112 @@ EDGE_TEST(rate_limited_tenant_does_not_slow_the_others)
     edge_core_set_limits(w->core, w->conf);
     assert_int_equal(ask(w, "acme", 0), 0);
     mesh_conf_destroy(&own);
+}
+
+/* ---- families ---- */
+
+static void restart_with_family(world *w, const char *rate)
+{
+    assert_int_equal(mesh_conf_set(w->conf, "cluster.tenants", "default org-*"), MESH_OK);
+    restart(w, "80", rate);
+}
+
+EDGE_TEST(tenant_of_a_family_gets_a_tenth_of_the_sockets)
+{
+    world *w = *state;
+    edge_session_id id;
+    assert_int_equal(mesh_conf_set(w->conf, "cluster.tenants", "org-*"), MESH_OK);
+    assert_int_equal(mesh_conf_set_tenant(w->conf, "org-big", "sockets", "2"), MESH_OK);
+    restart(w, "80", "0");
+    assert_string_equal(send_hello(w, "org-1", 0, &id), "");
+    assert_non_null(strstr(send_hello(w, "org-1", 1, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "org-big", 0, &id), "");
+    assert_string_equal(send_hello(w, "org-big", 1, &id), "");
+    assert_int_equal(edge_rate_tenant_transfers(w->core, "org-1/u0"), 1);
+    assert_int_equal(edge_rate_tenant_transfers(w->core, "org-big/u0"), 2);
+    assert_int_equal(edge_rate_tenant_transfers(w->core, "default/u0"), SIZE_MAX);
+    edge_collect(w);
+}
+
+static uint64_t limit_of(world *w, const char *tenant, mesh_tenant_limit limit)
+{
+    edge_session_id id;
+    assert_string_equal(send_hello(w, tenant, 0, &id), "");
+    uint64_t value = edge_rate_tenant_limit(edge_session_find(w->core, id), limit);
+    edge_core_closed(w->core, id, w->now, w->out);
+    edge_collect(w);
+    return value;
+}
+
+EDGE_TEST(only_a_family_has_a_default_rate_and_upload_quota)
+{
+    world *w = *state;
+    assert_int_equal(mesh_conf_set_tenant(w->conf, "org-big", "rate", "0"), MESH_OK);
+    restart_with_family(w, "0");
+    assert_int_equal(limit_of(w, "org-1", MESH_TENANT_RATE), MESH_FAMILY_RATE);
+    assert_int_equal(limit_of(w, "org-1", MESH_TENANT_UPLOADS), 1000);
+    assert_int_equal(limit_of(w, "org-big", MESH_TENANT_RATE), 0);
+    assert_int_equal(limit_of(w, "default", MESH_TENANT_RATE), 0);
+    assert_int_equal(limit_of(w, "default", MESH_TENANT_UPLOADS), 0);
+    restart_with_family(w, "5000");
+    assert_int_equal(limit_of(w, "org-1", MESH_TENANT_RATE), 5000);
+}
+
+/* Lets a session of the tenant spend `requests` and leave. The tenant must already have an entry, or fit. */
+static void visit(world *w, unsigned tenant, int64_t requests)
+{
+    char user[32];
+    snprintf(user, sizeof user, "org-%u/u", tenant);
+    edge_session s = { .user = user };
+    assert_true(edge_rate_tenant_join(&(mesh_turn){ w->now, w->out, w->arena }, w->core, &s, 0));
+    edge_rate_tenant_charge(&s, requests * EDGE_TOKEN_BUCKET_REQUEST);
+    edge_rate_tenant_leave(w->core, &s);
+}
+
+EDGE_TEST(eviction_bounds_the_table_and_resets_no_rate_limit)
+{
+    world *w = *state;
+    restart_with_family(w, "1");
+    visit(w, 0, EDGE_RATE_TENANT_BURST_S);
+    for (unsigned i = 1; i < EDGE_RATE_TENANT_IDLE_MAX + 100; i++) {
+        visit(w, i, 0);
+    }
+    assert_int_equal(mesh_table_size(w->core->tenants), EDGE_RATE_TENANT_IDLE_MAX);
+    assert_int_equal(ask(w, "org-0", 0), 429);
+}
+
+EDGE_TEST(new_tenant_waits_while_no_idle_one_has_refilled)
+{
+    world *w = *state;
+    restart_with_family(w, "1");
+    for (unsigned i = 0; i < EDGE_RATE_TENANT_IDLE_MAX; i++) {
+        visit(w, i, 1);
+    }
+    assert_int_equal(ask(w, "org-new", 0), 429);
+    advance_clock(w, 1000);
+    assert_int_equal(ask(w, "org-new", 0), 0);
+}
+
+/* Searches the tenant's users, and reports that the store has visited every slot. */
+static void search_all_slots(world *w, const char *tenant)
+{
+    free(w->token);
+    w->token = edge_jwt_create(world_key, "ann", tenant, NULL, w->now.wall / 1000, 3600);
+    send_json(w, login(w), "{\"type\":\"user.search\",\"id\":2,\"prefix\":\"a\"}");
+    Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_DIRECTORY_SCAN);
+    msg->directory_scan->slot = msg->directory_scan->visited = MESH_SLOTS;
+    MESH_MSG(response, DIRECTORY_SCAN, directory_scan, msg->directory_scan);
+    answer(w, ROUTER1, msg->corr, &response);
+}
+
+EDGE_TEST(tenant_of_a_family_pays_for_the_slots_of_a_scan)
+{
+    world *w = *state;
+    assert_int_equal(mesh_conf_set(w->conf, "edge.user_search", "1"), MESH_OK);
+    assert_int_equal(mesh_conf_set_tenant(w->conf, "org-*", "sockets", "3"), MESH_OK);
+    restart_with_family(w, "10");
+    search_all_slots(w, "org-1");
+    assert_int_equal(ask(w, "org-1", 0), 429);
+    search_all_slots(w, "default");
+    assert_int_equal(ask(w, "default", 0), 0);
 }
