@@ -61,6 +61,12 @@ bench-threads: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/threads.mjs 1000 16
 .PHONY: bench-threads
 
+# Compares many small tenants with one large one. TENANTS_ARGS passes arguments to the script.
+bench-tenants: $(B)/parley
+	scripts/npm-install.sh tests/http
+	PARLEY=$(B)/parley node tests/bench/tenants.mjs $(TENANTS_ARGS)
+.PHONY: bench-tenants
+
 # Measures the JavaScript SDK and the web app's start on a slow network.
 bench-network: $(B)/parley page
 	scripts/npm-install.sh tests/http
