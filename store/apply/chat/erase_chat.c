@@ -368,10 +368,14 @@ static void scan_entries(store_fsm *fsm, store_chat *chat, const Mesh__Marks *ma
     if (scanned && !finish_cold(fsm, chat, marks, &at, left)) {
         return;
     }
-    if (scanned && announce(fsm, chat, marks->user, left)) {
-        report_done(fsm, marks);
-    } else {
+    if (!scanned || !announce(fsm, chat, marks->user, left)) {
         queue_continuation(fsm, marks, at);
+        return;
+    }
+    report_done(fsm, marks);
+    if (chat->deleted) {
+        /* The chat's deletion may have passed that table. A repeat is cheap, because only one entry is left. */
+        store_chain_forget(fsm, start_of(marks));
     }
 }
 

@@ -95,3 +95,11 @@ void store_chain_finish(store_fsm *fsm, store_chain_start start)
         save_state(fsm, start, STORE_CHAIN_FINISHED);
     }
 }
+
+void store_chain_forget(store_fsm *fsm, store_chain_start start)
+{
+    if (is_enabled(fsm) && load_state(fsm, start) == STORE_CHAIN_FINISHED) {
+        const store_key key = start_key(fsm, start);
+        store_rows_remove(fsm->rows, &key);
+    }
+}

@@ -30,5 +30,7 @@ typedef enum store_chain_state { STORE_CHAIN_NEW, STORE_CHAIN_RUNNING, STORE_CHA
 store_chain_state store_chain_begin(store_fsm *fsm, store_chain_start start);
 /* Call in the last step of such a chain. */
 void store_chain_finish(store_fsm *fsm, store_chain_start start);
+/* Deletes the record of a finished chain, for an owner that was deleted. A repeated start then runs the chain again. */
+void store_chain_forget(store_fsm *fsm, store_chain_start start);
 
 #endif
