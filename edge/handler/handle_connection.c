@@ -1,6 +1,9 @@
-/* Handlers for the requests that need only the session's own state: `ack`, `ping` and `state`. */
+/* Handlers for the requests that need no other node: `ack`, `ping` and `state`. */
+#include <string.h>
+
 #include "edge/inbox/acks.h"
 #include "edge/presence/activity.h"
+#include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "mesh/fault.h"
 
@@ -16,12 +19,27 @@ void edge_handle_ack(const edge_ctx *ctx, const Client__Ack *ack)
     edge_ctx_done(ctx);
 }
 
+/* Returns NULL if the session has a user's token, or if a reload has removed its key meanwhile. */
+static const edge_api_key *api_key_of(const edge_ctx *ctx)
+{
+    const edge_session *s = ctx->session;
+    if (!s->by_key || s->token == NULL) {
+        return NULL;
+    }
+    return edge_api_keys_find(&ctx->core->api_keys, (mesh_slice){ (const uint8_t *)s->token, strlen(s->token) });
+}
+
 void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
 {
     (void)ping;
     Client__Pong pong = CLIENT__PONG__INIT;
     pong.inbox_head = ctx->session->head;
     pong.server_time_ms = (uint64_t)ctx->turn->now.wall;
+    const edge_api_key *key = api_key_of(ctx);
+    if (key != NULL) {
+        pong.key_tenant = mesh_arena_strdup(ctx->turn->arena, key->tenant);
+        pong.key_user = mesh_arena_strdup(ctx->turn->arena, key->user);
+    }
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_PONG;
     event.pong = &pong;

@@ -13,6 +13,7 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/version.h"
 
 #define STEPS_MAX 32 /* store requests per page */
 /* With thousands of tenants, a store must seek in nearly every slot, which costs far more than the rows that users pay
@@ -134,7 +135,12 @@ static void start(const edge_ctx *ctx, Mesh__DirectoryScan scan, char *cursor, u
 
 void edge_directory_scan_users(const edge_ctx *ctx, const Client__UserList *list)
 {
-    start(ctx, (Mesh__DirectoryScan)MESH__DIRECTORY_SCAN__INIT, list->after, list->limit);
+    if (list->include_erased && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, "include_erased")) {
+        return;
+    }
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
+    scan.include_erased = list->include_erased;
+    start(ctx, scan, list->after, list->limit);
 }
 
 void edge_directory_scan_chats(const edge_ctx *ctx, const Client__ChatListAll *list)

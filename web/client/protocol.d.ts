@@ -1208,6 +1208,10 @@ export interface Pong {
   inboxHead?: number;
   /** the server's current time */
   serverTimeMs: number;
+  /** with an API key: the key's tenant, or its family of tenants, such as "org-*" */
+  keyTenant?: string;
+  /** with an API key: the key's own user */
+  keyUser?: string;
 }
 
 /**

@@ -2979,6 +2979,17 @@ class Pong(json: Json) : Model(json) {
     constructor(
         inboxHead: Long? = null,
         serverTimeMs: Long? = null,
+        keyTenant: String? = null,
+        keyUser: String? = null,
+    ) : this(jsonOf(
+        Field("inbox_head", inboxHead),
+        Field("server_time_ms", serverTimeMs),
+        Field("key_tenant", keyTenant),
+        Field("key_user", keyUser),
+    ))
+    constructor(
+        inboxHead: Long? = null,
+        serverTimeMs: Long? = null,
     ) : this(jsonOf(
         Field("inbox_head", inboxHead),
         Field("server_time_ms", serverTimeMs),
@@ -2987,6 +2998,10 @@ class Pong(json: Json) : Model(json) {
     val inboxHead: Long get() = json.long("inbox_head")
     /** the server's current time */
     val serverTimeMs: Long get() = json.long("server_time_ms")
+    /** with an API key: the key's tenant, or its family of tenants, such as "org-*" */
+    val keyTenant: String get() = json.string("key_tenant")
+    /** with an API key: the key's own user */
+    val keyUser: String get() = json.string("key_user")
 }
 
 /**
@@ -6447,6 +6462,15 @@ class UserListRequest(json: Json) : Request<UserPage>("user.list", json) {
     constructor(
         after: String? = null,
         limit: Long? = null,
+        includeErased: Boolean? = null,
+    ) : this(jsonOf(
+        Field("after", after),
+        Field("limit", limit),
+        Field("include_erased", includeErased),
+    ))
+    constructor(
+        after: String? = null,
+        limit: Long? = null,
     ) : this(jsonOf(
         Field("after", after),
         Field("limit", limit),
@@ -6456,6 +6480,8 @@ class UserListRequest(json: Json) : Request<UserPage>("user.list", json) {
     val after: String get() = json.string("after")
     /** 1..100, default 50 */
     val limit: Long get() = json.long("limit")
+    /** also lists the users whose erasure has started or finished */
+    val includeErased: Boolean get() = json.bool("include_erased")
 }
 
 /** Lists the tenant's chats, in a stable but unspecified order. The response is `chat.list`. */

@@ -13,7 +13,7 @@
 
 /* Limits the work for one request. Examining an ID counts as one visit, and so does skipping ahead to another slot. */
 #define VISITS_MAX 2000
-#define TABLES_MAX 4
+#define TABLES_MAX 6
 
 /* The tables to scan for each target, one letter each. An ID is a user if it has a profile, an account, a device or
  * a chat membership. */
@@ -23,12 +23,18 @@ static const char tables[][TABLES_MAX + 1] = {
     [MESH__SCAN_TARGET__SCAN_NAMES] = { STORE_TABLE_USER },
     [MESH__SCAN_TARGET__SCAN_CHATS] = { STORE_TABLE_CHAT },
 };
+/* include_erased serves the erasure of a tenant, so it also finds the IDs that have only a ban or encryption keys. */
+static const char all_user_tables[TABLES_MAX + 1] = {
+    STORE_TABLE_USER,      STORE_TABLE_PERSON,   STORE_TABLE_DEVICE,
+    STORE_TABLE_USER_CHAT, STORE_TABLE_USER_BAN, STORE_TABLE_KEYRING
+};
 
 typedef struct scanner {
     store_fsm *fsm;
     mesh_arena *arena;
     Mesh__DirectoryScan *scan;
     store_search_text *search;
+    const char *tables;
     size_t n_tables;
     store_scan iters[TABLES_MAX];
 } scanner;
@@ -43,14 +49,15 @@ static bool is_match(store_search_text *search, const char *name)
 }
 
 /* Adds a user to the results, except for the test users of `parley probe`. An erased user is listed only after
- * registering again. */
+ * registering again, or with include_erased. */
 static mesh_err add_user(scanner *s, const char *id)
 {
     store_user *user;
     Mesh__Card *card = NULL;
     mesh_err err = store_users_get(s->fsm->users, id, &user);
     if (err == MESH_OK) {
-        err = store_account_read_card(s->fsm, s->arena, id, s->scan->known || user->erasing != NULL, &card);
+        bool must_be_registered = s->scan->known || (user->erasing != NULL && !s->scan->include_erased);
+        err = store_account_read_card(s->fsm, s->arena, id, must_be_registered, &card);
     }
     if (card != NULL && !mesh_id_is_probe(id)) {
         s->scan->users[s->scan->n_users++] = card;
@@ -119,7 +126,7 @@ static store_scan *advance(scanner *s)
     for (size_t i = 0; i < s->n_tables; i++) {
         store_scan *it = &s->iters[i];
         store_key key;
-        store_key_slot_rows(&key, tables[s->scan->target][i], (mesh_slot)s->scan->slot);
+        store_key_slot_rows(&key, s->tables[i], (mesh_slot)s->scan->slot);
         append_text(&key, s->scan->tenant);
         append_text(&key, s->scan->after);
         /* Append the byte 1 to skip all rows of the current ID. The key of such a row ends after the ID or continues
@@ -201,7 +208,9 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
     Mesh__DirectoryScan *scan = begin_response(arena, msg->directory_scan);
     store_search_text search;
     bool can_match = store_search_text_init_name(&search, scan->prefix);
-    scanner s = { fsm, arena, scan, &search, strlen(tables[scan->target]), { { 0 } } };
+    bool lists_all = scan->target == MESH__SCAN_TARGET__SCAN_USERS && scan->include_erased;
+    const char *letters = lists_all ? all_user_tables : tables[scan->target];
+    scanner s = { fsm, arena, scan, &search, letters, strlen(letters), { { 0 } } };
     mesh_err err = MESH_OK;
     if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && !can_match) {
         /* The search prefix is empty after normalization, for example because it consisted only of accents. It matches
@@ -209,7 +218,7 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
         scan->slot = MESH_SLOTS;
     }
     for (size_t i = 0; i < s.n_tables; i++) {
-        s.iters[i] = store_scan_table(fsm->kv, tables[scan->target][i]);
+        s.iters[i] = store_scan_table(fsm->kv, letters[i]);
     }
     for (; err == MESH_OK && is_here(&s) && scan->n_users + scan->n_chats < scan->limit && scan->visited < VISITS_MAX;
          scan->visited++) {

@@ -2060,13 +2060,22 @@ final class Reconnect extends Model {
 }
 
 final class Pong extends Model {
-  Pong({int? inboxHead, int? serverTimeMs})
-    : super(writeFields({'inbox_head': inboxHead, 'server_time_ms': serverTimeMs}));
+  Pong({int? inboxHead, int? serverTimeMs, String? keyTenant, String? keyUser})
+    : super(writeFields({
+      'inbox_head': inboxHead,
+      'server_time_ms': serverTimeMs,
+      'key_tenant': keyTenant,
+      'key_user': keyUser,
+  }));
   const Pong.fromJson(super.json);
   /// inbox_seq of the newest inbox entry that the edge knows of
   int get inboxHead => json['inbox_head'] as int? ?? 0;
   /// the server's current time
   int get serverTimeMs => json['server_time_ms'] as int? ?? 0;
+  /// with an API key: the key's tenant, or its family of tenants, such as "org-*"
+  String get keyTenant => json['key_tenant'] as String? ?? '';
+  /// with an API key: the key's own user
+  String get keyUser => json['key_user'] as String? ?? '';
 }
 
 /// Success response without data. It is sent for requests such as `read`, `profile` and `refresh`, and for `ack`
@@ -4447,8 +4456,8 @@ final class ChatTagRequest extends Request<Done> {
 
 /// Lists the tenant's users, in a stable but unspecified order. The response is `users`.
 final class UserListRequest extends Request<UserPage> {
-  UserListRequest({String? after, int? limit})
-    : super(writeFields({'after': after, 'limit': limit}));
+  UserListRequest({String? after, int? limit, bool? includeErased})
+    : super(writeFields({'after': after, 'limit': limit, 'include_erased': includeErased}));
   const UserListRequest.fromJson(super.json);
   @override String get type => 'user.list';
   @override UserPage readResponse(Json frame) => UserPage.fromJson(frame);
@@ -4456,6 +4465,8 @@ final class UserListRequest extends Request<UserPage> {
   String get after => json['after'] as String? ?? '';
   /// 1..100, default 50
   int get limit => json['limit'] as int? ?? 0;
+  /// also lists the users whose erasure has started or finished
+  bool get includeErased => json['include_erased'] as bool? ?? false;
 }
 
 /// Lists the tenant's chats, in a stable but unspecified order. The response is `chat.list`.

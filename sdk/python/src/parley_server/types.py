@@ -2102,6 +2102,10 @@ class Pong(TypedDict, total=False):
     """inbox_seq of the newest inbox entry that the edge knows of."""
     server_time_ms: Required[int]
     """The server's current time."""
+    key_tenant: str
+    """With an API key: the key's tenant, or its family of tenants, such as \"org-*\"."""
+    key_user: str
+    """With an API key: the key's own user."""
 
 
 class ProfileArguments(TypedDict, total=False):
@@ -2938,6 +2942,8 @@ class UserListArguments(TypedDict, total=False):
     """`next` of the previous page."""
     limit: int | None
     """1..100, default 50."""
+    include_erased: bool | None
+    """Also lists the users whose erasure has started or finished."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

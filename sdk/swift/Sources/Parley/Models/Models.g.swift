@@ -2917,7 +2917,14 @@ public struct Reconnect: ParleyModel {
 public struct Pong: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(inboxHead: Int? = nil, serverTimeMs: Int? = nil) {
+  public init(inboxHead: Int? = nil, serverTimeMs: Int? = nil, keyTenant: String? = nil, keyUser: String? = nil) {
+    json = JSONObject()
+    json.set("inbox_head", inboxHead)
+    json.set("server_time_ms", serverTimeMs)
+    json.set("key_tenant", keyTenant)
+    json.set("key_user", keyUser)
+  }
+  public init(inboxHead: Int?, serverTimeMs: Int?) {
     json = JSONObject()
     json.set("inbox_head", inboxHead)
     json.set("server_time_ms", serverTimeMs)
@@ -2926,6 +2933,10 @@ public struct Pong: ParleyModel {
   public var inboxHead: Int { json.get("inbox_head", or: 0) }
   /// the server's current time
   public var serverTimeMs: Int { json.get("server_time_ms", or: 0) }
+  /// with an API key: the key's tenant, or its family of tenants, such as "org-*"
+  public var keyTenant: String { json.get("key_tenant", or: "") }
+  /// with an API key: the key's own user
+  public var keyUser: String { json.get("key_user", or: "") }
 }
 
 /// Success response without data. It is sent for requests such as `read`, `profile` and `refresh`, and for `ack`
@@ -6357,7 +6368,13 @@ public struct UserListRequest: ParleyRequest {
   public var type: String { "user.list" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(after: String? = nil, limit: Int? = nil) {
+  public init(after: String? = nil, limit: Int? = nil, includeErased: Bool? = nil) {
+    json = JSONObject()
+    json.set("after", after)
+    json.set("limit", limit)
+    json.set("include_erased", includeErased)
+  }
+  public init(after: String?, limit: Int?) {
     json = JSONObject()
     json.set("after", after)
     json.set("limit", limit)
@@ -6366,6 +6383,8 @@ public struct UserListRequest: ParleyRequest {
   public var after: String { json.get("after", or: "") }
   /// 1..100, default 50
   public var limit: Int { json.get("limit", or: 0) }
+  /// also lists the users whose erasure has started or finished
+  public var includeErased: Bool { json.get("include_erased", or: false) }
 }
 
 /// Lists the tenant's chats, in a stable but unspecified order. The response is `chat.list`.
