@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #define DIGEST 20 /* digest size in bytes (BLAKE2b-160) */
@@ -215,4 +216,16 @@ mesh_slot mesh_id_slot(const mesh_hash_key *key, const char *qid)
 {
     _Static_assert(MESH_SLOTS == 1 << 12, "top 12 bits");
     return (mesh_slot)(mesh_id_hash(key, qid) >> 52);
+}
+
+void mesh_id_in_slot(const mesh_hash_key *key, const char *qid, uint32_t slot, mesh_qid *out)
+{
+    size_t tenant = strcspn(qid, "/");
+    (void)snprintf(out->s, sizeof out->s, "%.*s/aaaaa", (int)tenant, qid);
+    char *id = out->s + tenant + 1;
+    for (unsigned n = 0; n < 1u << 20 && mesh_id_slot(key, out->s) != slot; n++) {
+        for (unsigned i = 0; i < 5; i++) {
+            id[i] = (char)('a' + (n >> 4 * i & 15));
+        }
+    }
 }

@@ -69,5 +69,7 @@ void mesh_id_token(const char *user, const char *app, const char *token, mesh_qi
 /* Returns the keyed 64-bit SipHash-2-4 of a qualified ID. Its top 12 bits are the slot. */
 uint64_t mesh_id_hash(const mesh_hash_key *key, const char *qid);
 mesh_slot mesh_id_slot(const mesh_hash_key *key, const char *qid);
+/* Derives an ID in `slot` that has the tenant of `qid`. It routes a request that scans the tenant from that slot on. */
+void mesh_id_in_slot(const mesh_hash_key *key, const char *qid, uint32_t slot, mesh_qid *out);
 
 #endif

@@ -9,8 +9,6 @@
 #include "mesh/loop.h"
 #include "mesh/wire.h"
 
-/* Delay between revoking the tokens and erasing, so that messages still in flight are stored first. */
-#define QUIET_MS 2000
 #define POLL_MS 500
 
 /* ---- erase ---- */
@@ -22,7 +20,7 @@ static void on_progress(void *arg, const Mesh__Msg *answer)
     }
 }
 
-static mesh_fault ask_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *progress)
+mesh_fault cmd_user_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *progress)
 {
     Mesh__Erase erase = MESH__ERASE__INIT;
     MESH_MSG(msg, ERASE, erase, &erase);
@@ -35,11 +33,11 @@ static int erase(cmd_user *u, char *user)
 {
     Mesh__EraseTold progress = MESH__ERASE_TOLD__INIT;
     uint32_t reported = 0;
-    cmd_operator_sleep(u->cluster.op, QUIET_MS);
-    mesh_fault fault = ask_erase(u, user, false, &progress);
+    cmd_operator_sleep(u->cluster.op, CMD_USER_QUIET_MS);
+    mesh_fault fault = cmd_user_erase(u, user, false, &progress);
     while (fault == FAULT_NONE && !progress.done && !mesh_loop_stopping()) {
         cmd_operator_sleep(u->cluster.op, POLL_MS);
-        fault = ask_erase(u, user, true, &progress);
+        fault = cmd_user_erase(u, user, true, &progress);
         if (fault == FAULT_NONE && progress.chats - progress.left > reported) {
             reported = progress.chats - progress.left;
             printf("%u chats done\n", reported);

@@ -1,4 +1,4 @@
-/* Requests to shard leaders, for the `parley user` subcommands and the console's reports. */
+/* Requests to shard leaders, for `parley user`, `parley tenant` and the console's reports. */
 #ifndef CMD_USER_H
 #define CMD_USER_H
 
@@ -13,6 +13,9 @@ typedef struct cmd_user {
     uint64_t corr;      /* correlation ID of the last request */
 } cmd_user;
 
+/* Delay between revoking a user's tokens and erasing, so that messages still in flight are stored first. */
+#define CMD_USER_QUIET_MS 2000
+
 /* Response callback. The response is valid only during the call. */
 typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
 /* Sends msg to the shard that owns msg->key, and retries until the shard responds with a result or a permanent error.
@@ -21,6 +24,9 @@ typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg);
 /* Returns the level that the leader of a user's or chat's shard supports, or 0 if there is no leader. */
 uint64_t cmd_user_leader_level(const cmd_user *u, const char *id);
+
+/* Starts to erase a user, or with `look`, only reads the progress. */
+mesh_fault cmd_user_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *progress);
 
 /* Exports the data of a user, given as a qualified ID. Returns the exit status: 0 on success, 1 on failure. */
 int cmd_user_export(cmd_user *u, const char *user, const char *file);

@@ -31,14 +31,9 @@ char *edge_upstream_qualify_user(const edge_ctx *ctx, const char *id)
 
 char *edge_upstream_key_in_slot(const edge_ctx *ctx, uint32_t slot)
 {
-    char *key = edge_upstream_qualify_user(ctx, "aaaaa");
-    char *id = key + (mesh_qid_bare(key) - key);
-    for (unsigned n = 0; n < 1u << 20 && mesh_ring_slot(ctx->core->ring, key) != slot; n++) {
-        for (unsigned i = 0; i < 5; i++) {
-            id[i] = (char)('a' + (n >> 4 * i & 15));
-        }
-    }
-    return key;
+    mesh_qid key = { 0 };
+    mesh_id_in_slot(mesh_conf_hash_key(ctx->core->conf), ctx->session->user, slot, &key);
+    return mesh_arena_strdup(ctx->turn->arena, key.s);
 }
 
 void edge_upstream_invalid(const edge_ctx *ctx, const char *detail)

@@ -71,7 +71,12 @@ static audit_action action_of(const Mesh__Msg *msg)
     case MESH__MSG__BODY_TAIL_ASK:
         return (audit_action){ "archive", "", 0 };
     case MESH__MSG__BODY_REPORTS_READ:
+    case MESH__MSG__BODY_TENANT_SCAN:
         return (audit_action){ "reports", "", 0 };
+    case MESH__MSG__BODY_DIRECTORY_SCAN:
+        return (audit_action){ "list", msg->directory_scan->tenant, 0 };
+    case MESH__MSG__BODY_CHAT_DELETE:
+        return (audit_action){ "delete-chat", msg->chat_delete->chat, 0 };
     case MESH__MSG__BODY_CARD_ASK:
     case MESH__MSG__BODY_HEADS: /* without a target, so that the lookups for one list count as repeats */
         return (audit_action){ "names", "", 0 };

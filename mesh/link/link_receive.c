@@ -126,7 +126,8 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
  * - `push why` and `push test` query and send notifications.
  * - `hooks` reads the webhook backlog.
  * - `cold` manages cold storage.
- * - `user` exports or erases a user's data. */
+ * - `user` exports or erases a user's data.
+ * - `tenant` also lists a tenant's chats, reports and users, and deletes the chats. */
 static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -145,6 +146,9 @@ static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
     case MESH__MSG__BODY_COLD_COMMAND:
     case MESH__MSG__BODY_CARD_ASK:
     case MESH__MSG__BODY_HEADS:
+    case MESH__MSG__BODY_DIRECTORY_SCAN:
+    case MESH__MSG__BODY_TENANT_SCAN:
+    case MESH__MSG__BODY_CHAT_DELETE:
         return link->node->role == MESH_STORE;
     case MESH__MSG__BODY_CHANGE:
         return link->node->role == MESH_STORE && msg->change->op == MESH__CHANGE_OP__CHANGE_DELETE;

@@ -342,7 +342,7 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_delete_chat_apply, .keyed = true,
         .validate = store_validate_chat_delete, .content = store_validate_content_chat_delete,
         .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always, .purpose = store_purpose_removal,
-        .predict = store_predict_chat_entry },
+        .from_operator = true, .predict = store_predict_chat_entry },
     [MESH__MSG__BODY_CHAT_CONVERT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_convert, .keyed = true,
         .validate = store_validate_chat_convert, .content = store_validate_content_chat_convert,
@@ -394,7 +394,8 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_revoke, .keyed = true, .validate = store_validate_revoke,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level, .purpose = store_purpose_revoke },
     [MESH__MSG__BODY_TENANT_SCAN] = {
-        .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_read_tenant_validate },
+        .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_read_tenant_validate,
+        .from_operator = true },
     [MESH__MSG__BODY_CODE_USE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_code_use, .keyed = true, .validate = store_validate_code_use,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .purpose = store_purpose_removal },
@@ -518,7 +519,7 @@ static const store_message_type types[] = {
         .predict = store_predict_read_unread, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_DIRECTORY_SCAN] = {
         .kind = STORE_KIND_READ, .read = store_read_directory, .validate = store_validate_directory_scan,
-        .priority = STORE_PRIORITY_READ },
+        .from_operator = true, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_PRESENCE_QUERY] = {
         .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query },
     [MESH__MSG__BODY_USER_CHATS] = {

@@ -1,0 +1,338 @@
+/* `parley tenant erase`: deletes a tenant's chats, closes its reports and erases its users. The server SDKs run the
+ * same rounds over HTTP; docs/internals/tenant-erasure.md describes them. */
+#include <stdio.h>
+#include <string.h>
+
+#include "command/node/args.h"
+#include "command/operator/report_review.h"
+#include "command/operator/user.h"
+#include "mesh/id.h"
+#include "mesh/loop.h"
+#include "mesh/ulid.h"
+#include "mesh/version.h"
+#include "mesh/wire.h"
+
+#define PAGE_ITEMS 100
+#define ROUNDS_MAX 5
+#define POLL_MS 200
+
+/* in the order of their removal */
+typedef enum item_kind { CHATS, REPORTS, USERS, N_KINDS } item_kind;
+
+typedef struct position {
+    uint32_t slot;
+    size_t size;
+    char after[MESH_QID_MAX + 1]; /* binary for REPORTS */
+} position;
+
+typedef struct item_page {
+    size_t n;
+    mesh_qid ids[PAGE_ITEMS];
+    uint64_t seqs[PAGE_ITEMS]; /* REPORTS */
+    position next;
+} item_page;
+
+typedef struct erasure {
+    cmd_user u;
+    char prefix[MESH_TENANT_MAX + 2]; /* the tenant and a slash */
+    bool is_first_round;
+    size_t counts[N_KINDS];
+} erasure;
+
+/* ---- listing ---- */
+
+static void add_item(item_page *page, const char *id, uint64_t seq)
+{
+    if (page->n < PAGE_ITEMS) {
+        (void)snprintf(page->ids[page->n].s, sizeof page->ids[page->n].s, "%s", id);
+        page->seqs[page->n++] = seq;
+    }
+}
+
+static void set_next(item_page *page, uint32_t slot, const void *after, size_t size)
+{
+    page->next = (position){ .slot = slot };
+    if (size > 0 && size <= MESH_QID_MAX) {
+        memcpy(page->next.after, after, size);
+        page->next.size = size;
+    }
+}
+
+static void on_page(void *arg, const Mesh__Msg *answer)
+{
+    item_page *page = arg;
+    if (answer->body_case == MESH__MSG__BODY_DIRECTORY_SCAN) {
+        const Mesh__DirectoryScan *scan = answer->directory_scan;
+        for (size_t i = 0; i < scan->n_chats; i++) {
+            add_item(page, scan->chats[i]->chat, 0);
+        }
+        for (size_t i = 0; i < scan->n_users; i++) {
+            add_item(page, scan->users[i]->user, 0);
+        }
+        set_next(page, scan->slot, scan->after, strlen(scan->after));
+    } else if (answer->body_case == MESH__MSG__BODY_TENANT_PAGE) {
+        const Mesh__TenantPage *found = answer->tenant_page;
+        for (size_t i = 0; i < found->n_reports; i++) {
+            if (found->reports[i]->entry != NULL) {
+                add_item(page, found->reports[i]->entry->chat, found->reports[i]->entry->seq);
+            }
+        }
+        set_next(page, found->slot, found->after.data, found->after.len);
+    }
+}
+
+static mesh_fault request_page(erasure *e, item_kind kind, position at, item_page *page)
+{
+    mesh_qid key = { 0 };
+    mesh_id_in_slot(mesh_conf_hash_key(e->u.cluster.conf), e->prefix, at.slot, &key);
+    if (kind == REPORTS) {
+        Mesh__TenantScan reports = MESH__TENANT_SCAN__INIT;
+        MESH_MSG(msg, TENANT_SCAN, tenant_scan, &reports);
+        msg.key = key.s;
+        reports.reports = true;
+        reports.after = (ProtobufCBinaryData){ at.size, (uint8_t *)at.after };
+        reports.limit = (uint32_t)(PAGE_ITEMS - page->n);
+        return cmd_user_request(&e->u, &msg, on_page, page);
+    }
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
+    MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
+    msg.key = key.s;
+    scan.tenant = e->prefix;
+    scan.target = kind == CHATS ? MESH__SCAN_TARGET__SCAN_CHATS : MESH__SCAN_TARGET__SCAN_USERS;
+    scan.include_erased = kind == USERS && e->is_first_round;
+    scan.slot = at.slot;
+    scan.after = at.after;
+    scan.limit = (uint32_t)(PAGE_ITEMS - page->n);
+    return cmd_user_request(&e->u, &msg, on_page, page);
+}
+
+/* Advances page->next, and adds the items that it passes. */
+static mesh_fault extend_page(erasure *e, item_kind kind, item_page *page)
+{
+    const position at = page->next;
+    const mesh_ms end = mesh_clock_now().mono + e->u.timeout_ms;
+    while (mesh_clock_now().mono < end) {
+        mesh_fault fault = request_page(e, kind, at, page);
+        if (fault != FAULT_NONE || page->next.slot != at.slot || page->next.size != at.size ||
+            memcmp(page->next.after, at.after, at.size) != 0) {
+            return fault;
+        }
+        /* The slot is moving, or has moved to another shard. */
+        cmd_operator_sleep(e->u.cluster.op, POLL_MS);
+        cmd_cluster_poll(&e->u.cluster);
+    }
+    return FAULT_UNAVAILABLE;
+}
+
+/* ---- removing ---- */
+
+static void ignore(void *arg, const Mesh__Msg *answer)
+{
+    (void)arg;
+    (void)answer;
+}
+
+static mesh_fault delete_chat(erasure *e, char *chat)
+{
+    char request_id[MESH_ULID_SIZE];
+    cmd_report_admin admin = { 0 };
+    Mesh__ChatDelete request = MESH__CHAT_DELETE__INIT;
+    MESH_MSG(msg, CHAT_DELETE, chat_delete, &request);
+    mesh_ulid_new((uint64_t)mesh_clock_now().wall, request_id);
+    request.user = cmd_report_review_as_admin(&admin, chat, &msg);
+    request.chat = chat;
+    request.client_msg_id = request_id;
+    return cmd_user_request(&e->u, &msg, ignore, NULL);
+}
+
+static mesh_fault close_report(erasure *e, char *chat, uint64_t seq)
+{
+    Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
+    MESH_MSG(msg, REPORT_DONE, report_done, &done);
+    msg.key = done.chat = chat;
+    done.seq = seq;
+    mesh_fault fault = cmd_user_request(&e->u, &msg, ignore, NULL);
+    return fault == FAULT_NOT_FOUND ? FAULT_NONE : fault; /* an earlier attempt may have succeeded */
+}
+
+static mesh_fault revoke_tokens(erasure *e, char *user)
+{
+    bool unknown_user;
+    Mesh__Revoke all = MESH__REVOKE__INIT;
+    all.user = user;
+    const mesh_ms end = mesh_clock_now().mono + e->u.timeout_ms;
+    mesh_fault fault;
+    do {
+        fault = cmd_revoke_request(e->u.cluster.op, &all, &unknown_user);
+    } while (fault != FAULT_NONE && fault != FAULT_INVALID && mesh_clock_now().mono < end && !mesh_loop_stopping());
+    return fault;
+}
+
+static mesh_fault await_erasure(erasure *e, char *user)
+{
+    Mesh__EraseTold progress = MESH__ERASE_TOLD__INIT;
+    mesh_fault fault = cmd_user_erase(&e->u, user, true, &progress);
+    while (fault == FAULT_NONE && !progress.done) {
+        cmd_operator_sleep(e->u.cluster.op, POLL_MS);
+        fault = cmd_user_erase(&e->u, user, true, &progress);
+    }
+    return fault;
+}
+
+/* The users of a page share one delay, and the stores erase them in parallel. */
+static mesh_fault erase_users(erasure *e, item_page *page)
+{
+    mesh_fault fault = FAULT_NONE;
+    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
+        fault = revoke_tokens(e, page->ids[i].s);
+    }
+    if (fault == FAULT_NONE) {
+        cmd_operator_sleep(e->u.cluster.op, CMD_USER_QUIET_MS);
+    }
+    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
+        Mesh__EraseTold progress;
+        fault = cmd_user_erase(&e->u, page->ids[i].s, false, &progress);
+    }
+    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
+        fault = await_erasure(e, page->ids[i].s);
+    }
+    return fault;
+}
+
+static mesh_fault remove_page(erasure *e, item_kind kind, item_page *page)
+{
+    if (kind == USERS) {
+        return erase_users(e, page);
+    }
+    mesh_fault fault = FAULT_NONE;
+    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
+        fault = kind == CHATS ? delete_chat(e, page->ids[i].s) : close_report(e, page->ids[i].s, page->seqs[i]);
+    }
+    return fault;
+}
+
+/* Removes all items of one kind, and sets *found_p if there was one. */
+static mesh_fault remove_all(erasure *e, item_kind kind, bool *found_p)
+{
+    item_page page = { 0 };
+    mesh_fault fault = FAULT_NONE;
+    while (fault == FAULT_NONE && page.next.slot < MESH_SLOTS) {
+        page.n = 0;
+        /* A response ends at the first slot of another shard, so it can have very few items. */
+        while (fault == FAULT_NONE && page.next.slot < MESH_SLOTS && page.n < PAGE_ITEMS) {
+            fault = extend_page(e, kind, &page);
+        }
+        if (fault == FAULT_NONE && page.n > 0) {
+            fault = remove_page(e, kind, &page);
+        }
+        if (fault == FAULT_NONE && page.n > 0) {
+            *found_p = true;
+            e->counts[kind] += page.n;
+            printf("chats: %zu, reports: %zu, users: %zu\n", e->counts[CHATS], e->counts[REPORTS], e->counts[USERS]);
+            (void)fflush(stdout);
+        }
+    }
+    return fault;
+}
+
+static int erase(erasure *e, const char *tenant)
+{
+    for (int round = 0; round < ROUNDS_MAX; round++) {
+        bool found = false;
+        mesh_fault fault = FAULT_NONE;
+        e->is_first_round = round == 0;
+        for (int kind = 0; kind < N_KINDS && fault == FAULT_NONE; kind++) {
+            fault = remove_all(e, (item_kind)kind, &found);
+        }
+        if (fault != FAULT_NONE) {
+            cmd_args_fail("the erasure has not finished (%s); run the same command to continue",
+                          mesh_loop_stopping() ? "interrupted" : mesh_fault_get(fault)->name);
+            return 1;
+        }
+        if (!found && e->is_first_round) {
+            fprintf(stderr, "warning: tenant %s has no chats or users; check that the name is correct\n", tenant);
+        }
+        if (!found) {
+            printf("tenant %s erased; its files are deleted after media.trash_days, and backups still have its data\n",
+                   tenant);
+            return 0;
+        }
+    }
+    cmd_args_fail("tenant %s is still in use; stop its tokens and API requests, and run the command again", tenant);
+    return 1;
+}
+
+/* ---- command ---- */
+
+static bool is_confirmed(const char *tenant)
+{
+    char line[MESH_TENANT_MAX + 8] = "";
+    fprintf(stderr, "This erases all chats, users and files of tenant %s, and cannot be undone.\n", tenant);
+    fputs("Type the tenant's name to continue: ", stderr);
+    if (fgets(line, sizeof line, stdin) != NULL) {
+        line[strcspn(line, "\r\n")] = '\0';
+    }
+    if (strcmp(line, tenant) != 0 || mesh_loop_stopping()) {
+        cmd_args_fail("nothing was erased; type the name, or pass --yes in a script");
+        return false;
+    }
+    return true;
+}
+
+static bool is_supported(cmd_cluster *c)
+{
+    cmd_cluster_poll(c);
+    uint64_t level = cmd_view_level(c->view);
+    if (level == 0) {
+        cmd_args_fail("no store responds; check that the cluster is running");
+    } else if (level < STORE_GROUP_LEVEL_V1_3) {
+        cmd_args_fail("erasing a tenant needs this release on every node; upgrade, and run `parley cluster finalize`");
+    }
+    return level >= STORE_GROUP_LEVEL_V1_3;
+}
+
+static int run(const char *dir, const char *tenant, bool asks)
+{
+    erasure e = { .u.timeout_ms = CMD_USER_TIMEOUT_MS };
+    if (!cmd_cluster_open(&e.u.cluster, dir)) {
+        return 1;
+    }
+    (void)snprintf(e.prefix, sizeof e.prefix, "%s/", tenant);
+    e.u.corr = (uint64_t)mesh_clock_now().wall << 8;
+    int status = 1;
+    if (is_supported(&e.u.cluster) && (!asks || is_confirmed(tenant))) {
+        status = erase(&e, tenant);
+    }
+    cmd_cluster_close(&e.u.cluster);
+    return status;
+}
+
+int cmd_tenant_run(int argc, char **argv)
+{
+    const char *dir = "data", *yes = NULL, *words[2] = { 0 };
+    const cmd_option options[] = {
+        { "yes", NULL, "do not ask for confirmation", &yes },
+        { "data", "DIR", "cluster data directory (default: data)", &dir },
+        { 0 },
+    };
+    const cmd_args args = { .usage = "parley tenant erase NAME",
+                            .about = "Erases all chats, users and files of a tenant. This cannot be undone.\n"
+                                     "Stop issuing the tenant's tokens first. To continue after an interruption, run "
+                                     "the command again.",
+                            .options = options,
+                            .words = words,
+                            .words_min = 2,
+                            .words_max = 2 };
+    int status;
+    if (cmd_args_parse(&args, argc, argv, &status) < 0) {
+        return status;
+    }
+    if (strcmp(words[0], "erase") != 0) {
+        return cmd_args_fail("unknown action '%s': use erase", words[0]);
+    }
+    if (!mesh_tenant_valid(words[1])) {
+        return cmd_args_fail("invalid tenant '%s': a name has 1 to %d characters of a-z 0-9 -", words[1],
+                             MESH_TENANT_MAX);
+    }
+    return run(dir, words[1], yes == NULL);
+}
