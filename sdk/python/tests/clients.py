@@ -11,7 +11,11 @@ class Awaited:
 
     def __init__(self, backend, loop):
         self._backend = backend
+        self._loop = loop
         self._wait = loop.run_until_complete
+
+    def tenant(self, name):
+        return Awaited(self._backend.tenant(name), self._loop)
 
     def __getattr__(self, name):
         def call(*args, **fields):

@@ -9,8 +9,10 @@ import { newMessageId } from '../id.js';
 import { writeStream } from '../streams/writer.js';
 import { withTimeout } from '../timeout.js';
 import { apiUrlOf, lacksActor, requestOf, warn, warnOfOptions } from './arguments.js';
+import { eraseTenant } from './erasure.js';
 import { WITH_CLIENT_MSG_ID } from './generated/idempotent.js';
 import { cursorOf, firstRequestOf, itemsOf } from './pagination.js';
+import { checkTenantName, withTenant } from './tenants.js';
 
 /**
  * @typedef {Record<string, any>} Fields
@@ -48,12 +50,15 @@ function frameOf({ ok, status, url, headers }, text) {
 
 export class Backend {
   #url;
-  #headers;
+  #key;
   #retryForMs;
   #timeoutMs;
   #strict;
   /** @type {Set<string>} The request types for which a missing actor has caused a warning. */
   #warned = new Set();
+  #tenant = ''; // set by tenant()
+  /** @type {{pong?: Fields}} What the server has said about the key. All tenants share it. */
+  #known = {};
 
   /** @param {import('./index.js').BackendOptions} options */
   constructor({ url, key, strict = false, retryForMs = RETRY_FOR_MS, timeoutMs = TIMEOUT_MS, ...unknown }) {
@@ -65,10 +70,24 @@ export class Backend {
     if (!(Number.isFinite(timeoutMs) && timeoutMs > 0 && timeoutMs <= TIMER_MAX_MS))
       throw new TypeError(`timeoutMs: must be a positive number up to ${TIMER_MAX_MS}, got ${timeoutMs}`);
     this.#url = apiUrlOf(addressOf(url));
-    this.#headers = { Authorization: `Bearer ${key.trim()}`, 'Content-Type': 'application/json' };
+    this.#key = key.trim();
     this.#retryForMs = retryForMs;
     this.#timeoutMs = timeoutMs;
     this.#strict = Boolean(strict);
+  }
+
+  /** @param {string} name */
+  tenant(name) {
+    return this.#forTenant(name);
+  }
+
+  /** @param {string} name @param {import('./index.js').EraseTenantOptions} options */
+  async eraseTenant(name, options) {
+    const tenant = this.#forTenant(name);
+    const { confirm, onProgress, signal, ...unknown } = options ?? {};
+    if (confirm !== true) throw new TypeError(`confirm: must be true, because erasing ${name} cannot be undone`);
+    warnOfOptions('eraseTenant', unknown);
+    return eraseTenant(name, tenant, { onProgress, signal });
   }
 
   /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {Promise<any>} */
@@ -78,6 +97,15 @@ export class Backend {
     this.#checkActor(type, fields);
     const request = requestOf(type, fields);
     warnOfOptions(type, unknown, request);
+    if (!this.#tenant) return this.#send(type, request, signal);
+    // An ordinary key or an older server would ignore the tenant, and act on the key's own.
+    const pong = this.#known.pong ?? (await this.#send('ping', { tenant: this.#tenant }, signal));
+    if (pong.keyTenant) this.#known.pong = pong;
+    return this.#send(type, withTenant(type, request, this.#tenant, pong.keyTenant), signal);
+  }
+
+  /** Sends a request, with retries. @param {string} type @param {Fields} request @param {AbortSignal} [signal] */
+  async #send(type, request, signal) {
     const clientMsgId =
       request.clientMsgId ?? (WITH_CLIENT_MSG_ID.has(type) ? newMessageId(Date.now(), randomBytes) : undefined);
     const body = encode(/** @type {any} */ ({ ...request, clientMsgId }));
@@ -147,6 +175,18 @@ export class Backend {
     return writeStream(transport, pieces, { signal: options.signal, restart, clientMsgId: message.clientMsgId });
   }
 
+  /** @param {string} name */
+  #forTenant(name) {
+    checkTenantName(name);
+    const options = { key: this.#key, strict: this.#strict, retryForMs: this.#retryForMs, timeoutMs: this.#timeoutMs };
+    const backend = new Backend({ url: this.#url, ...options });
+    backend.#url = this.#url; // the constructor may have appended /v1 again
+    backend.#warned = this.#warned;
+    backend.#known = this.#known;
+    backend.#tenant = name;
+    return backend;
+  }
+
   /**
    * Reports `as: undefined` and `as: null`. A visitor who is not logged in must not get the rights of the key.
    * @param {string} type
@@ -168,8 +208,9 @@ export class Backend {
    */
   async #post(type, body, outer) {
     const url = this.#url + type;
+    const headers = { Authorization: `Bearer ${this.#key}`, 'Content-Type': 'application/json' };
     const post = async (/** @type {AbortSignal} */ signal) => {
-      const response = await fetch(url, { method: 'POST', headers: this.#headers, body, signal, redirect: 'manual' });
+      const response = await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' });
       return frameOf(response, await response.text());
     };
     return withTimeout(this.#timeoutMs, post, outer).catch(({ message, cause }) => ({

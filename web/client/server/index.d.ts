@@ -71,6 +71,18 @@ export interface CallOptions {
   /** Aborts the call, which then rejects with the signal's reason. The request may still have been executed. */
   signal?: AbortSignal;
 }
+/** How many chats, reports and users a call of `eraseTenant` has removed. */
+export interface EraseTenantProgress {
+  chats: number;
+  reports: number;
+  users: number;
+}
+export interface EraseTenantOptions extends CallOptions {
+  /** Confirms that the erasure cannot be undone. */
+  confirm: true;
+  /** Receives the totals so far, after each batch. */
+  onProgress?: (progress: EraseTenantProgress) => void;
+}
 
 export type RequestType = keyof Requests;
 export type RequestOf<T extends RequestType, M = Metadata> = Requests<M>[T]['request'];
@@ -93,6 +105,16 @@ type Arguments<T extends RequestType, M> =
 /** A client of the backend API. Fields and responses use camelCase. M is the type of `metadata`. */
 export declare class Backend<M extends Metadata = Metadata> {
   constructor(options: BackendOptions);
+  /**
+   * Returns a backend whose calls act on the tenant `name`. They reject with `denied` unless the key is for that tenant
+   * or its family.
+   */
+  tenant(name: string): Backend<M>;
+  /**
+   * Erases all chats, users and files of a tenant. Stop issuing its tokens first. After a failure, repeat the call. The
+   * key needs the permissions `read`, `manage`, `erase` and `admin`.
+   */
+  eraseTenant(name: string, options: EraseTenantOptions): Promise<EraseTenantProgress>;
   /**
    * Sends a request, and retries it after a network error or a temporary rejection. A missing `clientMsgId` is
    * generated, so a retry is stored once. Rejects with a `ParleyError`, whose `id` is the `clientMsgId`.

@@ -2,9 +2,20 @@
 
 from . import types
 from ._backend import AsyncBackend, Backend
+from ._erasure import EraseTenantProgress
 from ._errors import ParleyError, ParleyWarning
 from ._stream_buffer import Piece
 from ._token import sign_token
 from ._webhook import verify_webhook
 
-__all__ = ["AsyncBackend", "Backend", "ParleyError", "ParleyWarning", "Piece", "sign_token", "types", "verify_webhook"]
+__all__ = [
+    "AsyncBackend",
+    "Backend",
+    "EraseTenantProgress",
+    "ParleyError",
+    "ParleyWarning",
+    "Piece",
+    "sign_token",
+    "types",
+    "verify_webhook",
+]

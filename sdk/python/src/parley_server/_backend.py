@@ -1,5 +1,6 @@
 """The two clients of the backend API. Their methods only delegate; see _io.py."""
 
+import copy
 from collections.abc import AsyncIterator, Callable, Iterator
 from typing import Any
 
@@ -8,6 +9,7 @@ from typing_extensions import Self, Unpack
 
 from . import _files
 from ._connections import AsyncConnections, Connections
+from ._erasure import EraseTenantProgress, OnProgress, erase_tenant
 from ._generated.requests import AsyncRequests, Requests
 from ._io import AsyncIO, BlockingIO, run
 from ._pagination import Pager
@@ -32,6 +34,8 @@ class Backend(Requests):
             processes or event loops, pass a function that creates one. The SDK closes those clients.
     """
 
+    _owns_connections = True
+
     def __init__(
         self,
         url: str,
@@ -44,6 +48,26 @@ class Backend(Requests):
     ) -> None:
         self._connections = Connections(http_client)
         self._transport = Transport(BlockingIO(self._connections), url, key, strict, retry_for, timeout)
+
+    def tenant(self, name: str) -> Self:
+        """Returns a backend whose calls act on this tenant. They raise `denied` unless the key is for it or its family.
+
+        The result shares this backend's connections, so it is cheap. Closing it has no effect.
+        """
+        backend = copy.copy(self)
+        backend._transport = self._transport.for_tenant(name)
+        backend._owns_connections = False
+        return backend
+
+    def erase_tenant(self, name: str, *, confirm: bool, on_progress: OnProgress | None = None) -> EraseTenantProgress:
+        """Erases all chats, users and files of a tenant. Stop issuing its tokens first. Repeat it after a failure.
+
+        Args:
+            name: The tenant. The key needs the permissions `read`, `manage`, `erase` and `admin` in it.
+            confirm: Must be True, because the erasure cannot be undone.
+            on_progress: Receives the totals so far, after each batch.
+        """
+        return run(erase_tenant(self._transport.for_tenant(name), confirm, on_progress))
 
     def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """Sends any request, and returns the response. Raises ParleyError if it fails.
@@ -92,7 +116,8 @@ class Backend(Requests):
 
     def close(self) -> None:
         """Closes the connections."""
-        self._connections.close()
+        if self._owns_connections:
+            self._connections.close()
 
     def __enter__(self) -> Self:
         return self
@@ -103,6 +128,8 @@ class Backend(Requests):
 
 class AsyncBackend(AsyncRequests):
     """Backend for asyncio, with the same arguments and methods. Each event loop has its own connections."""
+
+    _owns_connections = True
 
     def __init__(
         self,
@@ -116,6 +143,19 @@ class AsyncBackend(AsyncRequests):
     ) -> None:
         self._connections = AsyncConnections(http_client)
         self._transport = Transport(AsyncIO(self._connections), url, key, strict, retry_for, timeout)
+
+    def tenant(self, name: str) -> Self:
+        """See Backend.tenant."""
+        backend = copy.copy(self)
+        backend._transport = self._transport.for_tenant(name)
+        backend._owns_connections = False
+        return backend
+
+    async def erase_tenant(
+        self, name: str, *, confirm: bool, on_progress: OnProgress | None = None
+    ) -> EraseTenantProgress:
+        """See Backend.erase_tenant."""
+        return await erase_tenant(self._transport.for_tenant(name), confirm, on_progress)
 
     async def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """See Backend.request."""
@@ -157,7 +197,8 @@ class AsyncBackend(AsyncRequests):
 
     async def aclose(self) -> None:
         """Closes the connections."""
-        await self._connections.aclose()
+        if self._owns_connections:
+            await self._connections.aclose()
 
     async def __aenter__(self) -> Self:
         return self

@@ -7,6 +7,7 @@ so `run` completes such a coroutine in one step, on the caller's thread and with
 import asyncio
 import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeVar, cast
 
 import httpx
@@ -37,6 +38,13 @@ class BlockingIO:
     async def call_blocking(self, function: Callable[[], T]) -> T:
         return function()
 
+    async def each(self, work: Callable[[T], Coroutine[Any, Any, object]], items: list[T]) -> None:
+        """Works on all items in parallel. Raises the first exception after all have ended."""
+        with ThreadPoolExecutor(len(items)) as pool:
+            futures = [pool.submit(run, work(item)) for item in items]
+        for future in futures:
+            future.result()
+
     def chunks(self, read: Callable[[], bytes]) -> Iterator[bytes]:
         return iter(read, b"")
 
@@ -53,6 +61,11 @@ class AsyncIO:
 
     async def call_blocking(self, function: Callable[[], T]) -> T:
         return await asyncio.to_thread(function)
+
+    async def each(self, work: Callable[[T], Coroutine[Any, Any, object]], items: list[T]) -> None:
+        for result in await asyncio.gather(*map(work, items), return_exceptions=True):
+            if isinstance(result, BaseException):
+                raise result
 
     async def chunks(self, read: Callable[[], bytes]) -> AsyncIterator[bytes]:
         while chunk := await asyncio.to_thread(read):

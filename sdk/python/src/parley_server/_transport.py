@@ -1,6 +1,7 @@
 """Sends HTTP requests with retries. It has no code for individual request types."""
 
 import contextlib
+import copy
 import math
 import random
 import re
@@ -13,6 +14,7 @@ import httpx
 from ._arguments import Fields, api_url_of, check_actor, encode, request_of, secret_of
 from ._errors import ParleyError, warn
 from ._io import AsyncIO, BlockingIO, T
+from ._tenants import tenant_name_of, with_tenant
 
 RETRY_FOR_S = 30.0
 TIMEOUT_S = 15.0
@@ -50,6 +52,8 @@ def error_of(response: httpx.Response) -> ParleyError:
 
 
 class Transport:
+    tenant = ""  # set by for_tenant
+
     def __init__(
         self, io: BlockingIO | AsyncIO, url: str, key: str, strict: bool, retry_for: float, timeout: float
     ) -> None:
@@ -66,10 +70,27 @@ class Transport:
         self.strict = strict
         self._retry_for = retry_for
         self._timeout = timeout
+        self._known: dict[str, str] = {}  # what the server has said about the key; all tenants share it
+
+    def for_tenant(self, name: str) -> "Transport":
+        transport = copy.copy(self)
+        transport.tenant = tenant_name_of(name)
+        return transport
+
+    async def address(self, type: str, request: Fields) -> Fields:
+        """Adds the tenant to a request, if one was chosen."""
+        if not self.tenant:
+            return request
+        # An ordinary key or an older server would ignore the tenant, and act on the key's own.
+        if not (key_tenant := self._known.get("key_tenant", "")):
+            ping = encode("ping", {"tenant": self.tenant}, strict=False)
+            key_tenant = (await self.retry(lambda: self._post("ping", ping))).get("key_tenant", "")
+            self._known["key_tenant"] = key_tenant
+        return with_tenant(type, request, self.tenant, key_tenant)
 
     async def request(self, type: str, arguments: Mapping[str, Any], *, may_ignore: str = "") -> Fields:
         check_actor(type, arguments, strict=self.strict)
-        request = request_of(type, arguments)
+        request = await self.address(type, request_of(type, arguments))
         body = encode(type, request, strict=bool(arguments.get("strict")))
         try:
             frame = await self.retry(lambda: self._post(type, body))

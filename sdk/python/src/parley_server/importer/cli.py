@@ -45,6 +45,7 @@ def _parse(argv: list[str] | None) -> argparse.Namespace:
     add("export", type=Path, metavar="EXPORT", help="a zip, a folder, or Stream's JSON or JSON Lines file")
     add("--url", default=os.environ.get("PARLEY_URL"), help="the server (default: $PARLEY_URL)")
     add("--key", default=os.environ.get("PARLEY_KEY"), help="the API key (default: $PARLEY_KEY, which ps cannot show)")
+    add("--tenant", metavar="NAME", help="the tenant to import into; required with the key of a family")
     mode = parser.add_mutually_exclusive_group().add_argument
     mode("--dry-run", action="store_true", help="write the report and change nothing; with a key, predict deletions")
     mode("--delete", action="store_true", help="delete the chats that importing this export has created")
@@ -68,14 +69,14 @@ def _parse(argv: list[str] | None) -> argparse.Namespace:
     return options
 
 
-def _connect(url: str, key: str) -> Backend:
-    """Fails at once for a wrong URL or key, whereas the result waits for a server that restarts."""
+def _connect(url: str, key: str, tenant: str | None) -> Backend:
+    """Fails at once for a wrong URL, key or tenant, whereas the result waits for a server that restarts."""
     try:
         with Backend(url, key, retry_for=2) as probe:
-            probe.request("chat.list", limit=1)
+            (probe if tenant is None else probe.tenant(tenant)).request("chat.list", limit=1)
     except (ParleyError, ValueError) as error:
-        raise Failure(f"{error} (check the URL, and that the key has --rights {RIGHTS})") from None
-    return FastBackend(url, key, retry_for=120)
+        raise Failure(f"{error} (check the URL and --tenant, and that the key has --rights {RIGHTS})") from None
+    return FastBackend(url, key, retry_for=120, tenant=tenant)
 
 
 def _listed(counts: Counter[str]) -> str:
@@ -84,10 +85,10 @@ def _listed(counts: Counter[str]) -> str:
 
 def _connect_if_possible(options: argparse.Namespace) -> Backend | None:
     if not options.dry_run:
-        return _connect(options.url, options.key)
+        return _connect(options.url, options.key, options.tenant)
     if options.url and options.key:
         try:
-            return _connect(options.url, options.key)
+            return _connect(options.url, options.key, options.tenant)
         except Failure as error:
             print(f"parley-import: the dry run continues without the server: {error}", file=sys.stderr)
     return None

@@ -11,6 +11,7 @@ import httpx
 
 from .. import Backend
 from .._arguments import request_of
+from .._io import run
 from .._transport import TIMEOUT_S
 from .model import Json
 
@@ -18,15 +19,17 @@ from .model import Json
 class FastBackend(Backend):
     """Tries a reaction once with http.client. After any failure, Backend repeats it with the same client_msg_id."""
 
-    def __init__(self, url: str, key: str, *, retry_for: float) -> None:
+    def __init__(self, url: str, key: str, *, retry_for: float, tenant: str | None = None) -> None:
         super().__init__(url, key, retry_for=retry_for)
+        if tenant is not None:
+            self._transport = self._transport.for_tenant(tenant)
         self._url = urlsplit(self._transport.url)
         self._has_proxy = bool(getproxies().keys() & {self._url.scheme, "all"}) and not proxy_bypass(self._url.netloc)
         self._idle: list[HTTPConnection] = []
 
     def request(self, type: str, /, **fields: Any) -> Json:
         if type == "message.react" and not self._has_proxy:
-            fields = request_of(type, fields)
+            fields = run(self._transport.address(type, request_of(type, fields)))
             connection = self._connection()
             with suppress(OSError, HTTPException, ValueError):
                 connection.request("POST", self._url.path + type, json.dumps(fields), self._transport.headers)

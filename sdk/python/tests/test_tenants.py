@@ -1,0 +1,90 @@
+"""backend.tenant and erase_tenant. tests/http/tenant_erasure.test.mjs checks what an erasure leaves in the stores."""
+
+import pickle
+
+import pytest
+from clients import Proxy, forward
+from live_server import ALL_RIGHTS, Server, until
+
+from parley_server import Backend, ParleyError
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    """A server whose `key` is for the tenant `default`, and whose `family` key is for org-*."""
+    with Server(tmp_path_factory.mktemp("server"), CLUSTER_TENANTS="default org-*", CLUSTER_ACCOUNTS="on") as server:
+        server.family = server.command("key", "make", "family", "--rights", ALL_RIGHTS, "--tenant", "org-*")
+        yield server
+
+
+@pytest.fixture
+def family(site):
+    with Backend(site.url, site.family) as backend:
+        yield backend
+
+
+def chats_of(backend):
+    return [item["chat"] for item in backend.items("chat.list")]
+
+
+def test_every_call_acts_on_the_tenant(site, connect, family, request):
+    name = f"org-calls-{request.node.callspec.id}"
+    proxy = Proxy(forward)
+    backend = connect(proxy, url=site.url, key=site.family)
+    with family.tenant(name) as view:
+        assert chats_of(view) == []
+    tenant = backend.tenant(name)
+    chat = tenant.chat_create(members=["ann"], strict=True)["chat"]
+    file = tenant.upload_file(b"cat", chat=chat)
+    seq = tenant.send(chat=chat, attachments=[file])["seq"]
+    assert tenant.download_file(chat=chat, seq=seq, ref=file["ref"]) == b"cat"
+    tenant.stream(iter(["one ", "two"]), chat=chat)
+    assert next(tenant.iter_history(chat=chat))["body"] == "one two"
+    assert chats_of(backend.tenant("org-empty")) == []
+    assert [sent.url.path for sent in proxy.requests].count("/v1/ping") == 1
+    with pickle.loads(pickle.dumps(family)) as copy:
+        assert chats_of(copy.tenant(name)) == [chat]
+
+
+def test_a_key_never_acts_on_another_tenant_than_the_named_one(site, connect):
+    for key, name in ((site.key, "org-1"), (site.family, "default")):
+        proxy = Proxy(forward)
+        backend = connect(proxy, url=site.url, key=key)
+        with pytest.raises(ParleyError, match="denied"):
+            backend.erase_tenant(name, confirm=True)
+        with pytest.raises(ParleyError, match="denied"):
+            backend.tenant(name).user_erase(user="ann")
+        assert {sent.url.path for sent in proxy.requests} == {"/v1/ping"}
+    own = connect(url=site.url, key=site.key).tenant("default")
+    own.chats(strict=True)
+    with pytest.raises(ParleyError, match="invalid"):
+        own.request("chats", tenant="org-1")
+    for name in (None, "", "org-*"):
+        with pytest.raises(ValueError, match="tenant: must be"):
+            own.tenant(name)
+
+
+def test_an_older_server_gets_only_a_ping(connect):
+    proxy = Proxy({"type": "pong", "ignored_fields": ["tenant"]})
+    with pytest.raises(ParleyError, match="unsupported"):
+        connect(proxy).erase_tenant("org-1", confirm=True)
+    assert proxy.bodies == [{"tenant": "org-1"}]
+
+
+def test_a_tenant_is_erased_despite_a_rate_limit(site, connect, family, request):
+    name = f"org-erased-{request.node.callspec.id}"
+    for tenant in (name, f"{name}-2"):
+        sent = family.tenant(tenant).send(as_="ann", to="bob", body="rude")
+        family.tenant(tenant).report(as_="bob", chat=sent["chat"], seq=sent["seq"])
+    until(lambda: family.tenant(name).chats(as_="bob").get("chats"))
+    limited = {"type": "error", "name": "rate_limited", "after_ms": 1}  # `request` does not retry this one
+    backend = connect(Proxy(forward, forward, limited, forward), url=site.url, key=site.family)
+    with pytest.raises(ValueError, match="confirm"):
+        backend.erase_tenant(name, confirm="no")
+    progress = []
+    counts = backend.erase_tenant(name, confirm=True, on_progress=progress.append)
+    assert counts == progress[-1] == {"chats": 1, "reports": 1, "users": 3}
+    assert progress[0] == {"chats": 1, "reports": 0, "users": 0}
+    assert chats_of(family.tenant(name)) == []
+    assert family.tenant(name).user_erased(user="ann")["done"]
+    assert chats_of(family.tenant(f"{name}-2")) == [sent["chat"]]
