@@ -12,7 +12,12 @@ import { newKeyPair } from '../lib/crypto.mjs';
 import { Real } from './lib/real.mjs';
 
 const AsyncFunction = (async () => {}).constructor;
-const MODULES = { '@parley/client': clientSdk, '@parley/client/server': serverSdk, 'node:fs': { readFileSync } };
+const MODULES = {
+  '@parley/client': clientSdk,
+  '@parley/client/server': serverSdk,
+  'node:crypto': { randomBytes },
+  'node:fs': { readFileSync },
+};
 const secret = randomBytes(32).toString('base64');
 const printed = [];
 const handlers = {};
@@ -76,7 +81,7 @@ before(async () => {
     response.end(JSON.stringify(result ?? {}));
   }).listen(0, '127.0.0.1');
   await once(receiver, 'listening');
-  real = await Real.up(() => ({ CLUSTER_ACCOUNTS: 'on', CLUSTER_TENANTS: 'default closed limited' }));
+  real = await Real.up(() => ({ CLUSTER_ACCOUNTS: 'on', CLUSTER_TENANTS: 'default closed limited org-*' }));
   handlers.printEvents = await runSample('webhooks', { secret }, 'printEvents');
   handlers.moderate = await runSample('moderation', { secret }, 'moderate');
 
@@ -215,4 +220,30 @@ test('the sample for rate limits reports why a message waits', async (t) => {
   await client.send({ to: 'quin', body: 'hello' });
   client.send({ to: 'ray', body: 'hello' }).catch(() => {}); // waits until the client is closed
   await until('the sample has the reason', () => lines.length > 0);
+});
+
+test('the samples for tenants sign up two customers, invite a guest and remove one customer', async (t) => {
+  const KEY = real.command('key', 'make', 'family', '--tenant', 'org-*', '--rights', 'read,send,manage,as,erase,admin');
+  const functions = '{ backend, signUp, tokenFor, inviteGuest, removeCustomer }';
+  const app = await runSample('tenants', { process: { env: { KEY } } }, functions);
+  const workspaces = [await app.signUp('ann'), await app.signUp('ann')];
+  const [leaving, staying] = workspaces;
+  const fetchToken = (tenant) => app.tokenFor(tenant, 'ann');
+  const scope = { workspaces, user: 'ann', fetchToken };
+  const { clients, unread } = await runSample('tenants', scope, '{ clients, unread }', 1);
+  t.after(() => Promise.all(clients.map((client) => client.close())));
+
+  await app.inviteGuest(leaving, 'gil', 'general');
+  const gil = new serverSdk.Backend({ url: real.url, key: app.tokenFor(leaving, 'gil') });
+  await gil.call('send', { chat: 'general', body: 'from a guest' });
+  await assert.rejects(gil.call('chat.create', { members: ['ann'] }), { name: 'denied' });
+  await app.backend.tenant(staying).stream({ chat: 'general' }, ['from ', 'a bot']);
+  const lastBodies = () => String(clients.map((client) => client.chat('general')?.last?.body));
+  await until('each client has its own message', () => lastBodies() === 'from a guest,from a bot' && unread() === 2);
+
+  await app.removeCustomer(leaving);
+  assert.deepEqual(printed.at(-1), { chats: 1, reports: 0, users: 3 });
+  await until('the session of the erased user has ended', () => !clients[0].connection.live);
+  assert.equal((await app.backend.tenant(leaving).call('chat.list')).chats, undefined);
+  await clients[1].send({ chat: 'general', body: 'still here' });
 });

@@ -35,7 +35,10 @@ let sharedServer, browser;
 let userCount = 0;
 
 before(async () => {
-  [sharedServer, browser] = await Promise.all([Real.up(), chromium.launch(fastLaunch)]);
+  [sharedServer, browser] = await Promise.all([
+    Real.up(() => ({ CLUSTER_TENANTS: 'default other' })),
+    chromium.launch(fastLaunch),
+  ]);
 });
 
 after(async () => {
@@ -91,7 +94,7 @@ function openOwn() {
 
 // Opens a tab with a live client for `user`. The page gets two globals: `told` lists the bodies of the received
 // messages, and `peer` is the user to write to. `storage` is the source text of a function that opens a custom storage.
-async function newTab({ real, host, context, user, peer, storage = 'undefined' }) {
+async function newTab({ real, host, context, user, peer, tenant, storage = 'undefined' }) {
   const page = await context.newPage();
   page.problems = [];
   page.on('pageerror', (error) => page.problems.push(String(error)));
@@ -101,15 +104,15 @@ async function newTab({ real, host, context, user, peer, storage = 'undefined' }
   assert.equal(await page.evaluate(() => isSecureContext && 'locks' in navigator), host !== PLAIN);
   await page.evaluate(`void (globalThis.openStorage = ${storage})`);
   await page.evaluate(
-    async ([url, user, peer, text]) => {
+    async ([url, user, peer, tenant, text]) => {
       const { Client } = await import('/client/index.js');
       globalThis.told = [];
       globalThis.peer = peer;
-      globalThis.client = new Client({ url, user, token: () => text, storage: openStorage });
+      globalThis.client = new Client({ url, user, tenant, token: () => text, storage: openStorage });
       client.on('message', ({ body }) => void told.push(body));
       await client.connect();
     },
-    [`ws://${host}:${real.port}`, user, peer, real.token(user)],
+    [`ws://${host}:${real.port}`, user, peer, tenant, real.token(user, { tenant })],
   );
   await until('the tab is live', () => page.evaluate(() => client.connection.live));
   return page;
@@ -129,6 +132,16 @@ tabTest('a message is written to the outbox with strict durability', async ({ op
   });
   await send(page, 'durable');
   assert.deepEqual(await page.evaluate(() => durabilities), ['strict']);
+});
+
+tabTest('the same user ID in two tenants has two connections and two databases', async ({ ann, openTab }) => {
+  const one = await openTab();
+  await send(one, 'private');
+  const two = await openTab({ tenant: 'other' });
+  assert.deepEqual([one.sockets, two.sockets], [1, 1]);
+  assert.deepEqual(await two.evaluate(() => [client.connection.server.tenant, client.chats]), ['other', []]);
+  const names = await two.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name));
+  assert.equal(names.filter((name) => name.includes(` ${ann} `)).length, 2);
 });
 
 both('two tabs share one connection, and closing the leader hands it over', async ({ ann, bob, openTab }) => {
