@@ -7,6 +7,7 @@ use crate::backoff::Backoff;
 use crate::error::Result;
 use crate::host::wall_ms;
 use crate::wire::DeviceAddress;
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::cmp::Reverse;
@@ -59,6 +60,12 @@ struct Waiting {
     rows: BTreeMap<String, Row>,
     attempts: u32,
     due_at: Option<Instant>,
+}
+
+impl Waiting {
+    fn newest_ms(&self) -> Option<u64> {
+        self.rows.values().map(|row| row.at_ms).max()
+    }
 }
 
 pub struct Missed {
@@ -150,6 +157,13 @@ impl Missed {
         rows
     }
 
+    /// Returns the chats that have rows. The one with the newest row is first.
+    pub fn chats(&self) -> Vec<String> {
+        let mut chats: Vec<_> = self.chats.iter().collect();
+        chats.sort_by_cached_key(|(_, waiting)| Reverse(waiting.newest_ms()));
+        chats.into_iter().map(|(chat, _)| chat.clone()).collect()
+    }
+
     /// Stores a row, or deletes it if it has no recipient left.
     pub fn save(&mut self, row: Row) -> Result<()> {
         let name = format!("missed/{}/{}", room_id_of(&row.chat), row.session);
@@ -218,7 +232,7 @@ impl Missed {
             self.polled_at = Some(Instant::now());
             let mut due: Vec<_> = self.chats.iter().filter(|(_, waiting)| waiting.due_at <= self.polled_at).collect();
             // On a tie, the newest is first.
-            due.sort_by_cached_key(|(_, one)| (one.due_at, Reverse(one.rows.values().map(|row| row.at_ms).max())));
+            due.sort_by_cached_key(|(_, one)| (one.due_at, Reverse(one.newest_ms())));
             for chat in due.into_iter().take(CHATS_PER_POLL).map(|(chat, _)| chat.clone()).collect::<Vec<_>>() {
                 self.wake(&chat);
             }
@@ -245,6 +259,13 @@ impl Missed {
         }
         let now = Instant::now();
         self.chats.values().map(|waiting| (waiting.due_at.unwrap_or(now) - now).max(POLL.base)).min()
+    }
+}
+
+impl Context {
+    /// Reads the key file, so it does not wait for the device.
+    pub fn has_missed_keys(&self) -> bool {
+        self.store.list::<IgnoredAny>("missed").is_ok_and(|rows| !rows.is_empty())
     }
 }
 

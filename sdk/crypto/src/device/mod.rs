@@ -216,6 +216,10 @@ impl Device {
         resend::flush(&mut current.olm, missed, chat).await
     }
 
+    pub fn chats_with_missed_keys(&self) -> Vec<String> {
+        self.missed.chats()
+    }
+
     /// Sends some missed keys, repairs and reminders. Returns the delay until the next call, if one is needed.
     pub async fn resend(&mut self) -> Result<Option<Duration>> {
         let (Current { olm, repair, .. }, missed) = self.unlocked()?;

@@ -15,7 +15,7 @@ const METADATA_BYTES: usize = 2048;
 const CIPHERTEXT_MAX: usize = 100_000;
 /// While the user types, the chat's session is checked this often.
 const PREPARE_INTERVAL: Duration = Duration::from_secs(5);
-/// How long a request to leave waits for the chat's missed keys.
+/// How long a caller waits for missed keys to be sent.
 const FLUSH_WAIT: Duration = Duration::from_secs(10);
 
 /// `edited` is the message that a `message.edit` changes.
@@ -131,5 +131,24 @@ pub async fn typing(keyring: &Keyring, chat: &str) {
 pub async fn flush(keyring: &Rc<Keyring>, chat: &str) {
     let (owner, chat) = (keyring.clone(), chat.to_owned());
     let work = async move { owner.with_device(async |device| device.flush(&chat).await).await };
+    keyring.context.host.succeeds_within(FLUSH_WAIT, work).await;
+}
+
+/// Tries the missed keys of all chats once. Each chat has a turn of its own, so that sends do not wait for all of them.
+pub async fn flush_keys(keyring: &Rc<Keyring>) {
+    if !keyring.context.has_missed_keys() {
+        return; // without starting a lazy device, or waiting for a connection
+    }
+    let (shared, end) = (keyring.clone(), Instant::now() + FLUSH_WAIT);
+    let work = async move {
+        let chats = shared.with_device(async |device| Ok(device.chats_with_missed_keys())).await?;
+        for chat in chats.iter().take_while(|_| Instant::now() < end) {
+            match shared.with_device(async |device| device.flush(chat).await).await {
+                Err(error) if error.is("offline") => break,
+                _ => (),
+            }
+        }
+        Ok(())
+    };
     keyring.context.host.succeeds_within(FLUSH_WAIT, work).await;
 }
