@@ -9,9 +9,9 @@ use crate::device::{Ciphertext, Decrypted, PreviewKeys, backup, carrier, directo
 use crate::encoding::key_from_base64url;
 use crate::error::{Error, Result};
 use crate::host::Host;
-use crate::json::{cast, object_of, patch, text};
+use crate::json::{cast, number, object_of, patch, text};
 use crate::messages::entry::{ciphertext_of, is_sealed, placeholder, readable, sanitized};
-use crate::wire::Page;
+use crate::wire::{MailboxMessage, Page};
 use matrix_sdk_crypto::vodozemac::megolm::{ExportedSessionKey, InboundGroupSession, SessionConfig, SessionKey};
 use matrix_sdk_crypto::vodozemac::olm::{self, Account, OlmMessage, Session};
 use serde_json::{Value, json};
@@ -19,6 +19,10 @@ use std::collections::VecDeque;
 
 /// The sender's Olm sessions that are kept. A sender has at most 10 devices at a time.
 const SESSIONS_MAX: usize = 100;
+/// How long before its message a key is looked for. Each step is one request.
+const KEY_AGES_MS: [u64; 11] = [100, 250, 600, 1500, 4000, 15_000, 60_000, 300_000, 1_800_000, 10_800_000, 86_400_000];
+/// A mailbox of this size is read from its start, in one request.
+const FEW_MESSAGES: usize = 5;
 
 /// Without `entry`, fetches the message.
 pub async fn preview(host: &Host, keys: &str, (chat, seq): (&str, u64), entry: Option<&Value>) -> Result<Value> {
@@ -31,7 +35,8 @@ pub async fn preview(host: &Host, keys: &str, (chat, seq): (&str, u64), entry: O
     let Some(message) = ciphertext_of(&entry) else {
         return Ok(if is_sealed(&entry) { placeholder(entry, "invalid") } else { entry });
     };
-    Ok(match decrypt(host, &keys, &message).await? {
+    let sent_ms = number(&entry["ts_ms"]).max(number(&entry["edited_ms"]));
+    Ok(match decrypt(host, &keys, &message, sent_ms).await? {
         Ok(payload) => readable(entry, Decrypted { payload, is_unverified: false }),
         Err(Unreadable::NoKey) => placeholder(entry, "no_key"),
         Err(Unreadable::Invalid) => placeholder(entry, "invalid"),
@@ -44,10 +49,10 @@ async fn fetch_entry(host: &Host, chat: &str, seq: u64) -> Result<Value> {
     entry.ok_or_else(|| Error::new("not_found", format!("the chat has no message {seq}")).with_code(202))
 }
 
-async fn decrypt(host: &Host, keys: &PreviewKeys, message: &Ciphertext) -> Result<Opened<Value>> {
+async fn decrypt(host: &Host, keys: &PreviewKeys, message: &Ciphertext, sent_ms: u64) -> Result<Opened<Value>> {
     let mut result = from_backup(host, keys, message).await?;
     if result == Err(Unreadable::NoKey) {
-        result = from_mailbox(host, keys, message).await?;
+        result = from_mailbox(host, keys, message, sent_ms).await?;
     }
     if result == Err(Unreadable::NoKey) {
         result = from_backup(host, keys, message).await?; // a device may just have moved the key there
@@ -66,25 +71,44 @@ async fn from_backup(host: &Host, keys: &PreviewKeys, message: &Ciphertext) -> R
     Ok(key.map_or(Err(Unreadable::NoKey), |key| open(&key.session_key)))
 }
 
-async fn from_mailbox(host: &Host, keys: &PreviewKeys, message: &Ciphertext) -> Result<Opened<Value>> {
+/// The mailbox also has hundreds of keys that are in the backup already, and the server cannot filter it. But a key
+/// that is not in the backup is usually recent, so the search starts just before the message, and goes back in steps.
+async fn from_mailbox(host: &Host, keys: &PreviewKeys, message: &Ciphertext, sent_ms: u64) -> Result<Opened<Value>> {
     let own = directory::fetch_own(host).await?;
-    let opened = own.dehydrated().and_then(|device| Some((&device.id, Mailbox::open(&device.dehydrated, keys)?)));
-    let Some((device, mut mailbox)) = opened else { return Ok(Err(Unreadable::NoKey)) };
+    let Some(device) = own.dehydrated() else { return Ok(Err(Unreadable::NoKey)) };
+    let Some(mut mailbox) = Mailbox::open(&device.dehydrated, keys) else { return Ok(Err(Unreadable::NoKey)) };
+    let mut downloaded = 0;
+    for age_ms in KEY_AGES_MS {
+        if device.waiting <= FEW_MESSAGES || downloaded >= device.waiting / 2 {
+            break;
+        }
+        let page = peek_page(host, &device.id, Some(&first_id_at(sent_ms.saturating_sub(age_ms)))).await?;
+        if page.messages.is_empty() {
+            continue;
+        }
+        downloaded += page.messages.len();
+        // An Olm session cannot go back, so each step has a device of its own.
+        let result = Mailbox::open(&device.dehydrated, keys).map(|mut fresh| fresh.search(page.messages, message));
+        if let Some(result) = result.filter(|result| *result != Err(Unreadable::NoKey)) {
+            return Ok(result);
+        }
+    }
     let mut after = None;
     loop {
-        let page = peek_page(host, device, after.as_deref()).await?;
+        let page = peek_page(host, &device.id, after.as_deref()).await?;
         if page.messages.is_empty() {
             return Ok(Err(Unreadable::NoKey));
         }
-        for one in page.messages.into_iter().filter(|one| one.sender == message.sender) {
-            let Some(mut key) = mailbox.key_in(&one.into(), &message.session) else { continue };
-            match open_with(&mut key, &message.chat, &message.body, MESSAGE) {
-                Err(Unreadable::NoKey) => continue, // a later message may have the session from its start
-                result => return Ok(result),
-            }
+        match mailbox.search(page.messages, message) {
+            Err(Unreadable::NoKey) => after = page.last,
+            result => return Ok(result),
         }
-        after = page.last;
     }
+}
+
+/// The upper bits of a message ID are the time on its shard. A clock that is wrong only makes the search longer.
+fn first_id_at(time_ms: u64) -> String {
+    time_ms.saturating_mul(1 << 22).to_string()
 }
 
 /// The dehydrated device, as far as one sender's messages have advanced it.
@@ -101,6 +125,18 @@ impl Mailbox {
         let (data, key) = (object_of(dehydrated), key_from_base64url(&keys.dehydration)?);
         let account = Account::from_dehydrated_device(text(&data["device_pickle"]), text(&data["nonce"]), &key).ok()?;
         Some(Self { account, sessions: VecDeque::new(), carrier: None })
+    }
+
+    /// Processes a page, and decrypts the message if the page has its key.
+    fn search(&mut self, page: Vec<MailboxMessage>, message: &Ciphertext) -> Opened<Value> {
+        for one in page.into_iter().filter(|one| one.sender == message.sender) {
+            let Some(mut key) = self.key_in(&one.into(), &message.session) else { continue };
+            match open_with(&mut key, &message.chat, &message.body, MESSAGE) {
+                Err(Unreadable::NoKey) => continue, // a later message may have the session from its start
+                result => return result,
+            }
+        }
+        Err(Unreadable::NoKey)
     }
 
     /// Processes a message, and returns the key of `session` if the message has it.

@@ -45,6 +45,7 @@ pub struct DeviceKeys {
     pub keys: String,
     pub dehydrated: String,
     pub counter: u64,
+    pub waiting: usize,
     pub login: String,
     pub used_ms: u64,
 }

@@ -1,6 +1,7 @@
 // Checks the decryption of notifications, which has no key file.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { OlmPeer } from '../../client/lib/encryption/olm_peer.mjs';
 import { deliver } from '../../client/lib/encryption/site.mjs';
 import { Host } from './lib/host.mjs';
@@ -71,7 +72,7 @@ test('a user without a recovery key has no preview keys, and a reset replaces th
 });
 
 // Fills the dehydrated mailbox with keys from the message's own sender, which a preview cannot skip.
-async function sendKeys(peer, chat, user, dehydrated) {
+async function sendKeys(peer, chat, user, dehydrated, count) {
   const { wire } = peer;
   const { members } = await wire.request('keys.query', { chat, users: [user] });
   const devices = members[0].devices.filter(({ id }) => id === dehydrated);
@@ -83,11 +84,39 @@ async function sendKeys(peer, chat, user, dehydrated) {
       return type === 'keys.claim' ? wire.request(type, fields) : {};
     },
   };
-  await peer.sendKeys(chat, WAITING_KEYS);
+  await peer.sendKeys(chat, count);
   peer.wire = wire;
   while (messages.length > 0)
     await wire.request('keys.send', { chat, to: [{ user, messages: messages.splice(0, 100) }] });
 }
+
+test('a preview behind 500 keys downloads less than 30 kB, and still finds a key before them', async (t) => {
+  const site = await Site.up(t);
+  const [peer, bob] = [await OlmPeer.register(await site.wire('ann')), await Bot.start(t, site, 'bob')];
+  const chat = await bob.createGroup('ann');
+  const first = await peer.send(chat, { body: 'first' });
+  const { devices } = (await bob.request('keys.query', {})).members[0];
+  await sendKeys(peer, chat, 'bob', devices.find((one) => one.dehydrated).id, 500);
+  await sleep(200);
+  const beforeKeyMs = Date.now();
+  const last = await peer.send(chat, { body: 'last' });
+
+  // The message gets another time, so that the distance to its key does not depend on the host's load.
+  const measure = async (sent, ts_ms) => {
+    let bytes = 0;
+    const { entry } = await preview(t, bob, sent, (reply) => {
+      bytes += JSON.stringify(reply).length;
+      if (reply.messages?.[0]?.seq) reply.messages[0].ts_ms = ts_ms;
+    });
+    return { body: entry.body, bytes };
+  };
+  const { body, bytes } = await measure(last, beforeKeyMs + 200);
+  t.diagnostic(`${bytes} bytes`);
+  assert.equal(body, 'last');
+  assert.ok(bytes < 30000, `${bytes} bytes`);
+  assert.equal((await measure(first, Date.now())).body, 'first');
+  assert.equal((await measure(last, Date.now() + 1e10)).body, 'last');
+});
 
 test('a preview behind 2,000 waiting keys takes less than 10 MB of private memory and 2 s', async (t) => {
   const site = await Site.up(t);
@@ -95,7 +124,7 @@ test('a preview behind 2,000 waiting keys takes less than 10 MB of private memor
   const chat = await bob.createGroup('ann');
   await bob.send(chat, { body: 'no stranger' });
   const dehydrated = async () => (await bob.request('keys.query', {})).members[0].devices.find((one) => one.dehydrated);
-  await sendKeys(peer, chat, 'bob', (await dehydrated()).id);
+  await sendKeys(peer, chat, 'bob', (await dehydrated()).id, WAITING_KEYS);
   const sent = await peer.send(chat, { body: 'last' });
   assert.ok((await dehydrated()).waiting > WAITING_KEYS);
 
