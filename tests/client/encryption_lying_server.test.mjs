@@ -39,6 +39,35 @@ test('an unsigned device gets no key, and its messages are flagged', async (t) =
   assert.deepEqual([forged.sender, forged.body, forged.unverifiedSender], ['bob', 'forged', true]);
 });
 
+// A reset reads the dehydrated device, and moves the keys to a new device.
+for (const [source, options] of [
+  ['the dehydrated device', {}],
+  ['the replaced device', { recoveryKey: false }],
+]) {
+  test(`a second copy of a key from ${source} leaves its messages verified`, async (t) => {
+    const site = await Site.up(t);
+    const [ann, bob] = await site.logins(['ann', 'bob'], options);
+    const [cat, eve] = [await OlmPeer.register(await site.wire('cat')), await OlmPeer.register(await site.wire('eve'))];
+    const chat = await createGroup(ann, bob, cat, eve);
+    await deliver(ann, chat, 'from ann', bob);
+    await receive(bob, await cat.send(chat, { body: 'from cat' }));
+    await eve.passOff(chat, 'bob', cat);
+    await ann.encryption.reset(); // no identity vouches for the device that sent the key any more
+    await bob.encryption.reset();
+    const messages = await until('the server returns the messages, and none waits', async () => {
+      const page = await bob.history(chat, { messagesOnly: true });
+      return !page.messages.map(textOf).includes('<waiting>') && page.messages.filter(({ kind }) => kind === 'text');
+    });
+    assert.deepEqual(
+      messages.map((message) => [textOf(message), message.unverifiedSender]),
+      [
+        ['from ann', undefined],
+        ['from cat', undefined],
+      ],
+    );
+  });
+}
+
 test('ciphertext under another ID, sender or chat is rejected, and does not block the inbox', async (t) => {
   const site = await Site.up(t);
   const [ann, bob, cat] = await site.logins(['ann', 'bob', 'cat']);

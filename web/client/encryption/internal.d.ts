@@ -5,6 +5,7 @@ import type { Attachment, Message } from '../protocol.js';
 import type { Attachments } from './device/attachments.js';
 import type { Device } from './device/device.js';
 import type { Identities } from './device/identities.js';
+import type { Owners } from './device/owners.js';
 import type { EncryptionOptions } from './index.js';
 
 type Fields = Record<string, Json>;
@@ -137,6 +138,7 @@ export interface DeviceContext {
   store?: string;
   host: Host;
   identities: Identities;
+  owners: Owners;
   state: DeviceState;
   save(change: Partial<DeviceState>): Promise<void>;
 }

@@ -2,7 +2,8 @@
 //! is in the backup is a column, so that one statement can change that for all keys.
 use super::Store;
 use crate::error::Result;
-use matrix_sdk_crypto::olm::{InboundGroupSession, SenderDataType};
+use matrix_sdk_crypto::olm::{InboundGroupSession, PickledInboundGroupSession, SenderDataType};
+use matrix_sdk_crypto::vodozemac::megolm::SessionOrdering;
 use ruma::{OwnedRoomId, RoomId};
 use rusqlite::{OptionalExtension, ToSql};
 
@@ -10,14 +11,47 @@ fn name_of(room: &RoomId, session: &str) -> String {
     format!("{room}/{session}")
 }
 
+/// Orders copies by what they prove about their sender. An imported key can never prove anything.
+fn trust_of(key: &InboundGroupSession) -> (u8, bool) {
+    (key.sender_data_type() as u8, !key.has_been_imported())
+}
+
+/// Combines the earlier ratchet with the more trusted sender. Returns nothing if `new` improves neither, or if it
+/// contradicts `stored`, as a key does that another member passes off as their own.
+async fn merge(stored: &InboundGroupSession, new: &InboundGroupSession) -> Result<Option<InboundGroupSession>> {
+    let is_more_trusted = trust_of(new) > trust_of(stored);
+    let (ratchet, sender) = match (new.compare_ratchet(stored).await, is_more_trusted) {
+        (SessionOrdering::Unconnected, _) => return Ok(None),
+        (SessionOrdering::Better, true) => (new, new),
+        (SessionOrdering::Better, false) => (new, stored),
+        (_, true) => (stored, new),
+        (_, false) => return Ok(None),
+    };
+    let PickledInboundGroupSession { pickle, backed_up, .. } = ratchet.pickle().await;
+    let merged = PickledInboundGroupSession { pickle, backed_up, ..sender.pickle().await };
+    Ok(Some(InboundGroupSession::from_pickle(merged)?))
+}
+
 impl Store {
-    /// Keeps a stored key that opens more messages. The crate does not compare the keys of a dehydrated device.
+    /// Merges a key with the stored copy. The crate does that too, but neither for the keys of a dehydrated device nor
+    /// for two copies on one mailbox page.
     pub async fn put_megolm(&self, key: &InboundGroupSession) -> Result<()> {
+        let merged = match self.megolm(key.room_id(), key.session_id())? {
+            Some(stored) => merge(&stored, key).await?,
+            None => Some(key.clone()),
+        };
+        if let Some(merged) = merged {
+            self.write_megolm(&merged).await?;
+        }
+        self.state().arrivals.push((key.room_id().into(), key.session_id().into()));
+        Ok(())
+    }
+
+    async fn write_megolm(&self, key: &InboundGroupSession) -> Result<()> {
         let name = name_of(key.room_id(), key.session_id());
         let Some(sealed) = self.seal(&name, &key.pickle().await)? else { return Ok(()) };
         self.execute(
-            "REPLACE INTO megolm SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7
-                WHERE NOT EXISTS (SELECT 1 FROM megolm WHERE name = ?1 AND first_index < ?4)",
+            "REPLACE INTO megolm VALUES (?, ?, ?, ?, ?, ?, ?)",
             &[
                 &name,
                 &sealed,
@@ -27,9 +61,7 @@ impl Store {
                 &(key.sender_data_type() as u8),
                 &key.backed_up(),
             ],
-        )?;
-        self.state().arrivals.push((key.room_id().into(), key.session_id().into()));
-        Ok(())
+        )
     }
 
     pub fn has_arrivals(&self) -> bool {

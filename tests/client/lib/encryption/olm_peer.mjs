@@ -94,6 +94,12 @@ export class OlmPeer {
       for (let i = 0; i < count; i++) await this.#share(chat, device, { ...key, session_id: `${i}`.padStart(43, 'A') });
   }
 
+  // Shares the key of another peer's last message as if it were its own.
+  async passOff(chat, user, owner) {
+    const { members } = await this.wire.request('keys.query', { chat, users: [user] });
+    for (const device of verifiedDevices(members[0])) await this.#share(chat, device, owner.#last.key);
+  }
+
   // Sends exported keys, each `{key, proof}`, to a user's devices.
   async resend(chat, user, keys) {
     const { members } = await this.wire.request('keys.query', { chat, users: [user] });

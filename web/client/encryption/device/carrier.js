@@ -2,7 +2,7 @@
 // index, so these keys are exported instead. They are encrypted with a single-use Megolm session, the carrier, because a
 // dehydrated device discards everything in an Olm message except a new session's key.
 import { matrix } from '../libraries.js';
-import { batches, CARRIER, openEvent, PROBE, roomIdOf, sealEvent, userIdOf } from './format.js';
+import { batches, CARRIER, isKeyOf, openEvent, PROBE, roomIdOf, sealEvent, userIdOf } from './format.js';
 
 /**
  * @typedef {import('./olm.js').Olm} Olm
@@ -11,7 +11,6 @@ import { batches, CARRIER, openEvent, PROBE, roomIdOf, sealEvent, userIdOf } fro
 
 const KEYS = 'parley.keys';
 const PROOF = 'parley.proof';
-const PUBLIC_KEY_OFFSET = 133; // after the version, the index and the ratchet
 const KEYS_PER_MESSAGE = 3; // a to-device message has at most 8,192 bytes
 
 /**
@@ -100,9 +99,7 @@ export async function receiveKeys(machine, messages) {
 async function isProven(chat, sender, key, proof) {
   const scratch = await matrix.OlmMachine.initialize(await userIdOf(sender), new matrix.DeviceId('scratch'));
   try {
-    // The library does not check that the ID is the session's public key, with which an exported key ends.
-    if (btoa(atob(key.session_key).slice(PUBLIC_KEY_OFFSET)) !== `${key.session_id}=` || key.session_id.length !== 43)
-      return false;
+    if (!isKeyOf(key.session_id, key)) return false;
     await scratch.importExportedRoomKeys(JSON.stringify([key]), () => {});
     return (await contentOf(scratch, chat, sender, proof, PROOF)).from === sender;
   } catch {

@@ -11,6 +11,7 @@ import { Identities } from './identities.js';
 import { Megolm } from './megolm.js';
 import { Missed } from './missed.js';
 import { Olm } from './olm.js';
+import { Owners } from './owners.js';
 import { backUp, dehydrate, dehydratedReader, inheritedBackups, restore } from './recovery.js';
 import { Repair } from './repair.js';
 import { createSecrets, openSecrets } from './secrets.js';
@@ -65,6 +66,7 @@ export class Device {
       user: '',
       state: this.#state,
       identities: new Identities(host),
+      owners: new Owners(host),
       save: (change) => host.save('device', { ...Object.assign(this.#state, change) }),
     };
   }

@@ -92,6 +92,20 @@ export function objectOf(text = '') {
   }
 }
 
+const PUBLIC_KEY_OFFSET = 133; // after the version, the index and the ratchet
+
+/**
+ * An exported key ends with its session's public key. The library does not check that this is the session's ID.
+ * @param {string} session @param {Record<string, any>} key
+ */
+export function isKeyOf(session, key) {
+  try {
+    return session.length === 43 && btoa(atob(key.session_key).slice(PUBLIC_KEY_OFFSET)) === `${session}=`;
+  } catch {
+    return false;
+  }
+}
+
 /**
  * Encrypts an event with the chat's current Megolm session, in the form of a message's `body`.
  * @param {matrix.OlmMachine} machine @param {matrix.RoomId} room @param {string} type @param {object} content
@@ -104,8 +118,9 @@ export async function sealEvent(machine, room, type, content) {
 /**
  * Decrypts an event, or rejects with the library's error. Returns nothing if it has another type or sender.
  * @param {matrix.OlmMachine} machine @param {import('../internal.js').Ciphertext} message @param {string} expectedType
+ * @param {boolean} [isOwner] True if the sender has proven to own the session, whatever this copy of its key says.
  */
-export async function openEvent(machine, { chat, sender, session, ciphertext }, expectedType) {
+export async function openEvent(machine, { chat, sender, session, ciphertext }, expectedType, isOwner = false) {
   const event = JSON.stringify({
     type: 'm.room.encrypted',
     event_id: '$unused',
@@ -119,6 +134,8 @@ export async function openEvent(machine, { chat, sender, session, ciphertext }, 
   const { code } = result.shieldState(false);
   const { type, content } = objectOf(result.event);
   result.free();
-  if (type !== expectedType || code === matrix.ShieldStateCode.MismatchedSender) return undefined;
+  if (type !== expectedType) return undefined;
+  if (isOwner) return { content, isSigned: true };
+  if (code === matrix.ShieldStateCode.MismatchedSender) return undefined;
   return { content, isSigned: code === undefined || code === matrix.ShieldStateCode.UnverifiedIdentity };
 }

@@ -202,10 +202,13 @@ export class Megolm {
   async decrypt(message) {
     // A malformed ID would make `keys.restore` fail for the other messages of the page too.
     if (!/^[A-Za-z0-9+/]{43}$/.test(message.session)) return { reason: 'invalid' };
-    const { changed } = await this.#olm.context.identities.get(message.sender);
+    const { identities, owners } = this.#olm.context;
+    const { changed } = await identities.get(message.sender);
+    const isOwner = (await owners.get(message.session)) === message.sender;
     try {
-      const event = await openEvent(this.#olm.machine, message, EVENT_TYPE);
+      const event = await openEvent(this.#olm.machine, message, EVENT_TYPE, isOwner);
       const content = openPayload(event?.content, message);
+      if (content && event?.isSigned) owners.add(message);
       return content ? { content, unverified: changed || !event?.isSigned } : { reason: 'invalid' };
     } catch (error) {
       const { code } = /** @type {matrix.MegolmDecryptionError} */ (error);

@@ -2,7 +2,7 @@
 // has no other device.
 import { base64url, matrix } from '../libraries.js';
 import { listBackup } from './backup_list.js';
-import { batches, CARRIER, roomIdOf, uploadOf } from './format.js';
+import { batches, CARRIER, isKeyOf, roomIdOf, uploadOf } from './format.js';
 
 /**
  * @typedef {import('./olm.js').Olm} Olm
@@ -50,7 +50,7 @@ export async function restore({ machine, context }, wanted) {
     for (const { session, data } of keys) {
       const key = openBackupKey(data, backups);
       const chat = wanted.get(session);
-      if (!key || !chat) continue;
+      if (!key || !chat || !isKeyOf(session, key)) continue;
       const rooms = new Map([[await roomIdOf(chat), new Map([[session, key]])]]);
       await machine.importBackedUpRoomKeys(rooms, () => {}, BACKUP_VERSION).catch(() => {}); // skips a malformed key
     }
