@@ -6,7 +6,7 @@ use crate::host::Host;
 use crate::json::{cast, parse_lossy, text};
 use crate::keyring::Keyring;
 use crate::messages::{incoming, outgoing, refetch};
-use crate::store::Location;
+use crate::store::{self, Location};
 use crate::{cleaner, files, preview};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
@@ -90,6 +90,7 @@ pub fn start_background_tasks(keyring: &Rc<Keyring>) {
 pub async fn run(host: &Host, keyring: Result<Rc<Keyring>>, name: &str, args: &Arguments) -> Result<Value> {
     match name {
         "new_recovery_key" => return Ok(json!({ "key": RecoveryKey::generate().text() })),
+        "has_key_file" => return Ok(json!({ "exists": store::exists(args.text("path")?)? })),
         "encrypt_file" => return files::encrypt(args),
         "decrypt_file" => return files::decrypt(args),
         "preview" => {

@@ -38,7 +38,7 @@ test('a second instance, another key, another user and a later format are refuse
   bob.file.sql('PRAGMA user_version = 1;');
 
   await assert.rejects(bob.host.call('devices'), { name: 'closed' });
-  for (const call of ['flush', 'typing']) assert.deepEqual(await bob.host.call(call, { chat }), {});
+  for (const call of ['flush', 'flushKeys', 'typing']) assert.deepEqual(await bob.host.call(call, { chat }), {});
   const { entries } = await bob.host.call('decrypt', { entries: await bob.sealed(chat) });
   assert.deepEqual([entries[0].body, entries[0].undecryptable], [undefined, 'waiting']);
   await bob.start();
@@ -90,6 +90,27 @@ test('a file with a damaged row keeps its secrets, pins and keys', async (t) => 
   }
 });
 
+test('another store key does not rebuild a damaged file', async (t) => {
+  const { bob, chat } = await pair(t, { recovery: 'disabled' });
+  await bob.host.close();
+  bob.file.sql("INSERT INTO rows (rowid, name, value) VALUES (0, 'damaged', 7);");
+  const [before, store_key] = [readFileSync(bob.file.path), randomBytes(32).toString('base64')];
+  await assert.rejects(bob.launch().call('open', { ...bob.options, store_key }), { name: 'wrong_store_key' });
+  assert.ok(readFileSync(bob.file.path).equals(before) && !existsSync(`${bob.file.path}.new`));
+  await bob.start();
+  assert.ok(bob.last('rebuilt'));
+  assert.deepEqual(await bob.read(chat), ['hello']);
+});
+
+test('has_key_file creates nothing, and fails if the system cannot tell', async (t) => {
+  const [host, { path }] = [new Host(), new KeyFile()];
+  t.after(() => host.close());
+  for (let i = 0; i < 2; i++) assert.deepEqual(await host.call('has_key_file', { path }), { exists: false });
+  await host.call('open', { user: 'bob', login: 'bot', path, store_key: STORE_KEY });
+  assert.deepEqual(await host.call('has_key_file', { path }), { exists: true });
+  await assert.rejects(host.call('has_key_file', { path: `${path}/below` }), { name: 'storage' });
+});
+
 test('a read error loses no row, also while a damaged file is rebuilt', async (t) => {
   const { bob } = await pair(t, { recovery: 'disabled' });
   await bob.host.close();
@@ -122,13 +143,18 @@ test('a damaged file that also lacks a table keeps its other rows', async (t) =>
   assert.deepEqual(await bob.host.call('recovery_key'), key);
 });
 
-test('a file that is no database is replaced, and the recovery key restores the history', async (t) => {
+test('a file that is no database is renamed, and the recovery key restores the history', async (t) => {
   const { bob, chat } = await pair(t);
   await bob.host.close();
-  writeFileSync(bob.file.path, randomBytes(10000));
+  const garbage = randomBytes(10000);
+  writeFileSync(bob.file.path, garbage);
   await bob.start();
   assert.ok(bob.last('rebuilt'));
   assert.deepEqual(await bob.read(chat), ['hello']);
+  assert.ok(readFileSync(`${bob.file.path}.damaged`).equals(garbage));
+  await bob.host.close();
+  await bob.launch().call('erase', bob.options);
+  assert.ok(!existsSync(`${bob.file.path}.damaged`));
 });
 
 test('a logout removes the device from the directory, and erases the file', async (t) => {

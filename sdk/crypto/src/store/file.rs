@@ -61,8 +61,12 @@ impl Store {
         if rows.is_empty() || rows.iter().any(|(name, sealed)| self.0.0.open(name, sealed).is_some()) {
             return Ok(());
         }
-        Err(Error::new("wrong_store_key", "the key file was written with another store key"))
+        Err(wrong_store_key())
     }
+}
+
+fn wrong_store_key() -> Error {
+    Error::new("wrong_store_key", "the key file was written with another store key")
 }
 
 fn format_of(db: &Connection) -> rusqlite::Result<u32> {
@@ -79,57 +83,85 @@ fn connect(path: &str) -> Attempt<Connection> {
     Ok(db)
 }
 
+/// What the store key has made of the rows of a damaged file.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+enum Found {
+    NoRow,
+    NoneDecrypts,
+    SomeDecrypt,
+}
+
 impl Location {
     /// Replaces a damaged file with one that has its readable rows. The Olm state is left out, because a part of it is
     /// worse than none. The device then replaces itself.
+    ///
+    /// Only a row that decrypts proves that the store key is right. Without that proof, the old file is never deleted.
     pub fn rebuild(&self) -> Result<()> {
         let draft = format!("{}.new", self.path);
         remove_database(&draft)?;
-        self.salvage(&draft).map_err(|Failure { message, .. }| {
+        let found = self.salvage(&draft).map_err(|Failure { message, .. }| {
             Error::new("storage", format!("the damaged key file cannot be rebuilt: {message}"))
         })?;
-        remove_file(&format!("{}-wal", self.path))?;
+        match found {
+            Found::SomeDecrypt => remove_file(&format!("{}-wal", self.path))?,
+            Found::NoneDecrypts => return remove_database(&draft).and(Err(wrong_store_key())),
+            Found::NoRow => self.set_aside()?,
+        }
         std::fs::rename(&draft, &self.path).map_err(|error| storage_error(&self.path, &error))
     }
 
-    fn salvage(&self, draft: &str) -> Attempt<()> {
+    /// The log moves first, so that it can never be applied to the new file.
+    fn set_aside(&self) -> Result<()> {
+        ["-wal", ""].iter().try_for_each(|suffix| {
+            let from = format!("{}{suffix}", self.path);
+            unless_absent(&from, std::fs::rename(&from, format!("{}.damaged{suffix}", self.path)))
+        })
+    }
+
+    fn salvage(&self, draft: &str) -> Attempt<Found> {
         let old = match connect(&self.path) {
             Err(failure) if !failure.is_damage => return Err(failure),
             other => other.ok(),
         };
         let (new, cipher) = (connect(draft)?, Cipher::new(&self.key));
         new.execute_batch("BEGIN")?;
+        let mut found = Found::NoRow;
         for table in ["rows", "megolm"] {
             // A scan ends at a damaged page, so the table is read from both ends.
             for order in ["ASC", "DESC"] {
                 let Some(old) = &old else { continue };
-                copy_rows(old, &new, &cipher, table, order)?;
+                found = found.max(copy_rows(old, &new, &cipher, table, order)?);
             }
         }
         // Only the main file is renamed, so the log must be empty.
-        Ok(new.execute_batch("COMMIT; PRAGMA wal_checkpoint(TRUNCATE);")?)
+        new.execute_batch("COMMIT; PRAGMA wal_checkpoint(TRUNCATE);")?;
+        Ok(found)
     }
 }
 
-fn copy_rows(old: &Connection, new: &Connection, cipher: &Cipher, table: &str, order: &str) -> Attempt<()> {
+fn copy_rows(old: &Connection, new: &Connection, cipher: &Cipher, table: &str, order: &str) -> Attempt<Found> {
     let Some(mut select) = unless_damaged(old.prepare(&format!("SELECT * FROM {table} ORDER BY rowid {order}")))?
     else {
-        return Ok(());
+        return Ok(Found::NoRow);
     };
     let columns = select.column_count();
     let mut insert = new.prepare(&format!("REPLACE INTO {table} VALUES ({})", vec!["?"; columns].join(", ")))?;
     let rows =
         select.query_map([], |row| (0..columns).map(|i| row.get(i)).collect::<rusqlite::Result<Vec<Value>>>())?;
+    let mut found = Found::NoRow;
     for row in rows {
         let Some(row) = unless_damaged(row)? else { continue };
-        if let [Value::Text(name), Value::Blob(sealed), ..] = &row[..]
-            && !name.starts_with("olm/")
-            && cipher.open(name, sealed).is_some()
-        {
+        let [Value::Text(name), Value::Blob(sealed), ..] = &row[..] else { continue };
+        if cipher.open(name, sealed).is_none() {
+            found = found.max(Found::NoneDecrypts);
+            continue;
+        }
+        found = Found::SomeDecrypt;
+        if !name.starts_with("olm/") {
             insert.execute(params_from_iter(&row))?;
         }
     }
-    Ok(())
+    Ok(found)
 }
 
 /// Any other failure may be temporary, so it must end the rebuild instead of leaving out rows.
@@ -142,9 +174,15 @@ fn unless_damaged<T>(result: rusqlite::Result<T>) -> Attempt<Option<T>> {
     }
 }
 
+/// Fails if the system cannot tell, as on a locked phone. Such a file must not look absent.
+pub fn exists(path: &str) -> Result<bool> {
+    std::fs::exists(path).map_err(|error| storage_error(path, &error))
+}
+
 /// Deletes a key file that is not open, and the files that belong to it.
 pub fn erase(path: &str) -> Result<()> {
     remove_database(&format!("{path}.new"))?;
+    remove_database(&format!("{path}.damaged"))?;
     remove_database(path)
 }
 
@@ -153,7 +191,11 @@ fn remove_database(path: &str) -> Result<()> {
 }
 
 fn remove_file(path: &str) -> Result<()> {
-    match std::fs::remove_file(path) {
+    unless_absent(path, std::fs::remove_file(path))
+}
+
+fn unless_absent(path: &str, result: std::io::Result<()>) -> Result<()> {
+    match result {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(storage_error(path, &error)),
         _ => Ok(()),
     }

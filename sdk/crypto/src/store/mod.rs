@@ -9,7 +9,7 @@ mod megolm;
 
 use crate::encoding::Cipher;
 use crate::error::{Error, Result};
-pub use file::{Location, erase};
+pub use file::{Location, erase, exists};
 pub use matrix::OlmStore;
 use ruma::OwnedRoomId;
 use rusqlite::{Connection, ErrorCode};
