@@ -22,20 +22,21 @@ pub async fn create_proof(olm: &Olm, chat: &str) -> Result<String> {
 }
 
 /// Returns the devices that have room and an Olm session. Without this test, each futile attempt would leave a carrier
-/// in the store and a gap in the Olm session.
-pub async fn reachable(olm: &Olm, chat: &str, user: &str, devices: &[String]) -> Result<Vec<String>> {
+/// in the store and a gap in the Olm session. Returns nothing if all mailboxes are full.
+pub async fn reachable(olm: &Olm, chat: &str, user: &str, devices: &[String]) -> Result<Option<Vec<String>>> {
     let probes = devices.iter().map(|device| Addressed::new(user, device, PROBE, json!({})));
     let stored = olm.post(Some(chat), probes.collect()).await?.stored;
-    if !stored.is_empty() {
-        olm.connect(Some(chat), &[user.into()]).await?;
+    if stored.is_empty() {
+        return Ok(devices.is_empty().then(Vec::new));
     }
+    olm.connect(Some(chat), &[user.into()]).await?;
     let mut found = Vec::new();
     for Addressed { to, .. } in stored {
         if olm.encrypt(&to, PROBE).await?.is_some() {
             found.push(to.device);
         }
     }
-    Ok(found)
+    Ok(Some(found))
 }
 
 /// Sends keys, each as `{proof, key}`, to reachable devices. Returns the devices that have stored all of them.

@@ -1,6 +1,7 @@
 //! Records which recipients have missed the key of one of this device's sessions. `resend.rs` sends those keys. Only
 //! these records decide who gets a key. A peer's request or the server's member list never adds a recipient.
 use super::format::room_id_of;
+use super::pauses::Pauses;
 use super::repair::Peer;
 use super::{Context, identities};
 use crate::backoff::Backoff;
@@ -66,9 +67,18 @@ impl Waiting {
     fn newest_ms(&self) -> Option<u64> {
         self.rows.values().map(|row| row.at_ms).max()
     }
+
+    fn users(&self) -> impl Iterator<Item = &str> {
+        self.rows.values().flat_map(|row| &row.to).map(|one| &*one.user)
+    }
+
+    fn is_paused(&self, pauses: &Pauses) -> bool {
+        self.users().all(|user| pauses.has(user))
+    }
 }
 
 pub struct Missed {
+    pub pauses: Pauses,
     context: Rc<Context>,
     chats: HashMap<String, Waiting>,
     /// The chats that do not wait for a poll, in the order of their turns.
@@ -82,7 +92,10 @@ impl Missed {
         for row in context.store.list::<Row>("missed")? {
             chats.entry(row.chat.clone()).or_default().rows.insert(row.session.clone(), row);
         }
-        Ok(Self { context: context.clone(), chats, woken: Vec::new(), polled_at: None })
+        let mut pauses = Pauses::load(&context.store)?;
+        let waiting: BTreeSet<_> = chats.values().flat_map(Waiting::users).collect();
+        pauses.end(|user| !waiting.contains(user))?;
+        Ok(Self { pauses, context: context.clone(), chats, woken: Vec::new(), polled_at: None })
     }
 
     // ---- records ----
@@ -106,6 +119,8 @@ impl Missed {
             counts.insert(holder, count);
         }
         self.context.store.put(&recent_name_of(chat), &Recent { sessions, counts })?;
+        let has_room = |user: &str| reached.values().any(|to| to.user == user);
+        self.pauses.end(|user| has_room(user) && !missed.iter().any(|one| one.user == user))?;
         if missed.is_empty() { Ok(()) } else { self.add(chat, vec![session], missed) }
     }
 
@@ -120,6 +135,7 @@ impl Missed {
             sessions,
             &[Recipient { user: to.user.clone(), identity, devices: Some(vec![to.device.clone()]) }],
         )?;
+        self.pauses.end(|user| user == to.user)?;
         self.wake(chat);
         Ok(())
     }
@@ -157,10 +173,10 @@ impl Missed {
         rows
     }
 
-    /// Returns the chats that have rows. The one with the newest row is first.
+    /// Returns the chats that have rows. The one with the newest row is first, and paused ones are last.
     pub fn chats(&self) -> Vec<String> {
         let mut chats: Vec<_> = self.chats.iter().collect();
-        chats.sort_by_cached_key(|(_, waiting)| Reverse(waiting.newest_ms()));
+        chats.sort_by_cached_key(|(_, waiting)| (waiting.is_paused(&self.pauses), Reverse(waiting.newest_ms())));
         chats.into_iter().map(|(chat, _)| chat.clone()).collect()
     }
 
@@ -222,6 +238,16 @@ impl Missed {
         }
     }
 
+    pub fn wake_unless_paused(&mut self, chat: &str) {
+        if self.chats.get(chat).is_some_and(|waiting| !waiting.is_paused(&self.pauses)) {
+            self.wake(chat);
+        }
+    }
+
+    fn polled_chats(&self) -> impl Iterator<Item = (&String, &Waiting)> {
+        self.chats.iter().filter(|(_, waiting)| !waiting.is_paused(&self.pauses))
+    }
+
     pub fn is_woken(&self, chat: &str) -> bool {
         self.woken.iter().any(|one| one == chat)
     }
@@ -230,7 +256,7 @@ impl Missed {
     pub fn next_chat(&mut self) -> Option<String> {
         if self.polled_at.is_none_or(|time| time.elapsed() >= POLL.base) {
             self.polled_at = Some(Instant::now());
-            let mut due: Vec<_> = self.chats.iter().filter(|(_, waiting)| waiting.due_at <= self.polled_at).collect();
+            let mut due: Vec<_> = self.polled_chats().filter(|(_, waiting)| waiting.due_at <= self.polled_at).collect();
             // On a tie, the newest is first.
             due.sort_by_cached_key(|(_, one)| (one.due_at, Reverse(one.newest_ms())));
             for chat in due.into_iter().take(CHATS_PER_POLL).map(|(chat, _)| chat.clone()).collect::<Vec<_>>() {
@@ -252,13 +278,13 @@ impl Missed {
         self.chats.entry(chat.into()).and_modify(|waiting| waiting.due_at = Some(Instant::now() + POLL.base));
     }
 
-    /// Returns the delay until the next round, unless no key waits.
+    /// Returns the delay until the next round, unless no key waits or all are paused.
     pub fn next_round(&self) -> Option<Duration> {
         if !self.woken.is_empty() {
             return Some(Duration::ZERO);
         }
         let now = Instant::now();
-        self.chats.values().map(|waiting| (waiting.due_at.unwrap_or(now) - now).max(POLL.base)).min()
+        self.polled_chats().map(|(_, waiting)| (waiting.due_at.unwrap_or(now) - now).max(POLL.base)).min()
     }
 }
 

@@ -13,6 +13,7 @@ mod megolm;
 mod methods;
 mod missed;
 mod olm;
+mod pauses;
 mod publication;
 mod reader;
 mod registration;
@@ -178,7 +179,7 @@ impl Device {
             return Ok(());
         }
         let epoch = Box::pin(megolm.share(olm, chat)).await?;
-        missed.wake(chat);
+        missed.wake_unless_paused(chat);
         let synced = self.sync().await; // advances the counter and the backup
         let megolm = &mut self.registered()?.megolm;
         synced.inspect_err(|_| megolm.end(chat))?;
@@ -240,6 +241,7 @@ impl Current {
             let messages: Vec<_> = page.messages.drain(..).map(Received::from).collect();
             let results = olm.read(&messages, Owner::This(page.count)).await?;
             for reminder in messages.iter().filter(|message| message.kind == repair::REMINDER) {
+                missed.pauses.end(|user| user == reminder.sender)?;
                 missed.wake(&reminder.chat);
             }
             for peer in repair::review(olm, &messages, &results).await? {

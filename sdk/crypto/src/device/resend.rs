@@ -19,7 +19,7 @@ type Claim = (String, Recipient);
 pub async fn round(olm: &mut Olm, missed: &mut Missed) -> Result<Option<Duration>> {
     missed.enforce_limit()?;
     if let Some(chat) = missed.next_chat() {
-        Attempt { olm, missed, chat: &chat }.run().await?;
+        Attempt { olm, missed, chat: &chat, ignores_pauses: false }.run().await?;
     }
     Ok(missed.next_round())
 }
@@ -28,7 +28,7 @@ pub async fn round(olm: &mut Olm, missed: &mut Missed) -> Result<Option<Duration
 pub async fn flush(olm: &mut Olm, missed: &mut Missed, chat: &str) -> Result<()> {
     missed.wake(chat);
     while missed.is_woken(chat) {
-        Attempt { olm, missed, chat }.run().await?;
+        Attempt { olm, missed, chat, ignores_pauses: true }.run().await?;
     }
     Ok(())
 }
@@ -37,6 +37,7 @@ struct Attempt<'a> {
     olm: &'a mut Olm,
     missed: &'a mut Missed,
     chat: &'a str,
+    ignores_pauses: bool,
 }
 
 impl Attempt<'_> {
@@ -57,7 +58,7 @@ impl Attempt<'_> {
         self.missed.set_denied(self.chat, false)?;
         let waiting = self.waiting_users();
         for user in members.iter().filter(|user| waiting.contains(*user)) {
-            if self.olm.directory.has_keys(user) {
+            if self.olm.directory.has_keys(user) && (self.ignores_pauses || !self.missed.pauses.has(user)) {
                 self.serve(user).await?;
             }
         }
@@ -82,10 +83,16 @@ impl Attempt<'_> {
                 by_targets.entry(targets_of(one, &signed)).or_default().push((row.session.clone(), one.clone()));
             }
         }
-        let mut has_given_up = false;
+        let (mut has_given_up, mut are_all_full) = (false, !by_targets.is_empty());
         for (targets, claims) in by_targets {
-            has_given_up |= self.deliver(user, &targets, &claims).await?;
+            let Some(devices) = carrier::reachable(self.olm, self.chat, user, &targets).await? else { continue };
+            are_all_full = false;
+            has_given_up |= self.deliver(user, &targets, &devices, &claims).await?;
         }
+        if are_all_full {
+            return self.missed.pauses.refused(user);
+        }
+        self.missed.pauses.end(|other| other == user)?;
         if has_given_up || !self.waiting_users().contains(user) {
             self.missed.report(self.chat, [user].into(), if has_given_up { "dropped" } else { "sent" });
         }
@@ -103,16 +110,16 @@ impl Attempt<'_> {
         Ok(())
     }
 
-    /// Returns true if it has given up, because a key or its recipient no longer exists.
-    async fn deliver(&mut self, user: &str, targets: &[String], all: &[Claim]) -> Result<bool> {
-        let devices = carrier::reachable(self.olm, self.chat, user, targets).await?;
+    /// Returns true if it has given up, because a key or its recipient no longer exists. `devices` are the reachable
+    /// targets.
+    async fn deliver(&mut self, user: &str, targets: &[String], devices: &[String], all: &[Claim]) -> Result<bool> {
         if devices.is_empty() && !targets.is_empty() {
             return Ok(false);
         }
         let claims = &all[..all.len().min(SESSIONS_PER_ATTEMPT)];
         let keys = self.keys_of(claims).await?;
         let found: Vec<_> = keys.iter().flatten().cloned().collect();
-        let reached = carrier::send_keys(self.olm, self.chat, user, &devices, &found).await?;
+        let reached = carrier::send_keys(self.olm, self.chat, user, devices, &found).await?;
         if reached.is_empty() && !targets.is_empty() {
             return Ok(false);
         }

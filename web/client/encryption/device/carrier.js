@@ -37,14 +37,15 @@ export async function exportKeys({ machine }, chat) {
 
 /**
  * Returns the devices that have room and an Olm session. Without this test, each futile attempt would leave a carrier in
- * the store and a gap in the Olm session.
+ * the store and a gap in the Olm session. Returns nothing if all mailboxes are full.
  * @param {Olm} olm
  * @param {{chat: string, user: string, devices: string[]}} to
  */
 export async function reachable(olm, { chat, user, devices }) {
   const probes = devices.map((device) => ({ user, device, type: PROBE, content: {} }));
   const { stored } = await olm.post(chat, probes);
-  if (stored.length > 0) await olm.connect({ chat, members: [user] });
+  if (stored.length === 0) return devices.length === 0 ? [] : undefined;
+  await olm.connect({ chat, members: [user] });
   const found = [];
   for (const { device } of stored) if (await olm.encrypt(user, device, PROBE)) found.push(device);
   return found;

@@ -102,7 +102,10 @@ export class Device {
     this.#current?.olm.machine.close();
     const missed = new Missed(olm);
     const megolm = new Megolm(olm, missed, () => this.sync());
-    const repair = new Repair(olm, { wake: (chat) => missed.wake(chat), repaired: (peer) => megolm.repaired(peer) });
+    const repair = new Repair(olm, {
+      reminded: (chat, user) => missed.reminded(chat, user),
+      repaired: (peer) => megolm.repaired(peer),
+    });
     this.#current = { olm, megolm, missed, repair, approvals: new Approvals(olm) };
     this.#checked.clear();
     this.#needsLookup = true;
@@ -501,6 +504,10 @@ export class Device {
    */
   async flush(chat) {
     await this.#unlocked.missed.flush(chat);
+  }
+
+  chatsWithMissedKeys() {
+    return this.#unlocked.missed.chats();
   }
 
   /** Sends some missed keys, repairs and reminders. Returns the delay in ms until the next call, or Infinity. */

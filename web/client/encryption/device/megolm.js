@@ -97,7 +97,7 @@ export class Megolm {
     const isStale = await this.#share(chat, members, session);
     session.missed = await this.#missedBy(members, session);
     if (session.missed.length > 0 && session.count > 0) return this.prepare(chat);
-    this.#missed.wake(chat);
+    await this.#missed.wakeUnlessPaused(chat);
     this.#sessions.set(chat, session);
     await this.#sync().catch((error) => {
       this.#sessions.delete(chat);

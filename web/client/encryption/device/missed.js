@@ -2,6 +2,7 @@
 // Only these records decide who gets a key. A peer's request or the server's member list never adds a recipient.
 import { backoff } from '../../backoff.js';
 import { exportKeys, reachable, sendKeys } from './carrier.js';
+import { Pauses } from './pauses.js';
 import { restore } from './recovery.js';
 
 /**
@@ -29,6 +30,7 @@ const nameOf = ({ chat, session }) => `missed/${chat}/${session}`;
 export class Missed {
   #olm;
   #context;
+  #pauses;
   /** @type {Map<string, Row>} Oldest first. */
   #rows = new Map();
   /** @type {Map<string, {rows: Set<Row>, attempts: number, dueMs: number}>} */
@@ -42,6 +44,7 @@ export class Missed {
   constructor(olm) {
     this.#olm = olm;
     this.#context = olm.context;
+    this.#pauses = new Pauses(olm.context.host);
   }
 
   /**
@@ -57,6 +60,8 @@ export class Missed {
       sessions: [{ session, proof }, ...old.sessions].slice(0, RECENT_SESSIONS),
       counts: Object.fromEntries(names.map((name) => [name, (old.counts[name] ?? 0) + 1])),
     });
+    const hasRoom = (/** @type {string} */ user) => [...reached.values()].some((one) => one.user === user);
+    await this.#endPauses((user) => hasRoom(user) && !missed.some((one) => one.user === user));
     if (missed.length > 0) await this.#add(chat, [{ session, proof }], missed);
   }
 
@@ -70,7 +75,22 @@ export class Missed {
     if (!count) return;
     const { identity } = await this.#context.identities.get(user);
     await this.#add(chat, sessions.slice(0, count), [{ user, identity, devices: [device] }]);
+    await this.reminded(chat, user);
+  }
+
+  /**
+   * Reacts to a device that asks for its keys.
+   * @param {string} chat @param {string} user
+   */
+  async reminded(chat, user) {
+    await this.#endPauses((one) => one === user);
     this.wake(chat);
+  }
+
+  /** @param {(user: string) => boolean} matches */
+  async #endPauses(matches) {
+    await this.#load();
+    await this.#pauses.end(matches);
   }
 
   /**
@@ -138,8 +158,28 @@ export class Missed {
     if (!this.#isLoaded || this.#chats.has(chat)) this.#woken.add(chat);
   }
 
+  /** @param {string} chat */
+  async wakeUnlessPaused(chat) {
+    await this.#load();
+    if (!this.#isPaused(chat)) this.wake(chat);
+  }
+
+  /** @param {string} chat */
+  #isPaused(chat) {
+    const rows = [...(this.#chats.get(chat)?.rows ?? [])];
+    return rows.every(({ to }) => to.every(({ user }) => this.#pauses.has(user)));
+  }
+
+  /** Returns the chats that have rows. The one with the newest row is first, and paused ones are last. */
+  async chats() {
+    await this.#load();
+    const chats = [...new Set([...this.#rows.values()].reverse().map(({ chat }) => chat))];
+    return [...chats.filter((chat) => !this.#isPaused(chat)), ...chats.filter((chat) => this.#isPaused(chat))];
+  }
+
   /**
-   * Tries the chats that are due. Returns the delay in ms until the next call, or Infinity if no key waits.
+   * Tries the chats that are due. Returns the delay in ms until the next call, or Infinity if no key waits or all are
+   * paused.
    */
   async resend() {
     await this.#load();
@@ -150,7 +190,8 @@ export class Missed {
     this.#poll();
     const [chat] = this.#woken; // one at a time, because sends wait for this method
     await this.#attempt(chat);
-    return this.#woken.size > 0 ? 0 : this.#rows.size > 0 ? POLL_MS : Infinity;
+    if (this.#woken.size > 0) return 0;
+    return [...this.#chats.keys()].every((one) => this.#isPaused(one)) ? Infinity : POLL_MS;
   }
 
   /**
@@ -160,15 +201,15 @@ export class Missed {
   async flush(chat) {
     await this.#load();
     this.wake(chat);
-    while (this.#woken.has(chat)) await this.#attempt(chat);
+    while (this.#woken.has(chat)) await this.#attempt(chat, { ignoresPauses: true });
   }
 
   /** @param {string} chat */
-  async #attempt(chat) {
+  async #attempt(chat, { ignoresPauses = false } = {}) {
     const waiting = this.#woken.delete(chat) && this.#chats.get(chat);
     if (!waiting) return;
     waiting.dueMs = performance.now() + backoff(waiting.attempts++, POLL_MS, POLL_CAP_MS);
-    await this.#resendChat(chat, [...waiting.rows]).catch(async (error) => {
+    await this.#resendChat(chat, [...waiting.rows], ignoresPauses).catch(async (error) => {
       if (error.name === 'not_found') for (const row of waiting.rows) await this.#drop(row);
       else if (error.name === 'denied') await this.#setDenied(chat, [...waiting.rows], true);
       else {
@@ -197,22 +238,26 @@ export class Missed {
     this.#rows.clear();
     this.#chats.clear();
     for (const row of rows.sort((a, b) => a.atMs - b.atMs)) this.#index({ ...row });
+    const waiting = new Set(rows.flatMap(({ to }) => to.map(({ user }) => user)));
+    await this.#pauses.load();
+    await this.#pauses.end((user) => !waiting.has(user));
     this.#isLoaded = true;
   }
 
   #poll(now = performance.now()) {
     if (now < this.#polledMs + POLL_MS) return;
     this.#polledMs = now;
-    const due = [...this.#chats].filter(([, { dueMs }]) => dueMs <= now).reverse(); // on a tie, the newest is first
+    const due = [...this.#chats].filter(([chat, { dueMs }]) => dueMs <= now && !this.#isPaused(chat));
+    due.reverse(); // on a tie, the newest is first
     for (const [chat] of due.sort(([, a], [, b]) => a.dueMs - b.dueMs).slice(0, CHATS_PER_POLL)) this.wake(chat);
   }
 
-  /** @param {string} chat @param {Row[]} rows */
-  async #resendChat(chat, rows) {
+  /** @param {string} chat @param {Row[]} rows @param {boolean} ignoresPauses */
+  async #resendChat(chat, rows, ignoresPauses) {
     const { members } = await this.#olm.directory.query(chat);
     await this.#setDenied(chat, rows, false);
     const waiting = new Set(rows.flatMap(({ to }) => to.map(({ user }) => user)));
-    for (const user of members.filter((one) => waiting.has(one)))
+    for (const user of members.filter((one) => waiting.has(one) && (ignoresPauses || !this.#pauses.has(one))))
       if (this.#olm.directory.loaded.get(user)?.hasKeys) await this.#resendUser(chat, user, rows);
   }
 
@@ -238,8 +283,16 @@ export class Missed {
       }
     }
     let isDropped = false;
-    for (const { devices, unsent } of groups.values())
-      if (await this.#deliver({ chat, user, devices }, unsent)) isDropped = true;
+    let areAllFull = groups.size > 0;
+    for (const { devices, unsent } of groups.values()) {
+      await this.#context.save({}); // the library's store has no fence, but this fails in a replaced tab
+      const found = await reachable(this.#olm, { chat, user, devices });
+      if (!found) continue;
+      areAllFull = false;
+      if (await this.#deliver({ chat, user, devices }, found, unsent)) isDropped = true;
+    }
+    if (areAllFull) return this.#pauses.refused(user);
+    await this.#pauses.end((one) => one === user);
     if (isDropped) await this.#report(chat, [{ user }], 'dropped');
     else if (!rows.some(({ to }) => to.some((one) => one.user === user))) await this.#report(chat, [{ user }], 'sent');
   }
@@ -247,11 +300,10 @@ export class Missed {
   /**
    * Returns true if it has given up, because a key or its recipient no longer exists.
    * @param {{chat: string, user: string, devices: string[]}} to
+   * @param {string[]} devices Those of `to` that are reachable.
    * @param {[Row, Recipient][]} all
    */
-  async #deliver(to, all) {
-    await this.#context.save({}); // the library's store has no fence, but this fails in a replaced tab
-    const devices = await reachable(this.#olm, to);
+  async #deliver(to, devices, all) {
     if (devices.length === 0 && to.devices.length > 0) return false;
     const unsent = all.slice(0, SESSIONS_PER_ATTEMPT);
     const keys = await keysOf(

@@ -32,8 +32,8 @@ export class Repair {
 
   /**
    * @param {import('./olm.js').Olm} olm
-   * @param {{wake: (chat: string) => void, repaired: (peer: Repaired) => Promise<void>}} sender
-   *   Receives the reminders and repairs of peers.
+   * @param {{reminded: (chat: string, user: string) => Promise<void>,
+   *   repaired: (peer: Repaired) => Promise<void>}} sender Receives the reminders and repairs of peers.
    */
   constructor(olm, sender) {
     this.#olm = olm;
@@ -46,7 +46,8 @@ export class Repair {
    * @param {matrix.ProcessedToDeviceEvent[]} results
    */
   async review(messages, results) {
-    for (const { type, chat } of messages) if (type === REMINDER && chat) this.#sender.wake(chat);
+    for (const { type, chat, sender } of messages)
+      if (type === REMINDER && chat) await this.#sender.reminded(chat, sender);
     const [broken, repaired] = [new Set(), new Set()];
     for (const result of results) {
       const { type, content } = objectOf(result.rawEvent);
