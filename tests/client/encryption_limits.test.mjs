@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
-import { createGroup, deliver, deviceOf, readHistory, Site } from './lib/encryption/site.mjs';
+import { createGroup, deliver, deviceOf, readHistory, recoveryKeyOf, Site } from './lib/encryption/site.mjs';
 
 const MALFORMED = ['not JSON', 'null', '[]', '{"master_key":1,"keys":1}', '{"signed_curve25519:A":{"key":"short"}}'];
 const MAILBOX_MESSAGES = 5000;
@@ -129,4 +129,20 @@ test('a clock that is set back or forward starts a new session and stops no send
   }
   const stored = await Promise.all(sent.map((message) => site.stored('ann', message)));
   assert.equal(new Set(stored.map(sessionOf)).size, sent.length);
+});
+
+test('a recoveryKey callback that hangs is called again after 30 s, and a late answer counts', async (t) => {
+  const site = await Site.up(t);
+  const { mock } = t.mock.method(globalThis, 'setTimeout');
+  const calls = [];
+  const recoveryKey = () => new Promise((answer) => calls.push({ answer, timer: mock.calls.at(-1).arguments }));
+  const ann = site.client('ann', { recoveryKey });
+  await ann.connect();
+  const [expire, ms] = (await until('the first call', () => calls[0])).timer;
+  assert.equal(ms, 30000);
+  expire();
+  await until('the second call', () => calls[1]);
+  assert.deepEqual([ann.encryption.state, ann.encryption.error.name], ['loading', 'timeout']);
+  calls[0].answer(recoveryKeyOf('ann'));
+  assert.equal(await ann.encryption.loaded(), 'ready');
 });

@@ -76,6 +76,38 @@ test('a key that a full mailbox refused is sent when there is room', async (t) =
   await eventuallyReads(await site.login('bob', { recoveryKey: false, rows: bob.rows }), chat, ['hello']);
 });
 
+test('flushKeys() resolves when each missed key has been sent or has failed once more', async (t) => {
+  const site = await Site.up(t);
+  const ann = await site.login('ann');
+  const events = eventsOf(ann);
+  for (const user of ['bob', 'cat', 'absent']) await deliver(ann, await createGroup(ann, { user }), 'hello');
+  for (const user of ['bob', 'cat'])
+    await createUserKeys({ url: site.url, user, token: () => site.server.token(user) }, recoveryKeyOf(user));
+  await ann.encryption.flushKeys();
+  assert.deepEqual(events.filter((event) => !event.startsWith('waiting')).sort(), ['sent bob', 'sent cat']);
+});
+
+test('a sender stops polling an abandoned device, also after a restart, until that device returns', async (t) => {
+  const site = await Site.up(t);
+  const [first, bob] = await site.logins(['ann', 'bob'], { recoveryKey: false });
+  const older = await createGroup(first, { user: 'cat' });
+  await deliver(first, older, 'polled last');
+  const [chat, device] = [await createGroup(first, bob), await deviceOf(bob)];
+  await bob.close();
+  await fillMailbox(first, chat, 'bob', device);
+  await deliver(first, chat, 'one');
+  for (let i = 0; i < 3; i++) await first.encryption.flushKeys();
+  await first.close();
+  await createUserKeys({ url: site.url, user: 'cat', token: () => site.server.token('cat') }, recoveryKeyOf('cat'));
+
+  site.requests.length = 0;
+  const ann = await site.login('ann', { recoveryKey: false, rows: first.rows });
+  assert.deepEqual(await ann.firstMissedKeys, { chat: older, users: ['cat'], state: 'sent' });
+  assert.ok(!site.requests.some((request) => request.type.startsWith('keys.') && request.chat === chat));
+  await deliver(ann, chat, 'two');
+  await eventuallyReads(await site.login('bob', { recoveryKey: false, rows: bob.rows }), chat, ['one', 'two']);
+});
+
 test("another implementation can resend its own key, but cannot displace another sender's", async (t) => {
   const site = await Site.up(t);
   const [ann, eve] = [await site.login('ann'), await OlmPeer.register(await site.wire('eve'))];

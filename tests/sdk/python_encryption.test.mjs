@@ -116,6 +116,7 @@ test('a bot exchanges messages, edits and files with JavaScript, and sends no pl
   assert.deepEqual([attachments[0].name, attachments[0].contentType], [`${CANARY}.txt`, 'text/plain']);
 
   await bot.call('message_edit', { chat, seq: sent.seq, body: `edited ${CANARY}` });
+  await bot.call('flush_keys', {});
   await eventuallyReads(ann, chat, [`héllo ${CANARY}`, `edited ${CANARY}`]);
   assert.equal(await (await ann.file(chat, sent.seq, attachment.ref)).text(), CANARY);
   await assert.rejects(bot.call('message_edit', { chat, seq: message.seq, body: CANARY }), { name: 'denied' });

@@ -183,6 +183,12 @@ export class EncryptionMethods {
   cleanBackup() {
     return this.#call('cleanBackup');
   }
+  flushKeys() {
+    return this.#call('flushKeys');
+  }
+  discardKeyFile() {
+    return this.#call('discardKeyFile');
+  }
   devices() {
     return this.#call('devices');
   }

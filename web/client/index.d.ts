@@ -514,6 +514,16 @@ export interface Encryption extends Readonly<EncryptionStatus> {
    * reads the history of all encrypted chats. A device also does this by itself.
    */
   cleanBackup(): Promise<number>;
+  /**
+   * Retries the missed keys now. Resolves when each has been delivered or has failed once more, and after 10 s at most.
+   * Await it after your last send if the program is about to end, as a background task does.
+   */
+  flushKeys(): Promise<void>;
+  /**
+   * With `nativeEncryption()`, deletes a key file whose store key is lost, and starts again as a new device. Rejects
+   * with `conflict` if the file is readable.
+   */
+  discardKeyFile(): Promise<void>;
   /** Lists the user's encryption devices. */
   devices(): Promise<EncryptionDevice[]>;
   /** Locks a device. It receives no later keys. The ID `evicted` locks all evicted devices, which are not listed. */

@@ -1,4 +1,5 @@
 // Connects end-to-end encryption to the engine: reacts to its frames, and routes its calls.
+import { ParleyError } from '../errors.js';
 import { BackupCleaner } from './backup_cleaner.js';
 import { FileKeys, removeForgedFields } from './forgeries.js';
 import { Incoming } from './incoming.js';
@@ -107,6 +108,10 @@ export class Cipher {
         return keyring.use((device) => device.unlock(first.replace(/\s/g, '')));
       case 'cleanBackup':
         return this.#cleaner.clean();
+      case 'flushKeys':
+        return this.#sealer.flushKeys();
+      case 'discardKeyFile':
+        throw new ParleyError({ name: 'unsupported', message: 'only nativeEncryption() has a key file' });
       case 'reset': {
         await this.#cleaner.makeRoom(); // for the keys of the dehydrated device, which the reset deletes
         const fallback = this.#context.options.recoveryKey === false ? false : undefined;

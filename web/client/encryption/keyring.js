@@ -2,6 +2,7 @@
 // retries after failures.
 import { backoff } from '../backoff.js';
 import { ParleyError } from '../errors.js';
+import { recoveryKeySource } from './deadline.js';
 import { recoveryKeyOf } from './random.js';
 import { startThread } from './thread.js';
 
@@ -23,6 +24,7 @@ export class Keyring {
   isBackupFull = false;
   #context;
   #events;
+  #recoveryKey;
   /** @type {import('./internal.js').Thread | undefined} */
   #thread;
   /** @type {Promise<unknown>} The tail of the queue of calls. */
@@ -47,6 +49,7 @@ export class Keyring {
   constructor(context, events) {
     this.#context = context;
     this.#events = events;
+    this.#recoveryKey = recoveryKeySource(context);
   }
 
   start() {
@@ -194,7 +197,7 @@ export class Keyring {
       key: async () => {
         const { recoveryKey: given } = options;
         if (!given) return given === false ? false : undefined;
-        return recoveryKeyOf(typeof given === 'function' ? await given() : given);
+        return recoveryKeyOf(/** @type {string} */ (await this.#recoveryKey()));
       },
       emit: async (event, detail) => void emit(event, detail),
       report: async (status, isBackupFull) => {

@@ -4,12 +4,11 @@ import { isExternal } from '../chat_files.js';
 import { ENCRYPTED_TYPE, encryptionRequired } from '../encrypted.js';
 import { isOffline, ParleyError } from '../errors.js';
 import { contentOf } from './content.js';
-import { succeedsWithin } from './deadline.js';
+import { FLUSH_MS, succeedsWithin } from './deadline.js';
 
 /** @typedef {import('./internal.js').Sealer} Interface */
 
 const METADATA_BYTES = 2048;
-const FLUSH_MS = 10000; // how long a request to leave waits for the chat's missed keys
 
 /** @implements {Interface} */
 export class Sealer {
@@ -31,6 +30,20 @@ export class Sealer {
   async flush(chat) {
     const flushing = this.#keyring.use((device) => device.flush(chat));
     await succeedsWithin(this.#context.clock, FLUSH_MS, flushing);
+  }
+
+  /** Tries the missed keys of all chats once. Each chat has a turn of its own, so that sends do not wait for all. */
+  async flushKeys() {
+    const { clock, rows } = this.#context;
+    const end = clock.now() + FLUSH_MS;
+    const flushAll = async () => {
+      if ((await rows.range('e/missed/', 'e/missed0')).length === 0) return; // without starting a lazy device
+      for (const chat of await this.#keyring.use((device) => device.chatsWithMissedKeys())) {
+        const error = await this.#keyring.use((device) => device.flush(chat)).catch((reason) => reason);
+        if (error?.name === 'offline' || clock.now() >= end) return;
+      }
+    };
+    await succeedsWithin(clock, FLUSH_MS, flushAll());
   }
 
   /** @param {string} chat */

@@ -35,3 +35,9 @@ export interface NativeEncryptionOptions extends EncryptionOptions {
 
 /** Returns the value of the Client's option `encryption`. */
 export declare function nativeEncryption(options: NativeEncryptionOptions): EncryptionProvider;
+
+/**
+ * Resolves with true if the key file exists, and rejects if the system cannot tell. Create a store key only after
+ * false, because a locked Keychain can look like an empty one.
+ */
+export declare function hasKeyFile(module: CryptoModule, path: string): Promise<boolean>;

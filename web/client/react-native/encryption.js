@@ -4,6 +4,7 @@ import { checkOptions, ENCRYPTION_OPTIONS } from '../arguments.js';
 import { cipherContext } from '../encryption/context.js';
 import { NativeCipher } from '../encryption/native/cipher.js';
 import { nativeFiles } from '../encryption/native/files.js';
+import { callOnce } from '../encryption/native/library.js';
 import { recoveryKeyOf } from '../encryption/random.js';
 
 /**
@@ -22,4 +23,9 @@ export function nativeEncryption(options) {
     attach: async (context, login) => new NativeCipher(cipherContext(context, login, common), options),
     files: async () => nativeFiles(module),
   };
+}
+
+/** @param {import('./encryption.js').CryptoModule} module @param {string} path @returns {Promise<boolean>} */
+export async function hasKeyFile(module, path) {
+  return (await callOnce(module, 'has_key_file', { path })).exists;
 }

@@ -2,6 +2,7 @@
 // backup_cleaner.js and device/.
 import { toCamel } from '../../codec.js';
 import { ParleyError } from '../../errors.js';
+import { FLUSH_MS, recoveryKeySource, succeedsWithin } from '../deadline.js';
 import { FileKeys, removeForgedFields } from '../forgeries.js';
 import { Outgoing } from '../outgoing.js';
 import { callOnce, Library } from './library.js';
@@ -10,6 +11,8 @@ import { decryptSome, storageRequests, toLibrary } from './storage.js';
 /** @typedef {import('../internal.js').Cipher} Interface */
 
 const APP_EVENTS = /^(identity|recipients|missed_keys|approval|keys_dropped)$/;
+// Errors that do not mean that the store key is lost.
+const KEEPS_FILE = /^(conflict|storage|unsupported|invalid|closed)$/;
 
 /** @type {Map<string, Promise<unknown>>} By path. A closed client may still be releasing its key file. */
 const closing = new Map();
@@ -35,11 +38,11 @@ export class NativeCipher {
   constructor(context, options) {
     this.#context = context;
     this.#options = options;
-    const { recoveryKey: given } = options;
+    const recoveryKey = recoveryKeySource(context);
     /** @type {ReturnType<typeof storageRequests>} */
     const own = {
       ...storageRequests(context),
-      recovery_key: async () => ({ key: typeof given === 'function' ? await given() : given }),
+      recovery_key: async () => ({ key: await recoveryKey() }),
     };
     this.#library = new Library(options.module, {
       ask: (type, fields) => own[type]?.(fields) ?? context.ask(type, fields),
@@ -59,8 +62,8 @@ export class NativeCipher {
     this.#open().catch(() => {});
   }
 
-  #open() {
-    this.#opening ??= this.#openKeyFile().catch((error) => {
+  #open({ erases = false } = {}) {
+    this.#opening ??= this.#openKeyFile(erases).catch((error) => {
       this.#opening = undefined;
       const { name, message, code = 0 } = error;
       if (name !== 'closed') this.#onEvent('status', { ...this.status, error: { name, message, code } });
@@ -69,14 +72,28 @@ export class NativeCipher {
     return this.#opening;
   }
 
-  async #openKeyFile() {
+  /** @param {boolean} erases */
+  async #openKeyFile(erases) {
     const { user, login, cache, rows } = this.#context;
     const { path, storeKey, recoveryKey, lazy } = this.#options;
+    if (erases) await this.erase(); // first, because `storeKey` creates no key while the file exists
     const key = typeof storeKey === 'function' ? await storeKey() : storeKey;
     await rows.write({ put: [['e/device', {}]] }); // makes a logout remove the device
     await closing.get(path);
     const recovery = recoveryKey ? 'provided' : recoveryKey === false ? 'disabled' : 'generated';
     await this.#library.call('open', { user, login, path, storeKey: key, recovery, lazy: lazy && !cache.hasEncrypted });
+  }
+
+  async #discardKeyFile() {
+    const message = 'the key file is readable; call reset() or erase() instead';
+    do {
+      const error = await this.#open().then(
+        () => new ParleyError({ name: 'conflict', message }),
+        (reason) => reason,
+      );
+      if (KEEPS_FILE.test(error.name)) throw error;
+    } while (this.#opening); // another call has started an attempt meanwhile
+    await this.#open({ erases: true });
   }
 
   /** @param {string} call @param {object} [args] */
@@ -170,6 +187,10 @@ export class NativeCipher {
         return (await this.#call('reset', { key: first })).key ?? undefined;
       case 'cleanBackup':
         return (await this.#call('clean_backup')).count;
+      case 'flushKeys':
+        return void (await succeedsWithin(this.#context.clock, FLUSH_MS, this.#call('flushKeys')));
+      case 'discardKeyFile':
+        return this.#discardKeyFile();
       case 'devices':
         return (await this.#call('devices')).devices;
       case 'removeDevice':

@@ -258,6 +258,10 @@ class EncryptedBot:
         """Removes a device, which then receives no more keys."""
         await self._call("remove_device", id=id)
 
+    async def flush_keys(self) -> None:
+        """Retries the keys that recipients have missed, for at most 10 s. Await it before a short-lived bot closes."""
+        await self._call("flushKeys")
+
     async def reset(self, recovery_key: str) -> None:
         """Replaces the bot's identity and recovery key. Store the new key first."""
         key = _recovery_key_of(recovery_key)
