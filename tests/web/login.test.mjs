@@ -7,6 +7,7 @@ import { findings } from './axe.mjs';
 import { base, browser, chooseSetting, data, parley, until } from './lib.mjs';
 
 process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // configures the server that lib.mjs starts
+process.env.PARLEY_CLUSTER_TENANTS = 'default org-*';
 
 const dir = 'build/screens';
 mkdirSync(dir, { recursive: true });
@@ -15,8 +16,8 @@ const online = (page, name) =>
     page.locator('#state', { hasText: 'online' }).waitFor(),
     page.locator('#me', { hasText: name }).waitFor(),
   ]);
-const link = (user, name) =>
-  `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
+const link = (user, name, tenant = 'default') =>
+  `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--tenant', tenant, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
 const problem = (page, text) => page.locator('#login-error', { hasText: text }).waitFor();
 
 /** Opens a link in a tab that shows the app. Only the fragment changes, and the app then reloads itself. */
@@ -52,6 +53,27 @@ test('a login link works only once', async () => {
   await follow(page, other); // dismissing the prompt did not use up the link
   await online(page, 'Cat');
   for (const one of [context, stranger]) await one.close();
+});
+
+test("a link for the same ID in another tenant erases the first tenant's data", async () => {
+  const context = await browser.newContext({ serviceWorkers: 'block' });
+  const page = await context.newPage();
+  await page.goto(link('eve', 'Eve One', 'org-1'));
+  await online(page, 'Eve One');
+  const input = JSON.stringify({ id: 1, type: 'send', to: 'eve', client_msg_id: 'm', body: 'for the first tenant' });
+  execFileSync(parley, ['chat', '--json', '--user', 'boss', '--tenant', 'org-1', '--data', data], { input });
+  await page.getByText('for the first tenant').first().waitFor();
+
+  const asked = [];
+  page.once('dialog', (dialog) => {
+    asked.push(dialog.message());
+    return dialog.accept();
+  });
+  await follow(page, link('eve', 'Eve Two', 'org-2'));
+  await online(page, 'Eve Two');
+  assert.deepEqual(asked, ['You’re logged in as eve (org-1). Log out and switch to eve (org-2)?']);
+  await page.locator('#welcome').waitFor(); // shown only without any chat
+  await context.close();
 });
 
 test('sign-up, login, password change, logout and account deletion', async () => {

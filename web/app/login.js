@@ -12,7 +12,7 @@ import { model } from './model.js';
 import { unsubscribe } from './notify.js';
 import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
 import { t } from './texts.js';
-import { claimsOf, userOf } from './token.js';
+import { claimsOf, tenantOf, userOf } from './token.js';
 import { refusedPrefix } from './unsent.js';
 import { errorMessage, unsentText } from './format.js';
 
@@ -103,18 +103,34 @@ async function countUnsentOf(user) {
 }
 
 /**
+ * Returns the stored login that has the user ID of a token or code, but another tenant. Local data is stored by user ID,
+ * so the two cannot be logged in together.
+ * @param {string} token
+ */
+const namesakeOf = (token) =>
+  [read(tabStorage), read(browserStorage)].find(
+    (login) => login?.user === userOf(token) && tenantOf(login.token) !== tenantOf(token),
+  );
+
+/** @param {Login} login @param {string} from @param {string} to */
+async function confirmLogout(login, from, to) {
+  const unsent = await countUnsentOf(login.user).catch(() => 0);
+  return confirm(t.insteadOf(from, unsent > 0 ? unsentText(unsent) : '', to));
+}
+
+/**
  * Asks for confirmation if a login link is for a different user than the one who is logged in. Merely opening a link
  * must never log the user out or switch the account.
  * @param {string} user
+ * @param {string} token The link's token or code.
  * @returns {Promise<boolean>}
  */
-async function confirmSwitch(user) {
+async function confirmSwitch(user, token) {
   const here = read(tabStorage);
   const browser = read(browserStorage);
-  if (here && here.user !== user) {
-    const unsent = await countUnsentOf(here.user).catch(() => 0);
-    return confirm(t.insteadOf(here.user, unsent > 0 ? unsentText(unsent) : '', user));
-  }
+  const namesake = namesakeOf(token);
+  if (here && here.user !== user && !(await confirmLogout(here, here.user, user))) return false;
+  if (namesake) return confirmLogout(namesake, `${user} (${tenantOf(namesake.token)})`, `${user} (${tenantOf(token)})`);
   return here !== null || !browser || browser.user === user || confirm(t.inThisTab(browser.user, user));
 }
 
@@ -128,19 +144,24 @@ function eraseStored(user) {
   browserStorage.removeItem(`emoji ${user}`);
 }
 
+/** Logs a user out, and erases their local data. @param {Login} login */
+function forget(login) {
+  const client = clientOf(login);
+  removeLogin(login.user);
+  eraseStored(login.user);
+  unsubscribe(login.user).catch(() => {});
+  return client.erase().catch(() => {}); // erase() also closes the user's clients in other tabs.
+}
+
 /**
- * If this tab is logged in as a user other than `user`, logs that previous user out and erases their local data.
- * @param {string} user
+ * Logs out the users whom a new login replaces: this tab's user, and one with the same ID in another tenant.
+ * @param {Login} login
  */
-function replace(user) {
+async function replace({ user, token }) {
   const here = read(tabStorage);
-  if (!here || here.user === user) return;
-  removeLogin(here.user);
-  eraseStored(here.user);
-  unsubscribe(here.user).catch(() => {});
-  clientOf(here)
-    .erase()
-    .catch(() => {}); // erase() also closes the previous user's clients in other tabs.
+  const namesake = namesakeOf(token);
+  if (here && here.user !== user) forget(here);
+  if (namesake) await forget(namesake);
 }
 
 /**
@@ -171,18 +192,18 @@ export async function findLogin() {
   if (token) cleanAddress();
   const user = userOf(token || code);
   const known = read(tabStorage) ?? read(browserStorage);
-  if (!user || !(await confirmSwitch(user))) {
+  if (!user || !(await confirmSwitch(user, token || code))) {
     if (code) cleanAddress();
     return { login: known, problem: code && !user ? t.linkIncomplete : '' };
   }
   if (token) {
-    replace(user);
+    await replace({ user, token });
     return { login: { user, token } };
   }
   try {
     const login = await exchange(code);
     cleanAddress();
-    replace(user);
+    await replace(login);
     return { login };
   } catch (error) {
     const { name, message } = /** @type {import('./accounts.js').ApiError} */ (error);
