@@ -1,13 +1,18 @@
 //! Loads users' public keys from the server into the crate.
-use super::format::user_id_of;
+//!
+//! Each directory's version is stored with the crate's copy of its keys, so that a later start need not download them
+//! again. Versions are only compared for equality, because a restore of the server takes them back.
+use super::format::{room_id_of, user_id_of};
 use super::{Context, identities};
 use crate::error::{Error, Result, unless_no_access};
-use crate::host::Host;
+use crate::host::{Host, wall_ms};
 use crate::json::{object_of, patch, raw};
+use crate::store::folder_of;
 use crate::wire::{KeyDirectories, KeyDirectory};
 use matrix_sdk_crypto::{OlmMachine, UserIdentity};
 use ruma::TransactionId;
 use ruma::api::client::keys::get_keys::v3::Response;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -16,6 +21,8 @@ use std::rc::Rc;
 const UPDATE_ATTEMPTS: u32 = 10;
 /// The versions, and the users, of one `keys.query`.
 const KNOWN_MAX: usize = 200;
+/// The life of a stored version. It limits the effect of a server that once sent wrong keys under the right version.
+const STORED_MS: u64 = 7 * 24 * 3600 * 1000;
 
 pub async fn fetch_own(host: &Host) -> Result<KeyDirectory> {
     let KeyDirectories { members, .. } = host.ask("keys.query", json!({})).await?;
@@ -40,10 +47,19 @@ pub async fn update_own(
     }
 }
 
+/// Names the row with the members for whom this device last prepared a message.
+pub fn recipients_name_of(chat: &str) -> String {
+    format!("recipients/{}", room_id_of(chat))
+}
+
+#[derive(Deserialize, Serialize)]
 pub struct Loaded {
+    user: String,
     pub version: Option<String>,
     pub has_keys: bool,
     pub devices: Vec<String>,
+    fetched_ms: u64,
+    #[serde(skip)]
     last_use: u64,
 }
 
@@ -62,14 +78,38 @@ pub struct Members {
 pub struct Directory {
     /// By user.
     pub loaded: HashMap<String, Loaded>,
+    /// The directories of earlier runs. Each moves to `loaded` when the server confirms its version.
+    stored: HashMap<String, Loaded>,
+    folder: String,
     loads: u64,
     machine: OlmMachine,
     context: Rc<Context>,
 }
 
 impl Directory {
-    pub fn new(machine: OlmMachine, context: Rc<Context>) -> Self {
-        Self { loaded: HashMap::new(), loads: 0, machine, context }
+    pub fn open(machine: OlmMachine, context: Rc<Context>) -> Result<Self> {
+        let folder = format!("{}/directory", folder_of(machine.device_id().as_str()));
+        let rows: Vec<Loaded> = context.store.list(&folder)?;
+        let mut directory = Self { loaded: HashMap::new(), stored: HashMap::new(), folder, loads: 0, machine, context };
+        for row in rows {
+            if wall_ms().abs_diff(row.fetched_ms) < STORED_MS {
+                directory.stored.insert(row.user.clone(), row);
+            } else {
+                directory.forget(&row.user)?;
+            }
+        }
+        Ok(directory)
+    }
+
+    fn name_of(&self, user: &str) -> String {
+        format!("{}/{}", self.folder, user_id_of(user))
+    }
+
+    /// The next query downloads the user's keys, whatever their version.
+    pub fn forget(&mut self, user: &str) -> Result<()> {
+        self.loaded.remove(user);
+        self.stored.remove(user);
+        self.context.store.remove(&self.name_of(user))
     }
 
     pub fn version_of(&self, user: &str) -> Option<&str> {
@@ -86,7 +126,7 @@ impl Directory {
 
     /// Updates the keys of a chat's members, or of the named current or former members.
     pub async fn query(&mut self, chat: &str, users: Option<&[&str]>) -> Result<Members> {
-        let fields = json!({ "chat": chat, "users": users, "known": self.known_versions(users) });
+        let fields = json!({ "chat": chat, "users": users, "known": self.known_versions(chat, users)? });
         let host = &self.context.host;
         let KeyDirectories { epoch, mut members, mut next } = host.ask("keys.query", fields.clone()).await?;
         while !next.is_empty() {
@@ -98,12 +138,17 @@ impl Directory {
         Ok(Members { epoch, users: members.into_iter().map(|member| member.user).collect() })
     }
 
-    fn known_versions(&self, users: Option<&[&str]>) -> Vec<Value> {
-        let is_wanted = |user: &str| users.is_none_or(|users| users.contains(&user));
-        let mut known: Vec<_> =
-            self.loaded.iter().filter(|(user, one)| one.version.is_some() && is_wanted(user)).collect();
-        known.sort_by_key(|(_, one)| Reverse(one.last_use));
-        known.iter().take(KNOWN_MAX).map(|(user, one)| json!({ "user": user, "version": one.version })).collect()
+    /// Returns the versions of `users`, or else of the chat's last recipients, or else of the most recent users.
+    fn known_versions(&self, chat: &str, users: Option<&[&str]>) -> Result<Vec<Value>> {
+        let wanted: Option<BTreeSet<String>> = match users {
+            Some(users) => Some(users.iter().map(|&user| user.into()).collect()),
+            None => self.context.store.get(&recipients_name_of(chat))?,
+        };
+        let is_wanted = |user: &str| wanted.as_ref().is_none_or(|wanted| wanted.contains(user));
+        let all = self.loaded.values().chain(self.stored.values());
+        let mut known: Vec<_> = all.filter(|one| one.version.is_some() && is_wanted(&one.user)).collect();
+        known.sort_by_key(|one| Reverse((one.last_use, one.fetched_ms)));
+        Ok(known.iter().take(KNOWN_MAX).map(|one| json!({ "user": one.user, "version": one.version })).collect())
     }
 
     /// Updates the keys of senders, given as chat and user. If a chat is inaccessible, its senders stay unverified.
@@ -136,22 +181,41 @@ impl Directory {
         }
         // One malformed directory may fail the whole call, so they are then passed singly.
         let request = request.unwrap_or("unsolicited".into());
-        if !changed.is_empty() && self.import(&changed, request).await.is_err() {
-            for one in &changed {
-                let _ = self.import(&[one], request).await;
-            }
-        }
+        let are_imported = changed.is_empty() || self.import(&changed, request).await.is_ok();
         for one in changed {
+            let is_imported = are_imported || self.import(&[one], request).await.is_ok();
             self.pin(&one.user).await?;
-            let devices: Vec<_> = one.devices.iter().map(|device| device.id.clone()).collect();
-            let has_keys = !one.identity.is_empty() && !devices.is_empty();
-            self.loaded
-                .insert(one.user.clone(), Loaded { version: one.version.clone(), has_keys, devices, last_use: 0 });
+            self.record(one, is_imported)?;
         }
         self.loads += 1;
         for one in directories {
+            if let Some(confirmed) = self.stored.remove(&one.user) {
+                self.loaded.insert(one.user.clone(), confirmed);
+            }
             self.loaded.entry(one.user.clone()).and_modify(|loaded| loaded.last_use = self.loads);
         }
+        Ok(())
+    }
+
+    /// The next start downloads a directory again if the crate has rejected it.
+    fn record(
+        &mut self,
+        KeyDirectory { user, version, identity, devices, .. }: &KeyDirectory,
+        is_imported: bool,
+    ) -> Result<()> {
+        let loaded = Loaded {
+            user: user.clone(),
+            version: version.clone(),
+            has_keys: !identity.is_empty() && !devices.is_empty(),
+            devices: devices.iter().map(|device| device.id.clone()).collect(),
+            fetched_ms: wall_ms(),
+            last_use: 0,
+        };
+        self.forget(user)?;
+        if is_imported {
+            self.context.store.put(&self.name_of(user), &loaded)?;
+        }
+        self.loaded.insert(user.clone(), loaded);
         Ok(())
     }
 

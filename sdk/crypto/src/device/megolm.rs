@@ -1,6 +1,6 @@
 //! Encrypts messages, and gives each session's key to the members' cross-signed devices.
 use super::carrier::create_proof;
-use super::directory::Members;
+use super::directory::{Members, recipients_name_of};
 use super::format::{MESSAGE, room_id_of, seal_event, session_of};
 use super::identities;
 use super::missed::{Missed, ProvenSession, Recipient};
@@ -179,7 +179,7 @@ fn check_recipients(olm: &Olm, chat: &str, members: &[String]) -> Result<()> {
 }
 
 fn report_recipients(olm: &Olm, chat: &str, members: &[String]) -> Result<()> {
-    let name = format!("recipients/{}", room_id_of(chat));
+    let name = recipients_name_of(chat);
     let before: Vec<String> = olm.context.store.get(&name)?.unwrap_or_default();
     let added: Vec<_> = members.iter().filter(|user| !before.contains(user)).collect();
     let removed: Vec<_> = before.iter().filter(|user| !members.contains(user)).collect();

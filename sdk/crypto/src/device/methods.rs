@@ -82,7 +82,7 @@ impl Device {
     /// `chats` are the chats that the user may be in.
     pub async fn identity(&mut self, user: &str, chats: &[String]) -> Result<Identity> {
         self.with_directory(async |Olm { directory, context, .. }| {
-            directory.loaded.remove(user);
+            directory.forget(user)?;
             if user == context.user {
                 directory.load_own(None).await?;
             }

@@ -65,8 +65,8 @@ impl Olm {
         let user = user_id_of(&context.user);
         let store = OlmStore::new(context.store.clone(), &user, id);
         let machine = Box::pin(OlmMachineBuilder::new(&user, id.into()).with_crypto_store(store).build()).await?;
-        let (key, directory) =
-            (machine.identity_keys().ed25519.to_base64(), Directory::new(machine.clone(), context.clone()));
+        let key = machine.identity_keys().ed25519.to_base64();
+        let directory = Directory::open(machine.clone(), context.clone())?;
         Ok(Self { id: id.into(), key, machine, directory, context: context.clone() })
     }
 

@@ -10,7 +10,7 @@ mod megolm;
 use crate::encoding::Cipher;
 use crate::error::{Error, Result};
 pub use file::{Location, erase, exists};
-pub use matrix::OlmStore;
+pub use matrix::{OlmStore, folder_of};
 use ruma::OwnedRoomId;
 use rusqlite::{Connection, ErrorCode};
 use serde::Serialize;

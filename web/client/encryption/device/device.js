@@ -407,7 +407,7 @@ export class Device {
   /** @param {string} user @param {string[]} chats The chats that the user may be in. */
   identity(user, chats) {
     return this.#withDirectory(async ({ directory }) => {
-      directory.loaded.delete(user);
+      await directory.forget(user);
       if (user === this.#context.user) await directory.loadOwn();
       for (const chat of chats)
         if (!directory.loaded.get(user)?.version) await directory.querySenders([{ chat, sender: user }]);

@@ -1,12 +1,23 @@
 // Loads users' public keys from the server into the library.
+//
+// Each directory's version is stored in the library's own database, so that it is wiped or rolled back with the keys. A
+// later start then need not download them again. Versions are only compared for equality, because a restore of the
+// server takes them back.
 import { isNoAccess, ParleyError } from '../../errors.js';
 import { matrix } from '../libraries.js';
 import { addressOf, loadValid, objectOf, userIdOf } from './format.js';
+import { resultOf, transact } from './library_store.js';
 
-/** @typedef {import('../internal.js').UserDirectory} UserDirectory */
+/**
+ * @typedef {import('../internal.js').UserDirectory} UserDirectory
+ * @typedef {{user: string, version?: string, hasKeys: boolean, devices: string[], fetchedMs: number}} Loaded
+ */
 
 const UPDATE_ATTEMPTS = 10;
 const KNOWN_MAX = 200; // versions per `keys.query`
+// The life of a stored version. It limits the effect of a server that once sent wrong keys under the right version.
+const STORED_MS = 7 * 24 * 3600 * 1000;
+const ROWS = 'parley.directory/';
 
 /** The error after which the device must compare itself with the server again. */
 export const staleDevice = () =>
@@ -37,15 +48,50 @@ export async function updateOwn(host, change) {
 }
 
 export class Directory {
-  /** @type {Map<string, {version?: string, hasKeys: boolean, devices: string[]}>} By user, least recently used first. */
+  /** @type {Map<string, Loaded>} By user, least recently used first. */
   loaded = new Map();
+  /** @type {Map<string, Loaded>} Those of earlier runs. Each moves to `loaded` when the server confirms its version. */
+  #stored = new Map();
   #machine;
   #context;
+  #store;
 
-  /** @param {matrix.OlmMachine} machine @param {import('../internal.js').DeviceContext} context */
-  constructor(machine, context) {
+  /**
+   * @param {matrix.OlmMachine} machine
+   * @param {import('../internal.js').DeviceContext} context
+   * @param {string} [store] The name of the library's store, unless that is in memory.
+   */
+  constructor(machine, context, store) {
+    this.#store = store;
     this.#machine = machine;
     this.#context = context;
+  }
+
+  /** Loads the versions that earlier runs have stored. */
+  open() {
+    return this.#withRows(async (core) => {
+      /** @type {Loaded[]} */
+      const rows = await resultOf(core.getAll(IDBKeyRange.bound(ROWS, `${ROWS}\uffff`)));
+      for (const row of rows.sort((a, b) => a.fetchedMs - b.fetchedMs)) {
+        if (Math.abs(Date.now() - row.fetchedMs) < STORED_MS) this.#stored.set(row.user, row);
+        else core.delete(ROWS + row.user);
+      }
+    });
+  }
+
+  /** @param {(core: IDBObjectStore) => Promise<void>} work */
+  async #withRows(work) {
+    if (this.#store) await transact(this.#store, ['core'], work);
+  }
+
+  /**
+   * The next query downloads the user's keys, whatever their version.
+   * @param {string} user
+   */
+  forget(user) {
+    this.loaded.delete(user);
+    this.#stored.delete(user);
+    return this.#withRows(async (core) => void core.delete(ROWS + user));
   }
 
   /**
@@ -55,10 +101,12 @@ export class Directory {
    * @returns {Promise<{epoch?: string, members: string[]}>}
    */
   async query(chat, users) {
-    const known = [...this.loaded]
-      .filter(([user, { version }]) => version && (!users || users.includes(user)))
+    /** @type {string[] | undefined} Absent before this device's first message to the chat. */
+    const expected = users ?? (await this.#context.host.load(`recipients/${chat}`));
+    const known = [...this.#stored.values(), ...this.loaded.values()]
+      .filter(({ user, version }) => version && (!expected || expected.includes(user)))
       .slice(-KNOWN_MAX)
-      .map(([user, { version }]) => ({ user, version }));
+      .map(({ user, version }) => ({ user, version }));
     let page = await this.#context.host.ask('keys.query', { chat, users, known });
     /** @type {{epoch?: string, members?: UserDirectory[]}} */
     const { epoch, members = [] } = page;
@@ -95,16 +143,32 @@ export class Directory {
     // The library would adopt the other identity, and give keys to its devices.
     if (state.secrets && changed.some(({ user, identity }) => user === me && identity !== state.secrets?.identity))
       throw staleDevice();
-    await loadValid(changed, async (some) =>
-      this.#machine.markRequestAsSent(requestId, matrix.RequestType.KeysQuery, await responseOf(some)),
-    );
-    await Promise.all(changed.map(({ user }) => this.#pin(user)));
-    for (const { user, version, unchanged, identity, devices = [] } of directories) {
-      const hasKeys = Boolean(identity && devices.length);
-      const entry = unchanged ? this.loaded.get(user) : { version, hasKeys, devices: devices.map(({ id }) => id) };
-      this.loaded.delete(user);
-      if (entry) this.loaded.set(user, entry);
+    if (changed.length > 0) await this.#import(changed, requestId);
+    for (const one of directories) {
+      const entry = one.unchanged ? (this.loaded.get(one.user) ?? this.#stored.get(one.user)) : loadedOf(one);
+      this.loaded.delete(one.user);
+      this.#stored.delete(one.user);
+      if (entry) this.loaded.set(one.user, entry);
     }
+  }
+
+  /**
+   * Stores the versions last, so that none outlasts a stop or a failure that has lost its keys.
+   * @param {UserDirectory[]} directories
+   * @param {string} requestId
+   */
+  async #import(directories, requestId) {
+    /** @type {UserDirectory[]} */
+    const imported = [];
+    await loadValid(directories, async (some) => {
+      await this.#machine.markRequestAsSent(requestId, matrix.RequestType.KeysQuery, await responseOf(some));
+      imported.push(...some);
+    });
+    await Promise.all(directories.map(({ user }) => this.#pin(user)));
+    await this.#withRows(async (core) => {
+      for (const { user } of directories) core.delete(ROWS + user);
+      for (const one of imported) core.put(loadedOf(one), ROWS + one.user);
+    });
   }
 
   /**
@@ -137,6 +201,12 @@ export class Directory {
     identity.free();
     await this.#context.identities.observe(user, keys.join(' '));
   }
+}
+
+/** @param {UserDirectory} directory @returns {Loaded} */
+function loadedOf({ user, version, identity, devices = [] }) {
+  const hasKeys = Boolean(identity && devices.length);
+  return { user, version, hasKeys, devices: devices.map(({ id }) => id), fetchedMs: Date.now() };
 }
 
 /** @param {UserDirectory[]} directories */

@@ -2,26 +2,21 @@
 // the account. An Olm message decrypts only once, so a stop between these writes would lose the keys. The journal
 // holds the rows from before the page, and the next start restores them. The table and row names are those of the pinned
 // version of the library.
+import { resultOf, transact } from './library_store.js';
 
 const TABLES = ['core', 'session'];
 const JOURNAL = 'parley.journal';
-
-/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
-const resultOf = (request) =>
-  new Promise((done, fail) =>
-    Object.assign(request, { onsuccess: () => done(request.result), onerror: () => fail(request.error) }),
-  );
 
 /** @param {string} senderKey */
 const sessionsOf = (senderKey) => IDBKeyRange.bound(`${senderKey}\x1d`, `${senderKey}\x1e`);
 
 export class Journal {
-  #name;
+  #store;
   #state;
 
   /** @param {string} store The name that the library was given. @param {{counter: number}} state */
   constructor(store, state) {
-    this.#name = `${store}::matrix-sdk-crypto`;
+    this.#store = store;
     this.#state = state;
   }
 
@@ -58,26 +53,8 @@ export class Journal {
     });
   }
 
-  /**
-   * Runs one transaction, unless the store has been wiped.
-   * @param {(core: IDBObjectStore, sessions: IDBObjectStore) => Promise<void>} work
-   */
-  async #write(work) {
-    const request = indexedDB.open(this.#name);
-    request.onupgradeneeded = () => request.transaction?.abort();
-    const database = await resultOf(request).catch((error) => {
-      if (error.name !== 'AbortError') throw error;
-    });
-    if (!database) return;
-    try {
-      const transaction = database.transaction(TABLES, 'readwrite');
-      const ended = new Promise((done, fail) =>
-        Object.assign(transaction, { oncomplete: done, onabort: () => fail(transaction.error) }),
-      );
-      const [core, sessions] = TABLES.map((name) => transaction.objectStore(name));
-      await Promise.all([work(core, sessions), ended]);
-    } finally {
-      database.close();
-    }
+  /** @param {(core: IDBObjectStore, sessions: IDBObjectStore) => Promise<void>} work */
+  #write(work) {
+    return transact(this.#store, TABLES, work);
   }
 }

@@ -37,7 +37,9 @@ export class Olm {
       : await matrix.OlmMachine.initFromStore(await userIdOf(user), device, await openMemoryStore());
     machine.roomKeyRequestsEnabled = false;
     machine.roomKeyForwardingEnabled = false;
-    return new Olm(id, machine, context);
+    const olm = new Olm(id, machine, context);
+    await olm.directory.open();
+    return olm;
   }
 
   /** @param {string} id @param {matrix.OlmMachine} machine @param {DeviceContext} context */
@@ -46,7 +48,9 @@ export class Olm {
     this.key = machine.identityKeys.ed25519.toBase64();
     this.machine = machine;
     this.context = context;
-    this.directory = new Directory(machine, context);
+    /** The name of the library's store, unless that is in memory. */
+    this.store = context.store && context.store + id;
+    this.directory = new Directory(machine, context, this.store);
   }
 
   /** Generates a new device's public keys, for `keys.set`. If that request fails, discard the device. */
