@@ -21,6 +21,8 @@ use std::sync::Arc;
 const CLAIM_DEVICES: usize = 250;
 /// Below the server's 256 KiB.
 const SEND_BYTES: usize = 200 * 1024;
+/// The crate adds this field to each Olm message, only for its own logs.
+const TRACE_ID: &str = "org.matrix.msgid";
 /// The number of one-time keys that the crate keeps on the server.
 pub const FULL_STOCK: u32 = 50;
 
@@ -190,7 +192,7 @@ impl Olm {
     fn batches_of(&self, messages: &[Addressed]) -> Vec<Vec<Value>> {
         let mut by_user = BTreeMap::<_, (usize, Vec<_>)>::new();
         for Addressed { to, kind, content } in messages {
-            let body = json!({ "type": kind, "content": content }).to_string();
+            let body = body_of(kind, content.clone());
             let (bytes, bodies) = by_user.entry(&to.user).or_default();
             *bytes += body.len();
             bodies.push(json!({ "device": to.device, "body": body }));
@@ -208,6 +210,13 @@ impl Olm {
         }
         batches.into_iter().map(|(_, batch)| batch).collect()
     }
+}
+
+fn body_of(kind: &str, mut content: Value) -> String {
+    if let Some(fields) = content.as_object_mut() {
+        fields.remove(TRACE_ID);
+    }
+    json!({ "type": kind, "content": content }).to_string()
 }
 
 pub fn messages_of(request: &ToDeviceRequest, members: &[String]) -> Vec<Addressed> {

@@ -19,6 +19,7 @@ import { openMemoryStore } from './memory_store.js';
 const { KeysUpload, KeysQuery, KeysClaim, ToDevice, SignatureUpload } = matrix.RequestType;
 const CLAIM_DEVICES = 250;
 const SEND_BYTES = 200 * 1024; // below the server's 256 KiB
+const TRACE_ID = 'org.matrix.msgid'; // the library adds it to each Olm message, only for its own logs
 const SYNC_ROUNDS = 60; // enough for a full mailbox; the limit keeps a flood from blocking sends
 const FULL_STOCK = 50; // the number of one-time keys that the library keeps on the server
 
@@ -257,7 +258,10 @@ export class Olm {
       version: this.directory.loaded.get(user)?.version,
       messages: addressed
         .filter((one) => one.user === user)
-        .map(({ device, type, content }) => ({ device, body: JSON.stringify({ type, content }) })),
+        .map(({ device, type, content }) => ({
+          device,
+          body: JSON.stringify({ type, content: { ...content, [TRACE_ID]: undefined } }),
+        })),
     }));
     const parts = batches(all, SEND_BYTES, ({ messages }) => messages.reduce((sum, { body }) => sum + body.length, 0));
     const responses = await Promise.all(parts.map((to) => this.context.host.ask('keys.send', { chat, to })));
