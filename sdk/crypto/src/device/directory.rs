@@ -170,6 +170,13 @@ impl Directory {
         self.load(&[own], request).await
     }
 
+    pub async fn load_if_changed(&mut self, directory: KeyDirectory) -> Result<()> {
+        if directory.version.as_deref() == self.version_of(&directory.user) {
+            return Ok(());
+        }
+        self.load(&[directory], None).await
+    }
+
     pub async fn load(&mut self, directories: &[KeyDirectory], request: Option<&TransactionId>) -> Result<()> {
         let changed: Vec<_> = directories.iter().filter(|one| !one.unchanged).collect();
         // The crate would adopt the other identity, and give keys to its devices.
@@ -198,11 +205,8 @@ impl Directory {
     }
 
     /// The next start downloads a directory again if the crate has rejected it.
-    fn record(
-        &mut self,
-        KeyDirectory { user, version, identity, devices, .. }: &KeyDirectory,
-        is_imported: bool,
-    ) -> Result<()> {
+    fn record(&mut self, directory: &KeyDirectory, is_imported: bool) -> Result<()> {
+        let KeyDirectory { user, version, identity, devices, .. } = directory;
         let loaded = Loaded {
             user: user.clone(),
             version: version.clone(),

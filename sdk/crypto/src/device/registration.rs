@@ -34,7 +34,7 @@ impl Device {
             None => self.unlock_with_provided_key(&own).await?,
             Some(secrets) if own.evicted => self.return_after_eviction(&own, secrets).await?,
             Some(secrets) if !self.is_registered => self.register(&own, Some(secrets)).await?,
-            Some(_) => (),
+            Some(_) => self.registered()?.olm.directory.load_if_changed(own).await?, // saves the sync a download
         }
         if self.is_registered {
             return Box::pin(self.exchange()).await;

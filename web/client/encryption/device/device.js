@@ -145,6 +145,7 @@ export class Device {
     else if (!state.secrets) await this.#unlockWithOption(own);
     else if (own.evicted) await this.#returnAfterEviction(own);
     else if (!this.#isRegistered) await this.#register(own, state.secrets);
+    else await this.#registered.olm.directory.loadIfChanged(own); // saves the sync a download
     await (this.#isRegistered ? this.sync() : this.#report());
   }
 

@@ -136,6 +136,11 @@ export class Directory {
     await this.load([await fetchOwn(this.#context.host)], requestId);
   }
 
+  /** @param {UserDirectory} directory */
+  async loadIfChanged(directory) {
+    if (directory.version !== this.loaded.get(directory.user)?.version) await this.load([directory]);
+  }
+
   /** @param {UserDirectory[]} directories */
   async load(directories, requestId = 'unsolicited') {
     const { user: me, state } = this.#context;
