@@ -5,8 +5,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { deserialize } from 'node:v8';
 import { gunzipSync } from 'node:zlib';
+import { callApi } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
 import { needs, oldClient, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
+import { sessionOf } from './lib/encryption/format.mjs';
 import { indexedClient } from './lib/encryption/indexed_client.mjs';
 import { createGroup, deliver, deviceOf, readHistory, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { createDatabase } from './lib/indexeddb.mjs';
@@ -54,6 +56,27 @@ for (const [release, commit] of Object.entries(RELEASES)) {
     assert.equal((await resent).state, 'sent');
     await deliver(late, chat, 'from the old SDK', ann);
     await deliver(ann, chat, 'from the new SDK', late);
+  });
+
+  test(`the SDK of ${release} reads a kept session, and ends it after a downgrade`, needs(commit), async (t) => {
+    globalThis.indexedDB = new IDBFactory();
+    const { server } = await Site.up(t);
+    const old = oldClient(commit);
+    const bob = await indexedClient(old, server, 'bob');
+    t.after(() => bob.close());
+    await bob.encryption.loaded();
+    const chat = await createGroup(bob, { user: 'ann' });
+    const sessions = [];
+    for (const folder of ['web/client', 'web/client', old, 'web/client']) {
+      const ann = await indexedClient(folder, server, 'ann', folder === old ? {} : { keepSessions: true });
+      const { seq } = await deliver(ann, chat, 'hello', bob).finally(() => ann.close());
+      const { frame } = await callApi(server, server.token('bob'), 'history', { chat });
+      sessions.push(sessionOf(frame.messages.find((message) => message.seq === seq)));
+    }
+    assert.deepEqual(
+      sessions.map((session) => sessions.indexOf(session)),
+      [0, 0, 2, 3],
+    );
   });
 
   // A tab loads cipher.js when it takes over the engine, which may happen after an upgrade of the server.

@@ -299,6 +299,7 @@ export const ENCRYPTION_OPTIONS = object({
   recoveryKey: is('a string, a function or false', (value) => value === false || /string|function/.test(typeof value)),
   required: flag,
   lazy: flag,
+  keepSessions: flag,
 });
 
 const CLIENT_OPTIONS = object({

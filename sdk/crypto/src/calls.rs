@@ -64,7 +64,8 @@ impl Arguments {
 
     pub fn options(&self) -> Result<Options> {
         let recovery = self.get::<Option<_>>("recovery")?.unwrap_or_default();
-        Ok(Options { user: self.text("user")?.into(), login: self.text("login")?.into(), recovery })
+        let keeps_sessions = self.flag("keep_sessions");
+        Ok(Options { user: self.text("user")?.into(), login: self.text("login")?.into(), recovery, keeps_sessions })
     }
 
     pub fn location(&self) -> Result<Option<Location>> {

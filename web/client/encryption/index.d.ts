@@ -18,6 +18,11 @@ export interface EncryptionOptions {
    * `client.encryption`. A new user has no keys until then, so group messages of that time need their senders online.
    */
   lazy?: boolean;
+  /**
+   * Continues each chat's Megolm session after a restart, so that the first message uploads no keys. A restored copy of
+   * the device's storage may then reuse message keys; see the threat model. It has no effect in Node.
+   */
+  keepSessions?: boolean;
 }
 
 /** Returns the value of the Client's option `encryption`. */

@@ -136,6 +136,7 @@ export interface DeviceState {
 export interface DeviceContext {
   user: string;
   store?: string;
+  keepSessions?: boolean;
   host: Host;
   identities: Identities;
   owners: Owners;

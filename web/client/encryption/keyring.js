@@ -172,7 +172,8 @@ export class Keyring {
       throw new ParleyError({ name: 'unsupported', message: 'encryption needs HTTPS or localhost' });
     const thread = startThread(this.#host());
     this.#thread = thread;
-    await thread.device.open(this.#context.user, this.#context.store).catch((error) => {
+    const { user, store, options } = this.#context;
+    await thread.device.open(user, store, options.keepSessions).catch((error) => {
       this.#stop();
       throw error;
     });

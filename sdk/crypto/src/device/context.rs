@@ -16,6 +16,8 @@ pub struct Options {
     /// The `device` of `hello`.
     pub login: String,
     pub recovery: Recovery,
+    /// Megolm sessions continue after a restart.
+    pub keeps_sessions: bool,
 }
 
 /// Where the recovery key of a new user comes from.
@@ -59,20 +61,22 @@ pub struct Context {
     pub user: String,
     pub login: String,
     pub recovery: Recovery,
+    pub keeps_sessions: bool,
     pub status: Status,
     pub reader: Reader,
     state: RefCell<State>,
 }
 
 impl Context {
-    pub fn new(host: &Host, store: Store, Options { user, login, recovery }: Options) -> Result<Self> {
+    pub fn new(host: &Host, store: Store, Options { user, login, recovery, keeps_sessions }: Options) -> Result<Self> {
         let state = store.get(STATE)?.unwrap_or_else(|| State { user: user.clone(), ..State::default() });
         if state.user != user {
             return Err(Error::new("wrong_user", format!("the key file belongs to {}, not to {user}", state.user)));
         }
         store.put(STATE, &state)?; // binds a new file to its user and its store key
         let (status, reader) = (Status::new(host), Reader::default());
-        Ok(Self { host: host.clone(), store, user, login, recovery, status, reader, state: RefCell::new(state) })
+        let state = RefCell::new(state);
+        Ok(Self { host: host.clone(), store, user, login, recovery, keeps_sessions, status, reader, state })
     }
 
     pub fn state(&self) -> State {

@@ -21,7 +21,7 @@ pub const TRUST: DecryptionSettings =
     DecryptionSettings { sender_device_trust_requirement: TrustRequirement::Untrusted };
 
 /// Matrix IDs exclude characters that parley allows. The hashed IDs are signed, so this mapping must never change.
-fn hash_of(id: &str) -> String {
+pub fn hash_of(id: &str) -> String {
     to_base64url(Sha256::digest(id))
 }
 

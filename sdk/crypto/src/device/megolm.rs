@@ -3,6 +3,7 @@ use super::carrier::create_proof;
 use super::directory::{Members, recipients_name_of};
 use super::format::{MESSAGE, room_id_of, seal_event, session_of};
 use super::identities;
+use super::kept::{self, Kept};
 use super::missed::{Missed, ProvenSession, Recipient};
 use super::olm::Olm;
 use crate::error::{Error, Result};
@@ -31,9 +32,27 @@ struct Session {
     /// Those reached since the last message, by Curve25519 key.
     added: HashMap<String, DeviceAddress>,
     missed: Vec<Recipient>,
+    /// The recipients for whom the key was last shared, in the form of `kept::audience_of`.
+    audience: String,
+    /// A resumed session lacks `reached` and `missed`.
+    is_resumed: bool,
 }
 
 impl Session {
+    fn resume(Kept { id, audience, started_ms, shared_ms, count }: Kept) -> Self {
+        Self { id, audience, started_ms, shared_ms, count, is_resumed: true, ..Self::default() }
+    }
+
+    fn to_kept(&self) -> Kept {
+        let Self { started_ms, shared_ms, count, .. } = *self;
+        Kept { id: self.id.clone(), audience: self.audience.clone(), started_ms, shared_ms, count }
+    }
+
+    /// True if the session may continue after a change of the recipients.
+    fn can_be_shared(&self) -> bool {
+        self.is_usable() && self.missed.is_empty() && !self.is_resumed
+    }
+
     /// The crate panics if it encrypts with an expired session, and it treats a session from the future as expired. So
     /// this module ends each session first, also when the clock is set back.
     fn is_usable(&self) -> bool {
@@ -98,7 +117,7 @@ fn stale_keys() -> Error {
     Error::new("stale_keys", "the chat's keys changed during the send")
 }
 
-/// The sessions, by chat. They are not stored, so that a rollback cannot reuse a message key.
+/// The sessions, by chat. By default they are not stored, so that a rollback cannot reuse a message key.
 #[derive(Default)]
 pub struct Megolm(HashMap<String, Session>);
 
@@ -124,18 +143,26 @@ impl Megolm {
     /// Returns the epoch for `confirm`, or nothing if the recipients have changed meanwhile.
     pub async fn share(&mut self, olm: &mut Olm, chat: &str) -> Result<Option<String>> {
         loop {
-            if !self.0.get(chat).is_some_and(|session| session.is_usable() && session.missed.is_empty()) {
-                self.end(chat);
-                olm.machine.discard_room_key(&room_id_of(chat)).await?;
-            }
-            let Members { epoch, users } = olm.directory.query(chat, None).await?;
+            let members = olm.directory.query(chat, None).await?;
+            let audience = kept::audience_of(olm, &members);
+            let Members { epoch, users } = members;
             let denial = || Error::new("not_encrypted", "the server denies that the chat is encrypted");
             let epoch = epoch.ok_or_else(denial)?;
             check_recipients(olm, chat, &users)?;
             report_recipients(olm, chat, &users)?;
             // A session that fails to be shared is not used again.
-            let mut session =
-                self.0.remove(chat).unwrap_or_else(|| Session { started_ms: wall_ms(), ..Session::default() });
+            let current = self.0.remove(chat).filter(Session::can_be_shared);
+            if current.is_none() {
+                let resumed = kept::load(olm, chat, &audience).await?.map(Session::resume);
+                if let Some(session) = resumed.filter(Session::is_usable) {
+                    self.0.insert(chat.into(), session);
+                    return Ok(Some(epoch));
+                }
+                olm.machine.discard_room_key(&room_id_of(chat)).await?;
+            }
+            let mut session = current.unwrap_or_else(|| Session { started_ms: wall_ms(), ..Session::default() });
+            session.audience = audience;
+            kept::remove(olm, chat)?; // the key may now reach devices outside the recorded audience
             let is_stale = session.share(olm, chat, &users).await?;
             session.missed = session.missed_by(olm, &users).await?;
             if session.missed.is_empty() || session.count == 0 {
@@ -162,6 +189,7 @@ impl Megolm {
             session.id = id.into();
         }
         session.added.clear();
+        kept::save(olm, chat, &session.to_kept())?;
         Ok(json!({ "epoch": session.epoch, "body": body }))
     }
 }

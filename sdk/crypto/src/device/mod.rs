@@ -8,6 +8,7 @@ mod dehydrated;
 pub mod directory;
 pub mod format;
 mod identities;
+mod kept;
 pub mod mailbox;
 mod megolm;
 mod methods;
@@ -246,6 +247,7 @@ impl Current {
             }
             for peer in repair::review(olm, &messages, &results).await? {
                 self.megolm.end(&peer.chat);
+                kept::remove(olm, &peer.chat)?;
                 missed.lost(&peer)?;
             }
             if !messages.is_empty() {

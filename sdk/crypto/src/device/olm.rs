@@ -65,7 +65,7 @@ impl Olm {
     /// Opens a stored device, or creates it.
     pub async fn open(id: &str, context: &Rc<Context>) -> Result<Self> {
         let user = user_id_of(&context.user);
-        let store = OlmStore::new(context.store.clone(), &user, id);
+        let store = OlmStore::open(context.store.clone(), &user, id, context.keeps_sessions)?;
         let machine = Box::pin(OlmMachineBuilder::new(&user, id.into()).with_crypto_store(store).build()).await?;
         let key = machine.identity_keys().ed25519.to_base64();
         let directory = Directory::open(machine.clone(), context.clone())?;

@@ -169,7 +169,8 @@ pub async fn provision(host: &Host, user: &str, key: &RecoveryKey) -> Result<boo
     if !own.identity.is_empty() {
         return Ok(false);
     }
-    let options = Options { user: user.into(), login: String::new(), recovery: Recovery::Provided };
+    let options =
+        Options { user: user.into(), login: String::new(), recovery: Recovery::Provided, keeps_sessions: false };
     let mut olm = Olm::open("provision", &Rc::new(Context::new(host, Store::in_memory(), options)?)).await?;
     let secrets = Secrets::create(user, Some(key), Vec::new()).await?;
     olm.import_secrets(&secrets).await?;

@@ -35,6 +35,7 @@ pub struct OlmStore {
     folder: String,
     user: OwnedUserId,
     device: OwnedDeviceId,
+    keeps_outbound: bool,
 }
 
 impl std::fmt::Debug for OlmStore {
@@ -54,8 +55,13 @@ fn unused<T>() -> Result<T> {
 }
 
 impl OlmStore {
-    pub fn new(store: Store, user: &UserId, device: &str) -> Self {
-        Self { store, folder: folder_of(device), user: user.into(), device: device.into() }
+    /// Without `keeps_outbound`, no outbound Megolm session is stored, so a rollback cannot reuse a message key.
+    pub fn open(store: Store, user: &UserId, device: &str, keeps_outbound: bool) -> Result<Self> {
+        let folder = folder_of(device);
+        if !keeps_outbound {
+            store.remove_folder(&format!("{folder}/outbound"))?;
+        }
+        Ok(Self { store, folder, user: user.into(), device: device.into(), keeps_outbound })
     }
 
     fn get<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>> {
@@ -96,7 +102,6 @@ impl CryptoStore for OlmStore {
         changes.account.map_or(Ok(()), |account| self.put("account", &account.pickle()))
     }
 
-    /// Outbound Megolm sessions are not stored, so that a rollback cannot reuse a message key.
     async fn save_changes(&self, changes: Changes) -> Result<()> {
         if let Some(identity) = changes.private_identity {
             self.put("identity", &identity.pickle().await)?;
@@ -104,6 +109,9 @@ impl CryptoStore for OlmStore {
         for session in changes.sessions {
             let folder = sessions_of(&session.sender_key().to_base64());
             self.put(&format!("{folder}/{}", session.session_id()), &session.pickle().await)?;
+        }
+        for session in changes.outbound_group_sessions.iter().filter(|_| self.keeps_outbound) {
+            self.put(&format!("outbound/{}", session.room_id()), &session.pickle().await)?;
         }
         for device in changes.devices.new.iter().chain(&changes.devices.changed) {
             self.put(&format!("device/{}/{}", device.user_id(), device.device_id()), device)?;
@@ -135,6 +143,12 @@ impl CryptoStore for OlmStore {
         let own = self.get_own_device().await?;
         let restore = |pickle| self.store.checked(Session::from_pickle(own.as_device_keys().clone(), pickle));
         pickles.into_iter().map(restore).collect::<Result<_>>().map(Some)
+    }
+
+    async fn get_outbound_group_session(&self, room: &RoomId) -> Result<Option<OutboundGroupSession>> {
+        let Some(pickle) = self.get(&format!("outbound/{room}"))? else { return Ok(None) };
+        let keys = self.load_account().await?.ok_or_else(Error::stale_device)?.identity_keys();
+        self.store.checked(OutboundGroupSession::from_pickle(self.device.clone(), keys.into(), pickle)).map(Some)
     }
 
     async fn get_inbound_group_session(&self, room: &RoomId, session: &str) -> Result<Option<InboundGroupSession>> {
@@ -212,10 +226,6 @@ impl CryptoStore for OlmStore {
     /// The hashes would grow without end. They only select the error for a replayed message, which never decrypts.
     async fn is_message_known(&self, _: &OlmMessageHash) -> Result<bool> {
         Ok(false)
-    }
-
-    async fn get_outbound_group_session(&self, _: &RoomId) -> Result<Option<OutboundGroupSession>> {
-        Ok(None)
     }
 
     async fn get_withheld_info(&self, _: &RoomId, _: &str) -> Result<Option<RoomKeyWithheldEntry>> {

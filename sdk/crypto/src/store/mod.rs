@@ -152,6 +152,10 @@ impl Store {
         self.execute("DELETE FROM rows WHERE name = ?", &[&name])
     }
 
+    pub fn remove_folder(&self, folder: &str) -> Result<()> {
+        self.execute("DELETE FROM rows WHERE name >= ?1 || '/' AND name < ?1 || '0'", &[&folder])
+    }
+
     /// Deletes the Olm state of all devices but one.
     pub fn remove_other_devices(&self, kept: Option<&str>) -> Result<()> {
         let sql =

@@ -11,15 +11,16 @@ import { openSocket } from '../../../../web/client/transport/websocket.js';
  * @param {string} folder The SDK's sources.
  * @param {import('../../../lib/server.mjs').Server} server
  * @param {string} user
+ * @param {object} [options] Further options of encryption().
  */
-export async function indexedClient(folder, server, user) {
+export async function indexedClient(folder, server, user, options) {
   const load = (file) => import(pathToFileURL(resolve(folder, file)).href);
   const { BaseClient } = await load('client.js');
   const { encryption } = await load('encryption/node.js');
   const { IndexedRows } = await load('storage/indexeddb.js');
   const url = 'ws://127.0.0.1/v1/ws'; // only names the databases, which must not depend on the server's port
   const client = new BaseClient(
-    { url, user, token: () => server.token(user), encryption: encryption({ recoveryKey: false }) },
+    { url, user, token: () => server.token(user), encryption: encryption({ recoveryKey: false, ...options }) },
     {
       newId: randomUUID,
       rows: (name) => IndexedRows.open(name, randomUUID()),

@@ -75,10 +75,11 @@ export class Device {
    * Loads the library and the stored device. Needs no connection.
    * @param {string} user
    * @param {string} [store] The prefix of the IndexedDB names. Without it, the keys stay in memory.
+   * @param {boolean} [keepSessions]
    */
-  async open(user, store) {
+  async open(user, store, keepSessions) {
     await matrix.initAsync();
-    Object.assign(this.#context, { user, store });
+    Object.assign(this.#context, { user, store, keepSessions });
     Object.assign(this.#state, await this.#host.load('device'));
     await this.#wanted.load();
     if (!store || !this.#state.device) return;

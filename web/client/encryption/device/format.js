@@ -12,12 +12,14 @@ const HASHES_MAX = 4096;
 /** @type {Map<string, string>} Each message needs two hashes, and each digest() is a round trip to another thread. */
 const hashes = new Map();
 
+/** Returns the SHA-256 in base64url. @param {string} text */
+export const digestOf = async (text) =>
+  base64url.encode(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text))));
+
 // Matrix IDs exclude characters that parley allows. The hashed IDs are signed, so this mapping must never change.
 /** @param {string} id */
 async function hashOf(id) {
-  const hash =
-    hashes.get(id) ??
-    base64url.encode(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(id))));
+  const hash = hashes.get(id) ?? (await digestOf(id));
   if (hashes.size >= HASHES_MAX) hashes.clear();
   hashes.set(id, hash);
   return hash;

@@ -3,6 +3,7 @@ import { ParleyError } from '../../errors.js';
 import { matrix } from '../libraries.js';
 import { createProof } from './carrier.js';
 import { deviceName, openEvent, roomIdOf, sealEvent, userIdOf } from './format.js';
+import { audienceOf, loadKept, saveKept } from './kept.js';
 import { checkSize, openPayload, payloadOf } from './payload.js';
 
 /**
@@ -16,6 +17,8 @@ import { checkSize, openPayload, payloadOf } from './payload.js';
  * @property {Set<string>} reached The devices whose mailbox has accepted the key.
  * @property {Map<string, {user: string, device: string}>} added Those reached since the last message, by Curve25519 key.
  * @property {import('./missed.js').Recipient[]} missed
+ * @property {string} [audience] The recipients at the last share of the key, in the form of audienceOf().
+ * @property {boolean} [isResumed] A resumed session lacks `reached` and `missed`.
  */
 
 const EVENT_TYPE = 'parley.message';
@@ -31,6 +34,19 @@ const { MissingRoomKey, UnknownMessageIndex } = matrix.DecryptionErrorCode;
 const isUsable = ({ startedMs, sharedMs, count }, now = Date.now()) =>
   now >= sharedMs && now < startedMs + SESSION_MS && count < SESSION_MESSAGES;
 
+/** True if the session may continue after a change of the recipients. @param {Session} session */
+const canBeShared = (session) => isUsable(session) && session.missed.length === 0 && !session.isResumed;
+
+/** @returns {Session} */
+const newSession = () => ({
+  startedMs: Date.now(),
+  sharedMs: 0,
+  count: 0,
+  reached: new Set(),
+  added: new Map(),
+  missed: [],
+});
+
 function sharingSettings() {
   const settings = new matrix.EncryptionSettings();
   settings.sharingStrategy = matrix.CollectStrategy.identityBasedStrategy();
@@ -42,7 +58,7 @@ function sharingSettings() {
 const staleKeys = () => new ParleyError({ name: 'stale_keys', message: "the chat's keys changed during the send" });
 
 export class Megolm {
-  /** @type {Map<string, Session>} By chat. Not stored, so that a rollback cannot reuse a message key. */
+  /** @type {Map<string, Session>} By chat. By default not stored, so that a rollback cannot reuse a message key. */
   #sessions = new Map();
   #olm;
   #missed;
@@ -71,6 +87,7 @@ export class Megolm {
   /** @param {import('../internal.js').Repaired} peer A device that could not decrypt this device's keys. */
   async repaired(peer) {
     this.#sessions.delete(peer.chat);
+    await this.#olm.machine.invalidateGroupSession(await roomIdOf(peer.chat)); // it may be a kept one
     await this.#missed.lost(peer);
   }
 
@@ -81,22 +98,24 @@ export class Megolm {
    * @returns {Promise<Session>}
    */
   async prepare(chat) {
-    let session = this.#sessions.get(chat);
-    if (session?.epoch && isUsable(session)) return session;
+    const current = this.#sessions.get(chat);
+    if (current?.epoch && isUsable(current)) return current;
     await this.#olm.context.save({}); // the library's store has no fence, but this fails in a replaced tab
-    if (!session || !isUsable(session) || session.missed.length > 0) {
-      await this.#olm.machine.invalidateGroupSession(await roomIdOf(chat));
-      session = { startedMs: Date.now(), sharedMs: 0, count: 0, reached: new Set(), added: new Map(), missed: [] };
-    }
     const { epoch, members } = await this.#olm.directory.query(chat);
     if (!epoch)
       throw new ParleyError({ name: 'not_encrypted', message: 'the server denies that the chat is encrypted' });
     await this.#checkRecipients(chat, members);
     await this.#reportRecipients(chat, members);
     this.#sessions.delete(chat); // a session that fails to be shared is not used again
-    const isStale = await this.#share(chat, members, session);
-    session.missed = await this.#missedBy(members, session);
-    if (session.missed.length > 0 && session.count > 0) return this.prepare(chat);
+    const audience = await audienceOf(this.#olm, epoch, members);
+    const session = current && canBeShared(current) ? current : await this.#resumeOrStart(chat, audience);
+    let isStale = false;
+    if (!session.isResumed) {
+      session.audience = audience;
+      isStale = await this.#share(chat, members, session);
+      session.missed = await this.#missedBy(members, session);
+      if (session.missed.length > 0 && session.count > 0) return this.prepare(chat);
+    }
     await this.#missed.wakeUnlessPaused(chat);
     this.#sessions.set(chat, session);
     await this.#sync().catch((error) => {
@@ -105,6 +124,15 @@ export class Megolm {
     });
     if (isStale || !this.#sessions.has(chat)) throw staleKeys(); // a repair may have ended the session
     return Object.assign(session, { epoch });
+  }
+
+  /** @param {string} chat @param {string} audience @returns {Promise<Session>} */
+  async #resumeOrStart(chat, audience) {
+    const kept = await loadKept(this.#olm, chat, audience);
+    const resumed = kept && { ...newSession(), ...kept, isResumed: true };
+    if (resumed && isUsable(resumed)) return resumed;
+    await this.#olm.machine.invalidateGroupSession(await roomIdOf(chat));
+    return newSession();
   }
 
   /** @param {string} chat @param {string[]} members @param {Session} session */
@@ -190,6 +218,7 @@ export class Megolm {
       session.id = id;
     }
     session.added.clear();
+    await saveKept(this.#olm, chat, session);
     checkSize(body, payload);
     return { epoch: session.epoch, body };
   }

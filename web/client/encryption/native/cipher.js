@@ -75,13 +75,14 @@ export class NativeCipher {
   /** @param {boolean} erases */
   async #openKeyFile(erases) {
     const { user, login, cache, rows } = this.#context;
-    const { path, storeKey, recoveryKey, lazy } = this.#options;
+    const { path, storeKey, recoveryKey, lazy, keepSessions } = this.#options;
     if (erases) await this.erase(); // first, because `storeKey` creates no key while the file exists
     const key = typeof storeKey === 'function' ? await storeKey() : storeKey;
     await rows.write({ put: [['e/device', {}]] }); // makes a logout remove the device
     await closing.get(path);
     const recovery = recoveryKey ? 'provided' : recoveryKey === false ? 'disabled' : 'generated';
-    await this.#library.call('open', { user, login, path, storeKey: key, recovery, lazy: lazy && !cache.hasEncrypted });
+    const settings = { recovery, lazy: lazy && !cache.hasEncrypted, keepSessions };
+    await this.#library.call('open', { user, login, path, storeKey: key, ...settings });
   }
 
   async #discardKeyFile() {
