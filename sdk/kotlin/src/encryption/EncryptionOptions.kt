@@ -34,6 +34,12 @@ class EncryptionOptions(
     /** Stores the keys for [PreviewOptions], or deletes them if they are null. Protect them like the [storeKey]. */
     val onPreviewKeys: (suspend (keys: String?) -> Unit)? = null,
 ) {
+    /**
+     * Continues each chat's session after a restart. A restored key file may then reuse message keys.
+     * Set it before [ParleyClient.start].
+     */
+    var keepSessions: Boolean = false
+
     companion object {
         /** Returns a random key for [storeKey]. */
         fun newStoreKey() = ByteArray(32).also(SecureRandom()::nextBytes)

@@ -142,6 +142,7 @@ internal class Keyring(private val shell: Shell, private val options: Encryption
             "path" to file.path,
             "store_key" to Base64.getEncoder().encodeToString(storeKey),
             "recovery" to if (options.recoveryKey != null) "provided" else own,
+            "keep_sessions" to options.keepSessions,
             "lazy" to (options.lazy && cache.encrypted.chats.isEmpty()),
         )
     }

@@ -136,6 +136,7 @@ final class Keyring {
     'path': _path,
     'store_key': base64.encode(storeKey),
     'recovery': _options.recoveryKey != null ? 'provided' : (_options.recovery ? 'generated' : 'disabled'),
+    'keep_sessions': _options.keepSessions,
     'lazy': _options.lazy && _shell.engine.cache.encrypted.chats.isEmpty,
   };
 

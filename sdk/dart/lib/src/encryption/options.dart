@@ -24,6 +24,7 @@ final class EncryptionOptions {
     this.recovery = true,
     this.isRequired = false,
     this.lazy = false,
+    this.keepSessions = false,
     this.onPreviewKeys,
   });
 
@@ -52,6 +53,9 @@ final class EncryptionOptions {
 
   /// Creates no keys until the user has an encrypted chat, or the app calls a method of `client.encryption`.
   final bool lazy;
+
+  /// Continues each chat's session after a restart. A restored key file may then reuse message keys.
+  final bool keepSessions;
 
   /// Stores the keys for [PreviewOptions], or deletes them if they are null. Protect them like the [storeKey].
   final FutureOr<void> Function(String? keys)? onPreviewKeys;

@@ -52,6 +52,7 @@ class EncryptedBot:
         folder: Keeps the device's keys and position. Only one process can use it at a time.
         recovery_key: From `secrets.token_urlsafe(32)`. With it, a device with a new folder keeps the bot's identity.
         device: Needed only if the token has the claim `device`, which it must equal.
+        keep_sessions: Continues each chat's session after a restart. A restored folder may then reuse message keys.
         on_event: Receives the name and the detail of each event. By default, a problem causes a ParleyWarning.
         library: The native library's file or folder. By default, $PARLEY_CRYPTO, or else the system's search path.
         retry_for, timeout, http_client: As for AsyncBackend.
@@ -66,6 +67,7 @@ class EncryptedBot:
         folder: str | os.PathLike[str],
         recovery_key: str,
         device: str | None = None,
+        keep_sessions: bool = False,
         on_event: Callable[[str, dict[str, Any]], object] = _warn_about,
         library: str | os.PathLike[str] | None = None,
         retry_for: float = RETRY_FOR_S,
@@ -76,6 +78,7 @@ class EncryptedBot:
         self._folder = Path(folder).absolute()
         self._recovery_key = _recovery_key_of(recovery_key)
         self._device = device
+        self._keep_sessions = keep_sessions
         self._on_event = on_event
         self._native = load(library)
         self._connections = AsyncConnections(http_client)
@@ -99,7 +102,13 @@ class EncryptedBot:
             store_key = state.constant("store_key", lambda: base64.b64encode(os.urandom(32)).decode())
             path = str(self._folder / _KEY_FILE)
             await library.call(
-                "open", user=self._user, login=login, path=path, store_key=store_key, recovery="provided"
+                "open",
+                user=self._user,
+                login=login,
+                path=path,
+                store_key=store_key,
+                recovery="provided",
+                keep_sessions=self._keep_sessions,
             )
             # Senders wait for the bot's first keys, so it needs its inbox position before it publishes them.
             await self._retrying.retry(inbox.poll)

@@ -18,6 +18,9 @@ public struct EncryptionOptions: Sendable {
   /// The device creates its keys only when the user has an encrypted chat, or a call needs them.
   public var lazy = false
 
+  /// Continues each chat's session after a restart. A restored key file may then reuse message keys.
+  public var keepSessions = false
+
   /// Receives what ``PreviewOptions`` needs. Store it in the shared Keychain, or delete it there if it is nil.
   public var onPreviewKeys: (@MainActor (String?) -> Void)?
 

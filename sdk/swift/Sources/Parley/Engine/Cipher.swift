@@ -40,6 +40,7 @@ final class Cipher {
     settings = JSONObject(fields: [
       "user": context.user, "login": session.device, "path": options.keyFile?.path,
       "recovery": options.recoveryKey != nil ? "provided" : options.recovery ? "generated" : "disabled",
+      "keep_sessions": options.keepSessions,
     ])
   }
 
