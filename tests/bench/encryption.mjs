@@ -14,6 +14,7 @@ import { put } from './results.mjs';
 
 const MEMBERS = Number(process.argv[2] ?? 200);
 const DEVICES = Number(process.argv[3] ?? 2); // per member, besides the dehydrated one
+const TRAFFIC_MEMBERS = 50; // each with one device and a dehydrated one
 const TEXT = 'The quick brown fox jumps over the lazy dog';
 const SAMPLES = 41;
 const BATCH = 100; // messages per round of the throughput measurement, which is one Megolm session
@@ -30,10 +31,10 @@ const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? 
 const loginOf = (user) => ({ url: server.wsUrl, user, token: () => server.token(user) });
 const call = (page, method, ...args) => page.evaluate(([name, all]) => window.client[name](...all), [method, args]);
 
-async function addMember(user) {
+async function addMember(user, devices) {
   const recoveryKey = newRecoveryKey();
-  if (DEVICES === 0) await createUserKeys(loginOf(user), recoveryKey);
-  for (let i = 0; i < DEVICES; i++) {
+  if (devices === 0) await createUserKeys(loginOf(user), recoveryKey);
+  for (let i = 0; i < devices; i++) {
     const client = new Client({ ...loginOf(user), encryption: encryption({ recoveryKey }) });
     await client.connect();
     await client.encryption.loaded();
@@ -42,16 +43,16 @@ async function addMember(user) {
 }
 
 // Starts or restarts the SDK, without the web app, as `window.client`.
-async function start(page, user) {
+async function start(page, user, options = {}) {
   await page.goto(`${server.url}/healthz`);
   await page.evaluate(
-    async (login) => {
+    async ([login, options]) => {
       const [sdk, keys] = await Promise.all([import('/client/index.js'), import('/client/encryption/index.js')]);
-      window.client = new sdk.Client({ ...login, token: () => login.token, encryption: keys.encryption() });
+      window.client = new sdk.Client({ ...login, token: () => login.token, encryption: keys.encryption(options) });
       await window.client.connect();
       await window.client.encryption.loaded();
     },
-    { ...loginOf(user), token: server.token(user) },
+    [{ ...loginOf(user), token: server.token(user) }, options],
   );
   await sleep(SETTLE_MS);
   return page;
@@ -67,9 +68,9 @@ const timeSend = (page, chat, body = TEXT) =>
     { chat, body },
   );
 
-async function addMembers(members) {
+async function addMembers(members, devices) {
   for (let i = 0; i < members.length; i += SETUP_BATCH) {
-    await Promise.all(members.slice(i, i + SETUP_BATCH).map(addMember));
+    await Promise.all(members.slice(i, i + SETUP_BATCH).map((user) => addMember(user, devices)));
   }
 }
 
@@ -97,6 +98,34 @@ async function measureGroups(sender, members) {
   await start(page, sender); // each start begins a new session
   put('encryption_after_reload', (await timeSend(page, chat)) / 1000, 's');
   put('encryption_added', await addedTime(page, chat, plain), 'ms');
+  await page.close();
+}
+
+// Counts the bytes of the WebSocket messages that the first message after a reload causes, and those of the next one.
+async function measureTraffic() {
+  const members = Array.from({ length: TRAFFIC_MEMBERS - 1 }, (_, i) => `phone${i}`);
+  await addMembers(members, 1);
+  const page = await browser.newPage();
+  const bytes = { up: 0, down: 0 };
+  page.on('websocket', (socket) => {
+    socket.on('framesent', ({ payload }) => (bytes.up += Buffer.byteLength(payload)));
+    socket.on('framereceived', ({ payload }) => (bytes.down += Buffer.byteLength(payload)));
+  });
+  await start(page, 'starter');
+  const { chat } = await call(page, 'createGroup', 'Group', members, { encrypted: true });
+  const measure = async (name) => {
+    Object.assign(bytes, { up: 0, down: 0 });
+    await timeSend(page, chat, 'ok');
+    await sleep(SETTLE_MS);
+    for (const [direction, count] of Object.entries(bytes)) put(`${name}_${direction}`, count / 1000, 'kB');
+  };
+  await start(page, 'starter', { keepSessions: true });
+  await timeSend(page, chat);
+  await start(page, 'starter', { keepSessions: true });
+  await measure('encryption_kept');
+  await start(page, 'starter');
+  await measure('encryption_start');
+  await measure('encryption_next');
   await page.close();
 }
 
@@ -162,8 +191,9 @@ async function serverRate({ body, ...fields }) {
 
 try {
   const members = Array.from({ length: MEMBERS - 1 }, (_, i) => `member${i}`);
-  await addMembers(['peer', ...members]);
+  await addMembers(['peer', ...members], DEVICES);
   for (let i = 0; i < ROUNDS; i++) await measureGroups(`sender${i}`, members);
+  await measureTraffic();
   await measureThroughput();
 } finally {
   await browser.close();
