@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { generateSdkModels } from '../../scripts/generate/sdk-models.mjs';
+import { generateSearchTables } from '../../scripts/generate/sdk-search.mjs';
 
-test('the models of the native SDKs match the schema', () => {
-  for (const [path, text] of Object.entries(generateSdkModels()))
+test("the native SDKs have the schema's models and the server's search tables", () => {
+  for (const [path, text] of Object.entries({ ...generateSdkModels(), ...generateSearchTables() }))
     assert.ok(
       readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8') === text,
       `${path} is out of date; run make generate`,

@@ -44,7 +44,9 @@ const find = async (user, fields) => (await pages(user, fields)).flatMap((page) 
 const bodies = async (user, fields) => (await find(user, fields)).map(({ body }) => body);
 const create = async (user, fields) => (await ok(user, 'chat.create', { name: 'Search', ...fields })).chat;
 
-const EXAMPLES = JSON.parse(readFileSync(new URL('../data/search_examples.json', import.meta.url), 'utf8'));
+const EXAMPLES = JSON.parse(
+  readFileSync(new URL('../../sdk/conformance/vectors/search.json', import.meta.url), 'utf8'),
+);
 
 test('the server and the JavaScript client fold and match text alike', async () => {
   const chat = await create('ann', { members: EXAMPLES.map((_, i) => `reader${i}`) });

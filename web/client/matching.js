@@ -1,5 +1,5 @@
 // The rules by which a search query matches a message or a name (docs/guides/search.md). The server implements the same
-// rules, and both are tested against tests/data/search_examples.json.
+// rules, and both are tested against sdk/conformance/vectors/search.json.
 import { truncate } from './text.js';
 
 /** Separates texts that no term may span. A folded text never contains it. */

@@ -1,5 +1,5 @@
 /* Matches messages and names against a search query, by the rules of docs/guides/search.md. web/client/matching.js
- * implements the same rules, and both are tested against tests/data/search_examples.json.
+ * implements the same rules, and both are tested against sdk/conformance/vectors/search.json.
  *
  * Danger: this module's results depend on the version of utf8proc, so replicas would diverge if it affected how a log
  * entry is applied. A rule that lets more texts match may also need other keys in store/apply/read/search_filter.c. */
