@@ -69,6 +69,8 @@ export class Mutations {
   #arriving = new Set();
   /** @type {Map<OutboxItem, () => void>} Items that wait for keys -> the function that ends the current pause. */
   #held = new Map();
+  /** @type {WeakSet<OutboxItem>} Items that lack keys, or whose encryption has taken too long. */
+  #stalled = new WeakSet();
   /** @type {Map<OutboxItem, (() => void)[]>} Follower -> the cancel() calls that wait for its response. */
   #cancelling = new Map();
   /** @type {Promise<unknown> | undefined} Set while an item waits for the IDs of its targets. */
@@ -281,7 +283,9 @@ export class Mutations {
     const { cache, cipher } = this.#context;
     const mustWait = (/** @type {OutboxItem} */ item) =>
       (mode === 'early' && cache.isEncrypted(item.fields)) || cipher.mustWait?.(item);
-    for (const item of this.outbox.next(mustWait)) {
+    const waitsForKeys = (/** @type {OutboxItem} */ item) =>
+      this.#stalled.has(item) && ![...this.#sending.values()].includes(item);
+    for (const item of this.outbox.next(mustWait, waitsForKeys)) {
       if (item.fields.keepMentions) this.#sendWithMentions(item);
       else this.#request(item);
     }
@@ -352,6 +356,7 @@ export class Mutations {
     if (!KEYS_MISSING.test(error.name)) return this.#reject(item, errorData(error));
     this.#delays.set(identityOf(item), { ...errorData(error), afterMs: SOON_MS });
     if (item.type === 'send') this.outbox.slow(item);
+    else this.#stalled.add(item);
     if (reported !== error.name) {
       this.#scheduleSend();
       this.#context.emit('held', errorData(error));
@@ -366,6 +371,7 @@ export class Mutations {
    */
   async #hold(item, attempt) {
     const { clock } = this.#context;
+    if (this.#stalled.has(item)) queueMicrotask(() => this.send());
     await new Promise((/** @type {import('./internal.js').Resolve} */ done) => {
       const timer = clock.set(done, backoff(attempt, HOLD_BASE_MS, SOON_MS));
       /** @type {any} */ (timer)?.unref?.();
@@ -374,6 +380,14 @@ export class Mutations {
     if (this.#isWanted(item)) return void this.#request(item, attempt + 1);
     this.#held.delete(item);
     this.#delays.delete(identityOf(item));
+  }
+
+  /** Lets other requests pass an item while it is being encrypted. @param {number} n The item's number. */
+  stall(n) {
+    const item = this.items.find((one) => one.n === n);
+    if (!item) return;
+    this.#stalled.add(item);
+    this.send();
   }
 
   /** Ends the pause of all items that wait for keys. */
@@ -569,6 +583,9 @@ export class Mutations {
     const addsEntry = item.type !== 'message.react' || !cache.get(item.fields.chat)?.channel;
     if (item.type.startsWith('message.') && addsEntry && !cache.has(answer.chat, answer.seq))
       confirmed.items.push({ ...item, sent: /** @type {any} */ (answer) });
+    // The request decides what is encrypted now, because a malicious response could name another chat, or none.
+    const { encrypted, chat, kind, members } = item.fields;
+    if (encrypted) cache.markEncrypted(chat, kind === 'direct' ? members?.[0] : undefined);
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
     this.#context.threads?.confirmed(item);

@@ -49,6 +49,19 @@ const weightOf = ({ fields }) => 1 + Math.floor((fields.body?.length ?? 0) / FOL
 const subjectOf = ({ type, fields }) =>
   type === 'chat.unread' ? type : (fields.seq ?? (type === 'thread.follow' ? 'send' : type));
 /**
+ * Behind an item that waits for keys, only requests with a common topic keep their order. A waiting message must not
+ * reach a member who was added later, or outlive its timer. A deletion makes the earlier changes of its message moot.
+ * @param {OutboxItem} item @returns {unknown[]}
+ */
+function topicsOf({ type, fields }) {
+  if (type === 'send' || type === 'thread.follow') return ['messages'];
+  if (type === 'message.delete' && !fields.forMe) return [];
+  if (type === 'chat.rules') return fields.noDisappear ? [type, 'messages'] : [type];
+  const users = [fields.members ?? fields.user ?? []].flat().map((user) => `user ${user}`);
+  if (type === 'chat.add') return [...users, 'messages'];
+  return fields.seq ? [fields.seq] : users;
+}
+/**
  * Identifies an item. The ID alone does not, because messages to different chats may have the same one.
  * @param {Pick<OutboxItem, 'id' | 'fields'>} item
  */
@@ -218,16 +231,29 @@ export class Outbox {
   /**
    * Returns the items whose turn it is. Each item is returned once.
    * @param {(item: OutboxItem) => boolean | undefined} [mustWait]
+   * @param {(item: OutboxItem) => boolean} [waitsForKeys]
    */
-  next(mustWait) {
+  next(mustWait, waitsForKeys) {
     /** @type {Set<string>} */
-    const taken = new Set(
-      [...this.#inFlight].map((item) => `${this.#slowed.has(item) ? `${subjectOf(item)} ` : ''}${this.#lane(item)}`),
-    );
+    const taken = new Set();
+    /** @type {Set<OutboxItem>} */
+    const stalled = new Set();
+    for (const item of this.#inFlight) {
+      if (this.#slowed.has(item)) taken.add(`${subjectOf(item)} ${this.#lane(item)}`);
+      else if (waitsForKeys?.(item)) stalled.add(item);
+      else taken.add(this.#lane(item));
+    }
+    /** @type {Set<string>} The topics and lanes of the items that wait for keys, and of those that must follow them. */
+    const held = new Set();
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane) || taken.has(`${subjectOf(item)} ${lane}`)) continue;
+      const topics = stalled.size > 0 ? topicsOf(item).map((topic) => `${topic} ${lane}`) : [];
+      if (stalled.has(item) || topics.some((topic) => held.has(topic))) {
+        for (const topic of topics) held.add(topic);
+        continue;
+      }
       taken.add(lane);
       if (mustWait?.(item)) continue;
       this.#inFlight.add(item);

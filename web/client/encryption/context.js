@@ -16,6 +16,7 @@ export function cipherContext(context, login, options) {
     store: rows.database && `${rows.database} keys `,
     conversions,
     isConverting: (chat) => conversions().some(({ fields }) => fields.chat === chat),
+    stall: (n) => mutations.stall?.(n), // an engine of release 1.2.0 or earlier lacks it
     resume: () => mutations.resume(),
   };
 }

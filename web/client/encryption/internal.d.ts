@@ -65,6 +65,8 @@ export interface CipherContext
   conversions?(): OutboxItem[];
   /** True if the outbox has a request to encrypt this chat. */
   isConverting(chat: string): boolean;
+  /** Lets other requests pass the outbox item with this number while it waits for keys. */
+  stall(n: number): void;
   /** Retries the outbox items that wait for keys. */
   resume(): void;
 }

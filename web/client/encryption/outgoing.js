@@ -4,6 +4,7 @@ import { invalid } from '../arguments.js';
 import { encryptionRequired } from '../encrypted.js';
 import { ParleyError } from '../errors.js';
 import { contentOf } from './content.js';
+import { Patience } from './patience.js';
 
 /**
  * @typedef {import('../internal.js').OutboxItem} OutboxItem
@@ -15,6 +16,7 @@ const REPORT_MAX = 4000; // code points
 export class Outgoing {
   #context;
   #sealer;
+  #patience;
   /** @type {Set<string>} The chats whose `encrypted` flag was fetched on this connection. */
   #checked = new Set();
   /** @type {Set<string | undefined>} The chats whose last ciphertext was rejected as `invalid`, and is being retried. */
@@ -24,13 +26,17 @@ export class Outgoing {
   constructor(context, sealer) {
     this.#context = context;
     this.#sealer = sealer;
+    this.#patience = new Patience(context);
     context.cache.onUnencrypted = (chat) => this.#convertAgain(chat);
   }
 
   /** @param {import('../internal.js').Frame} frame */
   received({ type, chat, kind, chatEncrypted }) {
     const { cache } = this.#context;
-    if (type === 'welcome') this.#checked.clear();
+    if (type === 'welcome') {
+      this.#checked.clear();
+      this.#patience.connected();
+    }
     if (chatEncrypted) cache.markEncrypted(chat);
     else if (/^(created|added)$/.test(kind) && cache.isEncrypted({ chat })) this.#convertAgain(chat);
   }
@@ -70,7 +76,7 @@ export class Outgoing {
   prepare(item, rewrite) {
     const { type, fields } = item;
     if (type === 'send') return this.#send(item, rewrite);
-    if (type === 'message.edit') return this.#edit(fields);
+    if (type === 'message.edit') return this.#edit(item);
     if (type === 'report') return this.#report(fields);
     if (type === 'draft') return this.#draft(fields);
     if (type === 'chat.rules' && fields.encrypted && this.#lacksPeer(fields.chat))
@@ -192,21 +198,24 @@ export class Outgoing {
     const chat = await this.destination(item.fields);
     const { forward } = item.fields;
     // The copy is stored first, because a retry must have the same attachments.
-    if (forward && (chat || (await this.#encryptedChat(forward)))) await rewrite(await this.#copy(item.fields));
+    if (forward && (chat || (await this.#encryptedChat(forward)))) await rewrite(await this.#copy(item));
     const { forwarded, ...fields } = item.fields;
     if (!chat && contentOf(fields).attachments?.some(({ key }) => key))
       throw invalid('the file was uploaded for an encrypted chat; upload it again for this chat');
-    return chat ? this.#sealer.encrypt(chat, { ...item.fields, clientMsgId: item.id }) : fields;
+    if (!chat) return fields;
+    this.#patience.begin(item);
+    return this.#sealer.encrypt(chat, { ...item.fields, clientMsgId: item.id });
   }
 
   /**
    * Replaces a forward with a copy of the message, because the server cannot forward into or out of encryption.
-   * @param {Record<string, any>} fields
+   * @param {OutboxItem} item
    */
-  async #copy({ forward, ...fields }) {
+  async #copy(item) {
+    const { forward, ...fields } = item.fields;
     if (fields.body || fields.attachments?.length || fields.contentType)
       throw invalid('forward: cannot be combined with body, attachments or content_type');
-    const source = await this.#readable(forward);
+    const source = await this.#readable(item, forward);
     if (source.expiresMs)
       throw new ParleyError({ name: 'denied', message: 'a disappearing message cannot be forwarded', code: 203 });
     const attachments = [];
@@ -214,12 +223,15 @@ export class Outgoing {
     return { ...contentOf({ ...source, attachments, forwarded: source.forwarded ?? source }), ...fields };
   }
 
-  /** @param {Record<string, any>} fields */
-  async #edit(fields) {
+  /** @param {OutboxItem} item */
+  async #edit(item) {
+    const { fields } = item;
     const chat = await this.destination(fields);
     if (!chat) return fields;
     if (fields.metadataPatch) throw invalid('an encrypted message cannot be patched; use editMetadata()');
-    return this.#sealer.encrypt(chat, fields, await this.#readable(fields));
+    const edited = await this.#readable(item, fields);
+    this.#patience.begin(item);
+    return this.#sealer.encrypt(chat, fields, edited);
   }
 
   /** @param {Record<string, any>} fields */
@@ -228,13 +240,14 @@ export class Outgoing {
     return message?.encrypted ? { ...fields, text: [...(message.body ?? '')].slice(0, REPORT_MAX).join('') } : fields;
   }
 
-  /** @param {Record<string, any>} place */
-  async #readable({ chat, seq, messageId }) {
+  /** @param {OutboxItem} item @param {Record<string, any>} place Of the message that the item needs. */
+  async #readable(item, { chat, seq, messageId }) {
     const message = await this.#context.find(chat, seq);
     if (message?.kind !== 'text' || message.deleted || (messageId && messageId !== message.messageId))
       throw new ParleyError({ name: 'not_found', message: `the chat has no message ${seq}`, code: 202 });
     const { undecryptable: reason } = message;
     if (!reason) return message;
+    this.#patience.begin(item);
     const name = reason === 'locked' || reason === 'waiting' ? reason : 'invalid';
     throw new ParleyError({ name, message: `this device cannot decrypt the message ${seq} (${reason})` });
   }
