@@ -24,6 +24,7 @@ export function removeForgedFields({ messages, last, chats, reports }) {
     delete message.encrypted;
     delete message.undecryptable;
     delete message.unverifiedSender;
+    for (const file of objectsIn(message.attachments)) delete file.key;
   }
 }
 
@@ -42,7 +43,8 @@ export class FileKeys {
         const id = `${chat} ${seq} ${file.ref}`;
         const known = this.#keys.get(id);
         if (known && (!encrypted || unverifiedSender)) file.key = known;
-        else if (encrypted && file.key) this.#keys.set(id, file.key);
+        else if (!encrypted) delete file.key;
+        else if (file.key) this.#keys.set(id, file.key);
         if (this.#keys.size > FILE_KEYS_MAX) this.#keys.delete(this.#keys.keys().next().value ?? '');
       }
     }

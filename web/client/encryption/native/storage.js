@@ -22,11 +22,10 @@ export function fromLibrary({ endToEnd, ...entry }) {
  */
 export async function decryptSome({ cache }, entries, decrypt) {
   const isSecret = entries.map((entry) => entry.contentType === ENCRYPTED_TYPE || cache.isEncrypted(entry));
-  const decrypted = isSecret.some(Boolean) ? await decrypt(entries.filter((_, i) => isSecret[i])) : [];
   // Only the library may set these fields.
-  return entries.map(({ encrypted, unverifiedSender, undecryptable, ...entry }, i) =>
-    isSecret[i] ? fromLibrary(/** @type {Message} */ (decrypted.shift())) : entry,
-  );
+  const clean = entries.map(toLibrary).map(({ endToEnd, unverifiedSender, undecryptable, ...entry }) => entry);
+  const decrypted = isSecret.some(Boolean) ? await decrypt(clean.filter((_, i) => isSecret[i])) : [];
+  return clean.map((entry, i) => (isSecret[i] ? fromLibrary(/** @type {Message} */ (decrypted.shift())) : entry));
 }
 
 /**
