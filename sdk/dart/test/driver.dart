@@ -29,7 +29,8 @@ Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
       threads: (Platform.environment['PARLEY_THREADS'] ?? '') != '',
     );
     final app = App(client, (effect) => print(jsonEncode([effect])))
-      ..handler = ParleyBackground(directory, () => token, previews: previews);
+      ..handler = ParleyBackground(directory, () => token, previews: previews)
+      ..hasKeyFile = () => ParleyClient.hasKeyFile(SqliteStorage(path));
     await commands.forEach(app.execute);
     return client.close();
   }
@@ -62,7 +63,8 @@ Future<void> simulate(Stream<Json> commands) async {
               : null,
         );
         app = App(client, world.effects.add)
-          ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world);
+          ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world)
+          ..hasKeyFile = () => ParleyClient.hasKeyFile(MemoryStorage(), keyFile: '$directory/keys');
       case {'do': 'token', 'ended': true}:
         world.token.completeError(const SessionEnded());
       case {'do': 'token', 'token': final String token}:
@@ -83,6 +85,8 @@ Future<void> simulate(Stream<Json> commands) async {
         world.crypto.receive(command);
       case {'method': 'unlock_store_key'}:
         world.crypto.isStoreKeyLocked = false;
+      case {'method': 'give_recovery_key', 'args': {'index': final int index, 'key': final String key}}:
+        world.crypto.recoveryKeys[index].complete(key);
       case {'do': 'http'}:
         world.http.receive(command);
       case {'do': 'put_progress', 'bytes': final int bytes}:
@@ -151,6 +155,7 @@ class App {
       'file_cache',
       'photos',
       'encryption',
+      'phone_encryption',
       'search_filters',
       'active_threads',
       'thread_roots',
@@ -158,6 +163,7 @@ class App {
     ],
   };
   late final ParleyBackground handler;
+  late final bool Function() hasKeyFile;
   Conversation? conversation;
   StreamSubscription<SearchResults>? search;
   StreamSubscription<Message?>? watchedRoot;
@@ -281,6 +287,16 @@ class App {
         return client.request(ReportsRequest());
       case 'leave':
         await client.enqueue(ChatLeaveRequest(chat: chat));
+      case 'add_members':
+        await client.enqueue(ChatAddRequest.fromJson(args));
+      case 'remove_members':
+        await client.enqueue(ChatRemoveRequest.fromJson(args));
+      case 'end_timer':
+        await client.enqueue(ChatRulesRequest(chat: chat, noDisappear: true));
+      case 'flush':
+        await client.flush();
+      case 'has_key_file':
+        return {'exists': hasKeyFile()};
       case 'search_local':
         return {'messages': client.searchLocal(given('query')!, chat: given('chat'), filters: filtersIn(args))};
       case 'stream':

@@ -17,6 +17,9 @@ class FakeCrypto implements CryptoLibrary {
   bool isStoreKeyLocked = false;
   String? previewKeys;
 
+  /// One for each call of the callback `recoveryKey`.
+  final recoveryKeys = <Completer<String>>[];
+
   @override
   CryptoInstance create() => _FakeInstance(this, ++_instances);
 
@@ -28,6 +31,7 @@ class FakeCrypto implements CryptoLibrary {
       this,
       storeKey: () => isStoreKeyLocked ? throw Exception('the Keychain is locked') : storeKey,
       keyFile: '${start['directory']}/keys',
+      recoveryKey: start['asks_for_recovery_key'] == true ? () => (recoveryKeys..add(Completer())).last.future : null,
       isRequired: start['required'] == true,
       onPreviewKeys: (keys) => previewKeys = keys,
     );

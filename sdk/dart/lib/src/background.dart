@@ -194,7 +194,13 @@ final class ParleyBackground {
         if (_isTemporary(error)) rethrow; // a rejected message stays, so that the client shows it in `pending`
       }
     }
-    return api.request(message);
+    try {
+      return await api.request(message);
+    } on ServerException catch (error) {
+      // The chat has been encrypted since its summary was read.
+      if (error.kind == ErrorKind.encryptionRequired && api.account.encrypts) throw _leftForClient;
+      rethrow;
+    }
   }
 }
 

@@ -26,6 +26,7 @@ import 'engine/upload.dart';
 import 'engine/watched_roots.dart';
 import 'engine/window.dart';
 import 'errors.dart';
+import 'file_system.dart';
 import 'file_transport.dart';
 import 'logout.dart';
 import 'model.dart';
@@ -109,7 +110,7 @@ final class ParleyClient {
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
     RangeError.checkNotNegative(prefetchChats, 'prefetchChats');
     RangeError.checkNotNegative(fileCacheBytes, 'fileCacheBytes');
-    final keyFile = encryption == null ? null : _keyFile(storage, encryption);
+    final keyFile = encryption == null ? null : _keyFile(storage, encryption.keyFile);
     clock ??= ParleyClock();
     final context = Context(
       user,
@@ -152,6 +153,16 @@ final class ParleyClient {
       throw storageError(error);
     } finally {
       await rows.close();
+    }
+  }
+
+  /// Whether the key file of [storage], or the one at [keyFile], exists. If it does, a missing store key may only be
+  /// locked, and must not be replaced. The result is also true if the system does not say. It opens neither file.
+  static bool hasKeyFile(ParleyStorage storage, {String? keyFile}) {
+    try {
+      return unlessGone(File(_keyFile(storage, keyFile)).lengthSync) != null;
+    } on FileSystemException {
+      return true;
     }
   }
 
@@ -247,7 +258,8 @@ final class ParleyClient {
   void background() => _shell.run(() => _engine.session.setActivity(UserActivity.inactive));
 
   /// Skips the backoff, and completes when the server has confirmed or rejected everything in the outbox and in the
-  /// push handlers' spool. It waits for as long as the device is offline.
+  /// push handlers' spool. It waits for as long as the device is offline. With the option `encryption`, it then tries
+  /// once to deliver the keys that members have missed.
   Future<void> flush() => _shell.inOrder(() {
     _shell.run(_engine.session.hurry);
     _keeper?.poll();
@@ -343,8 +355,8 @@ final class ParleyClient {
   Stream<SearchResults> searchPages(String query, {String? chat, String? after, int? limit, SearchFilters? filters}) =>
       _Search(this, _searchRequest(query, filters, chat, after, limit)).pages.stream;
 
-  /// Searches the texts and file names of the cached messages, and returns the newest matches. Every word must match
-  /// as a prefix, and a quoted phrase as a whole. Case is ignored, but accents are not.
+  /// Searches the texts and file names of the cached messages, and returns the newest matches. The query matches
+  /// as on the server (docs/guides/search.md).
   List<Message> searchLocal(String query, {String? chat, int limit = pageSize, SearchFilters? filters}) =>
       searchCache(_engine.cache, _engine.outbox, _searchRequest(query, filters, chat, null, null), limit);
 
@@ -561,9 +573,8 @@ final class ParleyClient {
 String? _pathOf(ParleyStorage storage) =>
     storage is SqliteStorage && !const {'', ':memory:'}.contains(storage.path) ? storage.path : null;
 
-String _keyFile(ParleyStorage storage, EncryptionOptions options) =>
-    options.keyFile ??
-    '${_pathOf(storage) ?? (throw ArgumentError('with this storage, encryption needs a keyFile'))}.keys';
+String _keyFile(ParleyStorage storage, String? keyFile) =>
+    keyFile ?? '${_pathOf(storage) ?? (throw ArgumentError('with this storage, encryption needs a keyFile'))}.keys';
 
 String? _filesFolder(ParleyStorage storage, String? directory) {
   if (_pathOf(storage) case final path?) return '$path.files';

@@ -1,4 +1,7 @@
+import 'dart:convert';
 import 'dart:io';
+import 'dart:math';
+import 'dart:typed_data';
 
 import '../downloads.dart';
 import '../engine/context.dart';
@@ -12,7 +15,9 @@ import 'options.dart';
 import 'types.dart';
 
 const _fileBytes = 25 << 20; // the library's limit
+const _memoryBytes = 10 << 20; // in memory, a file passes through several copies in base64
 const _chunkBytes = 65536;
+const _tooBig = ClientException(ErrorKind.tooBig, 'the limit for a file in an encrypted chat is $_fileBytes bytes');
 
 /// Encrypts and decrypts attachments. Transfers and the file cache see only ciphertext. Temporary files are in the
 /// outbox's folder, which a start and a logout clean.
@@ -33,7 +38,27 @@ final class EncryptedFiles {
       key.isEmpty ? _downloads.read(source) : _decrypt(_downloads.read(source), key);
 
   Stream<List<int>> _decrypt(Stream<List<int>> source, String key) async* {
-    final (from, to) = (await _store(source, limit: _fileBytes), newId());
+    final ciphertext = BytesBuilder();
+    await for (final chunk in source) {
+      if (ciphertext.length + chunk.length > _fileBytes) throw _tooBig;
+      ciphertext.add(chunk);
+    }
+    if (ciphertext.length > _memoryBytes) {
+      yield* _decryptOnDisk(ciphertext.takeBytes(), key);
+      return;
+    }
+    final result = await callOnce(_library, 'decrypt_file', {
+      'data': base64.encode(ciphertext.takeBytes()),
+      'key': key,
+    });
+    final plaintext = base64.decode(result['data'] as String);
+    for (var at = 0; at < plaintext.length; at += _chunkBytes) {
+      yield plaintext.sublist(at, min(at + _chunkBytes, plaintext.length));
+    }
+  }
+
+  Stream<List<int>> _decryptOnDisk(List<int> ciphertext, String key) async* {
+    final (from, to) = (await _store(Stream.value(ciphertext)), newId());
     final RandomAccessFile plaintext;
     try {
       await callOnce(_library, 'decrypt_file', {'from': _pathOf(from), 'to': _pathOf(to), 'key': key});
@@ -54,7 +79,7 @@ final class EncryptedFiles {
 
   /// Passes the ciphertext of [bytes] to [use], and returns its result with the file's key.
   Future<Attachment> withCiphertext(Stream<List<int>> bytes, Future<Attachment> Function(File) use) async {
-    final plaintext = await _store(bytes, limit: _fileBytes);
+    final plaintext = await _store(bytes, isLimited: true);
     final (:id, :key) = await _encrypt(plaintext).whenComplete(() => _shell.files.delete(plaintext));
     final attachment = await use(File(_pathOf(id))).whenComplete(() => _shell.files.delete(id));
     return Attachment.fromJson({...attachment.json, 'key': key});
@@ -91,7 +116,7 @@ final class EncryptedFiles {
   }
 
   /// Writes a new file, and returns its ID.
-  Future<String> _store(Stream<List<int>> bytes, {int? limit, bool isDurable = false}) async {
+  Future<String> _store(Stream<List<int>> bytes, {bool isLimited = false, bool isDurable = false}) async {
     if (_shell.stopReason case final reason?) throw reason; // a logout has deleted the folder
     final id = newId();
     RandomAccessFile? file;
@@ -99,8 +124,7 @@ final class EncryptedFiles {
       file = (File(_pathOf(id))..createSync(recursive: true)).openSync(mode: FileMode.writeOnly);
       await for (final chunk in bytes) {
         file.writeFromSync(chunk);
-        if (limit == null || file.positionSync() <= limit) continue;
-        throw ClientException(ErrorKind.tooBig, 'the limit for a file in an encrypted chat is $limit bytes');
+        if (isLimited && file.positionSync() > _fileBytes) throw _tooBig;
       }
       if (isDurable) file.flushSync();
       return id;

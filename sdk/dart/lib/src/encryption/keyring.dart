@@ -11,6 +11,7 @@ import '../shell.dart';
 import '../value_stream.dart';
 import 'library_loop.dart';
 import 'options.dart';
+import 'recovery_key.dart';
 import 'types.dart';
 
 const _openMs = 5000; // how long received messages wait for the store key, before they become placeholders
@@ -20,6 +21,7 @@ const _loading = (state: EncryptionState.loading, recovery: false, error: null);
 /// The client's instance of the library: opens the key file, and passes on the library's requests and events.
 final class Keyring {
   Keyring(this._shell, this._options, this._path) {
+    if (_options.recoveryKey case final callback?) _recoveryKey = RecoveryKeySource(callback, _shell.clock);
     _open().ignore();
   }
 
@@ -28,6 +30,7 @@ final class Keyring {
   final String _path;
   late final _loop = LibraryLoop(_options.library, ask: _ask, onEvent: _handle, onWake: _wakeAfter);
   late final status = Computed(() => _status);
+  RecoveryKeySource? _recoveryKey;
   EncryptionStatus _status = _loading;
   Future<void>? _opening; // null after a failure, so that the next use tries again
   var _attemptEnded = Completer<void>(); // or is taking too long
@@ -45,7 +48,7 @@ final class Keyring {
     void start([Object? _]) => _loop.start(name, args, reply == null ? null : (done: done, fail: fail));
     if (_isOpen) return start();
     switch (name) {
-      case 'decrypt':
+      case 'decrypt' || 'flush' || 'flushKeys':
         _attemptEnded.future.then(start);
       case 'encrypt' || 'loaded' || 'convert_again':
         _open().then(start, onError: (Object error) => fail(ClientException.named('locked', '$error')));
@@ -67,6 +70,7 @@ final class Keyring {
 
   Future<void> close() {
     _cancelWake?.call();
+    _recoveryKey?.close();
     _endAttempt(_attemptEnded);
     status.close();
     return _loop.close();
@@ -142,7 +146,7 @@ final class Keyring {
 
   /// The reply follows the storage write, so the library never counts on a message that a crash could lose.
   Future<Json> _ask(String type, Json fields) async => type == 'recovery_key'
-      ? {'key': await _options.recoveryKey!()}
+      ? {'key': await _recoveryKey!.fetch()}
       : await _shell.call(hurries: false, (reply) => _shell.engine.libraryRequests.answer(type, fields, reply));
 
   void _handle(String event, Json detail) {

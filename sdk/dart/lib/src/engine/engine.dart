@@ -15,6 +15,7 @@ import 'file_cache.dart';
 import 'followed_threads.dart';
 import 'hints.dart';
 import 'history.dart';
+import 'key_flush.dart';
 import 'library_requests.dart';
 import 'outbox.dart';
 import 'prefetch.dart';
@@ -91,6 +92,7 @@ final class Engine implements Gate {
   late final Prefetch _prefetch;
   late final ChatListLoader _list;
   late final Streams _streams;
+  late final _keyFlush = KeyFlush(context, session, cache);
   bool sendBeforeSync = false;
 
   /// Completed once nothing is left to send.
@@ -117,7 +119,7 @@ final class Engine implements Gate {
     session.requests.step();
     outbox.saveAttempts();
     files.step();
-    if (flush != null && outbox.isIdle && pushActions.isIdle) {
+    if (_keyFlush.step(isDue: flush != null && outbox.isIdle && pushActions.isIdle)) {
       flush!.done(null);
       flush = null;
     }

@@ -9,6 +9,7 @@ import 'context.dart';
 import 'conversions.dart';
 import 'file_cache.dart';
 import 'history.dart';
+import 'key_waits.dart';
 import 'outbox_item.dart';
 import 'overlay.dart';
 import 'registration.dart';
@@ -30,7 +31,7 @@ const _returnsMax = 2; // a follower that has failed this often waits for its tu
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
 /// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
-/// predecessor, so that the server keeps the order. Chats do not block each other.
+/// predecessor, so that the server keeps the order. Chats do not block each other. [KeyWaits] has the other exception.
 final class Outbox {
   Outbox(
     this._context,
@@ -165,6 +166,7 @@ final class Outbox {
     if (old == null) return false;
     final item = Item(++_lastNumber, {
       'frame': old.frame,
+      'keeps_mentions': old.keepsMentions,
       'shared': old.shared,
       'secret': old.secret || _followsConversion(old.frame),
     }, _context.serverMs);
@@ -243,12 +245,16 @@ final class Outbox {
     final followers = _items.where((item) => item.follows && item.isOpen).toList();
     final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
+    final keyWaits = KeyWaits(_context.now, _alarm, isLive: _session.live);
     for (final item in open.toList()) {
       final lane = _laneOf(item);
-      if (!taken.add((lane, item.seq, item.isAmongMessages)) || taken.contains(lane)) continue;
-      // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
-      // A chat has only one unread mark, whichever message it names.
-      if (item.type == 'chat.unread' || (item.call?.delay?.chatLimit.isEmpty ?? true)) taken.add(lane);
+      if (taken.contains(lane) || keyWaits.holds(lane, item)) continue;
+      if (!keyWaits.admits(lane, item)) {
+        if (!taken.add((lane, item.seq, item.isAmongMessages))) continue;
+        // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
+        // A chat has only one unread mark, whichever message it names.
+        if (item.type == 'chat.unread' || (item.call?.delay?.chatLimit.isEmpty ?? true)) taken.add(lane);
+      }
       if (!item.started && !pipelined.contains(lane) && !undecided.contains(item)) _advance(item);
     }
     for (final upload in _uploads.values.toList()) {

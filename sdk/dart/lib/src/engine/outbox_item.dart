@@ -51,6 +51,12 @@ final class Item {
 
   /// Why the item cannot be encrypted yet.
   ParleyException? delay;
+
+  /// The item has come to the point at which it needs keys.
+  bool needsKeys = false;
+
+  /// When other items stop waiting for its encryption.
+  int? stallsAt;
   Call? call;
   Sent? sent;
   ParleyException? error;

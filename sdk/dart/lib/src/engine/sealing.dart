@@ -184,6 +184,7 @@ final class Sealing {
       'fields': {...frame}..remove('type'),
       'edited': ?edited,
     };
+    _item.needsKeys = true;
     _context.act(CallLibrary('encrypt', args, (done: done, fail: _failed)));
   }
 
@@ -203,6 +204,7 @@ final class Sealing {
     }
     final reason = message.undecryptable;
     if (reason == null) return next(message);
+    _item.needsKeys = true;
     final name = reason == Undecryptable.noKey ? 'invalid' : reason.name;
     _failed(ClientException.named(name, 'this device cannot decrypt the message ${message.seq}'));
   });
