@@ -16,6 +16,7 @@ import okhttp3.HttpUrl
 import okhttp3.OkHttpClient
 import parley.engine.*
 import java.io.File
+import java.nio.file.Files
 import java.util.UUID
 import kotlin.random.Random
 
@@ -356,7 +357,8 @@ class ParleyClient private constructor(
 
     /**
      * Returns when the server has confirmed or rejected all unsent changes, including those of push handlers. It skips
-     * the backoff, and waits for as long as the device is offline. Call it from a background job.
+     * the backoff, and waits for as long as the device is offline. Call it from a background job. With the option
+     * `encryption`, it then tries once to deliver the keys that members have missed.
      */
     suspend fun flush() {
         shell.keeper?.importRequests(shell)
@@ -364,7 +366,7 @@ class ParleyClient private constructor(
         var waiting: Reply<Unit>? = null
         try {
             shell.call<Unit>(hurries = false) { reply ->
-                if (!isFlushed) session.wake()
+                if (!isFlushed || keyFlush.isNeeded) session.wake()
                 flushes += reply.also { waiting = it }
             }
         } finally {
@@ -524,6 +526,16 @@ class ParleyClient private constructor(
             url, user, token, storage, cacheLimits, http, transport, dispatcher, clock, random,
             directory, log, inBackground, prefetchChats, uploader, ioDispatcher, pendingInList = false,
         )
+
+        /**
+         * Whether the key file of [storage], or [keyFile], exists. If it does, a missing store key may only be
+         * unavailable, and must not be replaced. The result is also true if the system does not say. It opens neither
+         * file.
+         */
+        fun hasKeyFile(storage: ParleyStorage, keyFile: File? = null): Boolean {
+            val file = keyFile ?: (storage as? SqliteStorage)?.file?.let { File("$it.keys") }
+            return !Files.notExists(requireNotNull(file) { "this storage needs a keyFile" }.toPath())
+        }
 
         /** Retries the unfinished logouts in [storage], and closes it. */
         suspend fun finishLogout(

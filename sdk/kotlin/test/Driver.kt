@@ -18,7 +18,7 @@ import java.io.IOException
 private val CAPABILITIES = listOf(
     "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
     "push_actions", "push_secret", "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
-    "encryption", "threads", "search_filters", "active_threads", "thread_roots", "unread_seq",
+    "encryption", "threads", "search_filters", "active_threads", "thread_roots", "unread_seq", "phone_encryption",
 )
 
 fun main(arguments: Array<String>) {
@@ -41,7 +41,9 @@ fun main(arguments: Array<String>) {
             threads = !System.getenv("PARLEY_THREADS").isNullOrEmpty(),
         )
         val handler = ParleyBackground(shared, { token }, previews = live?.previews)
-        commands.forEach(App(client, this, handler, null) { println(encode(listOf(it))) }::execute)
+        val app = App(client, this, handler, null) { println(encode(listOf(it))) }
+        app.storage = SqliteStorage(path)
+        commands.forEach(app::execute)
         client.close()
     }
 }
@@ -88,6 +90,7 @@ private class App(
     val world: World?,
     val report: (Json) -> Unit,
 ) {
+    var storage: ParleyStorage = MemoryStorage()
     private var conversation: Conversation? = null
     private val encryption = EncryptionApp(client.encryption, scope)
     private var search: Job? = null
@@ -146,6 +149,12 @@ private class App(
             "report" -> client.enqueue(ReportRequest(args))
             "reports" -> return client.request(ReportsRequest()).json
             "leave" -> client.enqueue(ChatLeaveRequest(args))
+            "add_members" -> client.enqueue(ChatAddRequest(args))
+            "remove_members" -> client.enqueue(ChatRemoveRequest(args))
+            "end_timer" -> client.enqueue(ChatRulesRequest(chat = chat, noDisappear = true))
+            "flush" -> client.flush()
+            "has_key_file" -> return jsonOf("exists" to ParleyClient.hasKeyFile(storage, world?.crypto?.keyFile))
+            "give_recovery_key" -> world?.crypto?.giveRecoveryKey(args)
             "stream" -> client.sendStream(flowOf(args.string("text")), chat)
             "search_local" -> return searchLocal(SearchRequest(args))
             "search" -> search(args)

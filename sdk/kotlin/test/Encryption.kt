@@ -17,6 +17,10 @@ class FakeCrypto(private val report: (Json) -> Unit) : CryptoLibrary {
     private val steps = mutableMapOf<Long, CompletableDeferred<String>>()
     var isStoreKeyLocked = false
     var previewKeys: String? = null
+    var keyFile: File? = null
+
+    /** One for each call of the callback `recoveryKey`. */
+    private val recoveryKeys = mutableListOf<CompletableDeferred<String>>()
 
     override fun create() = object : CryptoInstance {
         private val number = ++instances
@@ -33,14 +37,19 @@ class FakeCrypto(private val report: (Json) -> Unit) : CryptoLibrary {
         steps.remove(command.long("instance"))?.complete(encode(command.list<Json>("output")))
     }
 
+    fun giveRecoveryKey(args: Json) = recoveryKeys[args.long("index").toInt()].complete(args.string("key"))
+
     /** [start] is the driver's command. */
     fun optionsFor(start: Json): EncryptionOptions? {
         if ("encryption" !in start.list<String>("needs") || start["encryption"] == false) return null
         isStoreKeyLocked = start.bool("store_key_locked")
+        keyFile = File(start.string("directory"), "keys")
+        val recoveryKey = suspend { CompletableDeferred<String>().also { recoveryKeys.add(it) }.await() }
         return EncryptionOptions(
             this,
             storeKey = { STORE_KEY.also { check(!isStoreKeyLocked) { "the Keystore is locked" } } },
-            keyFile = File(start.string("directory"), "keys"),
+            keyFile = keyFile,
+            recoveryKey = recoveryKey.takeIf { start.bool("asks_for_recovery_key") },
             required = start.bool("required"),
             onPreviewKeys = { previewKeys = it },
         )

@@ -12,8 +12,10 @@ import java.io.FileOutputStream
 import java.io.IOException
 import java.io.InputStream
 import java.io.OutputStream
+import java.util.Base64
 
 private const val FILE_BYTES = 25L shl 20 // the library's limit
+private const val MEMORY_BYTES = 10L shl 20 // in memory, a file passes through several copies in base64
 
 /**
  * Encrypts and decrypts attachments. Transfers and the file cache see only ciphertext. Temporary files are in the
@@ -34,9 +36,10 @@ internal class EncryptedFiles(private val shell: Shell, private val library: Cry
     }
 
     suspend fun download(holder: Holder, ref: String, key: String, output: OutputStream): Unit = whileRunning {
-        withNewFiles(1) { (plaintext) ->
-            decrypt(holder, ref, key, plaintext)
-            usingFiles(files.io) { plaintext.inputStream().use { locally(ErrorKind.TRANSFER) { it.copyTo(output) } } }
+        withNewFiles(2) { (from, to) ->
+            fetch(holder, ref, from)
+            val open = decryptForReading(from, to, key)
+            usingFiles(files.io) { open().use { locally(ErrorKind.TRANSFER) { it.copyTo(output) } } }
         }
     }
 
@@ -59,16 +62,32 @@ internal class EncryptedFiles(private val shell: Shell, private val library: Cry
     private suspend fun encrypt(from: File, to: File) =
         library.callOnce("encrypt_file", "from" to from.path, "to" to to.path).string("key")
 
+    private suspend fun fetch(holder: Holder, ref: String, to: File) =
+        write(to, FILE_BYTES) { shell.downloads.download(holder, ref, it) }
+
     /** The library creates [to] only if the file's hash is right. */
-    private suspend fun decrypt(holder: Holder, ref: String, key: String, to: File) = withNewFiles(1) { (from) ->
-        write(from, FILE_BYTES) { shell.downloads.download(holder, ref, it) }
+    private suspend fun decrypt(from: File, to: File, key: String) =
         library.callOnce("decrypt_file", "from" to from.path, "to" to to.path, "key" to key)
+
+    /** Returns a function that opens the plaintext. Only a large file's is on the disk, at [spare]. */
+    private suspend fun decryptForReading(from: File, spare: File, key: String): () -> InputStream {
+        if (usingFiles(files.io) { from.length() } > MEMORY_BYTES) {
+            decrypt(from, spare, key)
+            return { spare.inputStream() }
+        }
+        val ciphertext = usingFiles(files.io) { Base64.getEncoder().encodeToString(from.readBytes()) }
+        val plaintext = library.callOnce("decrypt_file", "data" to ciphertext, "key" to key).string("data")
+        return { Base64.getDecoder().decode(plaintext).inputStream() }
     }
 
     private suspend fun copy(holder: Holder, file: Attachment, path: File): StoredFile {
         when (file.key) {
             "" -> write(path, NEVER) { shell.downloads.download(holder, file.ref, it) }
-            else -> decrypt(holder, file.ref, file.key, path)
+
+            else -> withNewFiles(1) { (ciphertext) ->
+                fetch(holder, file.ref, ciphertext)
+                decrypt(ciphertext, path, file.key)
+            }
         }
         return usingFiles(files.io) {
             FileOutputStream(path, true).use { it.fd.sync() }

@@ -29,6 +29,7 @@ internal class Keyring(private val shell: Shell, private val options: Encryption
 
     private val scope = shell.childScope()
     private val loop = LibraryLoop(options.library, ::ask, ::notice)
+    private val recoveryKey = options.recoveryKey?.let { RecoveryKeySource(it, scope, shell.clock) }
     private val previewKeys = Channel<String?>(Channel.CONFLATED)
     private var workers = emptyList<Job>()
     private var timer: Job? = null
@@ -57,7 +58,7 @@ internal class Keyring(private val shell: Shell, private val options: Encryption
         fun pass() = loop.start(action.name, action.args, reply)
         if (isOpen) return pass()
         when (action.name) {
-            "decrypt", "flush" -> scope.launch {
+            "decrypt", "flush", "flushKeys" -> scope.launch {
                 attempt?.patience?.join()
                 pass()
             }
@@ -149,7 +150,7 @@ internal class Keyring(private val shell: Shell, private val options: Encryption
 
     /** The reply follows the storage write, so the library never counts on a message that a crash could lose. */
     private suspend fun ask(type: String, fields: Json): Json = when (type) {
-        "recovery_key" -> jsonOf("key" to options.recoveryKey?.invoke())
+        "recovery_key" -> jsonOf("key" to recoveryKey?.fetch())
         else -> shell.call(hurries = false) { libraryRequests.answer(type, fields, it) }
     }
 

@@ -51,6 +51,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     /** The calls that wait until the server has confirmed or rejected all of the user's changes. */
     val flushes = mutableSetOf<Reply<Unit>>()
     val isFlushed get() = outbox.isIdle && actions.isIdle
+    val keyFlush = KeyFlush(context, session, cache)
 
     init {
         cache.step(emptyList(), followed::rootsIn) // messages may have disappeared while the app was not running
@@ -78,7 +79,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         outbox.saveAttempts()
         screens.forEach { it.updateStatus() }
         fileCache.step(context.changed)
-        if (flushes.isNotEmpty() && isFlushed) flushes.drain { it.done(Unit) }
+        if (keyFlush.step(isDue = flushes.isNotEmpty() && isFlushed)) flushes.drain { it.done(Unit) }
         return context.take()
     }
 

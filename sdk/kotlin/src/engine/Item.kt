@@ -33,6 +33,12 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     /** Why the item cannot be encrypted yet. */
     var delay: ParleyException? = null
 
+    /** The item has come to the point at which it needs keys. */
+    var needsKeys = false
+
+    /** When other items stop waiting for its encryption. */
+    var stallsAt = NEVER
+
     /** An edit that still needs the message's current mentions, because the server would otherwise remove them. */
     var keepsMentions = row.bool("keeps_mentions")
     var inDoubt = row.bool("in_doubt")

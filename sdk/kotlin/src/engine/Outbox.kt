@@ -15,7 +15,7 @@ private val WITH_TEXT = setOf("send", "message.edit", "draft")
 /**
  * The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
  * not overtaken by the next one. The exception is a follower: a message that names the one before it as its
- * predecessor, so that the server keeps the order. Chats do not block each other.
+ * predecessor, so that the server keeps the order. Chats do not block each other. [KeyWaits] has the other exception.
  */
 internal class Outbox(
     private val context: Context,
@@ -187,13 +187,16 @@ internal class Outbox(
         val followers = items.filter { it.follows && it.isOpen }
         val pipelined = followers.map(::laneOf).toSet()
         val taken = mutableSetOf<Any>()
+        val keyWaits = KeyWaits(context.now, alarm, session.live)
         for (item in items.filter { it.isOpen }) {
             val lane = laneOf(item)
-            val isBlocked = !taken.add(Triple(lane, item.seq, item.isAmongMessages)) || lane in taken
-            if (isBlocked) continue
-            // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
-            // A chat has only one unread mark, whichever message it names.
-            if (item.type == "chat.unread" || item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
+            if (lane in taken || keyWaits.holds(lane, item)) continue
+            if (!keyWaits.admits(lane, item)) {
+                if (!taken.add(Triple(lane, item.seq, item.isAmongMessages))) continue
+                // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
+                // A chat has only one unread mark, whichever message it names.
+                if (item.type == "chat.unread" || item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
+            }
             if (!item.started && lane !in pipelined && item !in undecided) advance(item)
         }
         uploads.values.toList().forEach { it.step() }

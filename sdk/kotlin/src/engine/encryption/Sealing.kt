@@ -167,6 +167,7 @@ internal class Sealing(
             owner.send(result.child("fields").patch("type" to item.type))
         }
         val args = jsonOf("chat" to chat, "fields" to plaintext - "type", "edited" to edited)
+        item.needsKeys = true
         context.act(Action.CallLibrary("encrypt", args, Reply(::failed, ::done)))
     }
 
@@ -182,6 +183,7 @@ internal class Sealing(
             return@find owner.fail(ClientException(ErrorKind.NOT_FOUND, "the chat has no message ${place["seq"]}"))
         }
         val reason = message.undecryptable ?: return@find next(message)
+        item.needsKeys = true
         val name = if (reason == Undecryptable.NO_KEY) "invalid" else reason.name.lowercase()
         failed(ClientException(name, "this device cannot decrypt the message ${message.seq}", null))
     }
