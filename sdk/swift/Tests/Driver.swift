@@ -5,7 +5,7 @@ import Parley
 private let capabilities = [
   "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search", "push_actions", "push_secret",
   "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos", "encryption", "threads",
-  "search_filters", "active_threads", "thread_roots", "unread_seq",
+  "search_filters", "active_threads", "thread_roots", "unread_seq", "phone_encryption",
 ]
 
 @MainActor
@@ -32,6 +32,9 @@ func runDriver() async throws {
         if needs.contains("encryption"), command["encryption"] != false {
           $0.encryption = world.crypto.options(keyFile: (directory ?? file(".")).appendingPathComponent("keys"))
           $0.encryption?.required = command.get("required", or: false)
+          if command.get("asks_for_recovery_key", or: false) {
+            $0.encryption?.recoveryKey = { [crypto = world.crypto] in try await crypto.recoveryKey() }
+          }
         }
       }
       app = App(client) { [world] in world.effects.append($0) }
@@ -71,6 +74,7 @@ func runLiveDriver(url: String, user: String, token: String, path: String, libra
   let client = try await ParleyClient.start(url: url, user: user, storage: SQLiteStorage(file(path)), options: options)
   { token }
   let app = App(client) { output([$0]) }
+  app.storage = SQLiteStorage(file(path))
   let previews = crypto.map { PreviewOptions($0) { try String(contentsOf: keysFile, encoding: .utf8) } }
   app.handler = ParleyBackground(directory: directory, previews: previews) { token }
   let (commands, input) = AsyncStream.makeStream(of: JSONObject.self)
@@ -87,6 +91,7 @@ func runLiveDriver(url: String, user: String, token: String, path: String, libra
 private final class App {
   var handler: ParleyBackground?
   var world: World?
+  var storage: any ParleyStorage = MemoryStorage()
   private let client: ParleyClient
   private let report: (JSONObject) -> Void
   private var conversation: Conversation?
@@ -210,6 +215,13 @@ private final class App {
     case "report": try await client.enqueue(ReportRequest(json: args))
     case "reports": return try await client.request(ReportsRequest()).json
     case "leave": try await client.enqueue(ChatLeaveRequest(chat: chat))
+    case "add_members": try await client.enqueue(ChatAddRequest(json: args))
+    case "remove_members": try await client.enqueue(ChatRemoveRequest(json: args))
+    case "end_timer": try await client.enqueue(ChatRulesRequest(chat: chat, noDisappear: true))
+    case "flush": try await client.flush()
+    case "has_key_file":
+      return JSONObject(fields: ["exists": try ParleyClient.hasKeyFile(storage, keyFile: world?.crypto.keyFile)])
+    case "give_recovery_key": world?.crypto.recoveryKeys[args.get("index", or: 0)].succeed(args.get("key", or: ""))
     case "search_local":
       let found = client.searchLocal(args.get("query", or: ""), in: args.get("chat"), filters: searchFilters(args))
       return JSONObject(fields: ["messages": found])

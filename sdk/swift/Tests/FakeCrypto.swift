@@ -19,6 +19,10 @@ final class FakeCrypto: CryptoLibrary {
   /// The Keychain is locked.
   var isLocked = false
   private(set) var previewKeys: String?
+  private(set) var keyFile: URL?
+
+  /// One for each call of ``recoveryKey()``.
+  private(set) var recoveryKeys: [Promise<String>] = []
   private let report: @MainActor (JSONObject) -> Void
   private var steps: [Int: Promise<String>] = [:]
 
@@ -30,8 +34,15 @@ final class FakeCrypto: CryptoLibrary {
       return storeKey
     }
     options.keyFile = keyFile
+    self.keyFile = keyFile
     options.onPreviewKeys = { self.previewKeys = $0 }
     return options
+  }
+
+  func recoveryKey() async throws -> String {
+    let key = Promise<String>()
+    recoveryKeys.append(key)
+    return try await key.value()
   }
 
   nonisolated func create() -> any CryptoInstance {

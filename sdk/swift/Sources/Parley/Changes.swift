@@ -99,7 +99,8 @@ extension ParleyClient {
   }
 
   /// Skips the backoff, and returns when the server has confirmed or rejected everything in the outbox and in the push
-  /// handlers' spool. It waits for as long as the device is offline.
+  /// handlers' spool. It waits for as long as the device is offline. With the option `encryption`, it then tries once to
+  /// deliver the keys that members have missed.
   public func flush() async throws {
     shell.run { $0.session.skipBackoff() }
     await shell.keeper?.importAll()

@@ -45,6 +45,15 @@ public final class ParleyClient {
     }
   }
 
+  /// Whether the key file of `storage`, or `keyFile`, exists. If it does, a missing store key may only be locked, and
+  /// must not be replaced. The result is also true if the system does not say. It opens neither file.
+  public nonisolated static func hasKeyFile(_ storage: any ParleyStorage, keyFile: URL? = nil) throws -> Bool {
+    guard let file = keyFile ?? (storage as? SQLiteStorage)?.keyFile else {
+      throw ParleyError(.invalid, "this storage needs a keyFile")
+    }
+    return access(file.path, F_OK) == 0 || errno != ENOENT
+  }
+
   private init(_ shell: Shell, _ stored: Stored) {
     self.shell = shell
     storageWasRebuilt = stored.wasRebuilt
@@ -227,8 +236,8 @@ public final class ParleyClient {
     })
   }
 
-  /// Searches the text and the file names of the cached messages, newest first. Each word of `query` must start a word
-  /// of the message, and a quoted phrase must occur whole.
+  /// Searches the text and the file names of the cached messages, newest first. The query matches as on the server
+  /// (docs/guides/search.md).
   public func searchLocal(_ query: String, in chat: String? = nil, limit: Int = 50) -> [Message] {
     searchLocal(query, in: chat, filters: SearchFilters(), limit: limit)
   }

@@ -1,6 +1,7 @@
 import Foundation
 
 private let logOutTime: TimeInterval = 3
+private let memoryBytes = 10 << 20  // in memory, a file passes through several copies in base64
 
 /// The I/O that ``Cipher`` and ``Sealing`` need.
 enum CryptoAction {
@@ -85,8 +86,16 @@ final class Keyring {
     return try await options.library.callOnce("encrypt_file", args).get("key", or: "")
   }
 
-  /// `source` is a path that the call may use.
+  /// `source` is a path that the call may use for a large file.
   nonisolated func decrypt(_ bytes: Data, key: String, at source: URL) async throws -> Data {
+    if bytes.count <= memoryBytes {
+      let args = JSONObject(fields: ["data": bytes.base64EncodedString(), "key": key])
+      let text: String? = try await options.library.callOnce("decrypt_file", args).get("data")
+      guard let plaintext = text.flatMap({ Data(base64Encoded: $0) }) else {
+        throw ParleyError(.unsupported, "the encryption library did not return the file")
+      }
+      return plaintext
+    }
     let target = source.appendingPathExtension("plain")
     defer { for file in [source, target] { try? file.remove() } }
     do {

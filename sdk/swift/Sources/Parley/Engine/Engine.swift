@@ -38,6 +38,7 @@ final class Engine: SessionDelegate {
   private let streams: Streams
   private let prefetch: Prefetch
   private let decryption: Decryption?
+  private let keyFlush: KeyFlush
 
   init(_ context: Context, _ stored: Stored, _ options: ParleyOptions, filesFolder: URL?) throws {
     if let owner: String = stored["user"], owner != context.user {
@@ -60,6 +61,7 @@ final class Engine: SessionDelegate {
     } else {
       (cipher, decryption) = (nil, nil)
     }
+    keyFlush = KeyFlush(session, cache, cipher)
     outbox = Outbox(context, stored, session, cache, history, files, cipher, folder: filesFolder)
     actions = PushActions(context, stored, session, cache, outbox)
     threads = FollowedThreads(context, stored, session, cache, outbox)
@@ -107,7 +109,9 @@ final class Engine: SessionDelegate {
     rememberEncrypted()
     cipher?.step()
     files.step()
-    while !flushes.isEmpty, outbox.isIdle, actions.isIdle { flushes.removeFirst()(.success(())) }
+    if keyFlush.step(isDue: !flushes.isEmpty && outbox.isIdle && actions.isIdle) {
+      while !flushes.isEmpty { flushes.removeFirst()(.success(())) }
+    }
     return context.take()
   }
 

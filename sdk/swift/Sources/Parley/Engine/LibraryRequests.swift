@@ -1,12 +1,12 @@
 /// Answers the encryption library's requests: from the cache, the application or the server.
 struct LibraryRequests {
-  private let context: Context
+  private let recoveryKey: RecoveryKeySource
   private let session: Session
   private let cache: Cache
   private let history: HistoryLoader
 
   init(_ context: Context, _ session: Session, _ cache: Cache, _ history: HistoryLoader) {
-    self.context = context
+    recoveryKey = RecoveryKeySource(context)
     self.session = session
     self.cache = cache
     self.history = history
@@ -22,7 +22,7 @@ struct LibraryRequests {
     case "placeholders":
       reply(.success(JSONObject(fields: ["messages": cache.all.filter { $0.summary.encrypted }.flatMap(placeholders)])))
     case "recovery_key":
-      fetchRecoveryKey(reply)
+      recoveryKey.fetch(reply)
     case _ where !session.online:
       reply(.failure(ParleyError(.offline, "there is no connection")))
     case "refetch":
@@ -45,16 +45,5 @@ struct LibraryRequests {
         "quote": JSONObject(fields: ["undecryptable": $0.quote?.undecryptable]),
       ])
     }
-  }
-
-  /// The library's later calls wait for the answer, so a callback that never returns must time out.
-  private func fetchRecoveryKey(_ reply: @escaping Reply<JSONObject>) {
-    let timeout = Alarm(context) { reply(.failure(ParleyError(.offline, "the recoveryKey callback timed out"))) }
-    timeout.set(after: queryTimeoutMs)
-    let action = CryptoAction.fetchRecoveryKey {
-      if timeout.isSet { reply($0) }
-      timeout.cancel()
-    }
-    context.act(.crypto(action))
   }
 }

@@ -11,7 +11,8 @@ private let returnsMax = 2  // a follower that has failed this often waits for i
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
 /// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
-/// predecessor, so that the server keeps the order. Chats do not block each other.
+/// predecessor, so that the server keeps the order. Chats do not block each other. ``KeyWaits`` has the other
+/// exception.
 final class Outbox {
   private struct Lane: Hashable {
     let hasMessages: Bool
@@ -133,6 +134,7 @@ final class Outbox {
   func retry(_ id: String) -> Bool {
     guard let old = revocable(id).first(where: { $0.error != nil }) else { return false }
     let item = newItem(["frame": old.frame, "shared": old.shared, "created_ms": context.serverMs])
+    item.keepsMentions = old.keepsMentions
     handOver(from: old, to: item)
     items.append(item)
     save(item)
@@ -179,16 +181,17 @@ final class Outbox {
     let followers = items.filter { $0.follows && $0.isOpen }
     var blocked = Set(followers.map(lane))
     var delayed: [Lane: [OutboxItem]] = [:]
+    var keyWaits = KeyWaits<Lane>(now: context.now, alarm: alarm, isLive: session.live)
     for item in items where item.isOpen {
       let lane = lane(of: item)
-      if blocked.contains(lane) { continue }
+      if blocked.contains(lane) || keyWaits.holds(item, in: lane) { continue }
       let waiting = delayed[lane, default: []]
       if waiting.contains(where: { $0.seq == item.seq && $0.isAmongMessages == item.isAmongMessages }) { continue }
       // Slow mode delays only a chat's messages, and cold storage only the changes to one message.
       // A chat has only one unread mark, whichever message it names.
       if item.type != "chat.unread", item.call?.delay?.chatLimit.isEmpty == false {
         delayed[lane, default: []].append(item)
-      } else {
+      } else if !keyWaits.admits(item, in: lane) {
         blocked.insert(lane)
       }
       if !item.started, !undecided.contains(item) { start(item) }

@@ -38,6 +38,12 @@ final class OutboxItem: Unique {
   var delay: ParleyError?
   var pauses = 0
 
+  /// The item has come to the point at which it needs keys.
+  var needsKeys = false
+
+  /// When other items stop waiting for its encryption.
+  var stallsAt: Int?
+
   /// The errors with which the server has rejected the item's ciphertext.
   var rejections: Set<ParleyError.Kind> = []
 

@@ -139,6 +139,7 @@ final class Sealing {
 
   private func encrypt(_ frame: JSONObject, for chat: String, edited: Message?) {
     let args = JSONObject(fields: ["chat": chat, "fields": frame.patched(["type": nil]), "edited": edited])
+    item.needsKeys = true
     parts.cipher.open { [self] opening in
       let result = opening.mapError { ParleyError(name: "locked", $0.description) }
       proceed(result) {
@@ -170,6 +171,7 @@ final class Sealing {
         return fail(ParleyError(.notFound, "the chat has no message \(place.seq)"))
       }
       guard let reason = message.undecryptable else { return next(message) }
+      item.needsKeys = true
       let name = reason == .noKey ? "invalid" : reason.rawValue
       fail(ParleyError(name: name, "this device cannot decrypt the message \(place.seq) (\(reason.rawValue))"))
     }
