@@ -9,7 +9,7 @@ import { DRIVERS } from './lib/drivers.mjs';
 import { phoneScenarios } from './lib/phone_scenarios.mjs';
 
 const COMPLETE = ['javascript', 'dart', 'kotlin', 'swift']; // these drivers must have every capability
-const NOT_IN_JAVASCRIPT = 'encryption'; // it has its own implementation, which tests/client covers
+const NOT_IN_JAVASCRIPT = 'phone_encryption'; // the suite's README lists the differences
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {

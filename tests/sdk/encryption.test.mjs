@@ -105,14 +105,33 @@ for (const sdk of PHONE_SDKS)
       assert.ok(!site.hasSeen(vector('rotated.clean.jpg')));
     });
 
+    await t.test('a file that is too large to decrypt in memory is readable', async () => {
+      const text = CANARY.repeat(1800000);
+      const { seq } = await bob.send(chat, 'large', text);
+      const find = async () => (await ann.history(chat)).find((one) => one.seq === seq);
+      const { attachments } = await until('the file is in the chat', find);
+      assert.ok((await ann.download(chat, seq, attachments[0].ref)).equals(Buffer.from(text)));
+    });
+
+    await t.test('a reply to a notification is kept if its chat is encrypted just before it arrives', async () => {
+      const group = await bob.run((client) => client.createGroup('Late', ['ann'], { history: 'from_join' }));
+      site.before('POST /v1/send', () => bob.run((client) => client.encryptChat(group.chat)));
+      await ann.call('push_reply', { chat: group.chat, body: 'just in time' });
+      const hasReply = async (client) =>
+        (await client.history(group.chat)).messages.some(({ body }) => body === 'just in time');
+      await until('the reply has arrived', () => bob.run(hasReply));
+    });
+
     await t.test('a logout erases the keys, and removes the device', async () => {
       const { devices } = await ann.encryption('devices');
       const { id } = devices.find(({ current }) => current);
       const isListed = async () =>
         (await site.server.call(site.token('bob'), 'keys.query', { chat })).text.includes(id);
       assert.deepEqual([existsSync(`${ann.file}.keys`), await isListed()], [true, true]);
+      assert.deepEqual(await ann.call('has_key_file'), { exists: true });
       await ann.call('logout');
       assert.ok(!existsSync(`${ann.file}.keys`));
+      assert.deepEqual(await ann.call('has_key_file'), { exists: false });
       await until('the directory lacks the device', async () => !(await isListed()));
     });
 

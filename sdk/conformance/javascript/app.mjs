@@ -2,10 +2,11 @@
 import { decode, toWireNames } from '../../../web/client/codec.js';
 import { Conversation, pendingIn } from '../../../web/client/react/conversation.js';
 import { rootStore } from '../../../web/client/react/subscriptions.js';
+import { callEncryption, recordEvents, withLibraryFields } from './encryption.mjs';
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
-const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search'];
+const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'direct', 'phone', 'search', 'encryption'];
 const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads'];
 const THREADS = ['threads', 'thread_roots'];
 const FILES = ['resume', 'file_cache', 'photos'];
@@ -41,11 +42,13 @@ export class App {
   #watchedRoot;
   /** @type {(() => void) | undefined} */
   #unwatchRoot;
+  #encryptionEvents;
 
   /** @param {any} client @param {(effect: Json) => void} report */
   constructor(client, report, inBackground = false) {
     this.#client = client;
-    this.#report = (effect) => report(toWireNames(effect));
+    this.#report = (effect) => report(withLibraryFields(toWireNames(effect)));
+    this.#encryptionEvents = recordEvents(client);
     client.on('typing', ({ chat, users }) => {
       if (chat === this.#open?.chat) this.#open.typing = users;
     });
@@ -72,7 +75,7 @@ export class App {
   }
 
   view() {
-    const { connection, pending, presence, threadsAvailable, threadUnread } = this.#client;
+    const { connection, pending, presence, threadsAvailable, threadUnread, encryption } = this.#client;
     const state = this.#open?.conversation.snapshot();
     const value = {
       capabilities: [...CAPABILITIES, ...LIFECYCLE, ...THREADS, ...FILES, ...SERVER_FEATURES],
@@ -92,13 +95,16 @@ export class App {
       changes: this.#changes.map(({ type, error }) => ({ type, error: error?.name })),
       pending: pending
         .filter(({ type }) => type === 'send')
-        .map(({ id, fields, error, atMs, files }) => ({
+        .map(({ id, fields, error, delay, atMs, files }) => ({
           clientMsgId: id,
           createdMs: atMs,
           files,
           body: fields.body,
           error: error?.name,
+          delay: delay?.name,
         })),
+      encryption: { state: encryption.state, recovery: encryption.recovery, error: encryption.error?.name },
+      encryptionEvents: this.#encryptionEvents,
       searchPages: this.#searchPages,
       typing: this.#open?.typing,
       online: [...presence.values()].filter(({ state }) => state === 'online').map(({ user }) => user),
@@ -146,6 +152,17 @@ export class App {
       active_threads: async () => ({ threads: await client.activeThreads(chat, options) }),
       mark_unread: () => client.markUnread(chat, !args.off, seq),
       search_local: async () => ({ messages: await client.search(args.query, toSearchOptions(args)) }),
+      encryption: () => callEncryption(client.encryption, args),
+      create_chat: () => client.createDirect(args.members[0], { encrypted: args.encrypted }),
+      encrypt_chat: () => client.encryptChat(chat),
+      forward: () => client.send({ chat, to: args.to, forward: { chat: args.from, seq } }),
+      report: () => client.report(chat, seq),
+      reports: () => client.request('reports'),
+      leave: () => client.leave(chat),
+      add_members: () => client.addMembers(chat, args.members),
+      remove_members: () => client.removeMembers(chat, args.members),
+      end_timer: () => client.setRules(chat, { disappearS: 0 }),
+      stream: () => client.stream({ chat }, [args.text]),
       history: () => client.history(chat, options),
       search: () => this.#runSearch(args),
       cancel_search: () => this.#search.abort(),

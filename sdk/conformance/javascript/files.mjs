@@ -42,8 +42,10 @@ export class FakeHttp {
       });
     });
 
-  fetch = (url, { headers, signal }) =>
+  fetch = (url, options) =>
     new Promise((resolve, reject) => {
+      if (url.startsWith('data:')) return resolve({ blob: async () => Buffer.from(url.split(',')[1], 'base64') });
+      const { headers, signal } = options;
       const pieces = [];
       let wake = () => {};
       const read = async () => {

@@ -8,6 +8,7 @@ import { MemoryRows } from '../../../web/client/storage/memory.js';
 import { OwnRows } from '../../../web/client/storage/own.js';
 import { threads } from '../../../web/client/threads/index.js';
 import { App } from './app.mjs';
+import { FakeCrypto } from './encryption.mjs';
 import { FakeHttp, filesIn } from './files.mjs';
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
@@ -29,6 +30,7 @@ export class Simulation {
   #token;
   #upload;
   #http;
+  #crypto;
   #rows;
 
   // The client has no option for its clock, so this replaces the clock of the whole process.
@@ -63,7 +65,8 @@ export class Simulation {
   }
 
   /** @param {Json} command */
-  start({ user, now_ms, random, writes, needs = [], in_background, file_cache_bytes, threads: hasThreads }) {
+  start(command) {
+    const { user, now_ms, random, writes, needs = [], in_background, file_cache_bytes, threads: hasThreads } = command;
     this.#timers.clear(); // the previous client is idle, so it never runs again
     this.#log.length = writes;
     this.#now = now_ms;
@@ -82,8 +85,16 @@ export class Simulation {
       put: (url, bytes, options) => this.#put(url, bytes, options),
     };
     this.#http = new FakeHttp((effect) => this.#effects.push(effect));
+    globalThis.fetch = this.#http.fetch; // for the files of a forward
     if (needs.includes('resume')) Object.assign(platform, { put: this.#http.put, fetch: this.#http.fetch });
-    const options = { url: 'ws://parley.invalid/v1/ws', user, token, threads: hasThreads ? threads : undefined };
+    this.#crypto = new FakeCrypto((effect) => this.#effects.push(effect));
+    const options = {
+      url: 'ws://parley.invalid/v1/ws',
+      user,
+      token,
+      threads: hasThreads ? threads : undefined,
+      encryption: this.#crypto.optionFor(command),
+    };
     const prefetchChats = needs.includes('prefetch') ? undefined : 0;
     const pendingInList = needs.includes('pending_list');
     const client =
@@ -111,7 +122,12 @@ export class Simulation {
   }
   /** @param {Json} command */
   call(command) {
-    this.#app.call(command);
+    if (command.method === 'unlock_store_key') this.#crypto.isStoreKeyLocked = false;
+    else this.#app.call(command);
+  }
+  /** @param {Json} command */
+  crypto(command) {
+    this.#crypto.receive(command);
   }
   /** @param {Json} command */
   put_progress({ bytes }) {
@@ -128,7 +144,11 @@ export class Simulation {
   }
   view() {
     this.#app.view();
-    Object.assign(this.#effects.at(-1)?.value, { wakeups: this.#wakeups, stored_files: filesIn(this.#rows) });
+    Object.assign(this.#effects.at(-1)?.value, {
+      wakeups: this.#wakeups,
+      stored_files: filesIn(this.#rows),
+      preview_keys: this.#crypto.previewKeys,
+    });
   }
   /** @param {Json} command */
   suspend({ ms }) {

@@ -1,7 +1,7 @@
 // Plays the encryption library (docs/reference/encryption-library.md), so that scenarios test an SDK's own part of
 // encryption without it. Its "ciphertext" is a message's content in base64, or a file's bytes in reverse order.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 
 /** @typedef {import('./match.mjs').Json} Json */
 
@@ -32,11 +32,13 @@ export const withCiphertext = ({ sealed, ...entry }) =>
   sealed ? { ...entry, body: seal(sealed), ...(entry.kind !== 'edited' && { content_type: TYPE }) } : entry;
 
 /** @param {Json} args @param {boolean} isAllowed */
-function reverseFile({ from, to }, isAllowed) {
+function reverseFile({ from, to, data }, isAllowed) {
   if (!isAllowed) return { error: { name: 'invalid', message: 'the hash is wrong' } };
-  const bytes = readFileSync(from).reverse();
+  const bytes = (from ? readFileSync(from) : Buffer.from(data, 'base64')).reverse();
+  const result = { size: bytes.length, key: FILE_KEY };
+  if (!from) return { result: { ...result, data: bytes.toString('base64') } };
   writeFileSync(to, bytes);
-  return { result: { size: bytes.length, key: FILE_KEY } };
+  return { result };
 }
 
 export class Library {
@@ -80,6 +82,8 @@ export class Library {
     const output = !call ? [] : this.#answer(input, isClosed ? { error: { name: 'closed' } } : undefined);
     const opens = call === 'open' && output[0]?.result;
     if (opens) this.#main = instance;
+    if (opens) writeFileSync(input.args.path, 'keys');
+    if (call === 'erase' && output[0]?.result) rmSync(input.args.path, { force: true });
     if (opens) output.push({ event: 'status', detail: { state: 'ready', recovery: true } });
     if (opens || (isMain && call === 'wake')) output.push(...this.#outputs.splice(0), { wake_ms: WAKE_MS });
     return [{ do: 'crypto', instance, output }];

@@ -25,26 +25,27 @@ export function loadScenarios(folder = new URL('../scenarios/', import.meta.url)
  * @returns {Promise<string[]>} The capabilities that the driver lacks. If there are any, the scenario was skipped.
  */
 export async function play(driver, scenario) {
-  const missing = await missingCapabilities(driver, scenario);
+  const needs = scenario.steps.flatMap((step) => step.needs ?? []);
+  const capabilities = needs.length > 0 ? await capabilitiesOf(driver) : [];
+  const missing = needs.filter((name) => !capabilities.includes(name));
   if (missing.length > 0) return missing;
   const world = new World(driver);
-  await playSteps(new Steps(world), scenario).finally(() => world.close());
+  await playSteps(new Steps(world), scenario, capabilities).finally(() => world.close());
   return [];
 }
 
-/** @param {import('./driver.mjs').Driver} driver @param {Scenario} scenario */
-async function missingCapabilities(driver, { steps }) {
-  const needs = steps.flatMap((step) => step.needs ?? []);
-  if (needs.length === 0) return [];
+/** @param {import('./driver.mjs').Driver} driver @returns {Promise<string[]>} */
+async function capabilitiesOf(driver) {
   const world = new World(driver);
   await world.start();
   await world.execute({ do: 'view' });
-  return needs.filter((name) => !world.view.capabilities?.includes(name));
+  return world.view.capabilities ?? [];
 }
 
-/** @param {Steps} steps @param {Scenario} scenario */
-async function playSteps(steps, scenario) {
-  for (const [i, step] of scenario.steps.entries()) {
+/** @param {Steps} steps @param {Scenario} scenario @param {string[]} capabilities */
+async function playSteps(steps, scenario, capabilities) {
+  for (const [i, { when, unless, ...step }] of scenario.steps.entries()) {
+    if ((when && !capabilities.includes(when)) || capabilities.includes(unless)) continue;
     const [[name, value], ...options] = Object.entries(step);
     try {
       if (!steps[name]) throw new Error(`unknown step: ${name}`);

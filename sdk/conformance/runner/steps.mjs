@@ -1,5 +1,6 @@
 // The steps of a scenario, one method each. README.md describes them.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { expectedChats, expectedMessages, withoutOptional } from './expected.mjs';
 import { contentsOnDevice, withVectors } from './file_contents.mjs';
 import { withCiphertext } from './library.mjs';
@@ -305,6 +306,27 @@ export class Steps {
     const { results } = this.#world;
     assert.ok(await this.#world.advance(SETTLE_MS, () => results.has(this.#calls)), 'the call has not ended');
     this.#check({ error: null, ...pattern }, results.get(this.#calls));
+  }
+
+  async no_result() {
+    const { results } = this.#world;
+    assert.ok(!(await this.#world.advance(SETTLE_MS, () => results.has(this.#calls))), 'the call has ended');
+  }
+
+  /** @param {string} vector @param {Json} options */
+  async finds(vector, { from }) {
+    /** @type {{text: string, hits: string[], misses: string[]}[]} */
+    const examples = JSON.parse(readFileSync(new URL(`../vectors/${vector}`, import.meta.url), 'utf8'));
+    await this.deliver(examples.map(({ text }, i) => ({ seq: from + i, body: text })));
+    await this.tick(SETTLE_MS);
+    for (const [i, { text, hits, misses }] of examples.entries()) {
+      for (const query of [...hits, ...misses]) {
+        await this.call('search_local', { query });
+        await this.result({});
+        const isFound = this.#world.results.get(this.#calls)?.value.messages?.some(({ seq }) => seq === from + i);
+        assert.ok(Boolean(isFound) === hits.includes(query), `${query} ${isFound ? 'finds' : 'misses'} ${text}`);
+      }
+    }
   }
 
   /** @param {Json} pattern */

@@ -1,6 +1,7 @@
 // A proxy that records what clients send to a server, with the masks of their WebSocket frames removed.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
+import { Transform } from 'node:stream';
 
 /** Returns the payloads of a client's frames. @param {Buffer} bytes */
 function unmasked(bytes) {
@@ -28,11 +29,19 @@ function readable(bytes) {
  */
 export async function wiretap(t, server) {
   const connections = new Map(); // socket -> its chunks
+  /** @type {{text: string, work: () => Promise<unknown>} | undefined} */
+  let trap;
+  const transform = (chunk, _, pass) => {
+    if (!trap || !chunk.includes(trap.text)) return pass(null, chunk);
+    trap.work().then(() => pass(null, chunk), pass);
+    trap = undefined;
+  };
   const proxy = createServer((socket) => {
     const upstream = connect(server.port, '127.0.0.1');
     connections.set(socket, []);
     socket.on('data', (chunk) => connections.get(socket).push(chunk));
-    socket.on('error', () => upstream.destroy()).pipe(upstream);
+    socket.on('error', () => upstream.destroy());
+    socket.pipe(new Transform({ transform })).pipe(upstream);
     upstream.on('error', () => socket.destroy()).pipe(socket);
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
@@ -50,6 +59,10 @@ export async function wiretap(t, server) {
       const stalled = [...connections.keys()];
       for (const socket of stalled) socket.pause();
       return () => stalled.forEach((socket) => void socket.resume());
+    },
+    /** Runs `work` before the server gets the next HTTP request with this text. */
+    before(text, work) {
+      trap = { text, work };
     },
     /** @param {string | Buffer} text */
     hasSeen: (text) => [...connections.values()].some((chunks) => readable(Buffer.concat(chunks)).includes(text)),
