@@ -133,7 +133,7 @@ async fn run_on_keyring(keyring: &Rc<Keyring>, name: &str, args: &Arguments) -> 
         "refresh" => keyring.refresh(Some(args.text("chat")?)),
         "typing" => outgoing::typing(keyring, args.text("chat")?).await,
         "flush" => outgoing::flush(keyring, args.text("chat")?).await,
-        "flushKeys" => outgoing::flush_keys(keyring).await,
+        "flush_keys" => outgoing::flush_keys(keyring).await,
         "convert_again" => outgoing::convert_again(&keyring.context.host, args.text("chat")?).await?,
         "sync" => keyring.with_device(async |device| device.sync().await).await?,
         _ => return Box::pin(run_method(keyring, name, args)).await,

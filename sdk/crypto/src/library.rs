@@ -144,7 +144,7 @@ impl Library {
         // A broken key file must not block incoming messages, or keep the user in a chat.
         let fallback = match name.as_str() {
             "decrypt" => args.entries().map(incoming::all_waiting).ok(),
-            "flush" | "flushKeys" | "typing" => Some(json!({})),
+            "flush" | "flush_keys" | "typing" => Some(json!({})),
             _ => None,
         };
         if let Some(id) = id {

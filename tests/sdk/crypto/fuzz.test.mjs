@@ -66,7 +66,7 @@ async function callsOf(ann, bob) {
     ['received', { type: 'message', chat, kind: 'added' }],
     ['encrypt', { chat, fields: { chat, seq: first.seq, metadata: { a: 1 } }, edited }],
     ...['refresh', 'typing', 'flush', 'convert_again'].map((call) => [call, { chat }]),
-    ...['sync', 'flushKeys', 'loaded', 'devices', 'clean_backup', 'recovery_key', 'wake'].map((call) => [call, {}]),
+    ...['sync', 'flush_keys', 'loaded', 'devices', 'clean_backup', 'recovery_key', 'wake'].map((call) => [call, {}]),
     ['connected', { server_time_ms: Date.now() }],
     ['identity', who],
     ['verify', { ...who, identity: (await bob.host.call('identity', who)).identity }],

@@ -38,7 +38,7 @@ test('a second instance, another key, another user and a later format are refuse
   bob.file.sql('PRAGMA user_version = 1;');
 
   await assert.rejects(bob.host.call('devices'), { name: 'closed' });
-  for (const call of ['flush', 'flushKeys', 'typing']) assert.deepEqual(await bob.host.call(call, { chat }), {});
+  for (const call of ['flush', 'flush_keys', 'typing']) assert.deepEqual(await bob.host.call(call, { chat }), {});
   const { entries } = await bob.host.call('decrypt', { entries: await bob.sealed(chat) });
   assert.deepEqual([entries[0].body, entries[0].undecryptable], [undefined, 'waiting']);
   await bob.start();

@@ -58,7 +58,7 @@ internal class Keyring(private val shell: Shell, private val options: Encryption
         fun pass() = loop.start(action.name, action.args, reply)
         if (isOpen) return pass()
         when (action.name) {
-            "decrypt", "flush", "flushKeys" -> scope.launch {
+            "decrypt", "flush", "flush_keys" -> scope.launch {
                 attempt?.patience?.join()
                 pass()
             }

@@ -189,7 +189,7 @@ export class NativeCipher {
       case 'cleanBackup':
         return (await this.#call('clean_backup')).count;
       case 'flushKeys':
-        return void (await succeedsWithin(this.#context.clock, FLUSH_MS, this.#call('flushKeys')));
+        return void (await succeedsWithin(this.#context.clock, FLUSH_MS, this.#call('flush_keys')));
       case 'discardKeyFile':
         return this.#discardKeyFile();
       case 'devices':

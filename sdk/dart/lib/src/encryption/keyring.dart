@@ -48,7 +48,7 @@ final class Keyring {
     void start([Object? _]) => _loop.start(name, args, reply == null ? null : (done: done, fail: fail));
     if (_isOpen) return start();
     switch (name) {
-      case 'decrypt' || 'flush' || 'flushKeys':
+      case 'decrypt' || 'flush' || 'flush_keys':
         _attemptEnded.future.then(start);
       case 'encrypt' || 'loaded' || 'convert_again':
         _open().then(start, onError: (Object error) => fail(ClientException.named('locked', '$error')));

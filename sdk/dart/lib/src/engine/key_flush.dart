@@ -22,7 +22,7 @@ final class KeyFlush {
     } else if (_attempt == null && !_isConnecting) {
       final attempt = _attempt = Object();
       void end(Object? _) => _hasEnded |= _attempt == attempt;
-      _context.act(CallLibrary('flushKeys', const {}, (done: end, fail: end)));
+      _context.act(CallLibrary('flush_keys', const {}, (done: end, fail: end)));
     }
     return isDone;
   }

@@ -21,7 +21,7 @@ internal class KeyFlush(private val context: Context, private val session: Sessi
         } else if (attempt == null && !isConnecting) {
             val current = Attempt().also { attempt = it }
             val end = { _: Any -> current.hasEnded = true }
-            context.act(Action.CallLibrary("flushKeys", emptyMap(), Reply(end, end)))
+            context.act(Action.CallLibrary("flush_keys", emptyMap(), Reply(end, end)))
         }
         return isDone
     }

@@ -269,7 +269,7 @@ class EncryptedBot:
 
     async def flush_keys(self) -> None:
         """Retries the keys that recipients have missed, for at most 10 s. Await it before a short-lived bot closes."""
-        await self._call("flushKeys")
+        await self._call("flush_keys")
 
     async def reset(self, recovery_key: str) -> None:
         """Replaces the bot's identity and recovery key. Store the new key first."""

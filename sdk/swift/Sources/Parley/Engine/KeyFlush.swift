@@ -22,7 +22,7 @@ final class KeyFlush {
     if attempt == nil, !isConnecting {
       let current = Attempt()
       attempt = current
-      cipher.notify("flushKeys") { _ in current.hasEnded = true }
+      cipher.notify("flush_keys") { _ in current.hasEnded = true }
     }
     return false
   }
