@@ -36,6 +36,7 @@ export class Server {
         EDGE_USER_SEARCH: 1,
         EDGE_RATE: 1000000,
         EDGE_BURST: 1000000,
+        EDGE_TENANT_RATE: 1000000, // a tenant of a family has a rate limit by default
         MEDIA_FREE_MIN_MIB: 1,
         ROUTER_TTL_MS: 60000, // long timeouts here and below prevent `unavailable` on a busy machine
         STORE_LEASE_MS: 60000,
