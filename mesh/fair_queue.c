@@ -25,6 +25,8 @@ typedef struct mesh_fair_account {
 struct mesh_fair_queue {
     account root;
     mesh_table *accounts;
+    uint64_t last_user; /* the most recently active user, or 0 */
+    mesh_ms last_active_at, shared_until;
 };
 
 mesh_fair_owner mesh_fair_queue_owner(const char *qid, const char *user)
@@ -233,6 +235,30 @@ void *mesh_fair_queue_excess(const mesh_fair_queue *queue, mesh_fair_owner owner
         data = find_droppable(tenant, items_of(find(queue, owner.tenant, owner.user)) + 1, can_drop);
     }
     return data;
+}
+
+void mesh_fair_queue_note_user(mesh_fair_queue *queue, uint64_t user, mesh_ms now)
+{
+    if (queue->last_user != 0 && queue->last_user != user) {
+        queue->shared_until = queue->last_active_at + MESH_FAIR_SHARED_MS;
+    }
+    queue->last_user = user;
+    queue->last_active_at = now;
+}
+
+bool mesh_fair_queue_is_shared(const mesh_fair_queue *queue, mesh_ms now)
+{
+    return now < queue->shared_until;
+}
+
+size_t mesh_fair_queue_user_running(const mesh_fair_item *item)
+{
+    return item->user->n_running;
+}
+
+size_t mesh_fair_queue_user_items(const mesh_fair_item *item)
+{
+    return item->user->n_items;
 }
 
 size_t mesh_fair_queue_running(const mesh_fair_queue *queue)

@@ -5,6 +5,9 @@
  *     ones take turns. A user's items start in the order in which they began to wait.
  *   - In a full queue, a new item displaces one of the tenant or user that has the most.
  *
+ * A running item is never interrupted, so one user's slow items make every other user wait for a slot. A caller avoids
+ * that by limiting a user's running items while mesh_fair_queue_is_shared is true.
+ *
  * The caller enforces the number of slots and of items. It embeds a mesh_fair_item in each of its own items. */
 #ifndef MESH_FAIR_QUEUE_H
 #define MESH_FAIR_QUEUE_H
@@ -12,7 +15,10 @@
 #include <stdbool.h>
 #include <sys/queue.h>
 
+#include "mesh/clock.h"
 #include "mesh/id.h"
+
+#define MESH_FAIR_SHARED_MS 60000
 
 typedef struct mesh_fair_queue mesh_fair_queue;
 
@@ -50,6 +56,15 @@ void *mesh_fair_queue_next(const mesh_fair_queue *queue);
 /* Returns the item that should make room for one of `owner`, or NULL if the owner has its share. That is the newest
  * item that `can_drop` accepts, of a tenant or user that has at least two more than the owner. */
 void *mesh_fair_queue_excess(const mesh_fair_queue *queue, mesh_fair_owner owner, bool (*can_drop)(const void *data));
+
+/* Records that a user (mesh_fair_owner.user) is active. */
+void mesh_fair_queue_note_user(mesh_fair_queue *queue, uint64_t user, mesh_ms now);
+/* Returns true if at least two users were active in the last MESH_FAIR_SHARED_MS. */
+bool mesh_fair_queue_is_shared(const mesh_fair_queue *queue, mesh_ms now);
+
+/* These count the items of the user who owns `item`, which must be in a queue. */
+size_t mesh_fair_queue_user_running(const mesh_fair_item *item);
+size_t mesh_fair_queue_user_items(const mesh_fair_item *item);
 
 size_t mesh_fair_queue_running(const mesh_fair_queue *queue);
 size_t mesh_fair_queue_users(const mesh_fair_queue *queue);                               /* those that have items */

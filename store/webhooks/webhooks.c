@@ -249,6 +249,14 @@ void store_webhooks_noted(store_webhooks *h)
 
 /* ---- responses ---- */
 
+static void set_slow(hook_queue *q, uint64_t user, bool is_slow)
+{
+    uint64_t *place = &q->slow_users[user % STORE_WEBHOOKS_SLOW_USERS];
+    if (is_slow || *place == user) {
+        *place = is_slow ? user : 0;
+    }
+}
+
 static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
     bool dead = q->failures >= STORE_WEBHOOKS_FAILURES && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
@@ -360,6 +368,7 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
             continue;
         }
         mesh_ms took = now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS);
+        set_slow(q, chat->user, answer->interrupted || took >= STORE_WEBHOOKS_SLOW_MS);
         if (answer->ok) {
             recover(q);
             note_answer(q, took, now);
@@ -452,6 +461,7 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     chat->events = job->n_entries + job->n_news;
     chat->user = user_of(job);
     chat->next_user = unknown_user();
+    mesh_fair_queue_note_user(q->shares, chat->user, now.mono);
     job->truncated = chat->truncated;
     move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_TIMEOUT_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
@@ -499,14 +509,25 @@ static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
     }
 }
 
+/* Returns `chat`, or NULL if its user is slow and must leave the remaining slots free for other active users. */
+static hook_chat *within_share(const store_webhooks *h, const hook_queue *q, hook_chat *chat, mesh_ms now)
+{
+    if (chat == NULL || q->slow_users[chat->owner.user % STORE_WEBHOOKS_SLOW_USERS] != chat->owner.user ||
+        !mesh_fair_queue_is_shared(q->shares, now)) {
+        return chat;
+    }
+    return mesh_fair_queue_user_running(&chat->share) < h->concurrency - h->concurrency / 4 ? chat : NULL;
+}
+
 /* Returns the chat that gets the next job, and sets *at_p to the earliest time for it. Returns NULL if there is none or
  * if a job must finish first. Retries use at most half of the concurrency, because they may all time out again. */
 static hook_chat *next_chat(const store_webhooks *h, const hook_queue *q, mesh_ms now, mesh_ms *at_p)
 {
     bool paused = q->failures >= STORE_WEBHOOKS_FAILURES, all_wait = paused && q->unreachable;
     size_t n_out = mesh_fair_queue_running(q->shares), n_retries = mesh_fair_queue_running(q->retries);
-    hook_chat *retry = n_retries < (paused ? 1 : (h->concurrency + 1) / 2) ? next_retry(q) : NULL;
-    hook_chat *ready = mesh_fair_queue_next(q->shares);
+    bool may_retry = n_retries < (paused ? 1 : (h->concurrency + 1) / 2);
+    hook_chat *retry = may_retry ? within_share(h, q, next_retry(q), now) : NULL;
+    hook_chat *ready = within_share(h, q, mesh_fair_queue_next(q->shares), now);
     mesh_ms retry_at = retry != NULL ? mesh_later(retry->due, q->paused_until) : MESH_NEVER;
     mesh_ms ready_at = ready != NULL ? mesh_later(now, all_wait ? q->paused_until : 0) : MESH_NEVER;
     if (n_out >= (all_wait ? 1 : h->concurrency)) {

@@ -25,6 +25,8 @@
  * Failure handling:
  *   - A push node crashes with a job: the job is reassigned. The backend may receive the same events twice.
  *   - A batch fails: the retry has half as many events. A single event that is too large is sent truncated.
+ *   - A request is slow or times out: until a request for the same user is fast, that user leaves a quarter of the
+ *     concurrency free, unless no other user has had a job for MESH_FAIR_SHARED_MS.
  *   - The events of STORE_WEBHOOKS_FAILURES users in a row fail, or the backend is unreachable: retries are paused, and
  *     one job at a time probes for recovery (circuit breaker). First attempts wait only for an unreachable backend,
  *     because one user's content, such as a group name, also appears in the requests for other users' events.

@@ -12,6 +12,8 @@
 #include "store/webhooks/webhooks.h"
 
 #define STORE_WEBHOOKS_ERROR_MAX 100 /* maximum length of a stored error text */
+#define STORE_WEBHOOKS_SLOW_USERS 64
+#define STORE_WEBHOOKS_SLOW_MS 1000
 
 /* A chat in HOOK_DUE has finished its backoff, and waits for a slot. */
 typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_DUE, HOOK_OUT, HOOK_TO_LOG, HOOK_LOGGED } hook_state;
@@ -46,6 +48,9 @@ typedef struct hook_queue {              /* the state of one webhook */
      * that counts only once. counts() in webhooks.c has the exact rule. */
     unsigned failures;
     mesh_suspects suspects;
+    /* The users whose last request got no response within STORE_WEBHOOKS_SLOW_MS, indexed by mesh_suspects_id modulo
+     * the size. */
+    uint64_t slow_users[STORE_WEBHOOKS_SLOW_USERS];
     bool unreachable;        /* the last failed request did not reach the backend */
     mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */

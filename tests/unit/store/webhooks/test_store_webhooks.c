@@ -499,6 +499,40 @@ TEST(user_whose_events_are_slow_uses_all_slots_and_yields_the_next_one)
     expect_next_slot_for_others(false);
 }
 
+static size_t answer_slowly(harness *r, const Mesh__Msg **jobs, size_t n)
+{
+    fixture_sleep(r, 2 * STORE_WEBHOOKS_SLOW_MS);
+    for (size_t i = 0; i < n; i++) {
+        fixture_respond_webhook(r, jobs[i], true, "");
+    }
+    return collect_jobs(r, jobs, 0);
+}
+
+TEST(slow_user_leaves_slots_free_while_another_user_is_active)
+{
+    harness *r = fixture_with_webhook("message");
+    const size_t concurrency = (size_t)mesh_conf_int(r->conf, "push.webhook_concurrency");
+    const Mesh__Msg *jobs[100];
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 1000), true, "");
+    send_to_many(r, "joe", 2 * concurrency);
+    size_t n = collect_jobs(r, jobs, 0);
+    assert_int_equal(n, concurrency); /* joe is not known to be slow yet */
+    n = answer_slowly(r, jobs, n);
+    assert_int_equal(n, concurrency - concurrency / 4);
+    fixture_send_direct(r, "ann", "bob", "at once");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 0);
+    assert_string_equal(job->hook_job->entries[0]->sender, "default/ann");
+    fixture_respond_webhook(r, job, true, "");
+    while (n > 0) {
+        n = answer_slowly(r, jobs, n);
+    }
+    fixture_sleep(r, MESH_FAIR_SHARED_MS);
+    send_to_many(r, "joe", concurrency);
+    assert_int_equal(collect_jobs(r, jobs, 0), concurrency);
+    fixture_destroy(r);
+}
+
 TEST(tenant_gets_half_of_the_slots_despite_a_backlog_of_many_users)
 {
     harness *r = fixture_with_webhook("message");
