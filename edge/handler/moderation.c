@@ -28,6 +28,7 @@ struct edge_held_message {
     uint64_t ticket;       /* identifies the running webhook call, or is 0 */
     mesh_ms deadline;      /* when the wait for the verdict times out */
     bool called;           /* the message has left the list of calls for the I/O layer */
+    bool is_event;
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
     char *text;
@@ -161,14 +162,24 @@ static mesh_fair_owner owner_of(const char *user)
 
 static size_t max_calls(const edge_moderation *b)
 {
-    size_t multiplexed = b->is_multiplexed ? EDGE_MODERATION_CALLS_PER_USER * mesh_fair_queue_users(b->shares) : 0;
-    return mesh_min(mesh_max(multiplexed, EDGE_MODERATION_CALLS), EDGE_MODERATION_MAX);
+    if (!b->is_multiplexed) {
+        return EDGE_MODERATION_CALLS;
+    }
+    return mesh_min(EDGE_MODERATION_CALLS_PER_USER * (mesh_fair_queue_users(b->shares) + 1), EDGE_MODERATION_MAX);
+}
+
+/* Returns true if the message's user must leave the remaining connections free for other active users. */
+static bool has_used_share(const edge_moderation *b, const edge_held_message *held, mesh_ms now)
+{
+    return !b->is_multiplexed && mesh_fair_queue_is_shared(b->shares, now) &&
+           mesh_fair_queue_user_running(&held->share) >= EDGE_MODERATION_CALLS_PER_USER;
 }
 
 static void start_calls(edge_moderation *b, mesh_ms now)
 {
     edge_held_message *held;
-    while (mesh_fair_queue_running(b->shares) < max_calls(b) && (held = mesh_fair_queue_next(b->shares)) != NULL) {
+    while (mesh_fair_queue_running(b->shares) < max_calls(b) && (held = mesh_fair_queue_next(b->shares)) != NULL &&
+           !has_used_share(b, held, now)) {
         mesh_fair_queue_set(&held->share, MESH_FAIR_RUNNING);
         held->ticket = ++b->last_ticket;
         held->deadline = now + b->hook->before_ms;
@@ -260,7 +271,10 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
     const size_t size = strlen(user) + 1;
     edge_held_message *held = mesh_alloc(sizeof *held + size);
     memcpy(held->user, user, size);
-    mesh_fair_queue_add(b->shares, &held->share, owner_of(user), held);
+    const mesh_fair_owner owner = owner_of(user);
+    mesh_fair_queue_add(b->shares, &held->share, owner, held);
+    mesh_fair_queue_note_user(b->shares, owner.user, ctx->turn->now.mono);
+    held->is_event = is_event(msg);
     held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
@@ -327,6 +341,14 @@ static bool has_session(const void *data)
     return held->session != NULL;
 }
 
+/* A custom event matters less than a message, so it displaces only the messages of a flood. */
+static bool yields_to_event(const void *data)
+{
+    const edge_held_message *held = data;
+    return held->session != NULL &&
+           (held->is_event || mesh_fair_queue_user_items(&held->share) > EDGE_MODERATION_FLOOD);
+}
+
 static bool is_full(const edge_moderation *b, size_t limit)
 {
     return b->n >= limit || b->bytes >= EDGE_MODERATION_BYTES;
@@ -338,7 +360,8 @@ static bool make_room(const edge_ctx *ctx, const Mesh__Msg *msg)
     edge_moderation *b = ctx->core->moderation;
     size_t limit = is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX;
     for (; is_full(b, limit); limit = EDGE_MODERATION_MAX) {
-        edge_held_message *held = mesh_fair_queue_excess(b->shares, owner_of(user_of(ctx, msg)), has_session);
+        edge_held_message *held = mesh_fair_queue_excess(b->shares, owner_of(user_of(ctx, msg)),
+                                                         is_event(msg) ? yields_to_event : has_session);
         if (held == NULL) {
             return false;
         }

@@ -40,9 +40,10 @@
 #define EDGE_MODERATION_EVENTS_MAX 500            /* custom events get FAULT_BUSY once this many messages wait */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
 #define EDGE_MODERATION_CALLS 64 /* concurrent calls, and connections to the backend; further messages are queued */
-/* Over HTTP/2, a call needs no connection of its own. The limit is then this number for each user with held messages,
- * if that is more. */
+/* The limit for one user while others are active (mesh_fair_queue_is_shared). Over HTTP/2, a call needs no connection
+ * of its own. Each user with held messages but the first then adds this number to EDGE_MODERATION_CALLS instead. */
 #define EDGE_MODERATION_CALLS_PER_USER 32
+#define EDGE_MODERATION_FLOOD 256 /* a user's held messages beyond this number make room for custom events too */
 /* Escaping can make a text 6 times as long, so a larger message may exceed a backend's typical limit of 100 KB. */
 #define EDGE_MODERATION_LARGE_BYTES (16u * 1024)
 #define EDGE_MODERATION_FAILURES 5

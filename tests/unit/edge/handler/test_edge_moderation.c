@@ -312,7 +312,10 @@ TEST_WITH(lone_user_gets_all_calls_and_they_count_across_reconnects, setup, worl
     assert_false(has_call(w));
     respond(w, tickets[0], EDGE_VERDICT_ALLOW, "");
     (void)next_call(w, "other");
-    respond(w, tickets[1], EDGE_VERDICT_ALLOW, "");
+    for (unsigned i = 1; i <= EDGE_MODERATION_CALLS - EDGE_MODERATION_CALLS_PER_USER; i++) {
+        assert_false(has_call(w)); /* the user is no longer alone */
+        respond(w, tickets[i], EDGE_VERDICT_ALLOW, "");
+    }
     (void)next_call(w, "queued");
 }
 
@@ -342,7 +345,33 @@ TEST_WITH(more_calls_run_over_http2, setup, world_teardown)
     while (has_call(w)) {
         calls++;
     }
-    assert_int_equal(calls, 4 * EDGE_MODERATION_CALLS_PER_USER);
+    assert_int_equal(calls, EDGE_MODERATION_CALLS + 3 * EDGE_MODERATION_CALLS_PER_USER);
+}
+
+TEST_WITH(second_user_gets_a_call_at_once_over_http2, setup, world_teardown)
+{
+    world *w = *state;
+    uint64_t tickets[EDGE_MODERATION_CALLS];
+    edge_moderation_set_multiplexed(w->core, true);
+    send_many(w, login(w), EDGE_MODERATION_CALLS, "slow");
+    take_all_calls(w, tickets, "slow");
+    send(w, login_user(w, 1), 1, "other");
+    (void)next_call(w, "other");
+}
+
+TEST_WITH(user_leaves_half_of_the_calls_free_while_another_is_active, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id flooder = login(w), other = login_user(w, 1);
+    send(w, other, 1, "first");
+    respond(w, next_call(w, "first"), EDGE_VERDICT_ALLOW, "");
+    send_many(w, flooder, EDGE_MODERATION_CALLS, "slow");
+    for (unsigned i = 0; i < EDGE_MODERATION_CALLS_PER_USER; i++) {
+        (void)next_call(w, "slow");
+    }
+    assert_false(has_call(w));
+    send(w, other, 2, "second");
+    (void)next_call(w, "second");
 }
 
 TEST_WITH(queued_messages_get_the_default_when_the_breaker_opens, setup, world_teardown)
@@ -547,5 +576,29 @@ TEST_WITH(custom_events_are_moderated_if_configured_and_leave_room_for_messages,
     assert_error(w, id, 4, FAULT_BUSY);
     send(w, id, 5, "hi");
     (void)next_call(w, "hi");
+    w->core->moderation->n -= EDGE_MODERATION_EVENTS_MAX;
+}
+
+TEST_WITH(custom_event_displaces_only_the_messages_of_a_flood, setup, world_teardown)
+{
+    enum { SESSIONS = 4, EACH = EDGE_MODERATION_FLOOD / SESSIONS };
+    static const char event[] = "{\"id\":4,\"type\":\"chat.event\",\"chat\":\"room\",\"name\":\"note\"}";
+    world *w = *state;
+    edge_session_id id = 0;
+    ((mesh_hook_conf *)(uintptr_t)w->core->moderation->hook)->before_custom_events = 1;
+    w->core->burst = EDGE_MODERATION_MAX;
+    for (unsigned i = 0; i < SESSIONS; i++) {
+        const char device[] = { (char)('a' + i), '\0' };
+        id = login_at(w, EDGE_JSON, device, 0);
+        send_many(w, id, EACH, "hi");
+    }
+    edge_session_id other = login_user(w, 1);
+    w->core->moderation->n += EDGE_MODERATION_EVENTS_MAX;
+    send_json(w, other, event);
+    assert_error(w, other, 4, FAULT_BUSY);
+    send(w, id, EACH + 1, "hi");
+    send_json(w, other, event);
+    assert_error(w, id, EACH + 1, FAULT_BUSY);
+    assert_string_equal(read_output(w, other), "");
     w->core->moderation->n -= EDGE_MODERATION_EVENTS_MAX;
 }
