@@ -44,6 +44,8 @@ def send(arguments: argparse.Namespace) -> bool:
     api = Api(arguments.to, key, first)
     if tenant.endswith("*") and not api.tenant:
         raise Failure(f"--tenant {tenant} needs the key of that family")
+    if lines:
+        api.check_tenant(tenant)
     return send_lines(api, lines, tenant, Journal(arguments.file, api.url))
 
 
@@ -69,6 +71,9 @@ def copy(arguments: argparse.Namespace) -> bool:
         raise Failure("chats are copied for one tenant at a time; pass its name as --tenant")
     trial = Api(arguments.trial, key_in("PARLEY_TRIAL_KEY"), tenant)
     live = Api(arguments.to, key_in("PARLEY_KEY"), tenant)
+    if arguments.tenant:
+        trial.check_tenant(tenant)
+        live.check_tenant(tenant)
     if trial.url == live.url:
         raise Failure("--from and --to are the same cluster")
     chats = arguments.chats

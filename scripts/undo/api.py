@@ -47,6 +47,12 @@ class Api:
         if frame.get("name") in ("unauthorized", "denied"):
             raise Failure(f"{self.url} rejects the key: {frame.get('message')}")
 
+    def check_tenant(self, tenant: str) -> None:
+        """Fails if the key is for another single tenant, and would act there. Release 1.2.0 does not report that."""
+        own = "" if self.tenant else self.call("ping", {}).get("key_tenant", "")
+        if own and own != tenant:
+            raise Failure(f"the key for {self.url} belongs to the tenant {own}, not to {tenant}")
+
     def call(self, type: str, fields: Json) -> Json:
         """Sends a request without the fields that are None, and retries it after a temporary error."""
         fields = {name: value for name, value in fields.items() if value is not None}

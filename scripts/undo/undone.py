@@ -39,7 +39,7 @@ def select_tenant(lines: dict[int, Json], chosen: str | None) -> str:
 
 
 def check_key_tenant(path: Path, key: str, tenant: str) -> None:
-    """No request returns a key's tenant, but the restored directory has the key file beside undone.jsonl."""
+    """Checks without a server, because the restored directory has the key file beside undone.jsonl."""
     try:
         rows = [row.removeprefix("#family ").split() for row in path.with_name("api.keys").read_text().splitlines()]
     except OSError:

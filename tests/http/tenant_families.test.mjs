@@ -159,6 +159,8 @@ test('a backup restores a family, and `undo` copies a chat of one of its tenants
 
   const [to, from] = [server, trial].map(({ url }) => ({ url, key: keys.family }));
   assert.match((await undo(['copy', chat], to, from)).stderr, /default is outside this API key's family/);
+  const misdirected = await undo(['copy', chat, '--tenant', tenant], { ...to, key: keys.single }, from);
+  assert.match(misdirected.stderr, /belongs to the tenant org-1, not to org-7/);
   const { stdout, stderr } = await undo(['copy', chat, '--tenant', tenant], to, from);
   assert.equal(stdout, `${chat} restored:${chat}\n`, stderr);
   const copy = await callOk(keys.family, 'history', { tenant, as: 'bob', chat: `restored:${chat}` });
@@ -172,6 +174,7 @@ test('`undo send` acts in the tenant of each line', async () => {
   writeFileSync(`${dir}/undone.jsonl`, tenants.map((tenant) => `${JSON.stringify(ban(tenant))}\n`).join(''));
   const run = (tenant, key) => undo(['send', `${dir}/undone.jsonl`, '--tenant', tenant], { url: server.url, key });
   assert.match((await run('org-*', keys.single)).stderr, /needs the key of that family/);
+  assert.match((await run('org-9', keys.single)).stderr, /belongs to the tenant org-1, not to org-9/);
   copyFileSync(`${server.data}/api.keys`, `${dir}/api.keys`);
   assert.match((await run('default', keys.family)).stderr, /belongs to the tenant org-\*/);
   assert.match((await run('org-9', keys.family)).stdout, /^3 skipped, 1 sent$/m);
