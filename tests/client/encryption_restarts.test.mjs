@@ -1,6 +1,7 @@
 // Checks what a device keeps across a restart: the members' public keys and, with `keepSessions`, its Megolm sessions.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../lib/cluster.mjs';
 import { javascriptTest } from './lib/encryption/devices.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { copyKeys, copyRows, restoreKeys } from './lib/encryption/key_store.mjs';
@@ -207,4 +208,24 @@ javascriptTest("a kept session ends when only the library's store is rolled back
   await restore();
   await group.restart(KEEP);
   assert.notEqual((await group.send('restored')).session, group.first.session);
+});
+
+javascriptTest('a stored directory does not hide a new identity from a pin that is older', async (t) => {
+  const group = await Group.up(t);
+  const { ann, bob, chat } = group;
+  await ann.encryption.verify('bob', (await ann.encryption.identity('bob', chat)).identity);
+  const pin = ['e/identity/bob', ann.rows.values.get('e/identity/bob')];
+  await changeEpoch(ann, chat, () => bob.encryption.reset());
+  assert.ok((await ann.encryption.identity('bob', chat)).changed);
+  await ann.close();
+  await ann.rows.write({ put: [pin] }); // the pins are in another database, which has lost its last write
+
+  await group.restart();
+  const outcomes = [];
+  group.ann.on('pending', () => outcomes.push(...group.ann.pending.flatMap(({ delay }) => delay?.name ?? [])));
+  group.ann.send({ chat, body: 'only for the verified Bob' }).then(
+    () => outcomes.push('sent'),
+    () => {},
+  );
+  assert.equal(await until('the message is sent or waits', () => outcomes[0]), 'identity_changed');
 });

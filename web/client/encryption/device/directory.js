@@ -149,6 +149,9 @@ export class Directory {
     if (state.secrets && changed.some(({ user, identity }) => user === me && identity !== state.secrets?.identity))
       throw staleDevice();
     if (changed.length > 0) await this.#import(changed, requestId);
+    // The pins are in another database, which may lack the identity that an earlier run gave to the library.
+    const confirmed = directories.filter(({ user, unchanged }) => unchanged && !this.loaded.has(user));
+    await Promise.all(confirmed.map(({ user }) => this.#pin(user)));
     for (const one of directories) {
       const entry = one.unchanged ? (this.loaded.get(one.user) ?? this.#stored.get(one.user)) : loadedOf(one);
       this.loaded.delete(one.user);
