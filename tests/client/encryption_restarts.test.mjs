@@ -193,6 +193,7 @@ test('a kept session ends when a peer repairs its Olm session', async (t) => {
   await deliver(bob, await createGroup(bob, ann), 'starts the Olm session', ann);
   await bob.close();
   restoreKeys(device, snapshot);
+  advanceClock(t, 2000); // after a start, the library cannot tell which of two Olm sessions of one second is newer
   const lost = await site.stored('ann', await deliver(ann, group.chat, 'lost'));
   group.bob = await site.login('bob', { ...options, rows: bob.rows });
   await eventuallyReads(group.bob, group.chat, ['lost']);
