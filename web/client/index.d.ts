@@ -521,7 +521,7 @@ export interface Encryption extends Readonly<EncryptionStatus> {
   flushKeys(): Promise<void>;
   /**
    * With `nativeEncryption()`, deletes a key file whose store key is lost, and starts again as a new device. Rejects
-   * with `conflict` if the file is readable.
+   * with `conflict` if the file is readable. It also keeps the file if `storeKey` throws, so store a new key first.
    */
   discardKeyFile(): Promise<void>;
   /** Lists the user's encryption devices. */

@@ -54,6 +54,7 @@ test('an encrypted photo from flight mode survives a kill and a locked Keychain'
   await deliver(bob, chat, 'meanwhile');
   await until('both wait', () => client.pending[0]?.delay?.name === 'locked' && client.chat(chat).last.undecryptable);
   assert.match(client.encryption.error.message, /Keychain/);
+  await assert.rejects(client.encryption.discardKeyFile(), { name: 'no_store_key' });
   app.isLocked = false;
   await until('the placeholder is replaced', async () => (await client.search('meanwhile')).length === 1);
   const { seq, attachments } = await receive(
@@ -99,6 +100,20 @@ test('a phone with another store key starts over when the user agrees, and cache
   const paths = readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`);
   const stored = Buffer.concat(paths.filter((path) => statSync(path).isFile()).map((path) => readFileSync(path)));
   for (const encoding of ['latin1', 'base64']) assert.ok(!stored.includes(photo.toString(encoding, 0, 60)));
+});
+
+test('a phone that has lost its store key creates one only when the user agrees', async (t) => {
+  const [site, folder, app] = [await Site.up(t), tempDir('phone'), new App()];
+  const first = await launch(t, site, folder, app);
+  await first.client.encryption.loaded();
+  await first.kill();
+
+  app.secrets.clear();
+  const { client } = await launch(t, site, folder, app);
+  const startOver = await until('the user is asked', () => app.questions[0]);
+  assert.equal(app.secrets.size, 0);
+  await startOver();
+  assert.equal(await client.encryption.loaded(), 'locked');
 });
 
 test('an exception in a callback is reported, and the rest of its step is handled', async (t) => {

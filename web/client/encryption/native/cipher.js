@@ -76,8 +76,8 @@ export class NativeCipher {
   async #openKeyFile(erases) {
     const { user, login, cache, rows } = this.#context;
     const { path, storeKey, recoveryKey, lazy, keepSessions } = this.#options;
-    if (erases) await this.erase(); // first, because `storeKey` creates no key while the file exists
     const key = typeof storeKey === 'function' ? await storeKey() : storeKey;
+    if (erases) await this.erase(); // only now, because a locked Keychain is not a lost key
     await rows.write({ put: [['e/device', {}]] }); // makes a logout remove the device
     await closing.get(path);
     const recovery = recoveryKey ? 'provided' : recoveryKey === false ? 'disabled' : 'generated';
