@@ -225,6 +225,19 @@ test('a queued unread mark shows its message until the chat is read', () => {
   assert.ok(!('unreadSeq' in look(chat, [mark, { type: 'chat.unread', fields: { chat: 'g', off: false } }])));
 });
 
+test('an edit does not overtake a conversion behind a forward that waits for keys', () => {
+  const outbox = new Outbox(() => undefined);
+  const put = (n, type, fields) => outbox.put({ id: `${n}`, n, type, fields: { chat: 'g', ...fields }, atMs: 0 });
+  put(1, 'send', { forward: { chat: 'encrypted', seq: 2 } });
+  const [forward] = outbox.next();
+  put(2, 'chat.rules', { noDisappear: true });
+  put(3, 'chat.rules', { encrypted: 'on' });
+  put(4, 'message.edit', { seq: 2, body: 'secret' });
+  put(5, 'message.delete', { seq: 3 });
+  const [{ type }] = outbox.next(undefined, (item) => item === forward);
+  assert.equal(type, 'message.delete');
+});
+
 test('an unread mark does not overtake one that waits for cold storage', () => {
   const outbox = new Outbox(() => undefined);
   const mark = (n) => outbox.put({ id: `${n}`, n, type: 'chat.unread', fields: { chat: 'g', seq: n }, atMs: 0 });

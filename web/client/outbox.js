@@ -250,8 +250,11 @@ export class Outbox {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane) || taken.has(`${subjectOf(item)} ${lane}`)) continue;
       const topics = stalled.size > 0 ? topicsOf(item).map((topic) => `${topic} ${lane}`) : [];
-      if (stalled.has(item) || topics.some((topic) => held.has(topic))) {
+      // An edit that passed its chat's conversion would be sent as plaintext.
+      const followsConversion = item.type === 'message.edit' && held.has(`conversion ${lane}`);
+      if (stalled.has(item) || followsConversion || topics.some((topic) => held.has(topic))) {
         for (const topic of topics) held.add(topic);
+        if (item.fields.encrypted) held.add(`conversion ${lane}`);
         continue;
       }
       taken.add(lane);
