@@ -1,6 +1,8 @@
 // Checks that one member's bad or exhausted keys, a full mailbox and a wrong clock stop no send.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { recoveryKeySource } from '../../web/client/encryption/deadline.js';
 import { until } from '../lib/cluster.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { OlmPeer } from './lib/encryption/olm_peer.mjs';
@@ -145,4 +147,21 @@ test('a recoveryKey callback that hangs is called again after 30 s, and a late a
   assert.deepEqual([ann.encryption.state, ann.encryption.error.name], ['loading', 'timeout']);
   calls[0].answer(recoveryKeyOf('ann'));
   assert.equal(await ann.encryption.loaded(), 'ready');
+});
+
+test('a recovery key that arrives between two attempts is not asked for again', async () => {
+  const [timers, answers] = [[], []];
+  const clock = { set: (expire) => timers.push(expire), clear() {} };
+  const recoveryKey = () => new Promise((answer) => answers.push(answer));
+  const fetchKey = recoveryKeySource({ clock, options: { recoveryKey } });
+  const first = fetchKey();
+  timers[0]();
+  await assert.rejects(first, { name: 'timeout' });
+  answers[0]('late');
+  await setImmediate();
+  assert.deepEqual([await fetchKey(), answers.length], ['late', 1]);
+
+  const next = fetchKey();
+  answers[1]('new');
+  assert.equal(await next, 'new');
 });

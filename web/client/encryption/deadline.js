@@ -33,13 +33,18 @@ export function recoveryKeySource({ clock, options: { recoveryKey: given } }) {
   let answer;
   /** @type {Promise<string> | undefined} The first answer to any call since the last answer. */
   let first;
+  let isAnswered = false;
   return async () => {
     first ??= new Promise((done) => {
       answer = done;
+    }).then((key) => {
+      isAnswered = true;
+      return key;
     });
     /** @type {any} */
     let timer;
     const failure = new Promise((_, fail) => {
+      if (isAnswered) return;
       const message = `recoveryKey has not answered within ${RECOVERY_KEY_MS / 1000} s`;
       timer = clock.set(() => fail(new ParleyError({ name: 'timeout', message })), RECOVERY_KEY_MS);
       timer?.unref?.();
@@ -47,6 +52,7 @@ export function recoveryKeySource({ clock, options: { recoveryKey: given } }) {
     });
     const key = await Promise.race([first, failure]).finally(() => clock.clear(timer));
     first = undefined;
+    isAnswered = false;
     return key;
   };
 }
