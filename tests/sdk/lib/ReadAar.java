@@ -12,33 +12,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.jar.JarFile;
 
-public class ReadAar {
-  /** Merges the library's manifest into that of an app. */
-  @SuppressWarnings("unchecked") // the merger has raw types
-  static String merge(AndroidDependency library, int minSdk) throws Exception {
-    String manifest = """
-        <manifest xmlns:android="http://schemas.android.com/apk/res/android" package="com.example">
-          <uses-sdk android:minSdkVersion="%d" android:targetSdkVersion="35" />
-          <application />
-        </manifest>""".formatted(minSdk);
-    File app = Files.writeString(Path.of("AndroidManifest.xml"), manifest).toFile();
-    return ManifestMerger2.newMerger(app, new NullLogger(), ManifestMerger2.MergeType.APPLICATION)
-        .addManifestProviders(List.of(library))
-        .merge()
-        .getResult()
-        .name();
-  }
-
-  public static void main(String[] args) throws Exception {
-    var coordinates = new MavenCoordinatesImpl("parley", "parley-crypto-android", "1");
-    var library = AndroidDependency.createStagedAarLibrary(
-        new File(args[0]), coordinates, "aar", ":aar", new File(args[1]), null);
-    try (var classes = new JarFile(library.getJarFile())) {
-      System.out.println(new Gson().toJson(Map.of(
-          "jni", library.getJniFolder().getPath(),
-          "assets", library.getAssetsFolder().list(),
-          "classes", classes.size(),
-          "manifests", Map.of(23, merge(library, 23), 24, merge(library, 24)))));
+public class ReadAar
+{
+    /** Merges the library's manifest into that of an app. */
+    @SuppressWarnings("unchecked") // the merger has raw types
+    static String merge(AndroidDependency library, int minSdk) throws Exception
+    {
+        String manifest = "" "
+                          < manifest xmlns : android = "http://schemas.android.com/apk/res/android" package =
+                              "com.example" > < uses - sdk android : minSdkVersion = "%d" android
+            : targetSdkVersion = "35" / > <application /></ manifest> "" ".formatted(minSdk);
+                                 File app = Files.writeString(Path.of("AndroidManifest.xml"), manifest).toFile();
+        return ManifestMerger2.newMerger(app, new NullLogger(), ManifestMerger2.MergeType.APPLICATION)
+            .addManifestProviders(List.of(library))
+            .merge()
+            .getResult()
+            .name();
     }
-  }
+
+    public static void main(String[] args) throws Exception
+    {
+        var coordinates = new MavenCoordinatesImpl("parley", "parley-crypto-android", "1");
+        var library = AndroidDependency.createStagedAarLibrary(new File(args[0]), coordinates, "aar", ":aar",
+                                                               new File(args[1]), null);
+        try (var classes = new JarFile(library.getJarFile())) {
+            System.out.println(new Gson().toJson(
+                Map.of("jni", library.getJniFolder().getPath(), "assets", library.getAssetsFolder().list(), "classes",
+                       classes.size(), "manifests", Map.of(23, merge(library, 23), 24, merge(library, 24)))));
+        }
+    }
 }
