@@ -22,14 +22,20 @@ import { request } from '../lib/poller.mjs';
 
 const tokens = {};
 const NO_ACCOUNTS = 501; // HTTP status of account requests, which are disabled on this server
-let port, server, url, key;
+let port, server, url, key, familyKey;
 
 before(async () => {
   server = await startServer({
-    settings: (data) => ({ EDGE_ORIGINS: 'https://app.example', EDGE_USER_SEARCH: 1, MEDIA_DIR: join(data, 'media') }),
+    settings: (data) => ({
+      CLUSTER_TENANTS: 'default org-*',
+      EDGE_ORIGINS: 'https://app.example',
+      EDGE_USER_SEARCH: 1,
+      MEDIA_DIR: join(data, 'media'),
+    }),
   });
   ({ port, url } = server);
   key = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase');
+  familyKey = server.command('key', 'make', 'customers', '--tenant', 'org-*', '--rights', 'read,as');
   await server.reload('event=api_keys_read');
   for (const user of ['ann', 'bob', 'cyd']) tokens[user] = server.command('token', user);
 });
@@ -66,7 +72,7 @@ test('the curl examples in the docs print the documented output', () => {
   const lines = ['reference/http-api', 'reference/long-polling', 'guides/backend-api']
     .flatMap((page) => readFileSync(`docs/${page}.md`, 'utf8').split('\n'))
     .map((line) => line.trim());
-  const env = { ...process.env, URL: url, TOKEN: tokens.ann, KEY: key };
+  const env = { ...process.env, URL: url, TOKEN: tokens.ann, KEY: key, FAMILY_KEY: familyKey };
   let ran = 0;
   lines.forEach((line, i) => {
     if (!line.startsWith('curl ')) return;
@@ -79,7 +85,7 @@ test('the curl examples in the docs print the documented output', () => {
     for (const [j, text] of received.entries()) assert.match(text, pattern(expected[j]));
     ran++;
   });
-  assert.equal(ran, 17);
+  assert.equal(ran, 18);
 });
 
 test('a request without a valid bearer token is rejected', async () => {
