@@ -355,7 +355,7 @@ export interface Parts {
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'page' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
-  mutations: Pick<Mutations, 'items' | 'reset' | 'resume' | 'rulesChanged'>;
+  mutations: Pick<Mutations, 'items' | 'reset' | 'resume' | 'rulesChanged' | 'stall'>;
 }
 
 /** The parts that only the offline client has. The plain client must not import them. Each can be an `Observer`. */

@@ -53,7 +53,7 @@ const CLAIMS = {
   jti: ['a string of at most 255 bytes', (value) => typeof value === 'string' && Buffer.byteLength(value) <= 255],
   rights: [
     "['read_only'], ['parley-guest'], both or empty",
-    (value) => value.length === 0 || (value.split?.(' ') ?? [value].flat()).some((word) => RIGHTS.includes(word)),
+    (value) => value.length === 0 || RIGHTS.some((right) => (value.split?.(' ') ?? [value].flat()).includes(right)),
   ],
   app: ['true or false', (value) => typeof value === 'boolean'],
 };
