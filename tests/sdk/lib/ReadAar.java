@@ -18,11 +18,10 @@ public class ReadAar
     @SuppressWarnings("unchecked") // the merger has raw types
     static String merge(AndroidDependency library, int minSdk) throws Exception
     {
-        String manifest = "" "
-                          < manifest xmlns : android = "http://schemas.android.com/apk/res/android" package =
-                              "com.example" > < uses - sdk android : minSdkVersion = "%d" android
-            : targetSdkVersion = "35" / > <application /></ manifest> "" ".formatted(minSdk);
-                                 File app = Files.writeString(Path.of("AndroidManifest.xml"), manifest).toFile();
+        String manifest = "<manifest xmlns:android='http://schemas.android.com/apk/res/android' package='com.example'>"
+                          + "<uses-sdk android:minSdkVersion='" + minSdk + "' android:targetSdkVersion='35' />"
+                          + "<application /></manifest>";
+        File app = Files.writeString(Path.of("AndroidManifest.xml"), manifest).toFile();
         return ManifestMerger2.newMerger(app, new NullLogger(), ManifestMerger2.MergeType.APPLICATION)
             .addManifestProviders(List.of(library))
             .merge()
