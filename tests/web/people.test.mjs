@@ -223,8 +223,8 @@ test('the name field counts the characters that users see', async () => {
 });
 
 test('a guest is offered no way to find users, start chats or let others in', async () => {
-  const gil = await login('gil', 'Gil', { claims: { rights: 'parley-guest' } });
-  const { page } = gil;
+  const gus = await login('gus', 'Gus', { claims: { rights: 'parley-guest' } });
+  const { page } = gus;
   const visible = (selector) => page.locator(`${selector}:visible`).count();
   let requests = 0;
   const host = (type, fields) => call(token('hal', 'Hal'), type, { client_msg_id: `r${requests++}`, ...fields });
@@ -232,8 +232,8 @@ test('a guest is offered no way to find users, start chats or let others in', as
   assert.match(await page.locator('#welcome button').innerText(), /Copy link to my profile/);
   assert.equal(await visible('#new-menu'), 0);
 
-  const { chat } = await host('chat.create', { name: 'Project', members: ['gil'] });
-  await host('chat.role', { chat, user: 'gil', role: 'owner' });
+  const { chat } = await host('chat.create', { name: 'Project', members: ['gus'] });
+  await host('chat.role', { chat, user: 'gus', role: 'owner' });
   await openChat(page, 'Project');
   await chooseForChat(page, 'Group info');
   await page.locator('#members button', { hasText: 'Hal' }).click();
@@ -247,23 +247,23 @@ test('a guest is offered no way to find users, start chats or let others in', as
   await page.press('#new-who', 'Enter');
   await page.locator('#new-error:not(:empty)').waitFor();
   assert.equal(await visible('#people [role=option]'), 0);
-  await host('send', { to: 'gil', body: 'Welcome aboard' });
+  await host('send', { to: 'gus', body: 'Welcome aboard' });
   await row(page, 'Welcome aboard').waitFor();
   await page.fill('#new-who', 'Hal');
   await page.locator('#people [data-user=hal]').click();
   await bubble(page, 'Welcome aboard').waitFor();
 
-  const { chat: news } = await host('chat.create', { name: 'News', channel: true, members: ['gil'] });
+  const { chat: news } = await host('chat.create', { name: 'News', channel: true, members: ['gus'] });
   await host('chat.rules', { chat: news, join: 'anyone', read: 'anyone' });
   await host('send', { chat: news, body: 'First post' });
   await openChat(page, 'News');
   await bubble(page, 'First post').waitFor();
-  await host('chat.remove', { chat: news, members: ['gil'] });
+  await host('chat.remove', { chat: news, members: ['gus'] });
   await bubble(page, 'First post').waitFor({ state: 'hidden' });
   assert.equal(await visible('#answer button'), 0);
 
-  await gil.context.setOffline(true);
+  await gus.context.setOffline(true);
   await page.locator('#state.off').waitFor();
   assert.equal(await visible('#new-menu'), 0);
-  await done(gil);
+  await done(gus);
 });
