@@ -209,13 +209,16 @@ test('the quick start sends a message with the SDK and replies with curl', async
 });
 
 test('the curl examples in the backend API guide work', async (t) => {
-  const own = await startServer(); // a separate server, because the examples expect new chats
+  // A separate server, because the examples expect new chats.
+  const own = await startServer({ settings: () => ({ CLUSTER_TENANTS: 'default org-*' }) });
   t.after(() => own.stop());
   const base = own.url;
   const apiKey = own.command('key', 'make', 'backend', '--rights', 'read,send,manage,as,users,export,erase');
+  const familyKey = own.command('key', 'make', 'customers', '--tenant', 'org-*', '--rights', 'read,as');
   own.child.kill('SIGHUP');
-  await until('the edge has loaded the key', async () => (await own.call(apiKey, 'ping')).status === 200);
-  assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey }), 9);
+  const ping = () => own.call(familyKey, 'ping', { tenant: 'org-17' });
+  await until('the edge has loaded the keys', async () => (await ping()).status === 200);
+  assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey, FAMILY_KEY: familyKey }), 10);
 });
 
 test('the pagination example reads the history of a chat', async () => {
