@@ -3,6 +3,7 @@ use crate::backoff::Backoff;
 use crate::calls::{self, Arguments};
 use crate::device::Options;
 use crate::error::{Error, Result};
+use crate::files::Reader;
 use crate::host::Host;
 use crate::json::{parse_lossy, without_reserved_names};
 use crate::keyring::Keyring;
@@ -54,6 +55,8 @@ pub struct Library {
     setup: Option<Setup>,
     keyring: Option<Rc<Keyring>>,
     outage: Option<Outage>,
+    /// The attachment of `open_file`.
+    reader: Option<Reader>,
     /// The number of recent crashes, and the time of the last one.
     crashes: (u32, Instant),
     /// The calls whose outcome the host has not received. A call that must not fail has a result for a crash.
@@ -71,6 +74,7 @@ impl Library {
             setup: None,
             keyring: None,
             outage: None,
+            reader: None,
             crashes: (0, Instant::now()),
             calls: BTreeMap::new(),
             timer: None,
@@ -153,6 +157,8 @@ impl Library {
         match (name.as_str(), self.keyring(), fallback) {
             ("open", ..) => finish(self.open(&args).map(|()| json!({}))),
             ("erase", ..) => finish(self.erase(&args).map(|()| json!({}))),
+            ("open_file", ..) => finish(self.open_file(&args).map(|()| json!({}))),
+            ("read_file", ..) => finish(self.read_file()),
             ("wake", ..) => {
                 self.timer = None;
                 finish(Ok(json!({})));
@@ -179,6 +185,22 @@ impl Library {
             let delay_ms = time.saturating_duration_since(Instant::now()).as_millis() as u64 + 1;
             self.host.output(json!({ "wake_ms": delay_ms }));
         }
+    }
+
+    // ---- attachments ----
+
+    fn open_file(&mut self, args: &Arguments) -> Result<()> {
+        self.reader = None; // after a failure, the previous file must not be read in place of this one
+        self.reader = Some(Reader::open(args)?);
+        Ok(())
+    }
+
+    /// A failure closes the file, so that a later call cannot skip a part.
+    fn read_file(&mut self) -> Result<Value> {
+        let mut reader = self.reader.take().ok_or_else(|| Error::new("closed", "no file is open; call open_file"))?;
+        let part = reader.read()?;
+        self.reader = Some(reader);
+        Ok(part)
     }
 
     // ---- the key file ----

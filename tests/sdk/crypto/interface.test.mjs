@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { openFile } from '../../client/lib/encryption/format.mjs';
 import { OlmPeer } from '../../client/lib/encryption/olm_peer.mjs';
@@ -12,6 +12,8 @@ import { tempDir } from '../../lib/cluster.mjs';
 import { library } from '../lib/crypto.mjs';
 import { Host } from './lib/host.mjs';
 import { Bot, recoveryKeyOf, Site } from './lib/site.mjs';
+
+const PART = 256 * 1024;
 
 function newHost(t, ask) {
   const host = new Host(ask);
@@ -57,6 +59,50 @@ test('a file is encrypted from path to path, and a damaged one does not appear',
   truncateSync(plain, 25 * 1024 * 1024 + 1);
   await assert.rejects(host.call('encrypt_file', { from: plain, to }), { name: 'too_big' });
   assert.deepEqual(readdirSync(folder).sort(), ['opened', 'plain', 'sealed']);
+});
+
+/** Encrypts `size` random bytes into a new folder. */
+async function sealedFile(host, size) {
+  const [from, bytes] = [join(tempDir('files'), 'sealed'), randomBytes(size)];
+  const { key, data } = await host.call('encrypt_file', { data: bytes.toString('base64') });
+  writeFileSync(from, Buffer.from(data, 'base64'));
+  return { bytes, from, key };
+}
+
+const readPart = async (host) => Buffer.from((await host.call('read_file', {})).data, 'base64');
+
+test('a file of any size is read in parts of at most 256 KiB', async (t) => {
+  const host = newHost(t);
+  for (const size of [0, 1, PART, PART + 1, (10 << 20) + 1]) {
+    const { bytes, from, key } = await sealedFile(host, size);
+    await host.call('open_file', { from, key });
+    for (let at = 0; at < size; at += PART) assert.ok((await readPart(host)).equals(bytes.subarray(at, at + PART)));
+    assert.equal((await readPart(host)).length, 0);
+    assert.deepEqual(readdirSync(dirname(from)), ['sealed']);
+  }
+});
+
+test('a file that changes before or after its check gives no changed byte, and no early end', async (t) => {
+  const host = newHost(t);
+  const flip = (path) => {
+    const bytes = readFileSync(path);
+    bytes[PART] ^= 1;
+    writeFileSync(path, bytes);
+  };
+  for (const change of [flip, (path) => truncateSync(path, PART), (path) => appendFileSync(path, 'x')]) {
+    const { bytes, from, key } = await sealedFile(host, PART + 100);
+    await host.call('open_file', { from, key });
+    change(from);
+    assert.ok((await readPart(host)).equals(bytes.subarray(0, PART)));
+    await assert.rejects(readPart(host), { name: 'invalid' });
+    await assert.rejects(readPart(host), { name: 'closed' });
+    await assert.rejects(host.call('open_file', { from, key }), { name: 'invalid' });
+  }
+  const { from, key } = await sealedFile(host, 1);
+  await host.call('open_file', { from, key });
+  await assert.rejects(host.call('open_file', { from, key: '{}' }), { name: 'invalid' });
+  await assert.rejects(readPart(host), { name: 'closed' });
+  await assert.rejects(host.call('open_file', { from: `${from}.absent`, key }), { name: 'storage' });
 });
 
 test('a backend provisions keys, with which the JavaScript SDK later reads its messages', async (t) => {
