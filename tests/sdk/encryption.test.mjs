@@ -105,7 +105,7 @@ for (const sdk of PHONE_SDKS)
       assert.ok(!site.hasSeen(vector('rotated.clean.jpg')));
     });
 
-    await t.test('a file that is too large to decrypt in memory is readable', async () => {
+    await t.test('a file of more than 10 MiB is readable', async () => {
       const text = CANARY.repeat(1800000);
       const { seq } = await bob.send(chat, 'large', text);
       const find = async () => (await ann.history(chat)).find((one) => one.seq === seq);

@@ -14,6 +14,11 @@ export function withVectors(value) {
   return Object.fromEntries(entries);
 }
 
+/** @typedef {string | {repeat: string, times: number}} Content */
+
+/** @param {Content} content */
+export const expanded = (content) => (typeof content === 'string' ? content : content.repeat.repeat(content.times));
+
 /** @param {string} folder @returns {Buffer[]} */
 const readAll = (folder) =>
   readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {

@@ -1,6 +1,7 @@
 // The file storage during a scenario, and the link to it. It answers `upload`, `download` and HTTP requests, so that a
 // scenario can state what must be transferred without prescribing each request.
 import assert from 'node:assert/strict';
+import { expanded } from './file_contents.mjs';
 
 /** @typedef {import('./match.mjs').Json} Json */
 
@@ -36,8 +37,10 @@ export class FileServer {
   /** Changes the settings. Returns the commands that fail the stalled requests. @param {Json} change */
   update({ files = {}, loses_uploads, ...settings }) {
     Object.assign(this.#settings, structuredClone(settings));
-    for (const [ref, text] of Object.entries(files))
+    for (const [ref, content] of Object.entries(files)) {
+      const text = expanded(content);
       this.#files.set(ref, { bytes: Buffer.from(text), size: text.length });
+    }
     if (loses_uploads) for (const file of this.#files.values()) file.bytes = Buffer.alloc(0);
     if (!('hold_after' in settings)) return [];
     const commands = [...this.#held].map((id) => ({ do: 'http', id, end: 'failed' }));

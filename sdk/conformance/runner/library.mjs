@@ -8,8 +8,10 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 const TYPE = 'application/vnd.parley.encrypted';
 const SESSION = `${'k'.repeat(43)}.`;
 const FILE_KEY = 'file key';
+const FILE_PARTS = 3;
 const WAKE_MS = 200; // the library cannot speak first, so what a scenario adds waits for the SDK's timer
 const CONTENT = ['body', 'content_type', 'attachments', 'metadata', 'forwarded'];
+const WRONG_HASH = { error: { name: 'invalid', message: 'the hash is wrong' } };
 const WITHOUT_KEY_FILE = [
   'open',
   'connected',
@@ -19,6 +21,8 @@ const WITHOUT_KEY_FILE = [
   'log_out',
   'encrypt_file',
   'decrypt_file',
+  'open_file',
+  'read_file',
 ];
 
 /** @param {Json} message */
@@ -33,7 +37,7 @@ export const withCiphertext = ({ sealed, ...entry }) =>
 
 /** @param {Json} args @param {boolean} isAllowed */
 function reverseFile({ from, to, data }, isAllowed) {
-  if (!isAllowed) return { error: { name: 'invalid', message: 'the hash is wrong' } };
+  if (!isAllowed) return WRONG_HASH;
   const bytes = (from ? readFileSync(from) : Buffer.from(data, 'base64')).reverse();
   const result = { size: bytes.length, key: FILE_KEY };
   if (!from) return { result: { ...result, data: bytes.toString('base64') } };
@@ -52,6 +56,8 @@ export class Library {
   #held = [];
   /** @type {number | undefined} The instance that has the key file. */
   #main;
+  /** @type {Map<number, Buffer[]>} By instance, the unread parts of its file. */
+  #parts = new Map();
 
   /** @param {Json} change */
   update({ outputs = [], ...settings }) {
@@ -62,6 +68,7 @@ export class Library {
   forgetInstances() {
     this.#main = undefined;
     this.#held = [];
+    this.#parts.clear();
     this.inputs.length = 0;
   }
 
@@ -69,6 +76,7 @@ export class Library {
   take({ instance, input }) {
     const isMain = instance === this.#main;
     if (!input) {
+      this.#parts.delete(instance);
       if (isMain) this.#main = undefined;
       if (isMain) this.inputs.push({ closed: true });
       return [];
@@ -79,7 +87,8 @@ export class Library {
     if (call !== 'wake') this.inputs.push(input);
     if (call === 'erase' && this.#settings.holds.includes(call)) return []; // it takes one step, which never ends
     const isClosed = !isMain && !WITHOUT_KEY_FILE.includes(call);
-    const output = !call ? [] : this.#answer(input, isClosed ? { error: { name: 'closed' } } : undefined);
+    const refusal = isClosed ? { error: { name: 'closed' } } : undefined;
+    const output = !call ? [] : this.#answer({ ...input, instance }, refusal);
     const opens = call === 'open' && output[0]?.result;
     if (opens) this.#main = instance;
     if (opens) writeFileSync(input.args.path, 'keys');
@@ -91,21 +100,40 @@ export class Library {
 
   /** @param {Json} input @param {Json} [outcome] @returns {Json[]} */
   #answer(input, outcome) {
-    const { id, call, args } = input;
+    const { id, call } = input;
     if (id === undefined) return [];
-    if (!this.#settings.holds.includes(call)) return [{ id, ...(outcome ?? this.#outcomeOf(call, args)) }];
+    if (!this.#settings.holds.includes(call)) return [{ id, ...(outcome ?? this.#outcomeOf(input)) }];
     this.#held.push(input);
     return [];
   }
 
-  /** @param {string} call @param {Json} args */
-  #outcomeOf(call, args) {
+  /** @param {Json} input */
+  #outcomeOf({ instance, call, args }) {
     const { errors, results } = this.#settings;
     if (errors[call]) return { error: { name: errors[call], code: 0, message: 'as the scenario says' } };
+    if (call === 'open_file') return this.#openFile(instance, args);
+    if (call === 'read_file') return this.#readFile(instance);
     if (/_file$/.test(call)) return reverseFile(args, call === 'encrypt_file' || args.key === FILE_KEY);
     if (call === 'decrypt') return { result: { entries: args.entries.map((entry) => this.#decrypt(entry)) } };
     if (call === 'encrypt') return { result: { fields: this.#encrypt(args) } };
     return { result: results[call] ?? (call === 'loaded' ? { state: 'ready' } : {}) };
+  }
+
+  /** @param {number} instance @param {Json} args */
+  #openFile(instance, { from, key }) {
+    if (key !== FILE_KEY) return WRONG_HASH;
+    const bytes = readFileSync(from).reverse();
+    const size = Math.ceil(bytes.length / FILE_PARTS);
+    const parts = Array.from({ length: FILE_PARTS }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
+    this.#parts.set(instance, parts);
+    return { result: {} };
+  }
+
+  /** @param {number} instance */
+  #readFile(instance) {
+    const parts = this.#parts.get(instance);
+    assert.ok(parts, 'this instance has not opened a file');
+    return { result: { data: parts.shift()?.toString('base64') ?? '' } };
   }
 
   /** @param {Json} entry */

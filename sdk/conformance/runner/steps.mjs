@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { expectedChats, expectedMessages, withoutOptional } from './expected.mjs';
-import { contentsOnDevice, withVectors } from './file_contents.mjs';
+import { contentsOnDevice, expanded, withVectors } from './file_contents.mjs';
 import { withCiphertext } from './library.mjs';
 import { mismatches } from './match.mjs';
 import { idle, payloadOf } from './phone.mjs';
@@ -228,7 +228,7 @@ export class Steps {
     this.#check(expected, fileServer.totals);
   }
 
-  /** @param {(string | null)[]} texts @param {Json} options */
+  /** @param {(import('./file_contents.mjs').Content | null)[]} texts @param {Json} options */
   async downloaded(texts, { within_ms = SETTLE_MS }) {
     const { results } = this.#world;
     const ids = texts.map((_, i) => this.#calls - texts.length + 1 + i);
@@ -237,7 +237,7 @@ export class Steps {
       error ? null : Buffer.from(value?.base64 ?? '', 'base64').toString();
     assert.deepEqual(
       ids.map((id) => textOf(results.get(id))),
-      texts,
+      texts.map((content) => content && expanded(content)),
     );
   }
 

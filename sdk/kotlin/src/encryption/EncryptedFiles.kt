@@ -15,7 +15,6 @@ import java.io.OutputStream
 import java.util.Base64
 
 private const val FILE_BYTES = 25L shl 20 // the library's limit
-private const val MEMORY_BYTES = 10L shl 20 // in memory, a file passes through several copies in base64
 
 /**
  * Encrypts and decrypts attachments. Transfers and the file cache see only ciphertext. Temporary files are in the
@@ -36,10 +35,8 @@ internal class EncryptedFiles(private val shell: Shell, private val library: Cry
     }
 
     suspend fun download(holder: Holder, ref: String, key: String, output: OutputStream): Unit = whileRunning {
-        withNewFiles(2) { (from, to) ->
-            fetch(holder, ref, from)
-            val open = decryptForReading(from, to, key)
-            usingFiles(files.io) { open().use { locally(ErrorKind.TRANSFER) { it.copyTo(output) } } }
+        decrypt(holder, ref, key) { part ->
+            usingFiles(files.io) { locally(ErrorKind.TRANSFER) { output.write(part) } }
         }
     }
 
@@ -62,31 +59,25 @@ internal class EncryptedFiles(private val shell: Shell, private val library: Cry
     private suspend fun encrypt(from: File, to: File) =
         library.callOnce("encrypt_file", "from" to from.path, "to" to to.path).string("key")
 
-    private suspend fun fetch(holder: Holder, ref: String, to: File) =
-        write(to, FILE_BYTES) { shell.downloads.download(holder, ref, it) }
-
-    /** The library creates [to] only if the file's hash is right. */
-    private suspend fun decrypt(from: File, to: File, key: String) =
-        library.callOnce("decrypt_file", "from" to from.path, "to" to to.path, "key" to key)
-
-    /** Returns a function that opens the plaintext. Only a large file's is on the disk, at [spare]. */
-    private suspend fun decryptForReading(from: File, spare: File, key: String): () -> InputStream {
-        if (usingFiles(files.io) { from.length() } > MEMORY_BYTES) {
-            decrypt(from, spare, key)
-            return { spare.inputStream() }
+    /** Downloads a file, and passes its plaintext to [use] in parts, after the library has checked its hash. */
+    private suspend fun decrypt(holder: Holder, ref: String, key: String, use: suspend (ByteArray) -> Unit) =
+        withNewFiles(1) { (ciphertext) ->
+            write(ciphertext, FILE_BYTES) { shell.downloads.download(holder, ref, it) }
+            library.withInstance(NO_REQUESTS) { loop ->
+                loop.call("open_file", jsonOf("from" to ciphertext.path, "key" to key))
+                while (true) {
+                    val part = loop.call("read_file", emptyMap()).string("data")
+                    if (part.isEmpty()) break
+                    use(Base64.getDecoder().decode(part))
+                }
+            }
         }
-        val ciphertext = usingFiles(files.io) { Base64.getEncoder().encodeToString(from.readBytes()) }
-        val plaintext = library.callOnce("decrypt_file", "data" to ciphertext, "key" to key).string("data")
-        return { Base64.getDecoder().decode(plaintext).inputStream() }
-    }
 
     private suspend fun copy(holder: Holder, file: Attachment, path: File): StoredFile {
-        when (file.key) {
-            "" -> write(path, NEVER) { shell.downloads.download(holder, file.ref, it) }
-
-            else -> withNewFiles(1) { (ciphertext) ->
-                fetch(holder, file.ref, ciphertext)
-                decrypt(ciphertext, path, file.key)
+        write(path, NEVER) { output ->
+            when (file.key) {
+                "" -> shell.downloads.download(holder, file.ref, output)
+                else -> decrypt(holder, file.ref, file.key) { usingFiles(files.io) { output.write(it) } }
             }
         }
         return usingFiles(files.io) {

@@ -25,8 +25,11 @@ internal suspend fun <T> CryptoLibrary.withInstance(ask: Ask, work: suspend (Lib
     work(loop).also { running.cancel() }
 }
 
+/** For calls that make no requests. */
+internal val NO_REQUESTS: Ask = { type, _ -> error("this call must not ask for $type") }
+
 internal suspend fun CryptoLibrary.callOnce(name: String, vararg args: Field): Json =
-    withInstance({ type, _ -> error("$name must not ask for $type") }) { it.call(name, jsonOf(*args)) }
+    withInstance(NO_REQUESTS) { it.call(name, jsonOf(*args)) }
 
 /**
  * Runs the steps of one instance of the library (docs/reference/encryption-library.md). [onNotice] receives the items

@@ -1,7 +1,5 @@
 import 'dart:convert';
 import 'dart:io';
-import 'dart:math';
-import 'dart:typed_data';
 
 import '../downloads.dart';
 import '../engine/context.dart';
@@ -15,8 +13,6 @@ import 'options.dart';
 import 'types.dart';
 
 const _fileBytes = 25 << 20; // the library's limit
-const _memoryBytes = 10 << 20; // in memory, a file passes through several copies in base64
-const _chunkBytes = 65536;
 const _tooBig = ClientException(ErrorKind.tooBig, 'the limit for a file in an encrypted chat is $_fileBytes bytes');
 
 /// Encrypts and decrypts attachments. Transfers and the file cache see only ciphertext. Temporary files are in the
@@ -38,42 +34,15 @@ final class EncryptedFiles {
       key.isEmpty ? _downloads.read(source) : _decrypt(_downloads.read(source), key);
 
   Stream<List<int>> _decrypt(Stream<List<int>> source, String key) async* {
-    final ciphertext = BytesBuilder();
-    await for (final chunk in source) {
-      if (ciphertext.length + chunk.length > _fileBytes) throw _tooBig;
-      ciphertext.add(chunk);
-    }
-    if (ciphertext.length > _memoryBytes) {
-      yield* _decryptOnDisk(ciphertext.takeBytes(), key);
-      return;
-    }
-    final result = await callOnce(_library, 'decrypt_file', {
-      'data': base64.encode(ciphertext.takeBytes()),
-      'key': key,
-    });
-    final plaintext = base64.decode(result['data'] as String);
-    for (var at = 0; at < plaintext.length; at += _chunkBytes) {
-      yield plaintext.sublist(at, min(at + _chunkBytes, plaintext.length));
-    }
-  }
-
-  Stream<List<int>> _decryptOnDisk(List<int> ciphertext, String key) async* {
-    final (from, to) = (await _store(Stream.value(ciphertext)), newId());
-    final RandomAccessFile plaintext;
+    final ciphertext = await _store(source, isLimited: true);
+    final loop = LibraryLoop(_library);
     try {
-      await callOnce(_library, 'decrypt_file', {'from': _pathOf(from), 'to': _pathOf(to), 'key': key});
-      plaintext = File(_pathOf(to)).openSync();
-    } on FileSystemException catch (error) {
-      throw storageError(error);
-    } finally {
-      [from, to].forEach(_shell.files.delete);
-    }
-    try {
-      for (List<int> chunk; (chunk = plaintext.readSync(_chunkBytes)).isNotEmpty;) {
-        yield chunk;
+      await loop.call('open_file', {'from': _pathOf(ciphertext), 'key': key});
+      for (String part; (part = (await loop.call('read_file'))['data'] as String).isNotEmpty;) {
+        yield base64.decode(part);
       }
     } finally {
-      plaintext.closeSync();
+      await loop.close().whenComplete(() => _shell.files.delete(ciphertext));
     }
   }
 

@@ -22,19 +22,16 @@ extension CryptoInstance {
       return .failure(ParleyError(.unsupported, "the encryption library is unavailable: \(error)"))
     }
   }
-}
 
-extension CryptoLibrary {
-  /// Makes one call that needs no key file, in an instance of its own. `ask` sends its requests to the server.
+  /// Runs the steps of one call that needs no key file. `ask` sends its requests to the server.
   @discardableResult
-  func callOnce(
+  func call(
     _ name: String, _ args: JSONObject, ask: @Sendable (JSONObject) async throws -> JSONObject = { _ in [:] }
   ) async throws -> JSONObject {
-    let instance = create()
     var inputs = [JSONObject(fields: ["id": 1, "call": name, "args": args])]
     var outcome: Result<JSONObject, ParleyError>?
     while outcome == nil, !inputs.isEmpty {
-      let output = await instance.step(inputs.removeFirst())
+      let output = await step(inputs.removeFirst())
       if case .failure(let error) = output { outcome = .failure(error) }
       for item in (try? output.get()) ?? [] {
         guard let request = item.libraryRequest else {
@@ -48,9 +45,26 @@ extension CryptoLibrary {
         }
       }
     }
-    await instance.close()
     guard let outcome else { throw ParleyError(.unsupported, "the encryption library did not finish \(name)") }
     return try outcome.get()
+  }
+}
+
+extension CryptoLibrary {
+  /// Runs `work` with an instance of its own.
+  func withInstance<Value>(_ work: (any CryptoInstance) async throws -> Value) async throws -> Value {
+    let instance = create()
+    let outcome: Result<Value, any Error>
+    do { outcome = .success(try await work(instance)) } catch { outcome = .failure(error) }
+    await instance.close()
+    return try outcome.get()
+  }
+
+  @discardableResult
+  func callOnce(
+    _ name: String, _ args: JSONObject, ask: @Sendable (JSONObject) async throws -> JSONObject = { _ in [:] }
+  ) async throws -> JSONObject {
+    try await withInstance { try await $0.call(name, args, ask: ask) }
   }
 }
 

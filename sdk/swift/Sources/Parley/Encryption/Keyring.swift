@@ -1,7 +1,6 @@
 import Foundation
 
 private let logOutTime: TimeInterval = 3
-private let memoryBytes = 10 << 20  // in memory, a file passes through several copies in base64
 
 /// The I/O that ``Cipher`` and ``Sealing`` need.
 enum CryptoAction {
@@ -86,25 +85,21 @@ final class Keyring {
     return try await options.library.callOnce("encrypt_file", args).get("key", or: "")
   }
 
-  /// `source` is a path that the call may use for a large file.
+  /// `source` is an unused path, at which the library reads the ciphertext.
   nonisolated func decrypt(_ bytes: Data, key: String, at source: URL) async throws -> Data {
-    if bytes.count <= memoryBytes {
-      let args = JSONObject(fields: ["data": bytes.base64EncodedString(), "key": key])
-      let text: String? = try await options.library.callOnce("decrypt_file", args).get("data")
-      guard let plaintext = text.flatMap({ Data(base64Encoded: $0) }) else {
-        throw ParleyError(.unsupported, "the encryption library did not return the file")
+    defer { try? source.remove() }
+    do { try bytes.write(to: source) } catch { throw ParleyError.storage(error) }
+    return try await options.library.withInstance { instance in
+      try await instance.call("open_file", JSONObject(fields: ["from": source.path, "key": key]))
+      var plaintext = Data(capacity: bytes.count)
+      while true {
+        let text: String? = try await instance.call("read_file", [:]).get("data")
+        guard let part = text.flatMap({ Data(base64Encoded: $0) }) else {
+          throw ParleyError(.unsupported, "the encryption library did not return the file")
+        }
+        if part.isEmpty { return plaintext }
+        plaintext.append(part)
       }
-      return plaintext
-    }
-    let target = source.appendingPathExtension("plain")
-    defer { for file in [source, target] { try? file.remove() } }
-    do {
-      try bytes.write(to: source)
-      let args = JSONObject(fields: ["from": source.path, "to": target.path, "key": key])
-      try await options.library.callOnce("decrypt_file", args)
-      return try Data(contentsOf: target)
-    } catch {
-      throw ParleyError.storage(error)
     }
   }
 
