@@ -24,13 +24,14 @@ export class FakeCrypto {
   }
 
   /** Returns the client's option `encryption`. @param {Json} start The driver's command. */
-  optionFor({ needs, encryption, required, directory, store_key_locked }) {
+  optionFor({ needs, encryption, required, keep_sessions, directory, store_key_locked }) {
     if (!needs?.includes('encryption') || encryption === false) return undefined;
     this.isStoreKeyLocked = Boolean(store_key_locked);
     return nativeEncryption({
       module: this,
       path: `${directory}/keys`,
       required,
+      keepSessions: keep_sessions,
       storeKey: async () => {
         if (this.isStoreKeyLocked) throw Object.assign(new Error('the Keychain is locked'), { name: 'locked' });
         return STORE_KEY;

@@ -82,6 +82,7 @@ export class World {
       encryption,
       required,
       store_key_locked,
+      keep_sessions: this.settings.keep_sessions,
       asks_for_recovery_key: this.settings.asks_for_recovery_key,
       threads: this.settings.threads,
     });

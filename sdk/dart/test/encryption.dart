@@ -33,6 +33,7 @@ class FakeCrypto implements CryptoLibrary {
       keyFile: '${start['directory']}/keys',
       recoveryKey: start['asks_for_recovery_key'] == true ? () => (recoveryKeys..add(Completer())).last.future : null,
       isRequired: start['required'] == true,
+      keepSessions: start['keep_sessions'] == true,
       onPreviewKeys: (keys) => previewKeys = keys,
     );
   }

@@ -52,7 +52,7 @@ class FakeCrypto(private val report: (Json) -> Unit) : CryptoLibrary {
             recoveryKey = recoveryKey.takeIf { start.bool("asks_for_recovery_key") },
             required = start.bool("required"),
             onPreviewKeys = { previewKeys = it },
-        )
+        ).apply { keepSessions = start.bool("keep_sessions") }
     }
 }
 

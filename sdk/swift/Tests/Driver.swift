@@ -32,6 +32,7 @@ func runDriver() async throws {
         if needs.contains("encryption"), command["encryption"] != false {
           $0.encryption = world.crypto.options(keyFile: (directory ?? file(".")).appendingPathComponent("keys"))
           $0.encryption?.required = command.get("required", or: false)
+          $0.encryption?.keepSessions = command.get("keep_sessions", or: false)
           if command.get("asks_for_recovery_key", or: false) {
             $0.encryption?.recoveryKey = { [crypto = world.crypto] in try await crypto.recoveryKey() }
           }
