@@ -25,6 +25,20 @@ const everywhere = (change) =>
     Object.values(value).forEach(visit);
   };
 
+// Returns the text of a message that is being sent, and its `unverifiedSender`.
+async function trustOf(client, sending) {
+  const message = await receive(client, await sending);
+  return [textOf(message), message.unverifiedSender];
+}
+
+// Keeps a client from reading its mailbox until the returned function is called.
+function holdMailbox(client) {
+  let resume;
+  const held = new Promise((done) => (resume = done));
+  client.delay = ({ type }) => type === 'keys.sync' && held;
+  return resume;
+}
+
 test('an unsigned device gets no key, and its messages are flagged', async (t) => {
   const site = await Site.up(t);
   const [ann, bob] = await site.logins(['ann', 'bob']);
@@ -66,7 +80,60 @@ for (const [source, options] of [
       ],
     );
   });
+
+  test(`a key that ${source} replaces before its first message keeps its trust, and gains none`, async (t) => {
+    const site = await Site.up(t);
+    const bob = await site.login('bob', options);
+    const peers = [];
+    for (const user of ['cat', 'cat', 'eve']) peers.push(await OlmPeer.register(await site.wire(user)));
+    const [cat, unsigned, eve] = peers;
+    const chat = await createGroup(bob, cat, eve);
+    const resume = holdMailbox(bob); // both copies of the key arrive on one page
+    await unsigned.shareKey(chat);
+    await cat.shareKey(chat);
+    await eve.passOff(chat, 'bob', cat);
+    resume();
+    await bob.encryption.reset();
+    assert.deepEqual(await trustOf(bob, cat.sendAgain(chat, { body: 'signed' })), ['signed', undefined]);
+    assert.deepEqual(await trustOf(bob, unsigned.sendAgain(chat, { body: 'unsigned' })), ['unsigned', true]);
+  });
 }
+
+test('a key from a device that has logged out keeps its trust when its recipient is replaced', async (t) => {
+  const site = await Site.up(t);
+  const bob = await site.login('bob', { recoveryKey: false });
+  const cat = await OlmPeer.register(await site.wire('cat'));
+  const chat = await createGroup(bob, cat);
+  const resume = holdMailbox(bob);
+  await cat.shareKey(chat);
+  const [{ version }] = (await cat.wire.request('keys.query')).members;
+  await cat.wire.request('keys.set', { previous: version, remove: [cat.id] });
+  resume();
+  await bob.encryption.reset();
+  assert.deepEqual(await trustOf(bob, cat.sendAgain(chat, { body: 'signed' })), ['signed', undefined]);
+});
+
+test('verifying the real identity does not verify the keys that a forged one has signed', async (t) => {
+  const site = await Site.up(t);
+  const ann = await site.login('ann');
+  const bob = await OlmPeer.register(await site.wire('bob'));
+  const chat = await createGroup(ann, bob);
+  const { identity } = await ann.encryption.identity('bob');
+  await ann.encryption.verify('bob', identity);
+  assert.deepEqual(await trustOf(ann, bob.send(chat, { body: 'real' })), ['real', undefined]);
+
+  const forger = new OlmPeer(bob.wire);
+  const forged = forger.forgeDirectory();
+  ann.tamper = everywhere((one) => one.user === 'bob' && one.version && Object.assign(one, forged));
+  assert.equal((await ann.encryption.identity('bob')).changed, true);
+  assert.deepEqual(await trustOf(ann, forger.send(chat, { body: 'forged' })), ['forged', true]);
+
+  ann.tamper = undefined;
+  await ann.encryption.verify('bob', identity);
+  assert.deepEqual(await trustOf(ann, forger.sendAgain(chat, { body: 'forged' })), ['forged', true]);
+  assert.deepEqual(await trustOf(ann, bob.sendAgain(chat, { body: 'old key' })), ['old key', undefined]);
+  assert.deepEqual(await trustOf(ann, bob.send(chat, { body: 'new key' })), ['new key', undefined]);
+});
 
 test('ciphertext under another ID, sender or chat is rejected, and does not block the inbox', async (t) => {
   const site = await Site.up(t);

@@ -19,6 +19,15 @@ fn name_of(user: &str) -> String {
     format!("identity/{}", user_id_of(user))
 }
 
+fn doubt_of(user: &str) -> String {
+    format!("doubted/{}", user_id_of(user))
+}
+
+/// True if an identity has replaced a verified one, and has gone without being verified. It may have been forged.
+pub fn is_doubted(context: &Context, user: &str) -> Result<bool> {
+    Ok(context.store.get(&doubt_of(user))?.unwrap_or(false))
+}
+
 pub fn get(context: &Context, user: &str) -> Result<Identity> {
     Ok(context.store.get(&name_of(user))?.unwrap_or_else(|| Identity { user: user.into(), ..Identity::default() }))
 }
@@ -32,6 +41,9 @@ pub fn observe(context: &Context, user: &str, identity: String) -> Result<()> {
     let old = get(context, user)?;
     if identity == old.identity {
         return Ok(());
+    }
+    if old.changed {
+        context.store.put(&doubt_of(user), &true)?;
     }
     let pin = Identity { user: user.into(), identity, verified: false, changed: old.verified || old.changed };
     if !old.identity.is_empty() {

@@ -1,7 +1,9 @@
 //! Decrypts with the keys at hand. It never waits for the host, so it can run while another call holds the device.
-use super::format::{MESSAGE, Opened, Unreadable, open_event};
+use super::format::{MESSAGE, Opened, Unreadable, open_event, room_id_of};
 use super::{Context, identities};
+use crate::error::Result;
 use matrix_sdk_crypto::OlmMachine;
+use matrix_sdk_crypto::olm::SenderData;
 use serde_json::Value;
 use std::cell::RefCell;
 use std::collections::HashSet;
@@ -56,7 +58,22 @@ impl Context {
     pub async fn decrypt(&self, message: &Ciphertext) -> Opened<Decrypted> {
         let machine = self.reader.machine.borrow().clone().ok_or(Unreadable::NoKey)?;
         let event = open_event(&machine, &message.chat, &message.sender, &message.body, MESSAGE).await?;
-        let has_changed = identities::get(self, &message.sender).map_or(true, |pin| pin.changed);
-        Ok(Decrypted { payload: event.content, is_unverified: has_changed || !event.is_signed })
+        let is_verified = event.is_signed && self.trusts_signer(message).unwrap_or(false);
+        Ok(Decrypted { payload: event.content, is_unverified: !is_verified })
+    }
+
+    /// The crate accepts the signature of any identity that the sender has had, even of a forged one.
+    fn trusts_signer(&self, message: &Ciphertext) -> Result<bool> {
+        let pin = identities::get(self, &message.sender)?;
+        if pin.changed || !identities::is_doubted(self, &message.sender)? {
+            return Ok(!pin.changed);
+        }
+        let key = self.store.megolm(&room_id_of(&message.chat), &message.session)?;
+        Ok(match key.map(|key| key.sender_data) {
+            Some(SenderData::SenderUnverified(signer) | SenderData::SenderVerified(signer)) => {
+                signer.master_key.to_base64() == pin.identity
+            }
+            _ => false,
+        })
     }
 }

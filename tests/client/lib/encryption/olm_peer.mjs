@@ -61,8 +61,29 @@ export class OlmPeer {
     });
   }
 
+  // Signs this unregistered device with a new identity. Returns the fields of a directory that presents both.
+  forgeDirectory() {
+    const identity = this.#createIdentity();
+    return { identity, devices: [{ id: this.id, keys: stringify(this.deviceKeys) }] };
+  }
+
   // Shares a new Megolm session with the other members, and sends the payload.
   async send(chat, payload) {
+    return this.#post(chat, await this.shareKey(chat), payload).catch((error) =>
+      error.event.name === 'stale_keys' ? this.send(chat, payload) : Promise.reject(error),
+    );
+  }
+
+  // Sends the payload with the last session, and shares nothing.
+  async sendAgain(chat, payload) {
+    const { epoch } = await this.wire.request('keys.query', { chat });
+    return this.#post(chat, epoch, payload).catch((error) =>
+      error.event.name === 'stale_keys' ? this.sendAgain(chat, payload) : Promise.reject(error),
+    );
+  }
+
+  // Shares a new Megolm session with the other members, and returns the chat's epoch.
+  async shareKey(chat) {
     const { epoch, members } = await this.wire.request('keys.query', { chat });
     const session = new Olm.OutboundGroupSession();
     session.create();
@@ -71,17 +92,20 @@ export class OlmPeer {
     for (const device of members.filter(({ user }) => user !== this.user).flatMap(verifiedDevices))
       await this.#share(chat, device, key);
     this.#last = { session, key };
+    return epoch;
+  }
+
+  #post(chat, epoch, payload) {
+    const { session, key } = this.#last;
     const id = randomUUID();
-    const event = { type: 'parley.message', room_id, content: { id, from: this.user, ...payload } };
+    const event = { type: 'parley.message', room_id: key.room_id, content: { id, from: this.user, ...payload } };
     const body = `${key.session_id}.${session.encrypt(stringify(event))}`;
     const attachments = payload.files?.map(({ ref, size }) => ({
       ref,
       size,
       content_type: 'application/octet-stream',
     }));
-    return this.wire
-      .request('send', { chat, client_msg_id: id, epoch, content_type: ENCRYPTED, body, attachments })
-      .catch((error) => (error.event.name === 'stale_keys' ? this.send(chat, payload) : Promise.reject(error)));
+    return this.wire.request('send', { chat, client_msg_id: id, epoch, content_type: ENCRYPTED, body, attachments });
   }
 
   // Shares many sessions that get no message. They differ only in their IDs, which is faster.

@@ -198,16 +198,22 @@ export class Directory {
   }
 
   /**
-   * Pins the identity that the library has accepted, which may differ from the server's last response. The library uses
-   * the first of several master keys, so the pin has all of them.
+   * Returns the identity that the library has accepted, which may differ from the server's last response. The library
+   * uses the first of several master keys, so the result has all of them.
    * @param {string} user
    */
-  async #pin(user) {
+  async identityOf(user) {
     const identity = await this.#machine.getIdentity(await userIdOf(user));
-    if (!identity) return;
+    if (!identity) return undefined;
     const keys = Object.values(JSON.parse(identity.masterKey).keys);
     identity.free();
-    await this.#context.identities.observe(user, keys.join(' '));
+    return keys.join(' ');
+  }
+
+  /** @param {string} user */
+  async #pin(user) {
+    const identity = await this.identityOf(user);
+    if (identity !== undefined) await this.#context.identities.observe(user, identity);
   }
 }
 

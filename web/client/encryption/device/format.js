@@ -94,6 +94,9 @@ export function objectOf(text = '') {
   }
 }
 
+/** @param {unknown} id */
+export const isSessionId = (id) => typeof id === 'string' && /^[A-Za-z0-9+/]{43}$/.test(id);
+
 const PUBLIC_KEY_OFFSET = 133; // after the version, the index and the ratchet
 
 /**
@@ -117,27 +120,72 @@ export async function sealEvent(machine, room, type, content) {
   return `${session_id}.${ciphertext}`;
 }
 
-/**
- * Decrypts an event, or rejects with the library's error. Returns nothing if it has another type or sender.
- * @param {matrix.OlmMachine} machine @param {import('../internal.js').Ciphertext} message @param {string} expectedType
- * @param {boolean} [isOwner] True if the sender has proven to own the session, whatever this copy of its key says.
- */
-export async function openEvent(machine, { chat, sender, session, ciphertext }, expectedType, isOwner = false) {
-  const event = JSON.stringify({
+/** @param {string} sender @param {string} session @param {string} ciphertext */
+async function eventOf(sender, session, ciphertext) {
+  return JSON.stringify({
     type: 'm.room.encrypted',
     event_id: '$unused',
     origin_server_ts: 0,
     sender: await addressOf(sender),
     content: { algorithm: 'm.megolm.v1.aes-sha2', session_id: session, ciphertext },
   });
+}
+
+/** @param {matrix.ShieldStateCode | undefined} code */
+const meansSigned = (code) => code === undefined || code === matrix.ShieldStateCode.UnverifiedIdentity;
+
+/**
+ * Decrypts an event, or rejects with the library's error. Returns nothing if it has another type or sender.
+ * @param {matrix.OlmMachine} machine @param {import('../internal.js').Ciphertext} message @param {string} expectedType
+ * @param {boolean} [isOwner] True if the sender has proven to own the session, whatever this copy of its key says.
+ */
+export async function openEvent(machine, { chat, sender, session, ciphertext }, expectedType, isOwner = false) {
+  const event = await eventOf(sender, session, ciphertext);
   // A stricter requirement would reject restored keys, and keys from devices that have since logged out.
   const trust = new matrix.DecryptionSettings(matrix.TrustRequirement.Untrusted);
   const result = await machine.decryptRoomEvent(event, await roomIdOf(chat), trust);
   const { code } = result.shieldState(false);
   const { type, content } = objectOf(result.event);
+  const senderKey = result.senderCurve25519Key;
   result.free();
   if (type !== expectedType) return undefined;
-  if (isOwner) return { content, isSigned: true };
-  if (code === matrix.ShieldStateCode.MismatchedSender) return undefined;
-  return { content, isSigned: code === undefined || code === matrix.ShieldStateCode.UnverifiedIdentity };
+  if (!isOwner && code === matrix.ShieldStateCode.MismatchedSender) return undefined;
+  return { content, senderKey, isSigned: meansSigned(code) };
+}
+
+/** @typedef {{room: string, session: string, senderKey: string}} SharedKey A Megolm key, and the device that sent it. */
+
+/**
+ * Returns the Megolm keys among the library's results for a mailbox page. A dehydrated device reports only keys.
+ * @param {(matrix.ProcessedToDeviceEvent | matrix.RoomKeyInfo)[]} results
+ * @returns {SharedKey[]}
+ */
+export function sharedKeysOf(results) {
+  return results.flatMap((result) => {
+    if (result instanceof matrix.RoomKeyInfo)
+      return { room: result.roomId.toString(), session: result.sessionId, senderKey: result.senderKey.toBase64() };
+    if (!(result instanceof matrix.DecryptedToDeviceEvent)) return [];
+    const { type, content } = objectOf(result.rawEvent);
+    if (type !== 'm.room_key' || !isSessionId(content?.session_id)) return [];
+    return { room: content.room_id, session: content.session_id, senderKey: result.encryptionInfo.senderCurve25519Key };
+  });
+}
+
+// The library describes a key only for a well-formed message, which it does not decrypt.
+const BLANK_MESSAGE = `AwgAEgEA${'A'.repeat(96)}`;
+
+/**
+ * True if the library's copy of a key came from a signed device of this user.
+ * @param {matrix.OlmMachine} machine @param {SharedKey} key @param {string} sender
+ */
+export async function isSignedBy(machine, { room, session }, sender) {
+  try {
+    const event = await eventOf(sender, session, BLANK_MESSAGE);
+    const info = await machine.getRoomEventEncryptionInfo(event, new matrix.RoomId(room));
+    const { code } = info.shieldState(false);
+    info.free();
+    return meansSigned(code);
+  } catch {
+    return false; // the sender has named another room or session than that of the key
+  }
 }

@@ -26,9 +26,18 @@ export class Identities {
   async observe(user, identity) {
     const old = await this.get(user);
     if (identity === old.identity) return;
+    if (old.changed) await this.#host.save(`doubted/${user}`, true);
     const pin = { user, identity, verified: false, changed: old.verified || old.changed };
     await this.put(pin);
     if (old.identity) await this.#host.emit('identity', pin);
+  }
+
+  /**
+   * True if an identity has replaced a verified one, and has gone without being verified. It may have been forged.
+   * @param {string} user
+   */
+  async isDoubted(user) {
+    return Boolean(await this.#host.load(`doubted/${user}`));
   }
 
   /** @param {Identity} pin */

@@ -2,7 +2,7 @@
 import { ParleyError } from '../../errors.js';
 import { matrix } from '../libraries.js';
 import { createProof } from './carrier.js';
-import { deviceName, openEvent, roomIdOf, sealEvent, userIdOf } from './format.js';
+import { deviceName, isSessionId, openEvent, roomIdOf, sealEvent, userIdOf } from './format.js';
 import { audienceOf, loadKept, saveKept } from './kept.js';
 import { checkSize, openPayload, payloadOf } from './payload.js';
 
@@ -230,15 +230,17 @@ export class Megolm {
    */
   async decrypt(message) {
     // A malformed ID would make `keys.restore` fail for the other messages of the page too.
-    if (!/^[A-Za-z0-9+/]{43}$/.test(message.session)) return { reason: 'invalid' };
+    if (!isSessionId(message.session)) return { reason: 'invalid' };
     const { identities, owners } = this.#olm.context;
-    const { changed } = await identities.get(message.sender);
-    const isOwner = (await owners.get(message.session)) === message.sender;
+    const pin = await identities.get(message.sender);
+    const isOwner = await owners.has(message.session, pin);
     try {
       const event = await openEvent(this.#olm.machine, message, EVENT_TYPE, isOwner);
       const content = openPayload(event?.content, message);
-      if (content && event?.isSigned) owners.add(message);
-      return content ? { content, unverified: changed || !event?.isSigned } : { reason: 'invalid' };
+      if (!event || !content) return { reason: 'invalid' };
+      const isProven =
+        isOwner || (event.isSigned && (await owners.confirm(this.#olm, message.session, event.senderKey, pin)));
+      return { content, unverified: pin.changed || !isProven };
     } catch (error) {
       const { code } = /** @type {matrix.MegolmDecryptionError} */ (error);
       return { reason: code === MissingRoomKey || code === UnknownMessageIndex ? 'no_key' : 'invalid' };

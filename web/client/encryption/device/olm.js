@@ -4,7 +4,17 @@ import { ParleyError } from '../../errors.js';
 import { matrix } from '../libraries.js';
 import { receiveKeys } from './carrier.js';
 import { Directory, staleDevice, updateOwn } from './directory.js';
-import { addressOf, batches, deviceName, loadValid, objectOf, ONE_TIME_KEY, uploadOf, userIdOf } from './format.js';
+import {
+  addressOf,
+  batches,
+  deviceName,
+  loadValid,
+  objectOf,
+  ONE_TIME_KEY,
+  sharedKeysOf,
+  uploadOf,
+  userIdOf,
+} from './format.js';
 import { Journal } from './journal.js';
 import { openMemoryStore } from './memory_store.js';
 
@@ -110,7 +120,7 @@ export class Olm {
   /**
    * Reads any of the user's mailboxes without deleting from it. Returns the ID of the last message.
    * @param {string} device
-   * @param {(events: string) => Promise<unknown>} receive
+   * @param {(events: string) => Promise<(matrix.ProcessedToDeviceEvent | matrix.RoomKeyInfo)[]>} receive
    * @param {string} [after]
    * @returns {Promise<string | undefined>}
    */
@@ -129,9 +139,9 @@ export class Olm {
 
   /**
    * Stores the keys on a mailbox page.
-   * @template T
+   * @template {matrix.ProcessedToDeviceEvent | matrix.RoomKeyInfo} T
    * @param {import('../../protocol.js').MailboxMessage[]} messages
-   * @param {(events: string) => Promise<T>} receive
+   * @param {(events: string) => Promise<T[]>} receive
    */
   async #read(messages, receive) {
     // The library checks a key's sender on arrival, so it needs the sender's identity first.
@@ -148,6 +158,7 @@ export class Olm {
       sender: await addressOf(sender),
     }));
     const results = await receive(JSON.stringify(await Promise.all(events)));
+    await this.context.owners.received(this, received, sharedKeysOf(results));
     await receiveKeys(this.machine, received);
     return { received, results };
   }

@@ -134,7 +134,7 @@ export function dehydratedReader(olm, secrets) {
       const device = all.rehydrate(dehydrationKeyOf(secrets), new matrix.DeviceId(id), dehydrated);
       open = { id, device: await device.catch(() => undefined) }; // a damaged device must not prevent every login
     }
-    open.last = await olm.peek(id, async (events) => open.device?.receiveEvents(events), open.last);
+    open.last = await olm.peek(id, async (events) => open.device?.receiveEvents(events) ?? [], open.last);
     return open.last;
   };
 }
