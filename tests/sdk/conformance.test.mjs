@@ -9,7 +9,6 @@ import { DRIVERS } from './lib/drivers.mjs';
 import { phoneScenarios } from './lib/phone_scenarios.mjs';
 
 const COMPLETE = ['javascript', 'dart', 'kotlin', 'swift']; // these drivers must have every capability
-const NOT_IN_JAVASCRIPT = 'phone_encryption'; // the suite's README lists the differences
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {
@@ -20,8 +19,7 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
       for (const scenario of scenarios)
         await t.test(scenario.name, async (t) => {
           const missing = await play(driver, scenario);
-          const isOptional = sdk === 'javascript' && missing.includes(NOT_IN_JAVASCRIPT);
-          if (COMPLETE.includes(sdk) && !isOptional) assert.deepEqual(missing, []);
+          if (COMPLETE.includes(sdk)) assert.deepEqual(missing, []);
           if (missing.length > 0) t.skip(`needs ${missing}`);
         });
     } finally {

@@ -153,6 +153,7 @@ export class App {
       mark_unread: () => client.markUnread(chat, !args.off, seq),
       search_local: async () => ({ messages: await client.search(args.query, toSearchOptions(args)) }),
       encryption: () => callEncryption(client.encryption, args),
+      flush: () => client.encryption.flushKeys(),
       create_chat: () => client.createDirect(args.members[0], { encrypted: args.encrypted }),
       encrypt_chat: () => client.encryptChat(chat),
       forward: () => client.send({ chat, to: args.to, forward: { chat: args.from, seq } }),

@@ -1,7 +1,7 @@
 // The driver's part of the capability `encryption`. The runner plays the native module of React Native.
 import { toCamel } from '../../../web/client/codec.js';
 import { ENCRYPTED_TYPE } from '../../../web/client/encrypted.js';
-import { nativeEncryption } from '../../../web/client/react-native/encryption.js';
+import { hasKeyFile, nativeEncryption } from '../../../web/client/react-native/encryption.js';
 
 /** @typedef {import('../runner/match.mjs').Json} Json */
 
@@ -14,6 +14,9 @@ export class FakeCrypto {
   isStoreKeyLocked = false;
   /** @type {string | null} */
   previewKeys = null;
+  /** @type {((key: string) => void)[]} Each ends one call of the callback `recoveryKey`. */
+  recoveryKeyCalls = [];
+  #path = '';
   #report;
   /** @type {Map<number, (output: string) => void>} */
   #steps = new Map();
@@ -24,14 +27,17 @@ export class FakeCrypto {
   }
 
   /** Returns the client's option `encryption`. @param {Json} start The driver's command. */
-  optionFor({ needs, encryption, required, keep_sessions, directory, store_key_locked }) {
+  optionFor({ needs, encryption, required, keep_sessions, directory, store_key_locked, asks_for_recovery_key }) {
     if (!needs?.includes('encryption') || encryption === false) return undefined;
     this.isStoreKeyLocked = Boolean(store_key_locked);
+    this.#path = `${directory}/keys`;
+    const askForKey = () => new Promise((done) => this.recoveryKeyCalls.push(done));
     return nativeEncryption({
       module: this,
-      path: `${directory}/keys`,
+      path: this.#path,
       required,
       keepSessions: keep_sessions,
+      recoveryKey: asks_for_recovery_key ? askForKey : undefined,
       storeKey: async () => {
         if (this.isStoreKeyLocked) throw Object.assign(new Error('the Keychain is locked'), { name: 'locked' });
         return STORE_KEY;
@@ -40,6 +46,11 @@ export class FakeCrypto {
         this.previewKeys = keys;
       },
     });
+  }
+
+  /** @param {number} id The call's ID. */
+  async reportKeyFile(id) {
+    this.#report({ is: 'result', id, value: { exists: await hasKeyFile(this, this.#path) } });
   }
 
   async create() {
@@ -80,6 +91,7 @@ export async function callEncryption(encryption, { name, key, id, accept, user, 
     unlock: () => encryption.unlock(key),
     reset: async () => ({ key: await encryption.reset(key) }),
     clean_backup: async () => ({ count: await encryption.cleanBackup() }),
+    discard_key_file: () => encryption.discardKeyFile(),
     devices: async () => ({ devices: await encryption.devices() }),
     remove_device: () => encryption.removeDevice(id),
     request_approval: async () => ({ id: await encryption.requestApproval() }),

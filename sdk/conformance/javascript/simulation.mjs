@@ -122,7 +122,10 @@ export class Simulation {
   }
   /** @param {Json} command */
   call(command) {
-    if (command.method === 'unlock_store_key') this.#crypto.isStoreKeyLocked = false;
+    const { id, method, args } = command;
+    if (method === 'unlock_store_key') this.#crypto.isStoreKeyLocked = false;
+    else if (method === 'give_recovery_key') this.#crypto.recoveryKeyCalls[args.index ?? 0](args.key);
+    else if (method === 'has_key_file') this.#crypto.reportKeyFile(id);
     else this.#app.call(command);
   }
   /** @param {Json} command */

@@ -1,7 +1,7 @@
 // Plays the encryption library (docs/reference/encryption-library.md), so that scenarios test an SDK's own part of
 // encryption without it. Its "ciphertext" is a message's content in base64, or a file's bytes in reverse order.
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 
 /** @typedef {import('./match.mjs').Json} Json */
 
@@ -13,6 +13,7 @@ const WAKE_MS = 200; // the library cannot speak first, so what a scenario adds 
 const CONTENT = ['body', 'content_type', 'attachments', 'metadata', 'forwarded'];
 const WRONG_HASH = { error: { name: 'invalid', message: 'the hash is wrong' } };
 const WITHOUT_KEY_FILE = [
+  'has_key_file',
   'open',
   'connected',
   'disconnected',
@@ -113,6 +114,7 @@ export class Library {
     if (errors[call]) return { error: { name: errors[call], code: 0, message: 'as the scenario says' } };
     if (call === 'open_file') return this.#openFile(instance, args);
     if (call === 'read_file') return this.#readFile(instance);
+    if (call === 'has_key_file') return { result: { exists: existsSync(args.path) } };
     if (/_file$/.test(call)) return reverseFile(args, call === 'encrypt_file' || args.key === FILE_KEY);
     if (call === 'decrypt') return { result: { entries: args.entries.map((entry) => this.#decrypt(entry)) } };
     if (call === 'encrypt') return { result: { fields: this.#encrypt(args) } };
