@@ -90,17 +90,27 @@ final class Keyring {
     defer { try? source.remove() }
     do { try bytes.write(to: source) } catch { throw ParleyError.storage(error) }
     return try await options.library.withInstance { instance in
-      try await instance.call("open_file", JSONObject(fields: ["from": source.path, "key": key]))
+      do {
+        try await instance.call("open_file", JSONObject(fields: ["from": source.path, "key": key]))
+      } catch let error as ParleyError where error.kind == .closed {
+        // The library of release 1.2.0 lacks `open_file`, and answers it with `closed`.
+        let args = JSONObject(fields: ["data": bytes.base64EncodedString(), "key": key])
+        return try Self.bytes(in: await instance.call("decrypt_file", args))
+      }
       var plaintext = Data(capacity: bytes.count)
       while true {
-        let text: String? = try await instance.call("read_file", [:]).get("data")
-        guard let part = text.flatMap({ Data(base64Encoded: $0) }) else {
-          throw ParleyError(.unsupported, "the encryption library did not return the file")
-        }
+        let part = try Self.bytes(in: await instance.call("read_file", [:]))
         if part.isEmpty { return plaintext }
         plaintext.append(part)
       }
     }
+  }
+
+  private nonisolated static func bytes(in result: JSONObject) throws -> Data {
+    guard let text: String = result.get("data"), let bytes = Data(base64Encoded: text) else {
+      throw ParleyError(.unsupported, "the encryption library did not return the file")
+    }
+    return bytes
   }
 
   private func seal(_ file: StoredFile, _ files: LocalFiles) async throws -> StoredFile {
