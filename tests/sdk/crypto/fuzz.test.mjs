@@ -1,8 +1,11 @@
 // Makes seeded random calls on a registered device, and corrupts their arguments and the real server's replies. SEED
 // repeats the random choices, but not the keys.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { randomFrom } from '../../client/lib/world.mjs';
+import { tempDir } from '../../lib/cluster.mjs';
 import { sized } from '../../lib/size.mjs';
 import { Bot, recoveryKeyOf, Site } from './lib/site.mjs';
 
@@ -48,12 +51,14 @@ function corrupt(value, random) {
 }
 
 // Returns valid arguments for each call.
-async function callsOf(ann, bob) {
+async function callsOf(ann, bob, folder) {
   const chat = await bob.createGroup('ann', 'absent');
   const first = await bob.send(chat, { body: 'first', metadata: { a: [1] } });
   await bob.send(chat, { body: 'reply', reply_to: first.seq });
   const entries = await bob.sealed(chat);
   const file = await bob.host.call('encrypt_file', { data: 'ZmlsZQ==' });
+  const from = join(folder, 'sealed');
+  writeFileSync(from, Buffer.from(file.data, 'base64'));
   const attachments = [{ ref: 'ref', size: 4, key: file.key }];
   const edited = { chat, seq: first.seq, body: 'old', end_to_end: true, attachments, forwarded: { sender: 'bob' } };
   const who = { user: bob.user, chats: [chat] };
@@ -75,6 +80,8 @@ async function callsOf(ann, bob) {
     ['provision', { user: 'ann', key: recoveryKeyOf('ann') }],
     ['encrypt_file', { data: 'ZmlsZQ==' }],
     ['decrypt_file', file],
+    ['open_file', { from, key: file.key }],
+    ['read_file', {}],
     ['reset', { key: recoveryKeyOf('ann') }],
     ['request_approval', {}],
     ['answer_approval', { id: 'absent', accept: true }],
@@ -87,6 +94,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: sized(1, 20) }, 
     const [ann, bob] = [await Bot.start(t, site, 'ann'), await Bot.start(t, site, 'bob')];
     const [random, { request }] = [randomFrom(seed), ann];
     const [asked, succeeded, tried] = [new Set(), new Set(), new Set()];
+    const folder = tempDir('files');
     let rate = 0;
     ann.request = async (type, fields) => {
       const reply = await request(type, fields);
@@ -102,7 +110,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: sized(1, 20) }, 
     const intact = () => REQUESTS.split(' ').filter((type) => !asked.has(type));
     for (let round = 0; round < (intact().length > 0 ? MAX_ROUNDS : ROUNDS); round++) {
       const peer = round < ROUNDS ? bob : await Bot.start(t, site, `user${round}`); // a new device needs a keys.claim
-      for (const [call, args] of await callsOf(ann, peer)) {
+      for (const [call, args] of await callsOf(ann, peer, folder)) {
         tried.add(call);
         rate = round === 0 ? 0 : 0.3;
         await attempt(call, args);
