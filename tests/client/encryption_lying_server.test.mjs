@@ -133,7 +133,44 @@ test('verifying the real identity does not verify the keys that a forged one has
   assert.deepEqual(await trustOf(ann, forger.sendAgain(chat, { body: 'forged' })), ['forged', true]);
   assert.deepEqual(await trustOf(ann, bob.sendAgain(chat, { body: 'old key' })), ['old key', undefined]);
   assert.deepEqual(await trustOf(ann, bob.send(chat, { body: 'new key' })), ['new key', undefined]);
+
+  // The doubt does not spread to the real identity when that is replaced later.
+  const next = new OlmPeer(bob.wire).forgeDirectory();
+  ann.tamper = everywhere((one) => one.user === 'bob' && one.version && Object.assign(one, next));
+  await ann.encryption.verify('bob', (await ann.encryption.identity('bob')).identity);
+  assert.deepEqual(await trustOf(ann, bob.sendAgain(chat, { body: 'earlier' })), ['earlier', undefined]);
+  assert.deepEqual(await trustOf(ann, forger.sendAgain(chat, { body: 'forged' })), ['forged', true]);
 });
+
+for (const [how, present] of [
+  // A malformed directory makes the client import the others one by one.
+  ['just before the real one', (real, forged) => [{ ...real, ...forged }, { user: 'cat', devices: [null] }, real]],
+  ['under a user ID that is no string', (real, forged) => [{ ...real, ...forged, user: [real.user] }]],
+])
+  test(`a forged identity that comes ${how} verifies no key`, async (t) => {
+    const site = await Site.up(t);
+    const ann = await site.login('ann');
+    const bob = await OlmPeer.register(await site.wire('bob'));
+    const chat = await createGroup(ann, bob);
+    const { identity } = await ann.encryption.identity('bob');
+    await ann.encryption.verify('bob', identity);
+    const forger = new OlmPeer(bob.wire);
+    const forged = forger.forgeDirectory();
+    assert.deepEqual(await trustOf(ann, forger.send(chat, { body: 'forged' })), ['forged', true]);
+
+    let lies = 0;
+    ann.tamper = everywhere((page) => {
+      const real = page.members?.find?.((one) => one.user === 'bob' && one.version);
+      if (!real) return;
+      page.members = present(real, forged);
+      lies++;
+    });
+    await ann.encryption.identity('bob').catch(() => {}); // the client may reject the whole response
+    assert.ok(lies > 0);
+    ann.tamper = undefined;
+    await ann.encryption.verify('bob', identity);
+    assert.deepEqual(await trustOf(ann, forger.sendAgain(chat, { body: 'forged' })), ['forged', true]);
+  });
 
 test('ciphertext under another ID, sender or chat is rejected, and does not block the inbox', async (t) => {
   const site = await Site.up(t);

@@ -4,6 +4,7 @@ use super::format::user_id_of;
 use crate::error::Result;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use std::collections::BTreeSet;
 
 #[derive(Default, Deserialize, Serialize)]
 pub struct Identity {
@@ -23,9 +24,9 @@ fn doubt_of(user: &str) -> String {
     format!("doubted/{}", user_id_of(user))
 }
 
-/// True if an identity has replaced a verified one, and has gone without being verified. It may have been forged.
-pub fn is_doubted(context: &Context, user: &str) -> Result<bool> {
-    Ok(context.store.get(&doubt_of(user))?.unwrap_or(false))
+/// The master keys that have replaced a verified identity, and have gone without being verified. They may be forged.
+pub fn doubted(context: &Context, user: &str) -> Result<BTreeSet<String>> {
+    Ok(context.store.get(&doubt_of(user))?.unwrap_or_default())
 }
 
 pub fn get(context: &Context, user: &str) -> Result<Identity> {
@@ -42,8 +43,14 @@ pub fn observe(context: &Context, user: &str, identity: String) -> Result<()> {
     if identity == old.identity {
         return Ok(());
     }
+    let mut keys = doubted(context, user)?;
     if old.changed {
-        context.store.put(&doubt_of(user), &true)?;
+        keys.extend(old.identity.split(' ').map(String::from));
+    } else {
+        keys.remove(&old.identity); // it has returned, and the user has verified it
+    }
+    if !keys.is_empty() || old.verified {
+        context.store.put(&doubt_of(user), &keys)?;
     }
     let pin = Identity { user: user.into(), identity, verified: false, changed: old.verified || old.changed };
     if !old.identity.is_empty() {

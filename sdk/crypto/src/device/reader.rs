@@ -65,13 +65,15 @@ impl Context {
     /// The crate accepts the signature of any identity that the sender has had, even of a forged one.
     fn trusts_signer(&self, message: &Ciphertext) -> Result<bool> {
         let pin = identities::get(self, &message.sender)?;
-        if pin.changed || !identities::is_doubted(self, &message.sender)? {
+        let doubted = identities::doubted(self, &message.sender)?;
+        if pin.changed || doubted.is_empty() {
             return Ok(!pin.changed);
         }
         let key = self.store.megolm(&room_id_of(&message.chat), &message.session)?;
         Ok(match key.map(|key| key.sender_data) {
             Some(SenderData::SenderUnverified(signer) | SenderData::SenderVerified(signer)) => {
-                signer.master_key.to_base64() == pin.identity
+                let signer = signer.master_key.to_base64();
+                signer == pin.identity || !doubted.contains(&signer)
             }
             _ => false,
         })

@@ -144,6 +144,9 @@ export class Directory {
   /** @param {UserDirectory[]} directories */
   async load(directories, requestId = 'unsolicited') {
     const { user: me, state } = this.#context;
+    // Any other value could have a user's address in the library, but not that user's pin.
+    if (directories.some(({ user }) => typeof user !== 'string'))
+      throw new ParleyError({ name: 'invalid', message: 'a key directory has no user ID' });
     const changed = directories.filter(({ unchanged }) => !unchanged);
     // The library would adopt the other identity, and give keys to its devices.
     if (state.secrets && changed.some(({ user, identity }) => user === me && identity !== state.secrets?.identity))
@@ -168,7 +171,9 @@ export class Directory {
   async #import(directories, requestId) {
     /** @type {UserDirectory[]} */
     const imported = [];
-    await loadValid(directories, async (some) => {
+    // Two directories of one user could let an identity sign keys, and be gone before it is pinned.
+    const latest = new Map(directories.map((one) => [one.user, one]));
+    await loadValid([...latest.values()], async (some) => {
       await this.#machine.markRequestAsSent(requestId, matrix.RequestType.KeysQuery, await responseOf(some));
       imported.push(...some);
     });
