@@ -8,7 +8,7 @@ import { namesIn, splitStyles } from './lazy-styles.mjs';
 import { iconNames } from './modules.mjs';
 
 const ENTRY = 'app/elements/script.js';
-const TEXTS = 'app/texts/en.js';
+const TEXTS = 'client/view/texts/en.js';
 const ICONS = 'lib/icons.js';
 const STYLES = 'lib/styles.js';
 const PLACEHOLDER = JSON.stringify('??');
@@ -51,7 +51,7 @@ const eager = eagerModules(metafile, ENTRY);
 
 const isEager = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs).some((file) => eager.has(file));
 const eagerCode = outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n');
-const views = Object.keys(metafile.inputs).filter((file) => /^app\/(?!texts\/)/.test(file));
+const views = Object.keys(metafile.inputs).filter((file) => /^(app|client\/view)\/(?!texts\/)/.test(file));
 const eagerViews = views.filter((file) => eager.has(file));
 
 /** Returns the keys that modules can look up: those after `t.`, and all words of a module that computes a key. */
@@ -96,7 +96,7 @@ function textsOf(file) {
     .map(([key, text]) => `${key}: ${isData(text) ? JSON.stringify(text) : text}`);
   if (entries.length === 0) return '';
   return `import { $addTexts } from ${pathOf(TEXTS)};
-    import { mergeGroup as $mergeGroup, t as $current } from ${pathOf('app/texts.js')};
+    import { mergeGroup as $mergeGroup, t as $current } from ${pathOf('client/view/texts.js')};
     $addTexts($current, { ${entries} }, $mergeGroup);`;
 }
 
@@ -150,7 +150,7 @@ function iconsOf(file) {
 /** @param {string} file */
 function sourceOf(file) {
   if (file === TEXTS) return usedTexts();
-  if (file === 'app/all_texts.js') return read(TEXTS);
+  if (file === 'client/view/all_texts.js') return read(TEXTS);
   if (file === ICONS) return usedIcons();
   if (file === STYLES) return `export default ${JSON.stringify(eagerCss)};`;
   // esbuild would keep the indentation inside templates, and the line breaks between their attributes.

@@ -23,7 +23,7 @@ const files = Object.fromEntries(
 );
 // The worker caches a language's table only for those who use it.
 const tables = Object.fromEntries(
-  readdirSync(new URL('../../web/app/texts', import.meta.url)).flatMap((name) => {
+  readdirSync(new URL('../../web/client/view/texts', import.meta.url)).flatMap((name) => {
     const language = name.slice(0, -3);
     return Object.keys(files).flatMap((file) => (file.slice(0, -12) === `app/${language}` ? [[file, language]] : []));
   }),

@@ -39,7 +39,7 @@ cp "$packages/node_modules/lit-html/LICENSE" "$new/lit/LICENSE.txt"
 node scripts/web/page-libraries.mjs "$packages" "$new"
 node scripts/web/page-elements.mjs "$packages" "$new"
 node scripts/web/page-app.mjs "$packages" "$new"
-rm -r "$new"/lit/{*.js,directives} "$new"/lib/{icons,styles}.js # the bundles contain them
+rm -r "$new"/lit/{*.js,directives} "$new"/lib/{icons,styles}.js "$new"/client/view # the bundles contain them
 
 # After a rollback, release 0.1.0 may load this directory. It accepts 256 files, and skips the precompressed ones. It has
 # neither the elements' script nor encrypted chats.

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
-import { Names } from '../../web/app/names.js';
+import { Names } from '../../web/client/view/names.js';
 import { findUsers } from '../../web/app/people/find_users.js';
 import { Search } from '../../web/client/search.js';
 import { randomFrom } from '../client/lib/world.mjs';

@@ -4,7 +4,7 @@ import { resolveObjectURL } from 'node:buffer';
 import { test } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { FileHistory, PAGES_MAX } from '../../web/app/media/file_history.js';
-import { isEdited, linkPreviewOf, voiceOf } from '../../web/app/media/metadata.js';
+import { isEdited, linkPreviewOf, voiceOf } from '../../web/client/view/media/metadata.js';
 import { PHOTO_BYTES_MAX, PhotoCache } from '../../web/app/media/photo_cache.js';
 import { waveformOf } from '../../web/app/media/recording.js';
 import { Unsent } from '../../web/app/unsent.js';

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LocalPreviews, PREVIEWS_MAX } from '../../web/app/media/previews.js';
 import { Drafts } from '../../web/app/drafts.js';
-import { daysOf, linesOf } from '../../web/app/lines.js';
+import { daysOf, linesOf } from '../../web/client/view/lines.js';
 import { Model } from '../../web/app/view_model.js';
-import { Names, sanitizeName, similarUsers } from '../../web/app/names.js';
+import { Names, sanitizeName, similarUsers } from '../../web/client/view/names.js';
 import { findUsers } from '../../web/app/people/find_users.js';
 import { isQuietHours } from '../../web/app/quiet.js';
 import { WINDOW_MAX, PAGE, Timeline } from '../../web/app/timeline.js';
-import { authorLabel, formatDay, describe, formatLastSeen } from '../../web/app/format.js';
+import { authorLabel, formatDay, describe, formatLastSeen } from '../../web/client/view/format.js';
 
 const text = (seq, more = {}) => ({
   chat: 'g',

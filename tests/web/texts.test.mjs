@@ -1,13 +1,14 @@
-// Checks that all UI strings are in web/app/texts/, and that each table fits the English one. Needs no browser.
+// Checks that all UI strings are in web/client/view/texts/, and that each table fits the English one. Needs no browser.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
-import { LANGUAGES, selectLanguage, setTranslations, t } from '../../web/app/texts.js';
-import en from '../../web/app/texts/en.js';
+import { LANGUAGES, selectLanguage, setTranslations, t } from '../../web/client/view/texts.js';
+import en from '../../web/client/view/texts/en.js';
 
 const app = new URL('../../web/app/', import.meta.url);
-const tableOf = async (language) => (await import(new URL(`texts/${language}.js`, app))).default;
+const view = new URL('../../web/client/view/', import.meta.url);
+const tableOf = async (language) => (await import(new URL(`texts/${language}.js`, view))).default;
 
 /** Lists each entry with its path, such as "marks.sent". */
 const entriesOf = (table, prefix = '') =>
@@ -16,7 +17,7 @@ const entriesOf = (table, prefix = '') =>
   );
 const english = new Map(entriesOf(en));
 
-const ENGLISH_SOURCE = readFileSync(new URL('texts/en.js', app), 'utf8');
+const ENGLISH_SOURCE = readFileSync(new URL('texts/en.js', view), 'utf8');
 /** Returns distinct arguments of the types that an English function declares. */
 function argumentsOf(key) {
   const [parameters] = new RegExp(`^ +${key.split('.').at(-1)}: \\(.*?=>`, 'ms').exec(ENGLISH_SOURCE);
@@ -27,7 +28,7 @@ function argumentsOf(key) {
 const placeholdersOf = (text) => text.match(/<\w+>|\b4\d\b|undefined|NaN|\[object/g)?.sort();
 
 test('every table has the same keys and placeholders as the English one', async () => {
-  assert.deepEqual(readdirSync(new URL('texts/', app)).sort(), LANGUAGES.map((language) => `${language}.js`).sort());
+  assert.deepEqual(readdirSync(new URL('texts/', view)).sort(), LANGUAGES.map((language) => `${language}.js`).sort());
   for (const language of LANGUAGES) {
     const table = new Map(entriesOf(await tableOf(language)));
     for (const [key, text] of table) {
@@ -204,11 +205,13 @@ test('no UI string is hard-coded outside the tables', () => {
     'Save',
     'It is gone.',
   ]);
-  const files = readdirSync(app, { recursive: true }).filter(
-    (file) => file.endsWith('.js') && !/^(worker.js|boot.js|texts\/)/.test(file),
+  const files = [app, view].flatMap((folder) =>
+    readdirSync(folder, { recursive: true })
+      .filter((file) => file.endsWith('.js') && !/^(worker.js|boot.js|texts\/)/.test(file))
+      .map((file) => new URL(file, folder)),
   );
   const outside = files.flatMap((file) =>
-    literals(readFileSync(new URL(file, app), 'utf8'))
+    literals(readFileSync(file, 'utf8'))
       .flatMap(readable)
       .map((text) => `${file}: ${text.trim()}`),
   );

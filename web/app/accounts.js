@@ -1,6 +1,6 @@
 // HTTP requests for login and account management, which need no WebSocket connection. See docs/guides/accounts.md.
 
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 const MAX_ATTEMPTS = 6; // maximum attempts at a request that is rate-limited or finds the server overloaded
 const RETRY_MS = 2000; // retry delay if the error has no after_ms

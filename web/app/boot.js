@@ -37,7 +37,7 @@
     pt: ['Não foi possível carregar o app. Verifique sua conexão.', 'Recarregar'],
     'zh-Hans': ['无法加载应用。请检查网络连接。', '重新加载'],
   };
-  /** Follows selectLanguage() in texts.js. */
+  /** Follows selectLanguage() in client/view/texts.js. */
   function selectLanguage() {
     let isTraditional = false;
     for (const tag of [stored('language'), ...navigator.languages].map((one) => one.toLowerCase())) {

@@ -11,16 +11,16 @@ import { html, live, nothing } from './lit.js';
 import { isRemoved } from './menus.js';
 import { isWide, openPanel } from './open.js';
 import { postingRestriction } from './people.js';
-import { isEditable } from './roles.js';
+import { isEditable } from '../client/view/roles.js';
 import { keepScroll } from './scroll.js';
 import { showError, showToast } from './text.js';
 import { handleComposerKey } from './text/composer_keys.js';
 import { emojiButton, expandShortcode } from './text/emoji.js';
 import { mentionsIn } from './text/mentions.js';
-import { trimBlankLines } from './text/parser.js';
+import { trimBlankLines } from '../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
-import { t } from './texts.js';
-import { authorLabel, textOf } from './format.js';
+import { t } from '../client/view/texts.js';
+import { authorLabel, textOf } from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./pending_chat.js').ShownChat} Chat */

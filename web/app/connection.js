@@ -2,8 +2,8 @@
 // rejected, so the reason comes from an HTTP request.
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
-import { t } from './texts.js';
-import { errorMessage } from './format.js';
+import { t } from '../client/view/texts.js';
+import { errorMessage } from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 

@@ -11,12 +11,12 @@ import { actionsOf, isRemoved, openChatMenu } from './menus.js';
 import { messageList } from './message.js';
 import { isWide, openChat, openPanel } from './open.js';
 import { groupModule, panel } from './panel.js';
-import { canRead } from './roles.js';
+import { canRead } from '../client/view/roles.js';
 import { isAtEnd, isLaidOut, keepScroll, followLayout, placeChat } from './scroll.js';
 import { avatarOf, showError, showToast } from './text.js';
 import { selectionModule } from './text/streaming.js';
-import { t } from './texts.js';
-import { presenceText, textOf } from './format.js';
+import { t } from '../client/view/texts.js';
+import { presenceText, textOf } from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./types.js').Callback} Callback */

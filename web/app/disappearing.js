@@ -1,11 +1,11 @@
 // The timer of disappearing messages. In a group or channel admins can change it; in a direct chat either user can.
-import { formatDuration } from './format.js';
+import { formatDuration } from '../client/view/format.js';
 import { icon } from './icons.js';
 import { html, nothing } from './lit.js';
 import { openMenu } from './popup.js';
-import { isAdminOrOwner } from './roles.js';
+import { isAdminOrOwner } from '../client/view/roles.js';
 import { showError } from './text.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

@@ -5,9 +5,9 @@ import { invitePreview } from './channels/invite_preview.js';
 import { html, nothing, render } from './lit.js';
 import { userOf } from './token.js';
 import { model } from './model.js';
-import { USER_ID } from './names.js';
+import { USER_ID } from '../client/view/names.js';
 import { limitTo } from './text.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./login.js').Login} Login */
 /** @typedef {import('./accounts.js').ApiError} Refusal */

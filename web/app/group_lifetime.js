@@ -2,7 +2,7 @@
 import { canSetTimer, labelOf, openTimerMenu } from './disappearing.js';
 import { html, nothing } from './lit.js';
 import { canSetRetention, daysOf, openRetentionMenu } from './retention.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

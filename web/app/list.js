@@ -10,8 +10,8 @@ import { RowWindow } from './row_window.js';
 import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
 import { threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
-import { t } from './texts.js';
-import { authorLabel, describe, formatTimestamp } from './format.js';
+import { t } from '../client/view/texts.js';
+import { authorLabel, describe, formatTimestamp } from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

@@ -11,10 +11,10 @@ import { countSends } from './media/files.js';
 import { model } from './model.js';
 import { unsubscribe } from './notify.js';
 import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 import { claimsOf, tenantOf, userOf } from './token.js';
 import { refusedPrefix } from './unsent.js';
-import { errorMessage, unsentText } from './format.js';
+import { errorMessage, unsentText } from '../client/view/format.js';
 
 /**
  * A stored login. `hasPassword` is true if the token was obtained with a password.

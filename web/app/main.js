@@ -23,7 +23,7 @@ import { newChatForm } from './people/new_chat.js';
 import * as unknownUsers from './people/unknown_user.js';
 import { browserStorage } from './storage.js';
 import './text/extras.js';
-import { direction, language, setTranslations, t } from './texts.js';
+import { direction, language, setTranslations, t } from '../client/view/texts.js';
 import { openRoot } from './threads/start.js';
 import { tenantOf } from './token.js';
 import { topicLine } from './topic.js';

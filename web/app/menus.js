@@ -10,11 +10,11 @@ import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
 import { peopleItems, postingRestriction } from './people.js';
 import { closeIfForMessage, openConfirm, openList, openMenu, openPrompt } from './popup.js';
-import { isAdminOrOwner, isEditable, isPermitted } from './roles.js';
+import { isAdminOrOwner, isEditable, isPermitted } from '../client/view/roles.js';
 import { showError, showToast } from './text.js';
 import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
-import { t } from './texts.js';
-import { errorMessage, textOf } from './format.js';
+import { t } from '../client/view/texts.js';
+import { errorMessage, textOf } from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

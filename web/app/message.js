@@ -13,21 +13,21 @@ import {
   outgoingMessages,
 } from './media/files.js';
 import { linkCard } from './media/link_card.js';
-import { isEdited } from './media/metadata.js';
+import { isEdited } from '../client/view/media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
-import { daysOf, linesOf } from './lines.js';
+import { daysOf, linesOf } from '../client/view/lines.js';
 import { isRemoved } from './menus.js';
-import { aliasOf } from './names.js';
+import { aliasOf } from '../client/view/names.js';
 import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
 import { avatar, showError, hue } from './text.js';
 import { Pacer } from './text/pacer.js';
-import { isLoneEmoji } from './text/parser.js';
+import { isLoneEmoji } from '../client/view/text/parser.js';
 import { reactionChips } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
 import { streamStatus } from './text/streaming.js';
 import { threadModule, threadSummary } from './threads/start.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 import { hasVanished } from './timeline.js';
 import {
   authorLabel,
@@ -38,7 +38,7 @@ import {
   errorMessage,
   formatSize,
   textOf,
-} from './format.js';
+} from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -360,7 +360,7 @@ function waiting(model, item, root) {
 /**
  * @param {Model} model
  * @param {Chat} chat
- * @param {import('./lines.js').Line} line
+ * @param {import('../client/view/lines.js').Line} line
  * @param {number} root
  */
 function draw(model, chat, line, root) {
@@ -390,7 +390,7 @@ function draw(model, chat, line, root) {
  * Returns the values that a row is rendered from. lit-html's guard() re-renders the row only if one of them changes.
  * @param {Model} model
  * @param {Chat} chat
- * @param {import('./lines.js').Line} line
+ * @param {import('../client/view/lines.js').Line} line
  */
 function rowDeps(model, chat, line) {
   const state = model.state(State);
@@ -457,17 +457,18 @@ export function messageList(model, chat) {
 /**
  * @param {Model} model
  * @param {Chat} chat
- * @param {import('./lines.js').Line[]} all
+ * @param {import('../client/view/lines.js').Line[]} all
  * @param {number} [root] The first message of the thread, for the rows of the thread panel.
  */
 export function messageRows(model, chat, all, root = 0) {
   const buttons = model.chat && hoverBarKey(model, chat); // the page's `actions` must not see a placeholder
-  const look = (/** @type {import('./lines.js').Line} */ line) =>
+  const look = (/** @type {import('../client/view/lines.js').Line} */ line) =>
     guard([buttons, root, model.hasThreads, chat.encrypted, ...rowDeps(model, chat, line)], () =>
       draw(model, chat, line, root),
     );
   const keyOf = (/** @type {{key: string}} */ { key }) => key;
   // A date label sticks to the top only within its day's element, so the next day pushes it out of view.
-  const day = (/** @type {import('./lines.js').Day} */ { lines }) => html`<div>${repeat(lines, keyOf, look)}</div>`;
+  const day = (/** @type {import('../client/view/lines.js').Day} */ { lines }) =>
+    html`<div>${repeat(lines, keyOf, look)}</div>`;
   return repeat(daysOf(all), keyOf, day);
 }

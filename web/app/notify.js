@@ -6,8 +6,8 @@ import { openChat, openChatAndPanel } from './open.js';
 import { isQuietHours } from './quiet.js';
 import { hasStorage, browserStorage } from './storage.js';
 import { openThread, unreadThreads } from './threads/start.js';
-import { t } from './texts.js';
-import { authorLabel, describe } from './format.js';
+import { t } from '../client/view/texts.js';
+import { authorLabel, describe } from '../client/view/format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */

@@ -4,7 +4,7 @@
 import { isUserBusy } from './focus.js';
 import { urlOf } from './navigation/address.js';
 import { showToast } from './text.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 

@@ -7,7 +7,7 @@ import { openPanel } from './open.js';
 import { missingPart, viewsOf } from './text.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { isComposing } from './text/keys.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 

@@ -4,11 +4,11 @@ import { isRemoved } from './menus.js';
 import { tagsAfterDeletion } from './navigation/deleted_chats.js';
 import { openChat, createAndOpen, openPanel } from './open.js';
 import { openConfirm, openPrompt } from './popup.js';
-import { isPermitted } from './roles.js';
+import { isPermitted } from '../client/view/roles.js';
 import { showError } from './text.js';
-import { t } from './texts.js';
-import { formatDeadline } from './format.js';
-import { sanitizeName } from './names.js';
+import { t } from '../client/view/texts.js';
+import { formatDeadline } from '../client/view/format.js';
+import { sanitizeName } from '../client/view/names.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

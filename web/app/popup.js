@@ -5,7 +5,7 @@ import { icon } from './icons.js';
 import { html, nothing, render } from './lit.js';
 import { limitTo, presenceDot } from './text.js';
 import { isComposing } from './text/keys.js';
-import { direction, t } from './texts.js';
+import { direction, t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./types.js').Callback} Callback */

@@ -1,6 +1,6 @@
 // Subscribes to the presence (online status) of the users who are currently visible, and of no others.
 import { watchUsers } from '../client/watched_users.js';
-import { refreshTimeZone } from './format.js';
+import { refreshTimeZone } from '../client/view/format.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

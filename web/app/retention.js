@@ -1,7 +1,7 @@
 // The message retention setting of a chat. In a group only the owner can change it; in a direct chat either user can.
 import { openMenu } from './popup.js';
 import { showError } from './text.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */

@@ -1,6 +1,6 @@
 // A chat's topic and purpose, which the importer stores in its metadata. The embedded elements do not show them.
 import { html, nothing } from './lit.js';
-import { sanitizeName } from './names.js';
+import { sanitizeName } from '../client/view/names.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 

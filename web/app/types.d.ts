@@ -1,5 +1,4 @@
 // Callback and options types of the web app, for use in JSDoc comments.
-import type { Message, Pending } from '../client/index.js';
 
 /** Anything that lit-html can render. */
 type Content = unknown;
@@ -60,21 +59,6 @@ export interface PeopleBoxOptions {
 
 // ---- the conversation ----
 
-/** The state of the open chat, from which the rows of the message list are built. */
-export interface LinesInput {
-  messages: Message[];
-  atStart: boolean;
-  atEnd: boolean;
-  pending: Pending[];
-  /** The number of messages that were already read or deleted when the chat was opened. */
-  seen: number;
-  /** The seq of the last read message at the time the chat was opened. */
-  readSeq?: number;
-  /** The message from which the user has marked the chat as unread. It takes precedence over `seen`. */
-  unreadSeq?: number;
-  me: string;
-  readBy: number;
-}
 export interface BubbleParts {
   /** The state of a streamed message. */
   status?: unknown;

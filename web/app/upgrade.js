@@ -2,7 +2,7 @@
 // server causes a reconnect, so each one looks for a new release.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 const WORKER = 'worker.js';
 

@@ -5,12 +5,12 @@ import { newMessageId } from '../client/id.js';
 import { openChat } from '../client/open_chats.js';
 import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
-import { Members } from './members.js';
+import { Members } from '../client/view/members.js';
 import { Memo } from './memo.js';
-import { Names, sanitizeName } from './names.js';
+import { Names, sanitizeName } from '../client/view/names.js';
 import { storage } from './storage.js';
 import { importModule, OnDemand } from './text/on_demand.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 import { fullHistory, PAGE, Timeline } from './timeline.js';
 import { Unsent } from './unsent.js';
 

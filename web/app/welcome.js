@@ -5,7 +5,7 @@ import { html, nothing } from './lit.js';
 import { openNewChat } from './people/new_chat.js';
 import { openNewGroup } from './people/new_group.js';
 import { copyProfileLink } from './people/profile_link.js';
-import { t } from './texts.js';
+import { t } from '../client/view/texts.js';
 
 /** @param {import('./view_model.js').Model} model */
 export function welcome(model) {

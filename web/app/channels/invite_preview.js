@@ -1,9 +1,9 @@
 // The card above the login form that shows where the invite link in the address bar leads.
 import { post } from '../accounts.js';
 import { html, nothing } from '../lit.js';
-import { sanitizeName } from '../names.js';
+import { sanitizeName } from '../../client/view/names.js';
 import { avatar } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /**
  * Returns the card. It is empty without an invite link, or if the server cannot answer.

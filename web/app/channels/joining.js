@@ -1,8 +1,8 @@
 // Joining a group or channel: the links that invite to it, and the bar that replaces the composer until the user joins.
 import { openChat } from '../open.js';
-import { canRead } from '../roles.js';
+import { canRead } from '../../client/view/roles.js';
 import { showError, showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 

@@ -1,12 +1,12 @@
 // Opens invite links (#invite=SECRET), profile links (#user=ID) and public links (#room=ID), which lead to a chat that
 // any user may join or read.
-import { USER_ID } from '../names.js';
+import { USER_ID } from '../../client/view/names.js';
 import { openChat } from '../open.js';
 import { openProfileLink } from '../people/profile_link.js';
 import { openConfirm } from '../popup.js';
-import { canRead } from '../roles.js';
+import { canRead } from '../../client/view/roles.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { home } from './addresses.js';
 import { Invitations, join, showLinkError } from './joining.js';
 

@@ -1,11 +1,11 @@
 // The invite links and the bans of a group or channel: their sections in the info panel, and their menus.
-import { formatDeadline, formatDuration } from '../format.js';
+import { formatDeadline, formatDuration } from '../../client/view/format.js';
 import { html, nothing } from '../lit.js';
 import { copy } from '../menus.js';
 import { openMenu } from '../popup.js';
-import { isAdminOrOwner } from '../roles.js';
+import { isAdminOrOwner } from '../../client/view/roles.js';
 import { showError, showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { linkTo } from './addresses.js';
 import { forgetMember } from './subscribers.js';
 

@@ -1,10 +1,10 @@
 // Renders the info panel's settings: notifications, slow mode, open access, and conversion between group and channel.
-import { formatDuration } from '../format.js';
+import { formatDuration } from '../../client/view/format.js';
 import { html, live, nothing } from '../lit.js';
 import { openMenu } from '../popup.js';
-import { isAdminOrOwner, isSubscriber } from '../roles.js';
+import { isAdminOrOwner, isSubscriber } from '../../client/view/roles.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { linkTo } from './addresses.js';
 import { copyLink } from './moderation.js';
 

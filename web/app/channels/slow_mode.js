@@ -1,9 +1,9 @@
 // The slow mode countdown above the composer. The countdown need not be exact, because the server enforces slow mode
 // and the client retries a message that was sent too early.
-import { formatDuration } from '../format.js';
+import { formatDuration } from '../../client/view/format.js';
 import { html, nothing } from '../lit.js';
-import { isAdminOrOwner } from '../roles.js';
-import { t } from '../texts.js';
+import { isAdminOrOwner } from '../../client/view/roles.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */

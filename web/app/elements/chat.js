@@ -1,12 +1,12 @@
 // <parley-chat>: one conversation, with its composer and side panel.
 import { resizeTextarea } from '../composer.js';
 import { chatView, renderKeepingScroll } from '../conversation.js';
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { PendingChat, placeholderId } from '../pending_chat.js';
 import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { openThread, selectedThreads } from '../threads/start.js';
 import { Cards } from './cards.js';
 import { ParleyElement } from './element.js';

@@ -2,9 +2,9 @@
 // in a page and has a client, until it is removed or its user changes.
 import { offlineNote } from '../connection.js';
 import { eraseFirstMessages } from '../first_messages.js';
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html, nothing, render } from '../lit.js';
-import { direction, language, t } from '../texts.js';
+import { direction, language, t } from '../../client/view/texts.js';
 import { unreadThreads } from '../threads/start.js';
 import { Model } from '../view_model.js';
 import { borrowClient, loginKey } from './clients.js';

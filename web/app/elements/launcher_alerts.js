@@ -1,10 +1,10 @@
 // The attributes `preview` and `sound` of a <parley-launcher>. Both need the chat's messages, so the <parley-chat> inside
 // the launcher loads this module, and the launcher's own script stays small.
 import { startSound } from '../alerts/sound.js';
-import { authorLabel, textOf } from '../format.js';
+import { authorLabel, textOf } from '../../client/view/format.js';
 import { html, nothing, render } from '../lit.js';
 import { tabStorage } from '../storage.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/ui/launcher.js').ParleyLauncher} Launcher */

@@ -15,7 +15,7 @@ import { startPresence } from '../presence.js';
 import { startScroll } from '../scroll.js';
 import { startRichText } from '../text/rich_text.js';
 import { startSelection } from '../text/streaming.js';
-import { translations } from '../texts.js';
+import { translations } from '../../client/view/texts.js';
 import { startThreads } from '../threads/start.js';
 import { startActivity } from './activity.js';
 

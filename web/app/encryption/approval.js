@@ -1,7 +1,7 @@
 // Approving a new device by comparing emoji. It applies to users whose keys were created without a recovery key.
 import { html } from '../lit.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { openForm } from './dialog.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

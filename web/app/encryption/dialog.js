@@ -1,9 +1,9 @@
 // The parts that the encryption dialogs share.
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html, nothing } from '../lit.js';
 import { openPopup } from '../popup.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 

@@ -2,7 +2,7 @@
 import { html } from '../lit.js';
 import { openList, openMenu } from '../popup.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { keyText, openForm } from './dialog.js';
 
 /** @typedef {import('../../client/index.js').Chat} Chat */

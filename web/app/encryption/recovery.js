@@ -1,10 +1,10 @@
 // The recovery key: saving it, unlocking this browser with it, and replacing it through a reset.
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { copy } from '../menus.js';
 import { browserStorage } from '../storage.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { button, keyText, openForm } from './dialog.js';
 
 /** @param {string} name @param {string} text */

@@ -1,9 +1,9 @@
 // Settings > Encryption: the recovery key, the user's identity, the devices that receive keys, and the reset.
-import { formatLastSeen } from '../format.js';
+import { formatLastSeen } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { action, caption, report } from '../settings/controls.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { keyText, openForm } from './dialog.js';
 
 /** @typedef {import('../../client/index.js').EncryptionDevice} Device */

@@ -5,7 +5,7 @@ import { html, nothing } from '../lit.js';
 import { createAndOpen } from '../open.js';
 import { openConfirm } from '../popup.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { showApproval } from './approval.js';
 import { button } from './dialog.js';
 import { DecryptedFiles } from './files.js';

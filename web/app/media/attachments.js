@@ -3,14 +3,14 @@
 // file. File content is never executed.
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
-import { voiceOf } from './metadata.js';
+import { voiceOf } from '../../client/view/media/metadata.js';
 import { audioModule, audioViews, pauseOthers } from './players.js';
 import { LocalPreviews } from './previews.js';
-import { sanitizeName } from '../names.js';
+import { sanitizeName } from '../../client/view/names.js';
 import { showError, showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { t } from '../texts.js';
-import { formatSize } from '../format.js';
+import { t } from '../../client/view/texts.js';
+import { formatSize } from '../../client/view/format.js';
 import { isLocalImage } from './pictures.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

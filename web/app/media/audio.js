@@ -1,11 +1,11 @@
 // The controls for audio files and voice messages: a player in the message, a bar while that message is not shown,
 // and the bar of a recording. players.js loads this module.
-import { formatSize } from '../format.js';
+import { formatSize } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { openChat } from '../open.js';
-import { t } from '../texts.js';
-import { BARS } from './metadata.js';
+import { t } from '../../client/view/texts.js';
+import { BARS } from '../../client/view/media/metadata.js';
 import { Playback } from './playback.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

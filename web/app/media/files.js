@@ -4,14 +4,14 @@ import { FirstMessages } from '../first_messages.js';
 import { offerFocus } from '../focus.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
-import { sanitizeName } from '../names.js';
-import { voiceOf } from './metadata.js';
+import { sanitizeName } from '../../client/view/names.js';
+import { voiceOf } from '../../client/view/media/metadata.js';
 import { prepareImage, privateCopy } from './pictures.js';
 import { LocalPreviews } from './previews.js';
 import { hasStorage } from '../storage.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
-import { errorMessage, formatSize } from '../format.js';
+import { t } from '../../client/view/texts.js';
+import { errorMessage, formatSize } from '../../client/view/format.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
@@ -25,7 +25,7 @@ import { errorMessage, formatSize } from '../format.js';
  * - `voice`: set if the file is a recording from the microphone.
  * @typedef {{file: File | null, name: string, size: number, type: string, picture:
  *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[], copy?: Blob | null,
- *   isOriginal?: boolean, voice?: import('./metadata.js').Voice}} Chosen
+ *   isOriginal?: boolean, voice?: import('../../client/view/media/metadata.js').Voice}} Chosen
  */
 /** @typedef {import('../first_messages.js').FirstMessage} Kept */
 /**

@@ -1,14 +1,14 @@
 // The section of the info panel that lists a chat's photos, videos and other files, newest first.
 import { addStyles } from '../elements/styles.js';
-import { formatSize, formatTimestamp } from '../format.js';
+import { formatSize, formatTimestamp } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
 import { openChat } from '../open.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { isOwn, isPicture, isViewable, picture, save, view, withThumbnails } from './attachments.js';
 import { FileHistory } from './file_history.js';
-import { voiceOf } from './metadata.js';
+import { voiceOf } from '../../client/view/media/metadata.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('./attachments.js').Pair & {message: import('../../client/index.js').Message}} Item */

@@ -1,6 +1,6 @@
 // The preview of a link in a message. Its view loads with the first preview.
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { linkPreviewOf } from './metadata.js';
+import { linkPreviewOf } from '../../client/view/media/metadata.js';
 
 /** @type {OnDemand<typeof import('./link_card_view.js')>} */
 const view = new OnDemand((query) => importModule(() => import('./link_card_view.js'), query));

@@ -5,7 +5,7 @@ import { isLocalImage } from './pictures.js';
 /**
  * The card always names the link's real host, because the sender can choose its other texts.
  * @param {import('../view_model.js').Model} model
- * @param {NonNullable<ReturnType<typeof import('./metadata.js').linkPreviewOf>>} preview
+ * @param {NonNullable<ReturnType<typeof import('../../client/view/media/metadata.js').linkPreviewOf>>} preview
  */
 export function drawCard(model, { href, host, title, description, image }) {
   return html`<a class="link-card" href=${href} target="_blank" rel="noopener noreferrer"><span class="texts">

@@ -2,7 +2,7 @@
 // download the original.
 import { httpUrlOf } from '../../client/address.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /**
  * An image to send. `small` is its thumbnail, absent if the image is already small. `address` is the data URL of the

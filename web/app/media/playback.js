@@ -1,7 +1,7 @@
 // Plays one audio file at a time. The audio element belongs to no message row, so it keeps playing when the user
 // scrolls away or opens another chat. audio.js renders the controls.
 import { showError, showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { pauseOthers } from './players.js';
 
 /** @typedef {import('../../client/index.js').Attachment} Attachment */

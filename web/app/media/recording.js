@@ -1,5 +1,5 @@
 // Records a voice message from the microphone, and measures its volume for the waveform.
-import { BARS } from './metadata.js';
+import { BARS } from '../../client/view/media/metadata.js';
 
 const BITS_PER_SECOND = 48000;
 const SAMPLE_MS = 100;
@@ -26,7 +26,7 @@ export function waveformOf(levels) {
 export class Recording {
   /** @type {number[]} The peak of each sample so far, from 0 to 1. */
   levels = [];
-  /** @type {Promise<{file: File, voice: import('./metadata.js').Voice}>} Resolves when the recording ends. */
+  /** @type {Promise<{file: File, voice: import('../../client/view/media/metadata.js').Voice}>} Resolves when the recording ends. */
   result;
   #recorder;
   #startMs = performance.now();

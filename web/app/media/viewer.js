@@ -1,11 +1,11 @@
 // The full-screen viewer. It steps through the photos and videos of a chat with buttons, arrow keys or a swipe.
 import { addStyles } from '../elements/styles.js';
-import { formatSize, formatTimestamp, authorLabel } from '../format.js';
+import { formatSize, formatTimestamp, authorLabel } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing, render, repeat } from '../lit.js';
 import { isWide } from '../open.js';
 import { showError } from '../text.js';
-import { direction, t } from '../texts.js';
+import { direction, t } from '../../client/view/texts.js';
 import { downloadedUrl, isPicture, isViewable, save, withThumbnails } from './attachments.js';
 import { pauseOthers } from './players.js';
 import { fullHistory } from '../timeline.js';

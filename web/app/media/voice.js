@@ -5,7 +5,7 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { addFiles, filesFor, focusComposer, uploadLimit } from './files.js';
 import { audioModule, pauseOthers } from './players.js';
 

@@ -5,7 +5,7 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { actionsOf, canReact, openMessageMenu } from '../menus.js';
 import { postingRestriction } from '../people.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */

@@ -3,7 +3,7 @@ import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { openChat } from '../open.js';
 import { avatarOf } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { MessageSearch } from '../threads/message_search.js';
 import { openSearch } from '../threads/open_search.js';
 import { foundMessage, marked } from '../threads/search.js';

@@ -2,7 +2,7 @@
 import { model } from '../model.js';
 import { openChat } from '../open.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { parseFragment, urlOf } from './address.js';
 
 /** @typedef {import('./address.js').Address} Address */

@@ -1,7 +1,7 @@
 // Replying by a swipe: a finger drags a message in the reading direction. navigation.css leaves sideways movements to
 // this module, and the browser cancels the pointer when it scrolls the list, a table or a code block instead.
 import { actionsOf } from '../menus.js';
-import { direction } from '../texts.js';
+import { direction } from '../../client/view/texts.js';
 
 const START_PX = 10; // a shorter movement is a tap or a long press
 const REPLY_PX = 56;

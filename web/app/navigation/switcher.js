@@ -8,7 +8,7 @@ import { openChat } from '../open.js';
 import { openPopup } from '../popup.js';
 import { avatarOf } from '../text.js';
 import { isComposing } from '../text/keys.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../../client/index.js').Chat} Chat */
 

@@ -1,8 +1,8 @@
 // The "Add members" form in the group panel.
 import { offerFocus } from '../focus.js';
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html, nothing } from '../lit.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { Picker } from './picker.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

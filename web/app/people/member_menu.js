@@ -1,12 +1,12 @@
 // The menu of a member of a group or channel. It loads on demand, with the info panel.
 import { banItems } from '../channels/moderation.js';
 import { forgetMember } from '../channels/subscribers.js';
-import { presenceText } from '../format.js';
+import { presenceText } from '../../client/view/format.js';
 import { blockItem, contactItems, messageUser } from '../people.js';
 import { openConfirm, openMenu } from '../popup.js';
-import { isAdminOrOwner } from '../roles.js';
+import { isAdminOrOwner } from '../../client/view/roles.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */

@@ -8,7 +8,7 @@ import { QuickSearch } from '../navigation/quick_search.js';
 import { openUnknownUser } from '../open.js';
 import { messageUser } from '../people.js';
 import { openConfirm, openMenu, openPopup } from '../popup.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { openSearch } from '../threads/open_search.js';
 import { isKnown, isMissing } from './directory.js';
 import { openNewGroup } from './new_group.js';

@@ -1,13 +1,13 @@
 // The "New group" and "New channel" dialogs: a name and a people picker.
 import { truncate } from '../../client/text.js';
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html, nothing } from '../lit.js';
-import { sanitizeName } from '../names.js';
+import { sanitizeName } from '../../client/view/names.js';
 import { createAndOpen } from '../open.js';
 import { TITLE_MAX } from '../people.js';
 import { openPopup } from '../popup.js';
 import { limitTo, showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { Picker } from './picker.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

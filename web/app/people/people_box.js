@@ -1,12 +1,12 @@
 // A combobox that suggests people by name or ID. Enter selects the highlighted suggestion. If no user matches the text,
 // or if the text starts with @, the text itself is offered as an unknown user ID. Above the chat list, it also suggests
 // chats and messages.
-import { USER_ID } from '../names.js';
+import { USER_ID } from '../../client/view/names.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { avatar } from '../text.js';
 import { isComposing } from '../text/keys.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { isKnown, lookUp, matches, search, waitFor } from './directory.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

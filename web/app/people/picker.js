@@ -2,7 +2,7 @@
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { avatar } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { isKnown, isMissing } from './directory.js';
 import { PeopleBox } from './people_box.js';
 

@@ -3,7 +3,7 @@ import { copy } from '../menus.js';
 import { openConfirm } from '../popup.js';
 import { messageUser } from '../people.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { isKnown, lookUp } from './directory.js';
 import { startChat } from './new_chat.js';
 

@@ -3,11 +3,11 @@
 import { moveDraft } from '../composer.js';
 import { html, nothing } from '../lit.js';
 import { focusComposer } from '../media/files.js';
-import { similarUsers } from '../names.js';
+import { similarUsers } from '../../client/view/names.js';
 import { PendingChat } from '../pending_chat.js';
 import { openDirectChat } from '../people.js';
 import { showError, showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { lookUp, isMissing } from './directory.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

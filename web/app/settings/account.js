@@ -1,11 +1,11 @@
 // Settings > Account, for users who logged in with a password: changing it, and deleting the account.
 import { PASSWORD_MIN } from '../form.js';
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { changePassword, deleteAccount } from '../login.js';
 import { model } from '../model.js';
 import { openPasswordPrompt } from '../popup.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { action, caption } from './controls.js';
 
 const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, rate_limited: t.tooManyTries });

@@ -3,7 +3,7 @@
 import { html } from '../lit.js';
 import { model } from '../model.js';
 import { browserStorage, hasStorage, tabStorage } from '../storage.js';
-import { LANGUAGES, selectLanguage, language as current, t } from '../texts.js';
+import { LANGUAGES, selectLanguage, language as current, t } from '../../client/view/texts.js';
 import { radios, savePushSettings } from './controls.js';
 import { REOPEN } from './start.js';
 

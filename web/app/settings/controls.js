@@ -1,5 +1,5 @@
 // The shared controls of the settings screen, and the success or error message for the last change to a setting.
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { html, live, nothing } from '../lit.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

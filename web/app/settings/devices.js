@@ -1,13 +1,13 @@
 // Settings > Devices: installing the app, and logging out this device or others. The server lists only the devices that
 // are registered for push notifications.
 import { fetchLoginOptions } from '../accounts.js';
-import { formatMoment } from '../format.js';
+import { formatMoment } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { accountRequest, logOutEverywhere } from '../login.js';
 import { model } from '../model.js';
 import { openConfirm } from '../popup.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { action, caption, report } from './controls.js';
 import { leave } from './profile_menu.js';
 import { installer } from './start.js';

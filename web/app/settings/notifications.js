@@ -3,7 +3,7 @@ import { isSoundOn, setSound } from '../alerts/sound.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';
 import { hasWebPush, notificationsEnabled, offersNotifications } from '../notify.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { pushSettings, report, savePushSettings, toggle } from './controls.js';
 import { dailyPeriods, dailyTimes } from './daily.js';
 import { chooseNotifications } from './offer.js';

@@ -7,7 +7,7 @@ import { model } from '../model.js';
 import { canNotify, notificationsEnabled, setNotifications } from '../notify.js';
 import { browserStorage } from '../storage.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 const ANSWERED = 'notifications answered'; // the key in localStorage; its value is the user's ID
 

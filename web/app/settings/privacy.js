@@ -3,7 +3,7 @@ import { html, repeat } from '../lit.js';
 import { model } from '../model.js';
 import { openPrompt } from '../popup.js';
 import { avatar } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { action, caption, radios, report, saveSettings, toggle } from './controls.js';
 
 /** @typedef {import('../../client/index.js').Shown} Shown */

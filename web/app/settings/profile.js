@@ -2,10 +2,10 @@
 import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';
-import { sanitizeName } from '../names.js';
+import { sanitizeName } from '../../client/view/names.js';
 import { copyProfileLink } from '../people/profile_link.js';
 import { avatar, limitTo } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { action, caption, report } from './controls.js';
 import { openStatus, statusNow } from './profile_menu.js';
 

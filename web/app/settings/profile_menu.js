@@ -1,7 +1,7 @@
 // The sidebar header, with the button that opens the settings and a short menu: status, contacts and logout.
 import { connectionState } from '../connection.js';
 import { countUnsent } from '../media/files.js';
-import { unsentText, formatMoment } from '../format.js';
+import { unsentText, formatMoment } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { logOut } from '../login.js';
@@ -11,7 +11,7 @@ import { messageUser } from '../people.js';
 import { openList, openMenu, openPrompt } from '../popup.js';
 import { hasStorage } from '../storage.js';
 import { avatar, showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { notificationOffer } from './offer.js';
 import { openSettings } from './start.js';
 

@@ -6,7 +6,7 @@ import { html, render, repeat } from '../lit.js';
 import { hasPassword } from '../login.js';
 import { model } from '../model.js';
 import { isWide } from '../open.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { account } from './account.js';
 import { language, theme } from './appearance.js';
 import { outcome, report } from './controls.js';

@@ -1,7 +1,7 @@
 // What a page loads for messages of the Markdown content type: their parser and their styles.
 import { addStyles } from '../elements/styles.js';
 
-export { createDocumentParser } from './document.js';
+export { createDocumentParser } from '../../client/view/text/document.js';
 
 addStyles(`
   .document { line-height: 1.5; }

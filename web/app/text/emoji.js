@@ -3,7 +3,7 @@
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { composerBox, showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { importModule, OnDemand } from './on_demand.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

@@ -5,7 +5,7 @@ import { guard, html, render } from '../lit.js';
 import { openPopup } from '../popup.js';
 import { browserStorage } from '../storage.js';
 import { isComposing } from './keys.js';
-import { direction, t } from '../texts.js';
+import { direction, t } from '../../client/view/texts.js';
 import { searchEmoji, withTone } from './emoji_search.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

@@ -4,13 +4,13 @@ import { addStyles } from '../elements/styles.js';
 import { guard, html, nothing } from '../lit.js';
 import { copy } from '../menus.js';
 import { showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { Queue } from './painting.js';
 import { extras } from './rich_text.js';
 import { selectionModule } from './streaming.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
-/** @typedef {import('./markdown.js').Node} Node */
+/** @typedef {import('../../client/view/text/markdown.js').Node} Node */
 
 // A "-" in a list may be a minus sign, so it stays. The indentation of an ordered list fits a number of any length.
 addStyles(`

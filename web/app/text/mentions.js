@@ -1,8 +1,8 @@
 // Mentions: finds the users that a draft mentions, and suggests members after an @.
-import { isPermitted } from '../roles.js';
+import { isPermitted } from '../../client/view/roles.js';
 import { avatar } from '../text.js';
-import { t } from '../texts.js';
-import { EVERYBODY, matchMembers, mentionedUsers } from './mention_syntax.js';
+import { t } from '../../client/view/texts.js';
+import { EVERYBODY, matchMembers, mentionedUsers } from '../../client/view/text/mention_syntax.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */

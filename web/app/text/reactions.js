@@ -1,11 +1,11 @@
 // Reactions: the chips below a message, reacting with any emoji, and the list of who reacted.
-import { senderLabel } from '../format.js';
+import { senderLabel } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { react } from '../menus.js';
 import { openList } from '../popup.js';
 import { avatar, showError } from '../text.js';
-import { locale, t } from '../texts.js';
+import { locale, t } from '../../client/view/texts.js';
 import { pickEmoji } from './emoji.js';
 import { importModule, OnDemand } from './on_demand.js';
 

@@ -1,12 +1,13 @@
 // Renders message text with its mentions. markup_view.js adds formatting and links, and loads with the parsers.
 import { guard, html, nothing } from '../lit.js';
-import { EVERYBODY, findMentions } from './mention_syntax.js';
+import { EVERYBODY, findMentions } from '../../client/view/text/mention_syntax.js';
 import { namesOf } from './mentions.js';
 import { Pacer } from './pacer.js';
-import { loadParser, markupView, parse, startParser } from './parser.js';
+import { parse } from '../../client/view/text/parser.js';
+import { loadParser, markupView, startParser } from './lazy_parsers.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
-/** @typedef {import('./mention_syntax.js').Name} Name */
+/** @typedef {import('../../client/view/text/mention_syntax.js').Name} Name */
 
 const SIGNS_MAX = 500; // after this many @ in a message, mentions are not highlighted
 

@@ -1,8 +1,8 @@
 // Shows the state of a streamed message, and lets a reader stop it or select its text.
 import { html } from '../lit.js';
-import { isAdminOrOwner } from '../roles.js';
+import { isAdminOrOwner } from '../../client/view/roles.js';
 import { showError } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { importModule, OnDemand } from './on_demand.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

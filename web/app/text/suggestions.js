@@ -1,9 +1,9 @@
 // The suggestion list above the composer: members after an @, and emoji after a colon.
 import { html, nothing } from '../lit.js';
 import { composerBox, composerId } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { begunShortcode, emojiLibrary, replaceInComposer } from './emoji.js';
-import { begunMention } from './mention_syntax.js';
+import { begunMention } from '../../client/view/text/mention_syntax.js';
 import { loadMembers, suggestMembers } from './mentions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

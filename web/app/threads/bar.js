@@ -1,10 +1,10 @@
 // The bar above a chat's messages that leads to its threads.
 import { addStyles } from '../elements/styles.js';
-import { formatTimestamp } from '../format.js';
+import { formatTimestamp } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
 import { openPopup } from '../popup.js';
-import { direction, t } from '../texts.js';
+import { direction, t } from '../../client/view/texts.js';
 import { ActiveThreads } from './active.js';
 import { threadPreview } from './preview.js';
 import { openRoot, openThread, threadBadges, unreadThreads } from './start.js';

@@ -2,7 +2,7 @@
 // even offline. The server's results are merged in when the user stops typing.
 import { fold, matchesQuery, termsOf } from '../../client/matching.js';
 import { truncate } from '../../client/text.js';
-import { errorMessage } from '../format.js';
+import { errorMessage } from '../../client/view/format.js';
 import { isDeletedFromList } from '../navigation/deleted_chats.js';
 
 /** @typedef {import('../../client/index.js').Chat} Chat */

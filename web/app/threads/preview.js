@@ -1,7 +1,7 @@
 // The two lines by which a list shows a thread: its root and its newest reply, each with its author.
-import { authorLabel, textOf } from '../format.js';
+import { authorLabel, textOf } from '../../client/view/format.js';
 import { withSender } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { hasVanished } from '../timeline.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

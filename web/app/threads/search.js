@@ -4,12 +4,12 @@ import { truncate } from '../../client/text.js';
 import { addStyles } from '../elements/styles.js';
 import { icon } from '../icons.js';
 import { guard, html, live, nothing, repeat } from '../lit.js';
-import { sanitizeName } from '../names.js';
+import { sanitizeName } from '../../client/view/names.js';
 import { openChat, openPanel } from '../open.js';
 import { avatarOf, withSender } from '../text.js';
-import { plainText } from '../text/parser.js';
-import { t } from '../texts.js';
-import { authorLabel, formatTimestamp } from '../format.js';
+import { plainText } from '../../client/view/text/parser.js';
+import { t } from '../../client/view/texts.js';
+import { authorLabel, formatTimestamp } from '../../client/view/format.js';
 import { MessageSearch } from './message_search.js';
 import { SearchFilters } from './search_filters.js';
 

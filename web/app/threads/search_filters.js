@@ -2,11 +2,11 @@
 import { termsOf } from '../../client/matching.js';
 import { addStyles } from '../elements/styles.js';
 import { offerFocus } from '../focus.js';
-import { senderLabel } from '../format.js';
+import { senderLabel } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { PeopleBox } from '../people/people_box.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').SearchFilters} Options */

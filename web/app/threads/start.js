@@ -2,14 +2,14 @@
 // panel, the bar and the list of threads load on demand. `model.panel` is "thread-12" while the thread of message 12 is
 // open.
 import { offerFocus } from '../focus.js';
-import { formatTimestamp } from '../format.js';
+import { formatTimestamp } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { isRemoved } from '../menus.js';
 import { isWide, openPanel } from '../open.js';
 import { showToast, viewsOf } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */

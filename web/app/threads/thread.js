@@ -1,15 +1,15 @@
 // The thread panel: a root and all replies to it. This is the entry point of the code for threads that loads on demand.
 import { isInView } from '../conversation.js';
 import { addStyles } from '../elements/styles.js';
-import { isSameDay } from '../format.js';
-import { linesOf } from '../lines.js';
+import { isSameDay } from '../../client/view/format.js';
+import { linesOf } from '../../client/view/lines.js';
 import { html, nothing } from '../lit.js';
 import { outgoingMessages } from '../media/files.js';
 import { messageRows } from '../message.js';
 import { isWide } from '../open.js';
 import { followLayout, highlightRow, scrollToRow, threadAnchor } from '../scroll.js';
 import { showError, showToast } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { hasVanished } from '../timeline.js';
 import { Replies } from './replies.js';
 import { openRoot, replyCount } from './start.js';

@@ -3,7 +3,7 @@
 import { typeIn } from '../../client/open_chats.js';
 import { secondsLeft } from '../channels/slow_mode.js';
 import { editLast, editOf, resizeTextarea, saveEdit } from '../composer.js';
-import { formatDuration, authorLabel, textOf } from '../format.js';
+import { formatDuration, authorLabel, textOf } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { thumbnail } from '../media/attachments.js';
@@ -14,9 +14,9 @@ import { showToast } from '../text.js';
 import { handleComposerKey } from '../text/composer_keys.js';
 import { emojiButton, expandShortcode } from '../text/emoji.js';
 import { mentionsIn } from '../text/mentions.js';
-import { trimBlankLines } from '../text/parser.js';
+import { trimBlankLines } from '../../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from '../text/suggestions.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { openThread } from './start.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

@@ -1,10 +1,10 @@
 // The Threads view of the chat list: the threads that the user follows, by latest reply.
 import { addStyles } from '../elements/styles.js';
-import { formatTimestamp } from '../format.js';
+import { formatTimestamp } from '../../client/view/format.js';
 import { html, nothing, repeat } from '../lit.js';
 import { openChatAndPanel } from '../open.js';
 import { avatarOf } from '../text.js';
-import { t } from '../texts.js';
+import { t } from '../../client/view/texts.js';
 import { ListedRoots } from './listed_roots.js';
 import { threadPreview } from './preview.js';
 import { openRoot, selectedThreads, threadBadges } from './start.js';

@@ -1,5 +1,5 @@
 // Finds @mentions in text. The composer and the message view share these rules. Does not use the DOM.
-import { fold, matchesQuery } from '../../client/matching.js';
+import { fold, matchesQuery } from '../../matching.js';
 
 /** @typedef {{user: string, name: string}} Name */
 

@@ -4,7 +4,7 @@ import { aliasOf, sanitizeName } from './names.js';
 import { plainText } from './text/parser.js';
 import { followsBrowser, locale, t, translations } from './texts.js';
 
-/** @typedef {import('../client/index.js').Message} Message */
+/** @typedef {import('../index.js').Message} Message */
 /** @typedef {import('./names.js').Names} Names */
 
 // ---- dates and times ----
@@ -114,7 +114,7 @@ export function formatLastSeen(ms, now = Date.now()) {
 
 /**
  * Describes each rule other than the permissions, in a fixed order.
- * @param {import('../client/index.js').ChatRules} rules
+ * @param {import('../index.js').ChatRules} rules
  */
 const rulePhrases = ({ encrypted, disappearS, slowS, join, read, grow, notify, listSubscribers, locks, keepDays }) => [
   encrypted === 'on' ? t.encryptedRule : '',
@@ -232,7 +232,7 @@ export function describe(message, names, me, isChannel = false) {
 
 // ---- presence ----
 
-/** @typedef {import('../client/index.js').PersonNow} PersonNow */
+/** @typedef {import('../index.js').PersonNow} PersonNow */
 
 /**
  * Returns true if the server hides this user's presence. The server does so for non-contacts and for users who choose

@@ -79,7 +79,7 @@ export class Names {
   }
   /**
    * Records the names in a message, which are those of the time of sending. A quote has no time.
-   * @param {import('../client/index.js').Message} message
+   * @param {import('../index.js').Message} message
    */
   learnFrom({ sender, senderName, senderAlias, tsMs = 0, users = [], userNames = [], quote, forwarded }) {
     this.learn(sender, senderAlias ? '' : senderName, tsMs);

@@ -1,6 +1,6 @@
 // Localization. Each file in texts/ holds the table of UI strings for one language. A table entry is a string (t.send)
 // or a function (t.left('Ann')), and a missing entry falls back to English. To add a language, add its file to texts/,
-// and list it in OTHERS and in boot.js. The language can change at any time, so no module of the elements may read `t`
+// and list it in OTHERS and in web/app/boot.js. The language can change at any time, so no module may read `t`
 // while it loads.
 import en from './texts/en.js';
 
@@ -120,7 +120,7 @@ async function warnOfUnknownKeys(changes) {
 export const t = merge({}, {});
 let requests = 0;
 
-/** @type {typeof import('../client/ui/index.js').setTranslations} */
+/** @type {typeof import('../ui/index.js').setTranslations} */
 export async function setTranslations(wanted, changes = {}, { builtIn } = {}) {
   const offered = builtIn ? LANGUAGES : IMPLICIT;
   const tag = typeof wanted === 'string' ? wanted : selectLanguage(wanted, offered);

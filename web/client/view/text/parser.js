@@ -1,7 +1,6 @@
-// Parses message text. The Markdown library loads with the first text that may contain markup or a link. Until then,
-// and if the download fails, the text is shown as typed. Does not use the DOM.
-import { truncate } from '../../client/text.js';
-import { importModule, OnDemand } from './on_demand.js';
+// Parses message text. The caller supplies the parsers, because a page downloads them on demand and a phone app bundles
+// them. A text whose parser is missing is shown as typed.
+import { truncate } from '../../text.js';
 
 /** @typedef {import('./markdown.js').Node} Node */
 /** @typedef {(text: string, stream?: string, hasFormulas?: boolean) => Node[]} Parser */
@@ -11,45 +10,16 @@ const PREVIEW_MAX = 1000; // characters of a message that a one-line preview par
 
 const DOCUMENT_TYPE = /^text\/(?:markdown|plain *;(?:.*;)? *markup="?markdown"?) *(?:;|$)/i;
 
-/** @type {typeof import('./markup_view.js') | undefined} Renders the parsers' elements, and loads with them. */
-export let markupView;
-
-/** @param {(query: string) => Promise<(library: import('./markdown_it.js').Constructor) => Parser>} load */
-const dialect = (load) =>
-  new OnDemand(async (query) => {
-    const [create, library, view] = await Promise.all([
-      load(query),
-      importModule(() => import('../../lib/markdown.js'), query),
-      importModule(() => import('./markup_view.js'), query),
-    ]);
-    markupView = view;
-    return create(library.default);
-  });
-const forChat = dialect(async (query) => (await importModule(() => import('./markdown.js'), query)).createParser);
-const forDocuments = dialect(
-  async (query) => (await importModule(() => import('./document_view.js'), query)).createDocumentParser,
-);
-
-/** @type {Set<OnDemand<Parser>>} The parsers that a text needs, and that have not loaded yet. */
-const wanted = new Set();
-/** @type {Set<() => void>} */
-const waiting = new Set();
-
 /**
- * Enables formatting.
- * @param {() => void} listener Called when a parser has loaded, to render the texts again.
- * @returns {() => void} Removes the listener.
+ * @typedef {object} Dialect
+ * @property {Parser} [value] Set once the parser is available.
+ * @property {() => void} [request] Called for each text that needs the parser before then.
  */
-export function startParser(listener) {
-  waiting.add(listener);
-  return () => waiting.delete(listener);
-}
 
-/** Loads the parsers that the texts so far have needed. Call this function again after a reconnect, to retry. */
-export async function loadParser() {
-  for (const parser of wanted)
-    if (waiting.size > 0 && (await parser.load()) && wanted.delete(parser)) for (const listener of waiting) listener();
-}
+/** @type {Dialect} The light markup of ordinary messages. */
+export const forChat = {};
+/** @type {Dialect} Messages of the Markdown content type. */
+export const forDocuments = {};
 
 /**
  * Removes leading blank lines and trailing white space. The first line keeps its indentation.
@@ -74,8 +44,7 @@ export function parse(body, contentType = '', stream = '', hasFormulas = true) {
   const parser = DOCUMENT_TYPE.test(contentType) ? forDocuments : MAY_HAVE_MARKUP.test(text) && forChat;
   if (!parser) return [text];
   if (parser.value) return parser.value(text, stream, hasFormulas);
-  wanted.add(parser);
-  loadParser();
+  parser.request?.();
   return [text];
 }
 

@@ -1,6 +1,6 @@
 // Role and permission checks for a chat.
 
-/** @typedef {import('../client/index.js').Chat} Chat */
+/** @typedef {import('../index.js').Chat} Chat */
 
 export const RANKS = { owner: 1, admin: 2, member: 3, none: 4 };
 
@@ -16,7 +16,7 @@ export const isPermitted = ({ kind, role, rules }, action) =>
 /**
  * Returns false for a message whose text is unreadable, or was sent before its chat was encrypted.
  * @param {Chat} chat
- * @param {import('../client/index.js').Message} message
+ * @param {import('../index.js').Message} message
  */
 export const isEditable = (chat, { encrypted, undecryptable, stream }) =>
   stream !== 'open' && !chat.rules.locks?.editing && (!chat.encrypted || Boolean(encrypted && !undecryptable));
@@ -25,7 +25,7 @@ export const isSubscriber = ({ channel, role }) => channel && role === 'member';
 /**
  * Returns true if the user may see the chat's messages. The only unreadable chat is a subscribers-only channel that the
  * user has not joined, or for a guest any such channel. A former member of a group can still read the group's messages.
- * @param {import('./view_model.js').Model} model
+ * @param {{isGuest: boolean}} model
  * @param {Chat} chat
  */
 export const canRead = (model, { channel, role, rules, restriction }) =>

@@ -1,9 +1,9 @@
 // The member lists of chats. Each list is loaded page by page, and then updated from the chat entries that report
 // membership changes. Does not use the DOM.
 
-/** @typedef {import('../client/index.js').Chat} Chat */
-/** @typedef {import('../client/index.js').Message} Message */
-/** @typedef {import('../client/index.js').Role} Role */
+/** @typedef {import('../index.js').Chat} Chat */
+/** @typedef {import('../index.js').Message} Message */
+/** @typedef {import('../index.js').Role} Role */
 
 /**
  * Chat ID -> user ID -> role, for the members loaded so far.
@@ -18,7 +18,12 @@ export class Members extends Map {
   #apps = new Set();
   #model;
 
-  /** @param {import('./view_model.js').Model} model */
+  /**
+   * @param {object} model
+   * @param {Pick<import('../index.js').Client, 'members'>} model.client
+   * @param {import('./names.js').Names} model.names
+   * @param {() => void} model.changed Called after a page has loaded.
+   */
   constructor(model) {
     super();
     this.#model = model;

@@ -1,11 +1,11 @@
-// Builds the rows of the message list: date separators, the unread divider, messages and system events. Does not use
-// the DOM; message.js renders the rows.
-import { DEFAULT_RULES } from '../client/chats.js';
+// Builds the rows of the message list: date separators, the unread divider, messages and system events. The caller
+// renders them.
+import { DEFAULT_RULES } from '../chats.js';
 import { isSameDay } from './format.js';
 import { aliasOf } from './names.js';
 
-/** @typedef {import('../client/index.js').Message} Message */
-/** @typedef {import('../client/index.js').Pending} Pending */
+/** @typedef {import('../index.js').Message} Message */
+/** @typedef {import('../index.js').Pending} Pending */
 /**
  * A row of the message list. `key` is stable across renders. `isNext` is true if the previous message has the same
  * sender. `rules` are the chat's rules before an event, if the loaded messages show them.

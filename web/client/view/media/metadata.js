@@ -1,9 +1,9 @@
 // Reads link previews and voice messages from a message's metadata. Any sender can set metadata, so every field is
 // validated. Does not use the DOM.
-import { truncate } from '../../client/text.js';
+import { truncate } from '../../text.js';
 import { sanitizeName } from '../names.js';
 
-/** @typedef {Partial<import('../../client/index.js').Message<Record<string, any>>>} Message */
+/** @typedef {Partial<import('../../index.js').Message<Record<string, any>>>} Message */
 /** @typedef {{seconds: number, waveform: string}} Voice The waveform has one digit per bar; 9 is the loudest. */
 
 export const BARS = 40;
