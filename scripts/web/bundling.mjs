@@ -31,3 +31,15 @@ export function eagerModules(metafile, entry) {
       if (kind === 'import-statement' && !external) eager.add(path);
   return eager;
 }
+
+/**
+ * Removes what esbuild would keep: the indentation inside templates, the line breaks between their attributes, and the
+ * code that only the other bundle runs.
+ * @param {string} source
+ * @param {boolean} isEmbedded True for the elements, and false for the web app.
+ */
+export const compact = (source, isEmbedded) =>
+  source
+    .replace(/\n +(?=[@.?]?[\w-]+=[$"])/g, ' ')
+    .replace(/^ +/gm, '')
+    .replace(/(?<![\w#.])(?:model|this)\.isEmbedded\b/g, String(isEmbedded));

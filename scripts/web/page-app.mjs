@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
-import { BUNDLE_OPTIONS, eagerModules, SHARED } from './bundling.mjs';
+import { BUNDLE_OPTIONS, compact, eagerModules, SHARED } from './bundling.mjs';
 
 const MAIN = 'app/main.js';
 /** Tests and benchmarks can import these modules from /app/, and get the instances that the running app uses. */
@@ -13,7 +13,7 @@ const EXPOSED = [
   'media/playback.js',
   'model.js',
   'open.js',
-  'people.js',
+  'people/direct_chat.js',
   'people/directory.js',
 ];
 
@@ -46,7 +46,7 @@ const importMain = `import ${JSON.stringify(join(out, MAIN))};`;
 const setup = (build) => {
   build.onLoad({ filter: /\.js$/ }, ({ path }) => {
     const file = relative(out, path);
-    return eager.has(file) ? undefined : { contents: importMain + read(file) };
+    return { contents: (eager.has(file) ? '' : importMain) + compact(read(file), false) };
   });
 };
 for (const file of EXPOSED) write(`exposed/${file}`, `export * from ${JSON.stringify(join(out, 'app', file))};`);

@@ -3,7 +3,7 @@
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
-import { BUNDLE_OPTIONS, eagerModules, SHARED } from './bundling.mjs';
+import { BUNDLE_OPTIONS, compact, eagerModules, SHARED } from './bundling.mjs';
 import { namesIn, splitStyles } from './lazy-styles.mjs';
 import { iconNames } from './modules.mjs';
 
@@ -42,14 +42,25 @@ const bundle = (external, options) =>
     plugins: [lazyPoll, ...(options.plugins ?? [])],
   });
 
+const embeddedSource = (/** @type {string} */ file) => compact(read(file), true);
+
+/** @param {(file: string) => string} sourceOf */
+const sources = (sourceOf) => ({
+  name: 'sources',
+  setup: (build) => build.onLoad({ filter: /\.js$/ }, ({ path }) => ({ contents: sourceOf(relative(out, path)) })),
+});
+
 // A first pass finds the lazy parts, and the names that the code can look up in the tables of texts and icons.
 const { outputFiles, metafile } = await bundle([...SHARED, TEXTS, ICONS, STYLES], {
   write: false,
   metafile: true,
+  plugins: [sources(embeddedSource)],
 });
 const eager = eagerModules(metafile, ENTRY);
 
-const isEager = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs).some((file) => eager.has(file));
+const inputsOf = ({ path }) => Object.keys(metafile.outputs[relative(out, path)].inputs);
+const isEager = (output) => inputsOf(output).some((file) => eager.has(file));
+const isTable = (output) => inputsOf(output).some((file) => file.startsWith('client/view/texts/'));
 const eagerCode = outputFiles.map((file) => (isEager(file) ? file.text : '')).join('\n');
 const views = Object.keys(metafile.inputs).filter((file) => /^(app|client\/view)\/(?!texts\/)/.test(file));
 const eagerViews = views.filter((file) => eager.has(file));
@@ -57,8 +68,13 @@ const eagerViews = views.filter((file) => eager.has(file));
 /** Returns the keys that modules can look up: those after `t.`, and all words of a module that computes a key. */
 const keysIn = (/** @type {string[]} */ files) =>
   new Set(files.map(read).flatMap((code) => code.match(/\bt\[/.test(code) ? /\w+/g : /(?<=\bt\.)\w+/g) ?? []));
-const usedKeys = keysIn(views);
-const eagerKeys = keysIn(eagerViews);
+/** Omits the keys that only comments name, or code that esbuild has dropped. @param {string[]} files @param {string} code */
+function keysInBundle(files, code) {
+  const words = wordsOf(code);
+  return new Set([...keysIn(files)].filter((key) => words.has(key)));
+}
+const usedKeys = keysInBundle(views, outputFiles.map((file) => (isTable(file) ? '' : file.text)).join('\n'));
+const eagerKeys = keysInBundle(eagerViews, eagerCode);
 const helpers = read(TEXTS).match(/(?<=^(?:const|function) )\w+/gm) ?? [];
 const isData = (text) => typeof text === 'string' || (text.constructor === Object && Object.values(text).every(isData));
 const canMove = (text) =>
@@ -71,7 +87,8 @@ const lazyTexts = Object.entries(await tableOf(TEXTS)).filter(
 /** Returns the English table without the entries that only lazy parts or the rest of the web app use. */
 function usedTexts() {
   const isKept = (key) => usedKeys.has(key) && !lazyTexts.some(([lazy]) => lazy === key);
-  const keysOf = (type) => `'${lazyTexts.flatMap(([key, text]) => (text.constructor === type ? key : []))}'.split(',')`;
+  const namesOf = (type) => lazyTexts.flatMap(([key, text]) => (text.constructor === type ? key : []));
+  const keysOf = (type) => `'${namesOf(type).sort()}'.split(',')`; // sorted names compress better
   const table = read(TEXTS).replace(/^ {2}(\w+):.*\n(?: {2}[ )\]}].*\n)*/gm, (all, key) => (isKept(key) ? all : ''));
   return `${table.replace('export default', 'const english =')}
     const loaded = {};
@@ -129,7 +146,8 @@ function iconsIn(files) {
   const names = files.map(read).flatMap((code) => [...iconNames(code), ...(code.match(/(?<=--icon-)[\w-]+/g) ?? [])]);
   return icons.filter(([name]) => names.includes(name));
 }
-const eagerIcons = iconsIn([...eagerViews, STYLES]);
+const isInEagerCode = ([name]) => eagerCode.includes(`"${name}"`) || eagerCode.includes(`--icon-${name}`);
+const eagerIcons = [...new Set([...iconsIn(eagerViews).filter(isInEagerCode), ...iconsIn([STYLES])])];
 
 /** Returns the table of the icons that the first load names. */
 const usedIcons = () => `export function $withTags(icons) {
@@ -153,11 +171,7 @@ function sourceOf(file) {
   if (file === 'client/view/all_texts.js') return read(TEXTS);
   if (file === ICONS) return usedIcons();
   if (file === STYLES) return `export default ${JSON.stringify(eagerCss)};`;
-  // esbuild would keep the indentation inside templates, and the line breaks between their attributes.
-  const source = read(file)
-    .replace(/\n +(?=[@.?]?[\w-]+=[$"])/g, ' ')
-    .replace(/^ +/gm, '')
-    .replace(/(?<![\w#.])model\.isEmbedded\b/g, 'true'); // esbuild then drops what only the web app runs
+  const source = embeddedSource(file);
   if (eager.has(file)) return source;
   const supplies = views.includes(file) ? textsOf(file) + iconsOf(file) + stylesOf(file) : '';
   // esbuild writes a chunk for each set of parts that share code. If every lazy part imports the entry point, the first
@@ -165,10 +179,7 @@ function sourceOf(file) {
   return `import ${pathOf(ENTRY)};${supplies}\n${source}`;
 }
 
-const setup = (build) => {
-  build.onLoad({ filter: /\.js$/ }, async ({ path }) => ({ contents: await sourceOf(relative(out, path)) }));
-};
-await bundle(SHARED, { plugins: [{ name: 'sources', setup }] });
+await bundle(SHARED, { plugins: [sources(sourceOf)] });
 // The SDK looks for its worker next to its own code.
 writeFileSync(join(out, 'ui/worker.js'), "import '../client/encryption/worker.js';\n");
 

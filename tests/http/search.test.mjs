@@ -67,7 +67,7 @@ test('the server and the JavaScript client fold and match text alike', async () 
 });
 
 test('names match by the same rules, on the server and in the web app', async () => {
-  const names = new Names();
+  const names = new Names((name, user) => `${name} (${user})`);
   for (const [i, { text, hits, misses }] of [...EXAMPLES, { text: '???', hits: ['??'], misses: ['!'] }].entries()) {
     const user = `reader${i}`;
     await ok(user, 'profile', { name: text });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { fragmentOf, parseFragment } from '../../web/app/navigation/address.js';
-import { isDeletedFromList, tagsAfterDeletion } from '../../web/app/navigation/deleted_chats.js';
+import { isDeletedFromList, tagsAfterDeletion } from '../../web/client/view/deleted_chats.js';
 import { findings } from './axe.mjs';
 import { base, bubble, choose, chooseForChat, confirm, login, numbered, openChat, pick, until } from './lib.mjs';
 

@@ -104,7 +104,7 @@ export async function startChat(page, who) {
     async (users) => {
       const { model } = await import('/app/model.js');
       const { lookUp } = await import('/app/people/directory.js');
-      if (users.length === 1) return (await import('/app/people.js')).openDirectChat(model, users[0]);
+      if (users.length === 1) return (await import('/app/people/direct_chat.js')).openDirectChat(model, users[0]);
       await Promise.all(users.map((user) => lookUp(model, user)));
       const name = [model.me, ...users].map((user) => model.names.publicOf(user)).join(', ');
       await (await import('/app/open.js')).createAndOpen(model, () => model.client.createGroup(name, users));

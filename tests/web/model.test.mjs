@@ -5,11 +5,15 @@ import { LocalPreviews, PREVIEWS_MAX } from '../../web/app/media/previews.js';
 import { Drafts } from '../../web/app/drafts.js';
 import { daysOf, linesOf } from '../../web/client/view/lines.js';
 import { Model } from '../../web/app/view_model.js';
-import { Names, sanitizeName, similarUsers } from '../../web/client/view/names.js';
+import { Names, sanitizeName } from '../../web/client/view/names.js';
 import { findUsers } from '../../web/app/people/find_users.js';
 import { isQuietHours } from '../../web/app/quiet.js';
 import { WINDOW_MAX, PAGE, Timeline } from '../../web/app/timeline.js';
 import { authorLabel, formatDay, describe, formatLastSeen } from '../../web/client/view/format.js';
+import { t as strings } from '../../web/client/view/texts.js';
+import { similarUsers } from '../../web/app/people/similar_users.js';
+
+const newNames = () => new Names(strings.withId);
 
 const text = (seq, more = {}) => ({
   chat: 'g',
@@ -70,7 +74,7 @@ test('new messages do not evict the messages being read', () => {
 });
 
 test('older messages, quotes, forwards and cached titles do not bring back a former name', () => {
-  const names = new Names();
+  const names = newNames();
   const former = { sender: 'bob', senderName: 'Before', tsMs: 1000 };
   names.learnCached('bob', 'Before', 1000);
   names.learnFrom(text(2, { senderName: 'After', tsMs: 2000 }));
@@ -87,7 +91,7 @@ test('older messages, quotes, forwards and cached titles do not bring back a for
 });
 
 test('an alias labels only its own message, and lists', () => {
-  const names = new Names();
+  const names = newNames();
   const alias = { sender: 'bob', senderName: 'Amy', senderAlias: true, tsMs: 2000 };
   const messages = [text(1), text(2, alias), text(3, alias), text(4, { quote: alias, forwarded: alias })];
   for (const message of messages) names.learnFrom(message);
@@ -102,7 +106,7 @@ test('an alias labels only its own message, and lists', () => {
 });
 
 test('users who share a name are labelled with their IDs', () => {
-  const names = new Names();
+  const names = newNames();
   const all = { a: 'Alex', b: 'alex', bob: '', eve: 'bob', cat: 'Cat' };
   for (const [user, name] of Object.entries(all)) names.learn(user, name);
   const labels = () => Object.keys(all).map((user) => names.labelOf(user));
@@ -113,7 +117,7 @@ test('users who share a name are labelled with their IDs', () => {
 
 test('a change of the settings names only what changed', () => {
   const previousRules = { post: 'member', pin: 'admin', slowS: 10, keepDays: 7, join: 'anyone', disappearS: 60 };
-  const tell = (more) => describe({ kind: 'rules', sender: 'bob', name: 'Team', ...more }, new Names(), 'ann');
+  const tell = (more) => describe({ kind: 'rules', sender: 'bob', name: 'Team', ...more }, newNames(), 'ann');
   for (const [change, words] of [
     [{ post: 'admin' }, 'admins can send messages'],
     [{ slowS: 0, join: 'members' }, 'slow mode is off; joining requires an invitation'],
@@ -339,7 +343,7 @@ test('a draft that is too long or that the server rejects stays in localStorage'
 });
 
 test('a contact name overrides the display name, except in text that others see', () => {
-  const names = new Names();
+  const names = newNames();
   names.learn('bob', 'Bob');
   names.setContacts({ bob: 'Bobby', cat: '' });
   assert.deepEqual([names.of('bob'), names.publicOf('bob'), names.of('cat')], ['Bobby', 'Bob', 'cat']);
@@ -349,7 +353,7 @@ test('a contact name overrides the display name, except in text that others see'
 });
 
 test('people are found by any word of their name, ignoring case and accents', () => {
-  const names = new Names();
+  const names = newNames();
   const all = {
     zoe: 'Zoë Müller-Øst',
     dan: 'Dan Smith',
@@ -382,12 +386,12 @@ test('invisible and bidi control characters are stripped from names', () => {
 });
 
 test('group names are sanitized in system messages', () => {
-  const tell = (kind) => describe({ kind, sender: 'bob', name: 'Tr\u202eip' }, new Names(), 'ann');
+  const tell = (kind) => describe({ kind, sender: 'bob', name: 'Tr\u202eip' }, newNames(), 'ann');
   assert.deepEqual([tell('created'), tell('renamed')], ['bob created “Trip”', 'bob renamed the group to “Trip”']);
 });
 
 test('a system message describes a change of the retention period', () => {
-  const tell = (rules) => describe({ kind: 'rules', sender: 'bob', rules }, new Names(), 'ann');
+  const tell = (rules) => describe({ kind: 'rules', sender: 'bob', rules }, newNames(), 'ann');
   assert.equal(tell({ keepDays: 7 }), 'bob changed the chat settings: messages are kept for 7 days');
   assert.equal(tell({}), 'bob changed the chat settings: messages are kept for the server’s default period');
   assert.match(tell({ post: 'member', keepDays: 1 }), /all members can send messages; messages are kept for 1 day$/);
@@ -407,7 +411,7 @@ test('last-seen times and date separators are formatted relative to now', () => 
 });
 
 test('a mistyped ID suggests similar users', () => {
-  const names = new Names();
+  const names = newNames();
   for (const [user, name] of [
     ['zoe', 'Zoe Miller'],
     ['bob', 'Bob'],

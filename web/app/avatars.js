@@ -1,7 +1,7 @@
 // Profile photos (avatars). The app fetches the avatar of each visible user once from the user directory. The directory
 // stores an avatar as a data URL. An uploaded file would not work, because uploads belong to a chat and avatars are
 // public.
-import { avatarDataUrl, isLocalImage, LARGE_AVATAR, pickImage, SMALL_AVATAR } from './media/pictures.js';
+import { isLocalImage } from '../client/view/avatars.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 
@@ -79,30 +79,8 @@ export function startAvatars(/** @type {Model} */ model) {
  * @param {string} user
  * @param {string} avatar
  */
-function applyAvatar(model, user, avatar) {
+export function applyAvatar(model, user, avatar) {
   model.state(State).fetched.add(user);
   model.names.setAvatar(user, isLocalImage(model, avatar) ? avatar : '');
   model.changed();
 }
-
-/**
- * @param {Model} model
- * @param {string} avatar A data URL, or '' to remove the avatar.
- * @param {string} [largeAvatar]
- */
-async function save(model, avatar, largeAvatar) {
-  const { locale, zone } = await model.client.request('card', { user: model.me });
-  await model.client.request('card.set', { avatar, largeAvatar, locale, zone });
-  applyAvatar(model, model.me, largeAvatar ?? avatar);
-}
-/** @param {Model} model */
-export async function chooseOwnAvatar(model) {
-  const file = await pickImage();
-  const small = await avatarDataUrl(file, SMALL_AVATAR);
-  await save(model, small, await avatarDataUrl(file, LARGE_AVATAR)).catch((error) => {
-    if (error.name !== 'unsupported') throw error;
-    return save(model, small); // the server's upgrade is not finalized
-  });
-}
-/** @param {Model} model */
-export const removeOwnAvatar = (model) => save(model, '');

@@ -21,6 +21,7 @@ import { trimBlankLines } from '../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
 import { t } from '../client/view/texts.js';
 import { authorLabel, textOf } from '../client/view/format.js';
+import { isTooLong } from '../client/view/posting.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./pending_chat.js').ShownChat} Chat */
@@ -30,7 +31,6 @@ const SAVE_MS = 500; // debounce delay for saving a draft
 // How long to wait before uploading the drafts that were restored from localStorage. The server's drafts may be
 // newer, so they must arrive first.
 const FOUND_MS = 1000;
-const TEXT_MAX = 100000; // maximum characters in a message
 
 /** @param {Model} model */
 function focus(model) {
@@ -269,8 +269,7 @@ function submit(model, chat) {
   if (!text.trim() && !hasFiles) return;
   if (secondsLeft(model, chat) > 0) return; // Slow mode is counting down, so leave the text in the composer.
   // Check the text length now, so that no files are uploaded for a message that would be rejected.
-  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX)
-    return showError(model, { name: 'text_too_long' });
+  if (hasFiles && isTooLong(text)) return showError(model, { name: 'text_too_long' });
   writeNow(model, chat, { text: '', replyTo: 0 });
   closeSuggestions(model);
   model.goToEnd();

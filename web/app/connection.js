@@ -13,10 +13,7 @@ const FULL = 503;
 const TOO_MANY = 429; // HTTP status of the per-IP rate limit
 
 class State {
-  /**
-   * Why the app is offline. It is '' if the app is online or the reason is unknown.
-   * @type {'' | 'serverFull' | 'tooMany' | 'serverSilent' | 'noNetwork'}
-   */
+  /** Says why the app is offline. It is '' if the app is online or the reason is unknown. */
   why = '';
   isLeaving = false; // the page is reloading or navigating away
   timer = 0; // updates the retry countdown while offline
@@ -32,9 +29,9 @@ async function probeServer(model) {
       body: '{}',
       signal: AbortSignal.timeout(ANSWER_MS),
     });
-    state.why = status === FULL ? 'serverFull' : status === TOO_MANY ? 'tooMany' : '';
+    state.why = status === FULL ? t.serverFull : status === TOO_MANY ? t.problems.rate_limited : '';
   } catch {
-    state.why = navigator.onLine ? 'serverSilent' : 'noNetwork';
+    state.why = navigator.onLine ? t.serverSilent : t.noNetwork;
   }
   if (model.client.connection.state === 'online') state.why = '';
   model.changed();
@@ -79,7 +76,7 @@ function offlineReason(/** @type {Model} */ model) {
   const own = model.state(State);
   const { state, error } = model.client.connection;
   if (state === 'online' || state === 'closed') return '';
-  if (own.why) return own.why === 'tooMany' ? t.problems.rate_limited : t[own.why];
+  if (own.why) return own.why;
   if (model.isEmbedded && ['unauthorized', 'token_expired'].includes(error?.name ?? '')) return ''; // for the developer
   return error?.code ? errorMessage(error) : '';
 }

@@ -16,7 +16,8 @@ import { isAtEnd, isLaidOut, keepScroll, followLayout, placeChat } from './scrol
 import { avatarOf, showError, showToast } from './text.js';
 import { selectionModule } from './text/streaming.js';
 import { t } from '../client/view/texts.js';
-import { presenceText, textOf } from '../client/view/format.js';
+import { textOf } from '../client/view/format.js';
+import { subtitleOf, typingText } from '../client/view/titles.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('./types.js').Callback} Callback */
@@ -25,7 +26,6 @@ import { presenceText, textOf } from '../client/view/format.js';
 // The next page of messages is loaded when the user scrolls within this many viewport heights of either end of the
 // list.
 const NEAR_WINDOWS = 1.5;
-const TYPING_NAMES = 2; // if more users than this are typing, only their number is shown
 
 // ---- read receipts ----
 
@@ -70,17 +70,8 @@ function markReadIfVisible(model) {
 // ---- header ----
 
 /** @param {Model} model @param {Chat} chat */
-function detail(model, chat) {
-  const names = model.typing.map((user) => model.names.labelOf(user));
-  if (names.length > TYPING_NAMES) return t.manyTyping(names.length);
-  if (names.length > 0) return t.typing(names);
-  if (chat.kind === 'direct')
-    return presenceText(model.presenceOf(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
-  if (chat.viewerCount && chat.viewerCount > 1)
-    return `${t.subscribers(chat.memberCount)} · ${t.viewers(chat.viewerCount)}`;
-  if (chat.channel) return chat.memberCount > 0 ? t.subscribers(chat.memberCount) : t.aChannel;
-  return t.groupOf(model.members.countOf(chat));
-}
+const detail = (model, chat) =>
+  typingText(model, model.typing) || subtitleOf(model, chat, model.presenceOf(chat.peer), model.members.countOf(chat));
 
 /** @param {Model} model */
 const backButton = (model) =>

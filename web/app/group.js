@@ -14,7 +14,7 @@ import { openChat } from './open.js';
 import { confirmLeave, TITLE_MAX } from './people.js';
 import { openMember } from './people/member_menu.js';
 import { openMenu, openPrompt } from './popup.js';
-import { pickImage, cropSquare } from './media/pictures.js';
+import { pickImage, cropSquare } from './media/square_pictures.js';
 import { isAdminOrOwner, isPermitted, RANKS } from '../client/view/roles.js';
 import { avatar, avatarOf, showError } from './text.js';
 import { t } from '../client/view/texts.js';

@@ -4,14 +4,22 @@ import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { nowPlaying } from './media/players.js';
 import { Memo } from './memo.js';
-import { isDeletedFromList } from './navigation/deleted_chats.js';
 import { openChat } from './open.js';
 import { RowWindow } from './row_window.js';
 import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
 import { threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
-import { authorLabel, describe, formatTimestamp } from '../client/view/format.js';
+import { formatTimestamp } from '../client/view/format.js';
+import {
+  badgeLabel,
+  badgeText,
+  belongsInList,
+  inOrder,
+  isMuted,
+  isUnread,
+  previewOf,
+} from '../client/view/chat_list.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -31,36 +39,19 @@ class State {
   focused = ''; // the chat that has keyboard focus
 }
 
-/** @param {import('../client/index.js').Pending} item */
-const isChatSend = ({ type, fields }) => type === 'send' && !fields.threadOnly;
-const isMuted = (/** @type {Chat} */ chat) => chat.mutedUntilMs > Date.now();
-
 /** @param {Model} model @param {Chat} chat */
 function preview(model, chat) {
-  const { names, me, client, openId } = model;
-  if (chat.request) return chat.kind === 'direct' ? t.wantsToTalk : t.invites;
-  const draft = chat.id === openId ? '' : model.drafts.get(chat).text;
-  if (draft) return html`<em>${t.draft}</em> ${draft}`;
-  const waits = client.pending.findLast((item) => isChatSend(item) && item.fields.chat === chat.id);
-  if (waits) return withSender(t.You, waits.fields.body ?? t.aForwarded);
-  if (!chat.last) return chat.unavailable ? t.notAvailable : '';
-  const last = lastVisible(model, chat);
-  if (!last) return '';
-  const { kind, sender } = last;
-  const words = describe(last, names, me, chat.channel);
-  return kind !== 'text' || (chat.kind === 'direct' && sender !== me)
-    ? words
-    : withSender(authorLabel(names, me, last), words);
+  const draft = chat.id === model.openId ? '' : model.drafts.get(chat).text;
+  const { text, sender, isDraft } = previewOf(model, chat, draft, lastVisible(model, chat));
+  if (isDraft) return html`<em>${t.draft}</em> ${text}`;
+  return sender ? withSender(sender, text) : text;
 }
 
 /** @param {Chat} chat */
-export function badge(chat) {
-  const { unread } = chat;
-  if (unread === 0 && !chat.markedUnread) return nothing;
-  const text = unread > 99 ? '99+' : String(unread || '');
-  const words = unread > 0 ? t.unread(unread) : t.markedUnread;
-  return html`<span class="badge ${isMuted(chat) ? 'muted' : ''}" role="img" aria-label=${words}>${text}</span>`;
-}
+export const badge = (chat) =>
+  isUnread(chat)
+    ? html`<span class="badge ${isMuted(chat) ? 'muted' : ''}" role="img" aria-label=${badgeLabel(chat)}>${badgeText(chat)}</span>`
+    : nothing;
 
 /**
  * @param {unknown} picture
@@ -107,32 +98,10 @@ function rowDeps(model, chat) {
   ];
 }
 
-/** @param {Chat} chat */
-const hasLeft = ({ kind, role }) => kind === 'direct' && role === 'none';
 /** @param {Model} model @param {Chat} chat */
-const isListed = (model, chat) =>
-  (((chat.last && !hasLeft(chat)) || chat.channel || chat.unavailable) && !isDeletedFromList(chat)) ||
-  chat.id === model.openId ||
-  model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
+const isListed = (model, chat) => belongsInList(model, chat) || chat.id === model.openId;
 
 export const hasChats = (/** @type {Model} */ model) => model.client.chats.some((chat) => isListed(model, chat));
-
-/**
- * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. An imported
- * chat is sorted by its last imported message, even if its members changed later.
- * @param {Model} model
- * @param {Chat[]} chats
- */
-function inOrder(model, chats) {
-  const waiting = new Set(
-    model.client.pending.filter((item) => isChatSend(item) && !item.error).map(({ fields }) => fields.chat),
-  );
-  // A chat without messages must have just been created, so it also counts as the newest.
-  const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
-  const timeOf = (/** @type {Chat} */ chat) =>
-    isNewest(chat) ? Number.MAX_VALUE : chat.importedMs || (chat.last?.tsMs ?? 0);
-  return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
-}
 
 /** Returns all chats that appear in the main list or in the archive, in display order. */
 export const listedChats = (/** @type {Model} */ model) =>
@@ -152,7 +121,6 @@ export function unreadTotal(model) {
 }
 
 const idOf = (/** @type {Chat} */ { id }) => id;
-const isUnread = (/** @type {Chat} */ chat) => chat.unread > 0 || chat.markedUnread;
 
 /** Selects the chats of the current view, and returns the counts for its buttons. @param {Model} model */
 function select(model) {

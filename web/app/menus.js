@@ -8,22 +8,21 @@ import { encryptionItem } from './encryption/start.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
 import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
-import { peopleItems, postingRestriction } from './people.js';
+import { peopleItems } from './people.js';
 import { closeIfForMessage, openConfirm, openList, openMenu, openPrompt } from './popup.js';
-import { isAdminOrOwner, isEditable, isPermitted } from '../client/view/roles.js';
+import { isPermitted } from '../client/view/roles.js';
 import { showError, showToast } from './text.js';
 import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
 import { t } from '../client/view/texts.js';
 import { errorMessage, textOf } from '../client/view/format.js';
+import { hasReacted, hasThread, messageActions, muteEndMs, REASON_MAX } from '../client/view/actions.js';
+import { isMuted } from '../client/view/chat_list.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {Pick<import('./types.js').PopupOptions, 'byFinger' | 'point'>} Gesture */
 
-const HOUR_MS = 3600000;
-const FOR_EVER_MS = 8.64e15; // the largest valid Date
-const REASON_MAX = 500;
 const PREVIEW_MAX = 140; // maximum characters of a message to show in the "forward" confirmation dialog
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
@@ -37,14 +36,6 @@ const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
  * @param {{code?: number}} error
  */
 const showClientError = (model, error) => error.code || showError(model, error);
-/**
- * @param {Message} message
- * @param {string} reaction
- */
-const hasReacted = ({ reactions = [] }, reaction) =>
-  reactions.some(
-    (one) => one.mine && one.reaction.replace(/\ufe0e|\ufe0f/g, '') === reaction.replace(/\ufe0e|\ufe0f/g, ''),
-  );
 /**
  * @param {Model} model
  * @param {Message} message
@@ -120,15 +111,15 @@ function forward(model, message, at) {
  * @param {Message} message
  * @param {Element} at
  */
-function remove(model, chat, { seq, sender }, at) {
+function remove(model, chat, message, at) {
+  const may = messageActions(model, chat, message);
   const run =
     (forMe = false) =>
     () =>
-      model.client.remove(chat.id, seq, { forMe }).catch((error) => showClientError(model, error));
+      model.client.remove(chat.id, message.seq, { forMe }).catch((error) => showClientError(model, error));
   openMenu(model, { at, title: t.deleteThis }, [
-    !chat.channel && { label: t.deleteForMe, run: run(true), isDanger: true },
-    !chat.rules.locks?.deleting &&
-      (sender === model.me || isAdminOrOwner(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
+    may.deleteForMe && { label: t.deleteForMe, run: run(true), isDanger: true },
+    may.deleteForAll && { label: t.deleteForAll, run: run(), isDanger: true },
   ]);
 }
 
@@ -188,14 +179,6 @@ const reactionItems = (model, message) =>
 const openReactionMenu = (model, at, message) =>
   openMenu(model, { at }, [], [...reactionItems(model, message), moreReactionsItem(model, message, at)]);
 
-/** @param {Model} model @param {Chat} chat */
-export const canReact = (model, { kind, role, rules, restriction }) =>
-  model.has('reactions') &&
-  !restriction &&
-  (kind === 'direct' || role !== 'none' || (rules.read === 'anyone' && rules.join === 'anyone' && !model.isGuest));
-/** @param {Model} model @param {Chat} chat */
-export const canReply = (model, chat) => model.has('replies') && !postingRestriction(model, chat);
-
 /** @param {Chat} chat */
 const isGuest = ({ channel, role }) => channel && role === 'none';
 
@@ -206,52 +189,43 @@ const isGuest = ({ channel, role }) => channel && role === 'none';
  * @param {Element} at
  */
 function messageItems(model, chat, message, at) {
-  const { client, me } = model;
+  const { client } = model;
   const { seq } = message;
-  const isMine = message.sender === me;
-  // A channel has no "delete for me", so only the sender, an admin or the owner is offered deletion there.
-  const canDelete = !chat.channel || (!chat.rules.locks?.deleting && (isMine || isAdminOrOwner(chat)));
-  const hasThread = Boolean(message.thread || message.replies);
+  const may = messageActions(model, chat, message);
   const isPinned = chat.pinnedMessages.includes(seq);
   const panel = at?.closest('.thread') && threadModule.value; // a message can be in the chat and in the thread panel
   return [
-    canReact(model, chat) && { id: 'react', label: t.react, run: () => openReactionMenu(model, at, message) },
-    canReply(model, chat) && {
+    may.react && { id: 'react', label: t.react, run: () => openReactionMenu(model, at, message) },
+    may.reply && {
       id: 'reply',
       label: t.reply,
       icon: 'reply',
       run: () => (panel ? panel.replyInThread(model, message) : reply(model, chat, message)),
     },
-    Boolean(message.body) && { id: 'copy', label: t.copyText, icon: 'copy', run: () => copy(model, message.body) },
+    may.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => copy(model, message.body) },
     !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, chat.id, seq) },
-    isMine &&
-      !message.forwarded &&
-      isEditable(chat, message) &&
-      isPermitted(chat, 'post') && {
-        id: 'edit',
-        label: t.edit,
-        icon: 'pencil',
-        run: () => (panel ? panel.editInThread(model, message) : edit(model, chat, message)),
-      },
-    isPermitted(chat, 'pin') && {
+    may.edit && {
+      id: 'edit',
+      label: t.edit,
+      icon: 'pencil',
+      run: () => (panel ? panel.editInThread(model, message) : edit(model, chat, message)),
+    },
+    may.pin && {
       id: 'pin',
       label: isPinned ? t.unpin : t.pin,
       icon: isPinned ? 'pin-off' : 'pin',
       run: () => client.pin(chat.id, seq, !isPinned).catch((error) => showError(model, error)),
     },
-    !message.expiresMs &&
-      message.stream !== 'open' &&
-      !message.undecryptable && {
-        id: 'forward',
-        label: t.forward,
-        icon: 'forward',
-        run: () => forward(model, message, at),
-      },
-    model.has('threads') &&
-      !panel &&
-      (hasThread || !postingRestriction(model, chat)) && {
+    may.forward && {
+      id: 'forward',
+      label: t.forward,
+      icon: 'forward',
+      run: () => forward(model, message, at),
+    },
+    may.thread &&
+      !panel && {
         id: 'thread',
-        label: hasThread ? t.allReplies : t.replyInThread,
+        label: hasThread(message) ? t.allReplies : t.replyInThread,
         icon: 'message-square-text',
         run: () => openThread(model, message.thread || seq),
       },
@@ -264,15 +238,12 @@ function messageItems(model, chat, message, at) {
         icon: 'message-square-dot',
         run: () => markUnread(model, chat, seq),
       },
-    isMine &&
-      model.has('receipts') &&
-      !message.threadOnly &&
-      !chat.channel && {
-        id: 'readers',
-        label: t.whoHasRead,
-        icon: 'check-check',
-        run: () => showReaders(model, message, at).catch((error) => showError(model, error)),
-      },
+    may.readers && {
+      id: 'readers',
+      label: t.whoHasRead,
+      icon: 'check-check',
+      run: () => showReaders(model, message, at).catch((error) => showError(model, error)),
+    },
     model.has('reactions') &&
       hasReactors(model, message) && {
         id: 'reactors',
@@ -280,8 +251,8 @@ function messageItems(model, chat, message, at) {
         icon: 'smile',
         run: () => showReactors(model, message, at),
       },
-    !isMine && { id: 'report', label: t.report, icon: 'flag', run: () => report(model, message, at) },
-    canDelete && {
+    may.report && { id: 'report', label: t.report, icon: 'flag', run: () => report(model, message, at) },
+    (may.deleteForMe || may.deleteForAll) && {
       id: 'delete',
       label: t.delete,
       icon: 'trash',
@@ -318,13 +289,13 @@ function markUnread(model, { id }, seq) {
 }
 
 /** @param {Model} model @param {Chat} chat */
-export function muteItems(model, { id, mutedUntilMs }) {
-  const mute = (/** @type {number} */ ms) => () =>
-    model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch((error) => showError(model, error));
-  if (mutedUntilMs > Date.now()) return [{ id: 'mute', label: t.unmute, icon: 'bell', run: mute(0) }];
+export function muteItems(model, chat) {
+  const mute = (/** @type {number} */ hours) => () =>
+    model.client.muteChat(chat.id, muteEndMs(hours)).catch((error) => showError(model, error));
+  if (isMuted(chat)) return [{ id: 'mute', label: t.unmute, icon: 'bell', run: mute(0) }];
   return [
-    { id: 'mute', label: t.mute8, icon: 'clock', run: mute(8 * HOUR_MS) },
-    { id: 'mute', label: t.mute, icon: 'bell-off', run: mute(FOR_EVER_MS) },
+    { id: 'mute', label: t.mute8, icon: 'clock', run: mute(8) },
+    { id: 'mute', label: t.mute, icon: 'bell-off', run: mute(Infinity) },
   ];
 }
 
@@ -505,12 +476,14 @@ function moveInMessages(model, e) {
 
 // Toast texts for changes that the server rejected. The app displays edits, deletions and reactions before the server
 // confirms them. A rejection therefore undoes a visible change, possibly hours later, and the toast says why.
-/** @type {Record<string, 'notEdited' | 'notDeleted' | 'notReacted'>} */
-const CHANGES = { 'message.edit': 'notEdited', 'message.delete': 'notDeleted', 'message.react': 'notReacted' };
+/** @param {string} type */
+const rejectionText = (type) =>
+  ({ 'message.edit': t.notEdited, 'message.delete': t.notDeleted, 'message.react': t.notReacted })[type];
 /** @param {Model} model @param {import('../client/index.js').Pending} refused */
 function showRejection(model, { type, fields, error }) {
   if (model.isEmbedded && fields.chat !== model.openId) return;
-  if (error && CHANGES[type]) showToast(model, `${t[CHANGES[type]]}: ${errorMessage(error)}`);
+  const what = rejectionText(type);
+  if (error && what) showToast(model, `${what}: ${errorMessage(error)}`);
 }
 
 /** @param {Model} model */

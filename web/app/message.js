@@ -16,11 +16,11 @@ import { linkCard } from './media/link_card.js';
 import { isEdited } from '../client/view/media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
-import { daysOf, linesOf } from '../client/view/lines.js';
+import { daysOf, hasVanished, linesOf } from '../client/view/lines.js';
 import { isRemoved } from './menus.js';
 import { aliasOf } from '../client/view/names.js';
 import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
-import { avatar, showError, hue } from './text.js';
+import { avatar, showError } from './text.js';
 import { Pacer } from './text/pacer.js';
 import { isLoneEmoji } from '../client/view/text/parser.js';
 import { reactionChips } from './text/reactions.js';
@@ -28,7 +28,6 @@ import { richText } from './text/rich_text.js';
 import { streamStatus } from './text/streaming.js';
 import { threadModule, threadSummary } from './threads/start.js';
 import { t } from '../client/view/texts.js';
-import { hasVanished } from './timeline.js';
 import {
   authorLabel,
   formatTime,
@@ -39,6 +38,8 @@ import {
   formatSize,
   textOf,
 } from '../client/view/format.js';
+import { markOf } from '../client/view/marks.js';
+import { hue } from '../client/view/avatars.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -65,19 +66,6 @@ const idOf = ({ me }, { chat, seq, sender, clientMsgId }) => (sender === me && c
 function showWhole(model, id) {
   model.state(State).whole.add(id);
   model.changed();
-}
-
-/**
- * Returns the delivery status of one of the user's own messages.
- * @param {Chat} chat
- * @param {Message} message
- * @returns {keyof typeof MARKS}
- */
-function markOf({ othersReadSeq, othersDeliveredSeq, othersMissed, channel }, { seq, threadOnly }) {
-  if (channel || threadOnly) return 'sent'; // channels and threads have no receipts
-  if (othersMissed?.some((last, i) => i % 2 && othersMissed[i - 1] <= seq && seq <= last)) return 'sent';
-  if (seq <= othersReadSeq) return 'read';
-  return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
 }
 
 // ---- parts of a message ----

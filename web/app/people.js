@@ -1,14 +1,13 @@
 // Actions on other users: message requests, contacts, blocking and leaving a chat.
-import { joinBar } from './channels/joining.js';
+import { Invitations, join } from './channels/joining.js';
 import { isRemoved } from './menus.js';
-import { tagsAfterDeletion } from './navigation/deleted_chats.js';
-import { openChat, createAndOpen, openPanel } from './open.js';
+import { tagsAfterDeletion } from '../client/view/deleted_chats.js';
+import { openChat, openPanel } from './open.js';
 import { openConfirm, openPrompt } from './popup.js';
-import { isPermitted } from '../client/view/roles.js';
 import { showError } from './text.js';
 import { t } from '../client/view/texts.js';
-import { formatDeadline } from '../client/view/format.js';
 import { sanitizeName } from '../client/view/names.js';
+import { restrictionOf } from '../client/view/posting.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -34,12 +33,6 @@ async function answer(model, { id, kind, peer }, accept, block = false) {
   if (kind === 'group') await client.archiveChat(id); // a declined group stays readable, so hide it in the archive
 }
 
-/** @param {Chat} chat */
-function restrictionText({ restriction }) {
-  const end = restriction?.untilMs ? ` ${t.until(formatDeadline(restriction.untilMs))}` : '';
-  return restriction && (restriction.kind === 'muted' ? t.youAreMuted(end) : t.youAreBanned(end));
-}
-
 /**
  * Returns the text and buttons that replace the composer, or undefined if the user can post.
  * @param {Model} model
@@ -48,52 +41,25 @@ function restrictionText({ restriction }) {
  */
 export function postingRestriction(model, chat) {
   const { client } = model;
-  const name = model.titleOf(chat);
-  if (chat.request) {
-    const isDirect = chat.kind === 'direct';
-    const who = isDirect ? t.wouldLikeToTalk(name) : t.strangerAdded;
-    /** @type {import('./types.js').Actions} */
-    const actions = { [t.accept]: () => answer(model, chat, true) };
-    if (!chat.rules.locks?.leaving) actions[t.decline] = () => answer(model, chat, false);
-    if (isDirect && !isRemoved(model, 'block', chat))
-      actions[t.block] = async () => confirmBlock(model, chat.peer, () => answer(model, chat, false, true));
-    return { words: `${who} ${t.readUnseen}`, actions };
-  }
-  if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
-    return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
-  if (chat.kind === 'direct' && chat.deleted)
-    return {
-      words: t.chatWasDeleted,
-      actions: model.isGuest ? {} : { [t.startAgain]: () => client.createDirect(chat.peer) },
-    };
-  const restricted = restrictionText(chat);
-  if (chat.kind === 'group' && !chat.channel && chat.role === 'none')
-    return {
-      words: restricted ?? t.notInGroup,
-      actions: isRemoved(model, 'delete-chat', chat)
-        ? {}
-        : { [t.deleteChat]: async () => confirmDeleteChat(model, chat) },
-    };
-  if (restricted) return { words: restricted, actions: {} };
-  if (chat.channel && chat.role === 'none') return joinBar(model, chat);
-  if (!isPermitted(chat, 'post'))
-    return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
+  const invitation = model.state(Invitations).byChat.get(chat.id);
+  const restriction = restrictionOf(model, chat, Boolean(invitation));
+  if (!restriction) return;
+  /** @type {import('./types.js').Actions} */
+  const actions = {};
+  if (restriction.canAccept) actions[t.accept] = () => answer(model, chat, true);
+  if (restriction.canDecline) actions[t.decline] = () => answer(model, chat, false);
+  if (restriction.canBlock && !isRemoved(model, 'block', chat))
+    actions[t.block] = async () => confirmBlock(model, chat.peer, () => answer(model, chat, false, true));
+  if (restriction.canUnblock) actions[t.unblock] = () => client.block(chat.peer, false);
+  if (restriction.canStartAgain) actions[t.startAgain] = () => client.createDirect(chat.peer);
+  if (restriction.canDeleteChat && !isRemoved(model, 'delete-chat', chat))
+    actions[t.deleteChat] = async () => confirmDeleteChat(model, chat);
+  if (restriction.canJoin)
+    actions[t.joinChannel] = () => join(model, (chat.rules.join !== 'anyone' && invitation) || { chat: chat.id });
+  return { words: restriction.words, actions };
 }
 
 // ---- user actions ----
-
-/**
- * Opens the direct chat with the user, creating it if needed.
- * @param {Model} model
- * @param {string} user
- */
-export async function openDirectChat(model, user) {
-  const chat = model.client.directWith(user);
-  if (chat && (model.isGuest || (chat.role !== 'none' && !chat.request))) openChat(model, chat.id);
-  else await createAndOpen(model, () => model.client.createDirect(user));
-}
-/** @param {Model} model @param {string} user */
-export const messageUser = (model, user) => openDirectChat(model, user).catch((error) => showError(model, error));
 
 /**
  * @param {Model} model

@@ -1,9 +1,10 @@
 // Helpers shared by the views: avatars and toasts.
-import { firstCharacter, firstCharacters } from '../client/text.js';
+import { firstCharacters } from '../client/text.js';
 import { icon } from './icons.js';
 import { html, nothing, repeat } from './lit.js';
 import { t } from '../client/view/texts.js';
 import { errorMessage } from '../client/view/format.js';
+import { hue, initialOf } from '../client/view/avatars.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 
@@ -42,10 +43,6 @@ export const missingPart = (model, { failures }) =>
 
 // ---- avatars ----
 
-const HUES = 8;
-/** @param {string} id */
-export const hue = (id) => [...id].reduce((h, c) => (h * 31 + (c.codePointAt(0) ?? 0)) >>> 0, 7) % HUES;
-
 const DOTS = new Set(['online', 'away', 'busy']);
 /**
  * Renders a presence dot, or nothing if the user is offline or their presence is unknown.
@@ -74,9 +71,8 @@ const groupPhoto = (chat, { seq, ref }) =>
  * @param {import('./types.js').AvatarOptions} who
  */
 export function avatar(model, { id, name, isGroup = false, isChannel = false, state, picture }) {
-  const letter = firstCharacter(name.replace(/^[^\p{L}\p{N}]+/u, '') || name) || '?';
   const face = isGroup ? '' : model.names.avatarUrl(id);
-  return html`<div part="avatar" class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}" data-face=${isGroup ? nothing : id}><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
+  return html`<div part="avatar" class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}" data-face=${isGroup ? nothing : id}><span aria-hidden="true">${initialOf(name)}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
     picture ? [picture] : [],
     ({ ref }) => ref,
     (one) => groupPhoto(id, one),

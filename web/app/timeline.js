@@ -1,19 +1,12 @@
 // A sliding window over a chat's messages, in order and without gaps. Its size is bounded: loading older messages drops
 // the newest ones, and vice versa. model.js loads the pages. Does not use the DOM.
+import { hasVanished } from '../client/view/lines.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 
 export const PAGE = 50; // messages per history request
 export const WINDOW_MAX = 300; // size of the window, in messages
 const EMPTY_PAGES_MAX = 10; // consecutive pages of vanished messages that are loaded without a click
-
-/**
- * Returns true for a message that gets no row, because it has disappeared or the user has deleted it for themselves. A
- * disappeared message keeps its row if it starts a thread.
- * @param {Message} [message]
- */
-export const hasVanished = (message) =>
-  Boolean(message?.hidden || (message?.deleted && message.expiresMs && !message.replies));
 
 /**
  * Loads a page of history that includes thread-only replies. A page's own client may be too old to know `main`.

@@ -7,12 +7,13 @@ import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
 import { Members } from '../client/view/members.js';
 import { Memo } from './memo.js';
-import { Names, sanitizeName } from '../client/view/names.js';
+import { Names } from '../client/view/names.js';
 import { storage } from './storage.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { t } from '../client/view/texts.js';
 import { fullHistory, PAGE, Timeline } from './timeline.js';
 import { Unsent } from './unsent.js';
+import { titleOf } from '../client/view/titles.js';
 
 /** @typedef {import('./types.js').Callback} Callback */
 /** @typedef {import('../client/index.js').Client} Client */
@@ -55,7 +56,7 @@ export class Model {
   showsMessages = true; // false for a chat list on its own
   isOnScreen = true;
   toast = '';
-  names = new Names();
+  names = new Names((name, user) => t.withId(name, user));
   drafts = new Drafts();
   /** The page is visible and the user is not idle. */
   isActive = false;
@@ -320,7 +321,7 @@ export class Model {
       this.changed();
     });
     this.listen('chats', (chats) => {
-      for (const chat of chats) this.#learnChat(chat);
+      for (const chat of chats) this.names.learnChat(chat, client.me.contacts);
       this.#followMark();
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
@@ -372,13 +373,7 @@ export class Model {
     this.wasOffline = connection.state === 'offline';
     this.names.learn(user, connection.server?.name, connection.server?.serverTimeMs ?? 0);
     this.names.setContacts(me.contacts);
-    for (const chat of chats) this.#learnChat(chat);
-  }
-  /** @param {Chat} chat */
-  #learnChat({ kind, peer, peerAlias, title, last }) {
-    if (last) this.names.learnFrom(last);
-    const isOwnName = title !== peer && !peerAlias && !this.client.me.contacts[peer];
-    if (kind === 'direct') this.names.learnCached(peer, isOwnName ? title : '', (last?.tsMs ?? 0) + 1);
+    for (const chat of chats) this.names.learnChat(chat, me.contacts);
   }
 
   /** Moves the divider if the user marks the open chat as unread, on any device. */
@@ -411,9 +406,8 @@ export class Model {
   // ---- chats ----
 
   /** @param {Chat} chat */
-  titleOf({ id, kind, peer, peerAlias, title }) {
-    if (kind === 'group' || (peerAlias && !this.names.isKnown(peer))) return sanitizeName(title) || id;
-    return peer === this.me ? t.notes(this.names.of(peer)) : this.names.labelOf(peer) || id;
+  titleOf(chat) {
+    return titleOf(this, chat);
   }
 
   /**

@@ -7,7 +7,6 @@ import { isAdminOrOwner } from '../../client/view/roles.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { linkTo } from './addresses.js';
-import { forgetMember } from './subscribers.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
@@ -16,6 +15,19 @@ import { forgetMember } from './subscribers.js';
  * @typedef {import('../../client/index.js').Invite} Invite
  * @typedef {import('../../client/index.js').Ban} Ban
  */
+
+/**
+ * Removes a user from the loaded member list. The list is not reloaded, so the pages already loaded and the position in
+ * the list are kept.
+ * @param {Model} model
+ * @param {string} chat
+ * @param {string} user
+ */
+export function forgetMember(model, chat, user) {
+  const members = new Map(model.members.get(chat));
+  if (members.delete(user)) model.members.set(chat, members);
+  model.changed();
+}
 
 const PERIODS_S = [3600, 86400, 7 * 86400, 0]; // 0 means no end
 const USES = [1, 10, 100, 0]; // 0 means no limit

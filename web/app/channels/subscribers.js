@@ -4,19 +4,6 @@
 /** @typedef {import('../view_model.js').Model} Model */
 
 /**
- * Removes a user from the loaded member list. The list is not reloaded, so the pages already loaded and the position in
- * the list are kept.
- * @param {Model} model
- * @param {string} chat
- * @param {string} user
- */
-export function forgetMember(model, chat, user) {
-  const members = new Map(model.members.get(chat));
-  if (members.delete(user)) model.members.set(chat, members);
-  model.changed();
-}
-
-/**
  * Reloads the member list when the open channel is converted to a group, because a group's member count is derived from
  * that list.
  */

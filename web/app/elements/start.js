@@ -15,7 +15,7 @@ import { startPresence } from '../presence.js';
 import { startScroll } from '../scroll.js';
 import { startRichText } from '../text/rich_text.js';
 import { startSelection } from '../text/streaming.js';
-import { translations } from '../../client/view/texts.js';
+import { onTextsChange } from '../../client/view/texts.js';
 import { startThreads } from '../threads/start.js';
 import { startActivity } from './activity.js';
 
@@ -41,7 +41,7 @@ export function startViews(model) {
   startUnread(model);
   startActivity(model);
   addEventListener('resize', () => resizeTextarea(model), { signal });
-  translations.addEventListener('change', () => model.redraw(), { signal });
+  model.onClose(onTextsChange(() => model.redraw()));
   // While the photo viewer covers the chat, new messages are not marked as read. Re-render on close to mark them.
   model.dom.byId('viewer').addEventListener('close', () => model.changed(), { signal });
 }

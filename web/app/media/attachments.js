@@ -6,20 +6,17 @@ import { html, nothing, repeat } from '../lit.js';
 import { voiceOf } from '../../client/view/media/metadata.js';
 import { audioModule, audioViews, pauseOthers } from './players.js';
 import { LocalPreviews } from './previews.js';
-import { sanitizeName } from '../../client/view/names.js';
 import { showError, showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../../client/view/texts.js';
 import { formatSize } from '../../client/view/format.js';
-import { isLocalImage } from './pictures.js';
+import { isLocalImage } from '../../client/view/avatars.js';
+import { displaySize, extensionOf, isImage, isOwn, withThumbnails } from '../../client/view/media/attachments.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
 /** @typedef {import('../../client/index.js').Message} Message */
 
-const SIDE = 320; // longest side of an inline image, in px
-const SIDE_MIN = 60;
-const UNKNOWN = { width: 4, height: 3 }; // aspect ratio if the sender gave no dimensions
 const NEAR = '600px'; // images within this distance of the viewport are loaded
 const RETRY_MS = 5000; // first retry delay for an image; doubles on each failure
 const RETRY_MAX_MS = 300000; // upper limit of the retry delay
@@ -36,10 +33,8 @@ class State {
   retryDelays = new Map();
 }
 
-// True if the file is stored by parley rather than in the application's own storage.
-export const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:');
-export const isPicture = (/** @type {Model} */ model, /** @type {Attachment} */ { contentType = '', ref }) =>
-  contentType.startsWith('image/') && !contentType.startsWith('image/svg') && !model.state(State).unreadable.has(ref);
+export const isPicture = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
+  isImage(file) && !model.state(State).unreadable.has(file.ref);
 const isPlayable = (/** @type {Model} */ model, /** @type {Attachment} */ { contentType = '', ref }) =>
   /^(video|audio)\//.test(contentType) && isOwn(ref) && !model.state(State).unreadable.has(ref);
 const isVideo = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
@@ -48,33 +43,6 @@ const isVideo = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
 export const isViewable = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
   isOwn(file.ref) && (isPicture(model, file) || isVideo(model, file));
 
-/**
- * Pairs each file of a message with its thumbnail, and sanitizes its name.
- * @param {Attachment[]} files
- */
-export const withThumbnails = (files) =>
-  files.flatMap((file, i) =>
-    file.preview && i > 0
-      ? []
-      : {
-          file: { ...file, name: sanitizeName(file.name ?? '') },
-          small: files[i + 1]?.preview ? files[i + 1] : undefined,
-        },
-  );
-
-/**
- * @param {Attachment} file
- * @returns {{width: number, height: number}}
- */
-function displaySize({ width, height }) {
-  const given = width && height ? { width, height } : { width: UNKNOWN.width * SIDE, height: UNKNOWN.height * SIDE };
-  const scale = Math.min(1, SIDE / Math.max(given.width, given.height));
-  return {
-    width: Math.max(SIDE_MIN, Math.round(given.width * scale)),
-    height: Math.max(SIDE_MIN, Math.round(given.height * scale)),
-  };
-}
-
 // Placeholder until the image has loaded.
 const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==';
 
@@ -82,7 +50,7 @@ const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAI
 
 /** @param {Attachment} file */
 const card = (file) =>
-  html`<span class="kind" aria-hidden="true" data-type=${/\.(\w{1,4})$/.exec(file.name ?? '')?.[1] ?? ''}>${icon('file')}</span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
+  html`<span class="kind" aria-hidden="true" data-type=${extensionOf(file)}>${icon('file')}</span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
 
 /**
  * An attachment. `address` is the local data URL of an image that this tab is uploading.

@@ -6,9 +6,10 @@ import { html, nothing, repeat } from '../lit.js';
 import { openChat } from '../open.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
-import { isOwn, isPicture, isViewable, picture, save, view, withThumbnails } from './attachments.js';
+import { isPicture, isViewable, picture, save, view } from './attachments.js';
 import { FileHistory } from './file_history.js';
 import { voiceOf } from '../../client/view/media/metadata.js';
+import { isOwn, withThumbnails } from '../../client/view/media/attachments.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('./attachments.js').Pair & {message: import('../../client/index.js').Message}} Item */

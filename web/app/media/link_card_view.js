@@ -1,6 +1,6 @@
 // Renders a link preview. The card comes entirely from the message, so showing it contacts no other server.
 import { html, nothing } from '../lit.js';
-import { isLocalImage } from './pictures.js';
+import { isLocalImage } from '../../client/view/avatars.js';
 
 /**
  * The card always names the link's real host, because the sender can choose its other texts.

@@ -1,6 +1,4 @@
-// Resizes images in the browser. Creates square avatars, and thumbnails of sent images so that recipients need not
-// download the original.
-import { httpUrlOf } from '../../client/address.js';
+// Resizes images in the browser. Creates thumbnails of sent images, so that recipients need not download the original.
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../../client/view/texts.js';
 
@@ -18,7 +16,7 @@ const READ_MAX = 80000000; // images over this many bytes are sent without being
  * @param {Blob} blob
  * @returns {Promise<string>}
  */
-const dataUrlOf = (blob) =>
+export const dataUrlOf = (blob) =>
   new Promise((done, fail) => {
     const reader = new FileReader();
     reader.onload = () => done(String(reader.result));
@@ -32,7 +30,7 @@ const dataUrlOf = (blob) =>
  * @param {number[]} part Width and height of the crop.
  * @param {number[]} size Width and height of the result.
  */
-function cropAndScale(bitmap, part, size) {
+export function cropAndScale(bitmap, part, size) {
   const canvas = document.createElement('canvas');
   [canvas.width, canvas.height] = size.map((side) => Math.max(1, Math.round(side)));
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
@@ -56,7 +54,7 @@ function cropAndScale(bitmap, part, size) {
  * @param {number} [quality]
  * @returns {Promise<Blob | null>}
  */
-async function encode(canvas, quality = 0.8) {
+export async function encode(canvas, quality = 0.8) {
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
   const made = (/** @type {string} */ type) =>
     new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
@@ -76,26 +74,13 @@ function shrink(bitmap) {
   return encode(cropAndScale(bitmap, [width, height], [width * scale, height * scale]));
 }
 
-// ---- user and group avatars ----
-
-/**
- * Opens the file picker for one image.
- * @returns {Promise<File>}
- */
-export const pickImage = () =>
-  new Promise((done) => {
-    const input = Object.assign(document.createElement('input'), { type: 'file', accept: 'image/*' });
-    input.onchange = () => input.files?.[0] && done(input.files[0]);
-    input.click();
-  });
-
 /**
  * Decodes the image and calls `make` with the bitmap and the length of its shorter side.
  * @template T
  * @param {File} file
  * @param {(bitmap: ImageBitmap, side: number) => Promise<T>} make
  */
-async function read(file, make) {
+export async function read(file, make) {
   const bitmap = await createImageBitmap(file).catch(() => {
     throw new Error(t.notAPicture);
   });
@@ -103,48 +88,6 @@ async function read(file, make) {
   bitmap.close();
   return made;
 }
-
-/**
- * Returns the center square of the image.
- * @param {File} file
- * @param {number} to The side of the result, in px.
- * @returns {Promise<Blob>}
- */
-export const cropSquare = (file, to) =>
-  read(file, (bitmap, side) => /** @type {Promise<Blob>} */ (encode(cropAndScale(bitmap, [side, side], [to, to]))));
-
-/** The sides to try, in px, and the server's limit on the length of the URL. */
-export const SMALL_AVATAR = { sides: [64, 56, 48, 40, 32, 24], max: 1024 };
-export const LARGE_AVATAR = { sides: [288, 224, 160, 96], max: 16384 };
-const AVATAR_QUALITIES = [0.8, 0.65, 0.5, 0.3];
-
-/**
- * Returns the center square as a data URL, at the first size and quality that fit.
- * @param {File} file
- * @param {typeof SMALL_AVATAR} format
- * @returns {Promise<string>}
- */
-export const avatarDataUrl = (file, { sides, max }) =>
-  read(file, async (bitmap, side) => {
-    for (const to of sides) {
-      const canvas = cropAndScale(bitmap, [side, side], [to, to]);
-      for (const quality of AVATAR_QUALITIES) {
-        const blob = await encode(canvas, quality);
-        const address = blob ? await dataUrlOf(blob) : '';
-        if (address && address.length <= max) return address;
-      }
-    }
-    throw new Error(t.notAPicture);
-  });
-
-/**
- * Returns true for data URLs and URLs on the server's origin. Any other image would let a third party track the viewer,
- * or let its sender make requests with the viewer's cookies to the site that embeds the chat.
- * @param {import('../view_model.js').Model} model
- * @param {string} url
- */
-export const isLocalImage = ({ client }, url) =>
-  /^data:image\/(webp|jpeg|png|gif);base64,/.test(url) || url.startsWith(httpUrlOf(client.url, '/'));
 
 // ---- images in messages ----
 

@@ -6,10 +6,11 @@ import { html, nothing, render, repeat } from '../lit.js';
 import { isWide } from '../open.js';
 import { showError } from '../text.js';
 import { direction, t } from '../../client/view/texts.js';
-import { downloadedUrl, isPicture, isViewable, save, withThumbnails } from './attachments.js';
+import { downloadedUrl, isPicture, isViewable, save } from './attachments.js';
 import { pauseOthers } from './players.js';
 import { fullHistory } from '../timeline.js';
 import { Zoom, ZOOM_STEP } from './zoom.js';
+import { withThumbnails } from '../../client/view/media/attachments.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */

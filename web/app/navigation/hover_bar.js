@@ -3,9 +3,10 @@
 // The arrow keys move between these buttons, so each has its message as its description.
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
-import { actionsOf, canReact, openMessageMenu } from '../menus.js';
+import { actionsOf, openMessageMenu } from '../menus.js';
 import { postingRestriction } from '../people.js';
 import { t } from '../../client/view/texts.js';
+import { canReact } from '../../client/view/actions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */

@@ -1,12 +1,12 @@
 // The menu of a member of a group or channel. It loads on demand, with the info panel.
-import { banItems } from '../channels/moderation.js';
-import { forgetMember } from '../channels/subscribers.js';
+import { banItems, forgetMember } from '../channels/moderation.js';
 import { presenceText } from '../../client/view/format.js';
-import { blockItem, contactItems, messageUser } from '../people.js';
+import { blockItem, contactItems } from '../people.js';
 import { openConfirm, openMenu } from '../popup.js';
-import { isAdminOrOwner } from '../../client/view/roles.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
+import { memberActions } from '../../client/view/member_actions.js';
+import { messageUser } from './direct_chat.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */
@@ -24,7 +24,7 @@ export function openMember(model, chat, user, at) {
   const role = model.members.get(chat.id)?.get(user) ?? (chat.channel ? 'member' : undefined); // may not be loaded
   const make = (/** @type {Role} */ to) => () =>
     client.setRole(chat.id, user, to).catch((error) => showError(model, error));
-  const isOwner = chat.role === 'owner';
+  const may = memberActions(chat, role);
   const transfer = () =>
     openConfirm(model, { title: t.ownerInstead(name), action: t.makeOwner, isDanger: true }, make('owner'));
   const remove = () =>
@@ -42,18 +42,17 @@ export function openMember(model, chat, user, at) {
       run: () => messageUser(model, user),
     },
     ...contactItems(model, user, at),
-    isOwner && role === 'member' && { id: 'role', label: t.makeAdmin, icon: 'shield', run: make('admin') },
-    isOwner && role === 'admin' && { id: 'role', label: t.makeMember, icon: 'shield-off', run: make('member') },
-    isOwner && { id: 'role', label: t.makeOwnerAsk, icon: 'crown', run: transfer },
-    isAdminOrOwner(chat) &&
-      role !== 'owner' && {
-        id: 'remove-member',
-        label: chat.channel ? t.removeSubscriber : t.removeMember,
-        icon: 'user-x',
-        run: remove,
-        isDanger: true,
-      },
-    ...(isAdminOrOwner(chat) && role !== 'owner' ? banItems(model, chat, user, at) : []),
+    may.makeAdmin && { id: 'role', label: t.makeAdmin, icon: 'shield', run: make('admin') },
+    may.makeMember && { id: 'role', label: t.makeMember, icon: 'shield-off', run: make('member') },
+    may.makeOwner && { id: 'role', label: t.makeOwnerAsk, icon: 'crown', run: transfer },
+    may.remove && {
+      id: 'remove-member',
+      label: chat.channel ? t.removeSubscriber : t.removeMember,
+      icon: 'user-x',
+      run: remove,
+      isDanger: true,
+    },
+    ...(may.remove ? banItems(model, chat, user, at) : []),
     blockItem(model, user),
   ];
   const items = model.offer(all, { menu: 'member', chat, user });

@@ -6,7 +6,6 @@ import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { QuickSearch } from '../navigation/quick_search.js';
 import { openUnknownUser } from '../open.js';
-import { messageUser } from '../people.js';
 import { openConfirm, openMenu, openPopup } from '../popup.js';
 import { t } from '../../client/view/texts.js';
 import { openSearch } from '../threads/open_search.js';
@@ -14,6 +13,7 @@ import { isKnown, isMissing } from './directory.js';
 import { openNewGroup } from './new_group.js';
 import { PeopleBox } from './people_box.js';
 import { copyProfileLink } from './profile_link.js';
+import { messageUser } from './direct_chat.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 

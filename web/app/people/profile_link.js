@@ -1,11 +1,11 @@
 // Copies and opens links to a user's profile (#user=ID). channels/links.js parses these links as well as invite links.
 import { copy } from '../menus.js';
 import { openConfirm } from '../popup.js';
-import { messageUser } from '../people.js';
 import { showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { isKnown, lookUp } from './directory.js';
 import { startChat } from './new_chat.js';
+import { messageUser } from './direct_chat.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 

@@ -3,12 +3,12 @@
 import { moveDraft } from '../composer.js';
 import { html, nothing } from '../lit.js';
 import { focusComposer } from '../media/files.js';
-import { similarUsers } from '../../client/view/names.js';
 import { PendingChat } from '../pending_chat.js';
-import { openDirectChat } from '../people.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { lookUp, isMissing } from './directory.js';
+import { similarUsers } from './similar_users.js';
+import { openDirectChat } from './direct_chat.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../pending_chat.js').ShownChat} Chat */

@@ -1,5 +1,5 @@
 // Settings > Profile: photo, name and status.
-import { chooseOwnAvatar, removeOwnAvatar } from '../avatars.js';
+import { chooseOwnAvatar, removeOwnAvatar } from './own_avatar.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';
 import { sanitizeName } from '../../client/view/names.js';

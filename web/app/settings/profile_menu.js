@@ -7,13 +7,13 @@ import { html, nothing } from '../lit.js';
 import { logOut } from '../login.js';
 import { model } from '../model.js';
 import { stopNotifying } from '../notify.js';
-import { messageUser } from '../people.js';
 import { openList, openMenu, openPrompt } from '../popup.js';
 import { hasStorage } from '../storage.js';
 import { avatar, showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { notificationOffer } from './offer.js';
 import { openSettings } from './start.js';
+import { messageUser } from '../people/direct_chat.js';
 
 /** @typedef {import('../types.js').Task} Task */
 /** @typedef {import('../../client/index.js').Status} Status */

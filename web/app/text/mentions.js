@@ -1,8 +1,6 @@
 // Mentions: finds the users that a draft mentions, and suggests members after an @.
-import { isPermitted } from '../../client/view/roles.js';
 import { avatar } from '../text.js';
-import { t } from '../../client/view/texts.js';
-import { EVERYBODY, matchMembers, mentionedUsers } from '../../client/view/text/mention_syntax.js';
+import { mentionOptions, suggestMentions } from '../../client/view/text/mentions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */
@@ -10,19 +8,7 @@ import { EVERYBODY, matchMembers, mentionedUsers } from '../../client/view/text/
 const PAGES_MAX = 10; // maximum pages of members to load for suggestions
 
 /** @param {Model} model @param {Chat} chat */
-const others = (model, { id, kind, peer }) =>
-  (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
-
-/** @param {Chat} chat @param {boolean} threadOnly The server rejects @all in such a reply. */
-const mayMentionAll = (chat, threadOnly) => !threadOnly && chat.kind === 'group' && isPermitted(chat, 'mentionAll');
-
-/**
- * Returns the names under which a user can be mentioned.
- * @param {Model} model
- * @param {string} user
- */
-export const namesOf = (model, user) =>
-  [...new Set([model.names.publicOf(user), user])].map((name) => ({ user, name }));
+const membersOf = (model, { id }) => [...(model.members.get(id)?.keys() ?? [])];
 
 /**
  * Returns the mention options for the client's send() and edit().
@@ -30,14 +16,8 @@ export const namesOf = (model, user) =>
  * @param {Chat} chat
  * @param {string} text
  */
-export function mentionsIn(model, chat, text, threadOnly = false) {
-  if (!text.includes('@')) return {};
-  const names = others(model, chat).flatMap((user) => namesOf(model, user));
-  if (mayMentionAll(chat, threadOnly)) names.push(EVERYBODY);
-  const found = mentionedUsers(text, names);
-  const mentionAll = found.delete(EVERYBODY.user);
-  return { mentions: [...found], mentionAll };
-}
+export const mentionsIn = (model, chat, text, threadOnly = false) =>
+  mentionOptions(model, chat, membersOf(model, chat), text, threadOnly);
 
 class State {
   isLoading = false;
@@ -60,7 +40,6 @@ export async function loadMembers(model, { id }) {
 }
 
 /**
- * Suggests the members whose ID, or any word of whose name, starts with `typed`, and then @all.
  * @param {Model} model
  * @param {Chat} chat
  * @param {string} typed
@@ -68,22 +47,8 @@ export async function loadMembers(model, { id }) {
  * @param {boolean} threadOnly
  * @returns {import('./suggestions.js').Suggestion[]}
  */
-export function suggestMembers(model, chat, typed, limit, threadOnly) {
-  const members = others(model, chat).map((user) => ({ user, name: model.names.publicOf(user) }));
-  const mayAll = mayMentionAll(chat, threadOnly);
-  const found = matchMembers(members, typed, limit, mayAll).map(({ user, name, mention }) => ({
-    label: mention === name ? name : t.withId(name, user),
-    text: `@${mention} `,
-    picture: avatar(model, { id: user, name }),
+export const suggestMembers = (model, chat, typed, limit, threadOnly) =>
+  suggestMentions(model, chat, membersOf(model, chat), typed, limit, threadOnly).map((one) => ({
+    ...one,
+    picture: avatar(model, { id: one.user, name: one.name, isGroup: !one.user }),
   }));
-  const all = `@${EVERYBODY.name}`;
-  const isBegun = typed.length < EVERYBODY.name.length && EVERYBODY.name.startsWith(typed.toLowerCase());
-  const picture = avatar(model, { id: '', name: '@', isGroup: true });
-  // A member may be called Al, and Enter must then send the message.
-  const isName = members.some(({ user, name }) =>
-    [user, name].some((one) => one.toLowerCase() === typed.toLowerCase()),
-  );
-  return mayAll && isBegun && !isName
-    ? [...found, { label: t.withId(t.everyone, all), text: `${all} `, picture }]
-    : found;
-}

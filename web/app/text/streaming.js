@@ -1,9 +1,9 @@
 // Shows the state of a streamed message, and lets a reader stop it or select its text.
 import { html } from '../lit.js';
-import { isAdminOrOwner } from '../../client/view/roles.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { importModule, OnDemand } from './on_demand.js';
+import { canStopStream } from '../../client/view/actions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
@@ -22,15 +22,13 @@ export function startSelection(model) {
  * @param {import('../../client/index.js').Chat} chat
  * @param {import('../../client/index.js').Message} message
  */
-export function streamStatus(model, chat, { seq, stream, sender, quote }) {
+export function streamStatus(model, chat, message) {
+  const { seq, stream } = message;
   if (stream !== 'open' && stream !== 'stopped' && stream !== 'interrupted') return undefined;
   if (stream === 'open') selectionModule.load();
-  const canStop = chat.channel
-    ? isAdminOrOwner(chat) || [sender, quote?.sender].includes(model.me)
-    : chat.role !== 'none';
   const stop = () => model.client.stopStream(chat.id, seq).catch((error) => showError(model, error));
   return html`<div class="stream">${t.stream[stream]}${
-    stream === 'open' && canStop
+    canStopStream(model, chat, message)
       ? html`<button class="plain" type="button" @click=${stop}>${t.stopStream}</button>`
       : ''
   }</div>`;

@@ -3,7 +3,7 @@
 import { fold, matchesQuery, termsOf } from '../../client/matching.js';
 import { truncate } from '../../client/text.js';
 import { errorMessage } from '../../client/view/format.js';
-import { isDeletedFromList } from '../navigation/deleted_chats.js';
+import { isDeletedFromList } from '../../client/view/deleted_chats.js';
 
 /** @typedef {import('../../client/index.js').Chat} Chat */
 /** @typedef {import('../../client/index.js').Message} Message */

@@ -2,7 +2,7 @@
 import { authorLabel, textOf } from '../../client/view/format.js';
 import { withSender } from '../text.js';
 import { t } from '../../client/view/texts.js';
-import { hasVanished } from '../timeline.js';
+import { hasVanished } from '../../client/view/lines.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 

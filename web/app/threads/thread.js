@@ -2,7 +2,7 @@
 import { isInView } from '../conversation.js';
 import { addStyles } from '../elements/styles.js';
 import { isSameDay } from '../../client/view/format.js';
-import { linesOf } from '../../client/view/lines.js';
+import { hasVanished, linesOf } from '../../client/view/lines.js';
 import { html, nothing } from '../lit.js';
 import { outgoingMessages } from '../media/files.js';
 import { messageRows } from '../message.js';
@@ -10,7 +10,6 @@ import { isWide } from '../open.js';
 import { followLayout, highlightRow, scrollToRow, threadAnchor } from '../scroll.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
-import { hasVanished } from '../timeline.js';
 import { Replies } from './replies.js';
 import { openRoot, replyCount } from './start.js';
 import { hasThreadDraft, resizeThreadComposer, threadComposer } from './thread_composer.js';

@@ -1,11 +1,12 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
 import { voiceOf } from './media/metadata.js';
 import { aliasOf, sanitizeName } from './names.js';
+import { intl } from './runtime.js';
 import { plainText } from './text/parser.js';
-import { followsBrowser, locale, t, translations } from './texts.js';
+import { locale, onTextsChange, region, t } from './texts.js';
 
 /** @typedef {import('../index.js').Message} Message */
-/** @typedef {import('./names.js').Names} Names */
+/** @typedef {import('./types.js').NameLookup} Names */
 
 // ---- dates and times ----
 
@@ -15,12 +16,12 @@ const DAY_MS = 24 * 60 * MINUTE_MS;
 // Formatters are expensive to create, so they are cached until the time zone or the language changes.
 let zone = '';
 let formats = makeFormats();
-translations.addEventListener('change', () => (formats = makeFormats()));
+onTextsChange(() => (formats = makeFormats()));
 
-/** Returns the browser's locale, unless an embedding page has named a language or a region of its own. */
+/** Returns the device's locale, unless the application has named a language or a region of its own. */
 function regionalLocale() {
   try {
-    return (followsBrowser && Intl.getCanonicalLocales(globalThis.navigator?.language)[0]) || locale;
+    return Intl.getCanonicalLocales(region)[0] ?? locale;
   } catch {
     return locale; // some systems report "C"
   }
@@ -28,11 +29,11 @@ function regionalLocale() {
 
 // The region decides the clock and the order of a date. Words, such as "PM", and digits are those of the UI's language.
 function makeFormats() {
-  const region = regionalLocale();
+  const regional = regionalLocale();
   const { numberingSystem } = new Intl.DateTimeFormat(locale).resolvedOptions();
-  const { hour12, hourCycle } = new Intl.DateTimeFormat(region, { hour: 'numeric' }).resolvedOptions();
+  const { hour12, hourCycle } = new Intl.DateTimeFormat(regional, { hour: 'numeric' }).resolvedOptions();
   return {
-    clock: new Intl.DateTimeFormat(hour12 ? locale : region, {
+    clock: new Intl.DateTimeFormat(hour12 ? locale : regional, {
       hour: 'numeric',
       minute: '2-digit',
       hourCycle,
@@ -41,8 +42,7 @@ function makeFormats() {
     weekday: new Intl.DateTimeFormat(locale, { weekday: 'short' }),
     day: new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' }),
     dayOfYear: new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long', year: 'numeric' }),
-    date: new Intl.DateTimeFormat(region, { numberingSystem }),
-    relative: new Intl.RelativeTimeFormat(locale),
+    date: new Intl.DateTimeFormat(regional, { numberingSystem }),
   };
 }
 export function refreshTimeZone() {
@@ -94,7 +94,7 @@ const UNITS = Object.entries({ day: 86400, hour: 3600, minute: 60, second: 1 });
 /** Formats a duration in the largest unit that divides it evenly: 120 is "2 minutes". @param {number} seconds */
 export function formatDuration(seconds) {
   const [unit, size] = UNITS.find(([, one]) => seconds % one === 0) ?? ['second', 1];
-  return new Intl.NumberFormat(locale, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size);
+  return new intl.NumberFormat(locale, { style: 'unit', unit, unitDisplay: 'long' }).format(seconds / size);
 }
 
 /**
@@ -104,7 +104,7 @@ export function formatDuration(seconds) {
 export function formatLastSeen(ms, now = Date.now()) {
   const minutes = Math.floor((now - ms) / MINUTE_MS);
   if (minutes < 2) return t.justNow;
-  if (minutes < 60) return formats.relative.format(-minutes, 'minute');
+  if (minutes < 60) return new intl.RelativeTimeFormat(locale).format(-minutes, 'minute');
   const ago = daysBetween(ms, now);
   if (ago > 1) return t.onDay(formats.date.format(ms));
   return ago === 1 ? t.yesterdayAt(formatTime(ms)) : t.atTime(formatTime(ms));
@@ -163,7 +163,7 @@ const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 export function formatSize(bytes) {
   const step = bytes < 1000 ? 0 : Math.min(SIZES.length - 1, Math.floor(Math.log10(bytes) / 3));
   const value = bytes / 1000 ** step;
-  return new Intl.NumberFormat([], {
+  return new intl.NumberFormat([], {
     style: 'unit',
     unit: SIZES[step],
     unitDisplay: step === 0 ? 'long' : 'short', // the short form of "bytes" has no plural

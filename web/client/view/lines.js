@@ -16,6 +16,14 @@ import { aliasOf } from './names.js';
  */
 
 /**
+ * Returns true for a message that gets no row, because it has disappeared or the user has deleted it for themselves. A
+ * disappeared message keeps its row if it starts a thread.
+ * @param {Message} [message]
+ */
+export const hasVanished = (message) =>
+  Boolean(message?.hidden || (message?.deleted && message.expiresMs && !message.replies));
+
+/**
  * Returns the first message that was unread when the chat was opened.
  * @param {Pick<import('./types.js').LinesInput, 'messages' | 'atStart' | 'seen' | 'readSeq' | 'unreadSeq' | 'me'>} chat
  */

@@ -1,6 +1,6 @@
-// Display names, avatars and name search. Names are user input, so this module strips invisible characters and
-// bidirectional control characters, which could spoof a name or reorder nearby text. Does not use the DOM.
-import { t } from './texts.js';
+// Display names and avatars. Names are user input, so this module strips invisible characters and
+// bidirectional control characters, which could spoof a name or reorder nearby text. The React hooks use
+// it, so it must not import the tables of strings.
 
 export const USER_ID = /^[!-~]{1,255}$/;
 
@@ -58,6 +58,12 @@ export class Names {
   #cached = new Map();
   /** @type {Map<string, number> | undefined} Name -> the number of users who have it. Built on demand. */
   #counts;
+  #withId;
+
+  /** @param {(name: string, user: string) => string} withId Labels a user whose name is ambiguous. */
+  constructor(withId) {
+    this.#withId = withId;
+  }
 
   /**
    * Records a user's name, unless a later one is known.
@@ -109,6 +115,16 @@ export class Names {
     this.#cached.set(user, name);
   }
   /**
+   * Records the names in a chat of the chat list.
+   * @param {import('../index.js').Chat} chat
+   * @param {Record<string, string>} contacts A contact's name replaces the user's own in the title.
+   */
+  learnChat({ kind, peer, peerAlias, title, last }, contacts) {
+    if (last) this.learnFrom(last);
+    const isOwnName = title !== peer && !peerAlias && !contacts[peer];
+    if (kind === 'direct') this.learnCached(peer, isOwnName ? title : '', (last?.tsMs ?? 0) + 1);
+  }
+  /**
    * @param {string} user
    * @param {string} address The avatar URL, or '' for none.
    */
@@ -152,7 +168,7 @@ export class Names {
   labelOf(user) {
     const name = this.of(user);
     this.#counts ??= this.#countNames();
-    return name !== user && (this.#counts.get(comparable(name)) ?? 0) > 1 ? t.withId(name, user) : name;
+    return name !== user && (this.#counts.get(comparable(name)) ?? 0) > 1 ? this.#withId(name, user) : name;
   }
   /**
    * Like labelOf, but falls back to the user's alias.
@@ -178,51 +194,4 @@ export class Names {
   get users() {
     return [...new Set([...Object.keys(this.#contacts), ...this.#own.keys()])];
   }
-}
-
-// ---- "did you mean" suggestions ----
-
-const DISTANCE_MAX = 2; // maximum edit distance; 1 for IDs of up to SHORT characters
-const SHORT = 4;
-
-/**
- * Returns the edit distance, counting insertions, deletions, substitutions and adjacent transpositions.
- * @param {string} a
- * @param {string} b
- */
-export function editDistance(a, b) {
-  let before = /** @type {number[]} */ ([]);
-  let row = Array.from({ length: b.length + 1 }, (_, i) => i);
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j++) {
-      next[j] = Math.min(row[j] + 1, next[j - 1] + 1, row[j - 1] + Number(a[i - 1] !== b[j - 1]));
-      if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1])
-        next[j] = Math.min(next[j], before[j - 2] + 1);
-    }
-    [before, row] = [row, next];
-  }
-  return row[b.length];
-}
-
-/**
- * Returns the users whose ID, name or a word of the name is similar to `text`, closest first.
- * @param {Names} names
- * @param {string} text
- * @returns {string[]}
- */
-export function similarUsers(names, text) {
-  const word = text.toLowerCase();
-  const max = word.length <= SHORT ? 1 : DISTANCE_MAX;
-  const place = (/** @type {string} */ user) => {
-    const all = [user, names.of(user), names.publicOf(user)].flatMap((name) => [name, ...name.split(' ')]);
-    return Math.min(
-      ...all
-        .filter((one) => Math.abs(one.length - word.length) <= max)
-        .map((one) => editDistance(one.toLowerCase(), word)),
-      max + 1,
-    );
-  };
-  const found = names.users.map((user) => ({ user, at: place(user) })).filter(({ at }) => at <= max);
-  return found.sort((a, b) => a.at - b.at).map(({ user }) => user);
 }

@@ -1,4 +1,5 @@
 // Counts in the tables of texts/.
+import { intl } from './runtime.js';
 
 /**
  * Returns a function that formats a count with its noun, for a language that has a singular and a plural. The language's
@@ -7,6 +8,8 @@
  * @returns {(n: number, one: string, other?: string) => string}
  */
 export function counter(language) {
-  const rules = new Intl.PluralRules(language);
-  return (n, one, other = `${one}s`) => `${n.toLocaleString(language)} ${rules.select(n) === 'one' ? one : other}`;
+  return (n, one, other = `${one}s`) => {
+    const form = new intl.PluralRules(language).select(n);
+    return `${n.toLocaleString(language)} ${form === 'one' ? one : other}`;
+  };
 }

@@ -1,7 +1,8 @@
 // Localization. Each file in texts/ holds the table of UI strings for one language. A table entry is a string (t.send)
 // or a function (t.left('Ann')), and a missing entry falls back to English. To add a language, add its file to texts/,
-// and list it in OTHERS and in web/app/boot.js. The language can change at any time, so no module may read `t`
-// while it loads.
+// and list it in OTHERS, in web/app/boot.js and in react-native/ui/. The language can change at any time, so no module
+// may read `t` while it loads.
+import { intl } from './runtime.js';
 import en from './texts/en.js';
 
 /** @typedef {typeof en} Texts */
@@ -24,7 +25,7 @@ export const LANGUAGES = ['en', ...Object.keys(OTHERS)];
 const IMPLICIT = ['en', 'ar'];
 
 /**
- * Selects the UI language. boot.js follows the same rules.
+ * Selects the UI language. web/app/boot.js follows the same rules.
  * @param {readonly string[]} wanted Language tags, as in navigator.languages.
  * @returns {string}
  */
@@ -46,11 +47,20 @@ const withRegion = (tag) =>
 export let language = 'en';
 /** The UI language with its region, for formatting dates and times. */
 export let locale = withRegion(language);
-/** False if a page has named a region, or a language without a table. Its tag then decides the formats. */
-export let followsBrowser = true;
+/** @type {string | undefined} The device's locale, which decides the clock and numeric dates. Without it, `locale` does. */
+export let region = globalThis.navigator?.language;
 export let { direction } = en;
-/** Emits `change` after the strings have changed. */
-export const translations = new EventTarget();
+/** @type {Set<() => unknown>} */
+const listeners = new Set();
+
+/**
+ * @param {() => unknown} listener Called after the strings have changed.
+ * @returns {() => void} Removes the listener.
+ */
+export function onTextsChange(listener) {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
 
 // User-supplied text may run in the opposite direction to the UI language. When such text is an argument of a UI
 // string, it is wrapped in Unicode bidi isolates, so that the surrounding words keep their order.
@@ -103,7 +113,7 @@ const RIGHT_TO_LEFT_SCRIPTS = /Adlm|Arab|Aran|Hebr|Nkoo|Rohg|Syr|Thaa/;
  * @param {object} changes
  * @returns {string[]}
  */
-const unknownKeys = (table, changes) =>
+export const unknownKeys = (table, changes) =>
   Object.entries(changes).flatMap(([key, value]) => {
     if (!Object.hasOwn(table, key)) return key;
     const isGroup = value && typeof value === 'object' && key !== 'problems';
@@ -120,6 +130,30 @@ async function warnOfUnknownKeys(changes) {
 export const t = merge({}, {});
 let requests = 0;
 
+/**
+ * Builds the complete strings of a language, without making them current.
+ * @param {string} tag
+ * @param {Record<string, any>} table The language's strings. It may add keys to the English table.
+ * @param {Record<string, unknown>} changes The application's own strings.
+ */
+export function buildTable(tag, table, changes) {
+  const isRightToLeft = RIGHT_TO_LEFT_SCRIPTS.test(new intl.Locale(tag).maximize().script ?? '');
+  return merge(isRightToLeft ? { ...table, direction: 'rtl' } : table, changes);
+}
+
+/**
+ * Makes a table from buildTable() current. The other arguments become `language`, `locale` and `region`.
+ * @param {Texts} table
+ * @param {string} tag
+ * @param {string} tagWithRegion
+ * @param {string} [deviceTag]
+ */
+export function applyTable(table, tag, tagWithRegion, deviceTag) {
+  Object.assign(t, table);
+  [language, locale, region, direction] = [tag, tagWithRegion, deviceTag, t.direction];
+  for (const listener of listeners) listener();
+}
+
 /** @type {typeof import('../ui/index.js').setTranslations} */
 export async function setTranslations(wanted, changes = {}, { builtIn } = {}) {
   const offered = builtIn ? LANGUAGES : IMPLICIT;
@@ -128,10 +162,8 @@ export async function setTranslations(wanted, changes = {}, { builtIn } = {}) {
   const request = ++requests;
   const table = (await OTHERS[selectLanguage([tag], offered)]?.())?.default ?? {};
   if (request !== requests) return; // a later call takes precedence
-  const isRightToLeft = RIGHT_TO_LEFT_SCRIPTS.test(new Intl.Locale(canonical).maximize().script ?? '');
-  Object.assign(t, merge(isRightToLeft ? { ...table, direction: 'rtl' } : table, changes));
+  // If a page has named a region, or a language without a table, its tag decides the formats.
+  const browserTag = offered.includes(canonical) ? globalThis.navigator?.language : undefined;
+  applyTable(buildTable(canonical, table, changes), canonical, withRegion(canonical), browserTag);
   warnOfUnknownKeys(changes).catch(() => {}); // offline
-  [language, locale, direction] = [canonical, withRegion(canonical), t.direction];
-  followsBrowser = offered.includes(canonical);
-  translations.dispatchEvent(new Event('change'));
 }

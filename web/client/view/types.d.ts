@@ -1,5 +1,34 @@
 // Types of the shared view logic, for use in JSDoc comments.
-import type { Message, Pending } from '../index.js';
+import type { Client, Message, Pending } from '../index.js';
+import type { Names } from './names.js';
+
+/** The part of `Names` that views read. */
+export type NameLookup = Pick<Names, 'of' | 'labelOf' | 'listLabelOf' | 'publicOf' | 'isKnown'>;
+
+/** The user for whom a view is built. The web app passes its `Model`. */
+export interface Viewer {
+  client: Client;
+  me: string;
+  names: NameLookup;
+  isGuest: boolean;
+  /** Returns false for a feature that the application has turned off, such as 'reactions'. */
+  has(feature: string): boolean;
+}
+
+/** Why the user cannot post in a chat, and what the user can do about it. */
+export interface Restriction {
+  words: string;
+  /** The answers to a message request. */
+  canAccept?: boolean;
+  canDecline?: boolean;
+  canBlock?: boolean;
+  canUnblock?: boolean;
+  /** Creates a deleted direct chat again. */
+  canStartAgain?: boolean;
+  /** Removes a group that the user has left from the list. */
+  canDeleteChat?: boolean;
+  canJoin?: boolean;
+}
 
 /** The state of the open chat, from which the rows of the message list are built. */
 export interface LinesInput {

@@ -2,6 +2,7 @@
 // validated. Does not use the DOM.
 import { truncate } from '../../text.js';
 import { sanitizeName } from '../names.js';
+import { parseUrl } from '../runtime.js';
 
 /** @typedef {Partial<import('../../index.js').Message<Record<string, any>>>} Message */
 /** @typedef {{seconds: number, waveform: string}} Voice The waveform has one digit per bar; 9 is the loudest. */
@@ -22,7 +23,7 @@ export function linkPreviewOf({ metadata, body = '' }) {
   if (!body.includes(url.replace(/^https:\/\/(?=www\.)/i, ''))) return undefined;
   const texts = { title: textField(title, 200), description: textField(description, 300) };
   try {
-    const { href, host } = new URL(url);
+    const { href, host } = parseUrl(url);
     return texts.title ? { href, host, ...texts, image: typeof image === 'string' ? image : '' } : undefined;
   } catch {
     return undefined; // the browser cannot open this address

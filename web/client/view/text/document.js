@@ -1,5 +1,6 @@
 // Parses a message of the Markdown content type: CommonMark with tables, strikethrough, task lists and formulas. Raw
 // HTML stays text, and an image becomes a link, so that showing a message never causes a request. Does not use the DOM.
+import { parseUrl } from '../runtime.js';
 import { allowCjkEmphasis } from './cjk_emphasis.js';
 import { addFormulas, FORMULA, withoutHalfFormula } from './formula_syntax.js';
 import { withLimits } from './limits.js';
@@ -68,7 +69,7 @@ const textIn = (node) => (typeof node === 'string' ? node : node.children.map(te
 function labelledLink(target, label) {
   if (!ABSOLUTE.test(target)) return label;
   try {
-    const { href, hostname, pathname } = new URL(target);
+    const { href, hostname, pathname } = parseUrl(target);
     const place = (hostname || pathname).replace(/^www\./, '');
     const text = label
       .map(textIn)

@@ -1,4 +1,5 @@
 // Finds URLs and email addresses with linkify-it. Does not use the DOM.
+import { parseUrl } from '../runtime.js';
 
 /** @typedef {{start: number, end: number, href: string, text: string}} Link */
 
@@ -32,7 +33,7 @@ function withSpaces(text) {
  */
 const displayed = (typed, url) =>
   typed.replace(url.protocol === 'mailto:' ? /(@)([^@]+)$/ : /^(https?:\/\/)?([^/?#]+)/i, (all, before = '', host) =>
-    /[^!-~]/.test(host) ? before + (url.host || new URL(`https://${host}`).host) : all,
+    /[^!-~]/.test(host) ? before + (url.host || parseUrl(`https://${host}`).host) : all,
   );
 
 /**
@@ -49,7 +50,7 @@ export function createLinkFinder(linkify) {
       if (!schema && !/^www\./i.test(typed)) return [];
       const href = typed.toLowerCase().startsWith(schema || ':') ? typed : `${schema || 'https://'}${typed}`;
       try {
-        return [{ start, end, href, text: displayed(typed, new URL(href)) }];
+        return [{ start, end, href, text: displayed(typed, parseUrl(href)) }];
       } catch {
         return []; // the browser cannot open this address
       }

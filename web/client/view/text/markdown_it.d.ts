@@ -1,4 +1,4 @@
-// The parts of markdown-it and linkify-it that the app uses. The library exists only in the built app.
+// The parts of markdown-it and linkify-it that the parsers use. The library is an optional peer dependency.
 export interface Token {
   type: string;
   tag: string;
@@ -62,6 +62,7 @@ export interface MarkdownIt {
   enable(rules: string[]): MarkdownIt;
   parseInline(text: string, env: object): Token[];
   parse(text: string, env: object): Token[];
+  normalizeLink(url: string): string;
   validateLink(url: string): boolean;
   core: {
     ruler: {

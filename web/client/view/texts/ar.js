@@ -1,13 +1,13 @@
 // Arabic UI strings. The keys and the argument types are defined by en.js.
+import { intl } from '../runtime.js';
 
-const rules = new Intl.PluralRules('ar');
 /**
  * Formats a count with the right plural form. The forms `one` and `two` already express the number.
  * @param {number} n
  * @param {{one: string, two: string, few: string, many: string, other: string}} forms
  */
 function count(n, { one, two, few, many, other }) {
-  const form = rules.select(n);
+  const form = new intl.PluralRules('ar').select(n);
   if (form === 'one') return one;
   if (form === 'two') return two;
   return `${n} ${form === 'few' ? few : form === 'many' ? many : other}`;

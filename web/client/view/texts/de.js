@@ -1,9 +1,10 @@
 // German UI strings, translated by a language model. The keys and the argument types are defined by en.js.
 // The user is "du". Terms: Chat, Thread, Kanal, Abonnent, Inhaber (owner), sperren (ban), blockieren (block).
 import { counter } from '../plural.js';
+import { intl } from '../runtime.js';
 
 const count = counter('de');
-const list = (/** @type {string[]} */ items) => new Intl.ListFormat('de').format(items);
+const list = (/** @type {string[]} */ items) => new intl.ListFormat('de').format(items);
 const YOU = 'Du';
 const has = (/** @type {string} */ who) => (who === YOU ? 'Du hast' : `${who} hat`);
 

@@ -1,9 +1,10 @@
 // Spanish UI strings, translated by a language model. The keys and the argument types are defined by en.js.
 // The user is "tú". Terms: chat, hilo (thread), canal, suscriptor, propietario, vetar (ban), bloquear (block).
 import { counter } from '../plural.js';
+import { intl } from '../runtime.js';
 
 const count = counter('es');
-const list = (/** @type {string[]} */ items) => new Intl.ListFormat('es').format(items);
+const list = (/** @type {string[]} */ items) => new intl.ListFormat('es').format(items);
 const YOU = 'Tú';
 /** Conjugates a verb for the third or second person. @type {(who: string, third: string, second: string) => string} */
 const did = (who, third, second) => (who === YOU ? second : `${who} ${third}`);

@@ -1,9 +1,10 @@
 // French UI strings, translated by a language model. The keys and the argument types are defined by en.js.
 // The user is "vous". Terms: discussion (chat), fil (thread), canal, abonné, propriétaire, bannir, bloquer.
 import { counter } from '../plural.js';
+import { intl } from '../runtime.js';
 
 const count = counter('fr');
-const list = (/** @type {string[]} */ items) => new Intl.ListFormat('fr').format(items);
+const list = (/** @type {string[]} */ items) => new intl.ListFormat('fr').format(items);
 const YOU = 'Vous';
 const has = (/** @type {string} */ who) => (who === YOU ? 'Vous avez' : `${who} a`);
 /** The user as an object needs a pronoun before the verb. @type {(who: string, users: string[], verb: string) => string} */

@@ -1,9 +1,10 @@
 // Portuguese UI strings in Brazilian usage, translated by a language model. en.js defines the keys and argument types.
 // The user is "você". Terms: conversa (chat), tópico (thread), canal, inscrito, proprietário, banir, bloquear.
 import { counter } from '../plural.js';
+import { intl } from '../runtime.js';
 
 const count = counter('pt');
-const list = (/** @type {string[]} */ items) => new Intl.ListFormat('pt').format(items);
+const list = (/** @type {string[]} */ items) => new intl.ListFormat('pt').format(items);
 
 /** @type {import('../texts.js').Table} */
 export default {

@@ -2,7 +2,7 @@
 // deleted with a private tag, which is synced to all of the user's devices. The tag holds the seq of the chat's last
 // message. If the user rejoins, a newer message arrives and the chat is listed again. Does not use the DOM.
 
-/** @typedef {Pick<import('../../client/index.js').Chat, 'role' | 'tags' | 'last'>} Chat */
+/** @typedef {Pick<import('../index.js').Chat, 'role' | 'tags' | 'last'>} Chat */
 
 const PREFIX = 'parley.deleted:';
 

@@ -1,0 +1,27 @@
+// Changes the user's profile photo.
+import { applyAvatar } from '../avatars.js';
+import { avatarDataUrl, LARGE_AVATAR, pickImage, SMALL_AVATAR } from '../media/square_pictures.js';
+
+/** @typedef {import('../view_model.js').Model} Model */
+
+/**
+ * @param {Model} model
+ * @param {string} avatar A data URL, or '' to remove the avatar.
+ * @param {string} [largeAvatar]
+ */
+async function save(model, avatar, largeAvatar) {
+  const { locale, zone } = await model.client.request('card', { user: model.me });
+  await model.client.request('card.set', { avatar, largeAvatar, locale, zone });
+  applyAvatar(model, model.me, largeAvatar ?? avatar);
+}
+/** @param {Model} model */
+export async function chooseOwnAvatar(model) {
+  const file = await pickImage();
+  const small = await avatarDataUrl(file, SMALL_AVATAR);
+  await save(model, small, await avatarDataUrl(file, LARGE_AVATAR)).catch((error) => {
+    if (error.name !== 'unsupported') throw error;
+    return save(model, small); // the server's upgrade is not finalized
+  });
+}
+/** @param {Model} model */
+export const removeOwnAvatar = (model) => save(model, '');

@@ -1,0 +1,67 @@
+// Which chats the list shows, in which order, and what their rows say.
+import { isDeletedFromList } from './deleted_chats.js';
+import { authorLabel, describe } from './format.js';
+import { t } from './texts.js';
+
+/** @typedef {import('../index.js').Chat} Chat */
+/** @typedef {import('./types.js').Viewer} Viewer */
+
+/** @param {import('../index.js').Pending} item */
+const isChatSend = ({ type, fields }) => type === 'send' && !fields.threadOnly;
+/** @param {Chat} chat */
+const hasLeft = ({ kind, role }) => kind === 'direct' && role === 'none';
+
+/** A mute ends without an event. @param {Chat} chat */
+export const isMuted = (chat) => chat.mutedUntilMs > Date.now();
+/** @param {Chat} chat */
+export const isUnread = (chat) => chat.unread > 0 || chat.markedUnread;
+
+/** Returns the text in the badge of an unread chat. It is empty if the chat is only marked. @param {Chat} chat */
+export const badgeText = ({ unread }) => (unread > 99 ? '99+' : String(unread || ''));
+/** Describes that badge for a screen reader. @param {Chat} chat */
+export const badgeLabel = ({ unread }) => (unread > 0 ? t.unread(unread) : t.markedUnread);
+
+/**
+ * Returns true for a chat of the main list or of the archive.
+ * @param {Pick<Viewer, 'client'>} viewer
+ * @param {Chat} chat
+ */
+export const belongsInList = ({ client }, chat) =>
+  (((chat.last && !hasLeft(chat)) || chat.channel || chat.unavailable) && !isDeletedFromList(chat)) ||
+  client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
+
+/**
+ * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. An imported
+ * chat is sorted by its last imported message, even if its members changed later.
+ * @param {Pick<Viewer, 'client'>} viewer
+ * @param {Chat[]} chats
+ */
+export function inOrder({ client }, chats) {
+  const waiting = new Set(
+    client.pending.filter((item) => isChatSend(item) && !item.error).map(({ fields }) => fields.chat),
+  );
+  // A chat without messages must have just been created, so it also counts as the newest.
+  const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
+  const timeOf = (/** @type {Chat} */ chat) =>
+    isNewest(chat) ? Number.MAX_VALUE : chat.importedMs || (chat.last?.tsMs ?? 0);
+  return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
+}
+
+/**
+ * Returns the second line of a chat's row. A view shows `sender`, or `t.draft`, before the text.
+ * @param {Pick<Viewer, 'client' | 'me' | 'names'>} viewer
+ * @param {Chat} chat
+ * @param {string} draft
+ * @param {import('../index.js').Message | null} [last] `chat.last`, unless that message is `hidden`.
+ * @returns {{text: string, sender?: string, isDraft?: boolean}}
+ */
+export function previewOf({ client, me, names }, chat, draft, last) {
+  if (chat.request) return { text: chat.kind === 'direct' ? t.wantsToTalk : t.invites };
+  if (draft) return { text: draft, isDraft: true };
+  const unsent = client.pending.findLast((item) => isChatSend(item) && item.fields.chat === chat.id);
+  if (unsent) return { text: unsent.fields.body ?? t.aForwarded, sender: t.You };
+  if (!last) return { text: chat.unavailable && !chat.last ? t.notAvailable : '' };
+  const text = describe(last, names, me, chat.channel);
+  if (last.kind !== 'text' || (chat.kind === 'direct' && last.sender !== me)) return { text };
+  return { text, sender: authorLabel(names, me, last) };
+}
