@@ -5,9 +5,12 @@ import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { ParleyError } from '../../web/client/errors.js';
 import { Listeners } from '../../web/client/listeners.js';
 import { Client } from '../../web/client/node.js';
 import { Conversation } from '../../web/client/react/conversation.js';
+import { directoryOf } from '../../web/client/react/directory.js';
+import { memberListOf } from '../../web/client/react/member_list.js';
 import { openChat, typeIn } from '../../web/client/open_chats.js';
 import { watchUsers } from '../../web/client/watched_users.js';
 import { Screens } from '../../web/client/screens.js';
@@ -167,7 +170,8 @@ test('the values for hydration do not depend on what the client has received', a
     import { renderToString } from 'react-dom/server';
     import * as parley from '../../web/client/react/index.js';
     const All = () => JSON.stringify([parley.useConnection(), parley.useChats(), parley.useChat('c'), parley.useUnread(),
-      parley.useMessages('c'), parley.useTyping('c'), [...parley.usePresence(['bob'])]]);
+      parley.useMessages('c'), parley.useTyping('c'), [...parley.usePresence(['bob'])],
+      parley.useNames().of('bob'), parley.useName('bob'), parley.useAvatar('bob'), parley.useMembers('c')]);
     export const render = (client) => renderToString(h(parley.ParleyProvider, { client }, h(All)));`;
   const resolveDir = fileURLToPath(new URL('.', import.meta.url));
   const options = { bundle: true, write: false, platform: 'node', nodePaths: [`${resolveDir}node_modules`] };
@@ -181,17 +185,142 @@ test('the values for hydration do not depend on what the client has received', a
     chat: () => chat,
     pending: [{ id: '1', type: 'send', fields: { chat: 'c' } }],
     presence: new Map([['bob', { user: 'bob' }]]),
+    me: { contacts: { bob: 'Bobby' } },
   };
   const fresh = new Client({ url: 'http://127.0.0.1', user: 'ann', token: () => '' });
   assert.equal(module.exports.render(connected), module.exports.render(fresh));
 });
 
 test('a deleted channel is cleared, also if the client is from another copy of the package', async () => {
-  const { ParleyError } = await import('../../web/client/errors.js?copy');
+  const copy = await import('../../web/client/errors.js?copy');
   const { loads, emit, respond, bodies } = mount();
   await respond(0, [1, 2]);
   emit('chats', [{ id: 'c', channel: true, role: 'none', memberCount: 0 }]);
-  loads[1].fail(new ParleyError({ name: 'not_found', code: 1 }));
+  loads[1].fail(new copy.ParleyError({ name: 'not_found', code: 1 }));
   await settled();
   assert.deepEqual(bodies(), []);
+});
+
+// ---- names and members ----
+
+/** Returns a client with a cached chat list. Its requests wait in `asked`. */
+function clientWithPeople(live = false) {
+  const listeners = new Listeners(true);
+  const asked = [];
+  const ask = (what, fields) => new Promise((done, fail) => asked.push({ what, ...fields, done, fail }));
+  const client = {
+    user: 'ann',
+    url: 'https://chat.example',
+    connection: { state: live ? 'online' : 'offline', live },
+    me: { contacts: {} },
+    chats: [
+      { id: 'd', kind: 'direct', peer: 'bob', title: 'B\u202eob' },
+      { id: 'g', kind: 'group', role: 'member', memberCount: 3 },
+    ],
+    chat: (id) => client.chats.find((chat) => chat.id === id),
+    on: (event, listener) => listeners.add(event, listener),
+    members: ask,
+    request: ask,
+  };
+  function emit(event, detail) {
+    if (event === 'connection' || event === 'me') client[event] = detail;
+    listeners.emit(event, detail);
+    return settled();
+  }
+  return { client, asked, emit };
+}
+
+const from = (sender, senderName, tsMs) => ({ chat: 'g', kind: 'text', sender, senderName, tsMs });
+
+test('names come from cached data, and only a changed name notifies', async () => {
+  const { client, emit } = clientWithPeople();
+  const directory = directoryOf(client);
+  const first = directory.snapshot();
+  assert.deepEqual(['bob', 'cat'].map(first.labelOf), ['Bob', 'cat']);
+
+  let notified = 0;
+  const unsubscribe = directory.subscribe(() => notified++);
+  notified = 0;
+  await emit('message', from('bob', 'Bob', 5));
+  await emit('me', { contacts: {}, blocked: ['eve'] });
+  client.chats = client.chats.map((chat) => ({ ...chat, last: from('bob', 'Bob', 5) }));
+  await emit('chats', client.chats);
+  assert.equal(notified, 0);
+  assert.equal(directory.snapshot(), first);
+
+  await emit('message', from('cat', 'Bob', 6));
+  assert.deepEqual([notified, directory.snapshot().labelOf('bob')], [1, 'Bob (bob)']);
+  assert.notEqual(directory.snapshot(), first);
+  directory.learn([from('cat', 'Older', 2), from('dan', 'Dan', 3)]);
+  assert.deepEqual(['cat', 'dan'].map(directory.snapshot().of), ['Bob', 'Dan']);
+
+  unsubscribe();
+  await emit('me', { contacts: { bob: 'Bobby' } });
+  assert.deepEqual([notified, directory.snapshot().labelOf('bob')], [1, 'Bobby']);
+});
+
+test('a photo is fetched once, while it is shown and the client is online', async () => {
+  const { client, asked, emit } = clientWithPeople();
+  const directory = directoryOf(client);
+  directory.subscribe(() => {});
+  const [, hide] = ['bob', 'cat', 'dan', 'bob'].map((user) => directory.showPhoto(user));
+  assert.equal(asked.length, 0);
+  await emit('connection', { state: 'online', live: true });
+  hide();
+  asked[0].done({ name: 'Bob', avatar: 'data:image/png;base64,AA' });
+  await settled();
+  asked[1].done({ name: 'Dan', avatar: 'https://elsewhere.example/dan.png' });
+  await settled();
+  directory.showPhoto('bob');
+  assert.deepEqual(
+    asked.map(({ user }) => user),
+    ['bob', 'dan'],
+  );
+  assert.deepEqual(['bob', 'dan'].map(directory.snapshot().avatarUrl), ['data:image/png;base64,AA', '']);
+});
+
+test('a member list loads in pages, follows the chat, and recovers from errors', async () => {
+  const { client, asked, emit } = clientWithPeople();
+  const list = memberListOf(client, 'g');
+  const shown = () => list.snapshot().members.map(({ user, role }) => `${user} ${role}`);
+  const respond = (users, hasMore) => {
+    asked.at(-1).done({ members: users.map((user) => ({ user, role: 'member', name: user.toUpperCase() })), hasMore });
+    return settled();
+  };
+  const refuse = (name) => {
+    asked.at(-1).fail(new ParleyError({ name, code: 1 }));
+    return settled();
+  };
+  list.subscribe(() => {});
+  list.subscribe(() => {});
+  assert.deepEqual([asked.length, list.snapshot().loading, list.snapshot().count], [1, true, 3]);
+  await refuse('offline');
+  assert.deepEqual([list.snapshot().error.name, list.snapshot().loading], ['offline', false]);
+
+  await emit('connection', { state: 'online', live: true });
+  await respond(['ann', 'cat'], true);
+  assert.deepEqual([list.snapshot().error, directoryOf(client).snapshot().of('cat')], [null, 'CAT']);
+  list.snapshot().loadMore();
+  await refuse('busy');
+  list.snapshot().loadMore();
+  assert.equal(asked.at(-1).after, 'cat');
+  await respond(['dan'], false);
+
+  const before = list.snapshot();
+  await emit('message', from('cat', 'CAT', 9));
+  await emit('chats', client.chats);
+  assert.equal(list.snapshot(), before);
+  await emit('message', { chat: 'g', kind: 'left', sender: 'cat' });
+  await emit('message', { chat: 'g', kind: 'role', sender: 'ann', users: ['dan'], role: 'admin' });
+  assert.deepEqual([shown(), list.snapshot().count, asked.length], [['ann member', 'dan admin'], 2, 4]);
+
+  // The first response may be older than the entry that arrives before it.
+  await emit('gap', { chat: 'g' });
+  await emit('message', { chat: 'g', kind: 'added', sender: 'ann', users: ['eve'] });
+  await respond(['ann'], false);
+  await respond(['ann', 'eve'], false);
+  assert.deepEqual(shown(), ['ann member', 'eve member']);
+  await emit('reset');
+  await refuse('denied');
+  assert.deepEqual(shown(), []);
 });

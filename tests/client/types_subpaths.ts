@@ -3,6 +3,7 @@ import { type CryptoModule, nativeEncryption } from '../../web/client/react-nati
 import { Client as NativeClient, sqliteStorage } from '../../web/client/react-native/index.js';
 import type { Backend as Implementation } from '../../web/client/server/backend.js';
 import { useMessages, usePresence, useThread } from '../../web/client/react/index.js';
+import { useMembers, useName, useNames } from '../../web/client/react/index.js';
 import { threads } from '../../web/client/threads/index.js';
 import {
   type Backend,
@@ -95,4 +96,9 @@ export function useThreadsOption(options: ConstructorParameters<typeof NativeCli
   client.replyInThread({ chat: 'c', body: 'hi' });
   const lazy = new NativeClient({ ...options, threads: async (context) => threads(context) });
   return lazy.threads[0].unread + (useThread('c', null).root?.deletedReplies ?? 0);
+}
+
+export function usePeople(): string[] {
+  const names = useNames(useMessages<{ price: number }>('c').messages);
+  return [useName(null), ...useMembers('c').members.map(({ user, role }) => `${names.labelOf(user)} ${role}`)];
 }

@@ -83,3 +83,5 @@ export declare function useTyping(chat: ChatId): { users: string[]; setTyping(on
 
 /** Subscribes to the presence of these users. A user is missing from the map until the server has responded. */
 export declare function usePresence(users: readonly string[]): ReadonlyMap<string, PersonNow>;
+
+export * from './people_types.js';

@@ -165,3 +165,5 @@ export function usePresence(users) {
   const key = JSON.stringify(users);
   return useStore(useMemo(() => presenceStore(client, JSON.parse(key)), [client, key]));
 }
+
+export { useAvatar, useMembers, useName, useNames } from './people.js';
