@@ -1,0 +1,50 @@
+// The roots of the public components.
+import { useContext } from 'react';
+import { View } from 'react-native';
+import { useFeature, useParts, useTheme } from '../contexts.js';
+import { IsModalContext, OverlayContext } from '../overlay/contexts.js';
+import { OverlayHost } from '../overlay/host.jsx';
+import { DirectedView } from './directed_view.jsx';
+import { common } from './metrics.js';
+import { SafeArea } from './safe_area.jsx';
+
+/** @typedef {Pick<import('react-native').ViewProps, 'style' | 'children'>} RootProps */
+
+/**
+ * The root of a screen. It sets the direction, avoids the system's bars and the keyboard, and hosts the overlays. Its
+ * color is that of the enclosing `Backdrop`.
+ * @param {RootProps} props
+ */
+export function Screen({ style, children }) {
+  const { fill } = useTheme();
+  const { KeyboardView } = useParts();
+  return (
+    <DirectedView style={[common.fill, { backgroundColor: fill }, style]}>
+      <SafeArea>
+        <KeyboardView>
+          <View style={common.fill}>
+            <OverlayHost>{children}</OverlayHost>
+          </View>
+        </KeyboardView>
+      </SafeArea>
+    </DirectedView>
+  );
+}
+
+/** The root of a component that an app can also use outside a screen. @param {RootProps} props */
+export function Frame({ style, children }) {
+  const hasHost = useContext(OverlayContext) !== null;
+  return <DirectedView style={style}>{hasHost ? children : <OverlayHost>{children}</OverlayHost>}</DirectedView>;
+}
+
+/**
+ * The part `Header`, unless the app has turned headers off. A screen in a modal keeps it, because it has the only way
+ * back.
+ * @param {import('../index.js').HeaderProps} props
+ */
+export function ScreenHeader(props) {
+  const { Header } = useParts();
+  const hasHeaders = useFeature('header');
+  const isModal = useContext(IsModalContext);
+  return hasHeaders || isModal ? <Header {...props} /> : null;
+}

@@ -1,0 +1,46 @@
+import { useState } from 'react';
+import { View } from 'react-native';
+import { useConnection } from '../../../react/index.js';
+import { errorMessage } from '../../../view/format.js';
+import { useTexts, useTheme } from '../contexts.js';
+import { useAnnouncement } from './announce.js';
+import { Backdrop } from './backdrop.jsx';
+import { Banner } from './banner.jsx';
+import { LARGE_SCALE } from './metrics.js';
+
+/** The messages of these errors are written for the developer. */
+const TOKEN_ERRORS = ['unauthorized', 'token_expired'];
+
+/**
+ * Returns true from a failure until the client is online again. The first attempt to connect shows nothing, and later
+ * attempts do not make the notice flicker.
+ * @param {import('../../../index.js').Connection} connection
+ */
+function useIsDisconnected({ state, error }) {
+  const [wasDisconnected, setWasDisconnected] = useState(false);
+  const hasFailed = state === 'offline' || (state === 'closed' && error !== undefined);
+  const isDisconnected = hasFailed || (state === 'connecting' && wasDisconnected);
+  if (isDisconnected !== wasDisconnected) setWasDisconnected(isDisconnected);
+  return isDisconnected;
+}
+
+export function Status() {
+  const t = useTexts();
+  const { scale } = useTheme();
+  const connection = useConnection();
+  const isDisconnected = useIsDisconnected(connection);
+  const { state, error } = connection;
+  const reason = error?.code && !TOKEN_ERRORS.includes(error.name) ? errorMessage(error) : t.noConnection;
+  useAnnouncement(isDisconnected ? reason : '');
+  if (!isDisconnected) return null;
+
+  // A closed client does not reconnect. In large text, the second sentence would cover several messages.
+  const isBrief = state === 'closed' || scale >= LARGE_SCALE;
+  return (
+    <View role="status">
+      <Backdrop name="surface">
+        <Banner icon="alert" text={isBrief ? reason : `${reason} ${t.sentLater}`} />
+      </Backdrop>
+    </View>
+  );
+}

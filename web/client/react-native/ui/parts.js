@@ -1,0 +1,15 @@
+// The default parts. Each export is public, and is what `useParts()` returns unless the app replaces it.
+
+// ---- all screens ----
+export { Avatar } from './base/avatar.jsx';
+export { Empty } from './base/empty.jsx';
+export { Header } from './base/header.jsx';
+export { KeyboardView } from './base/keyboard_view.jsx';
+export { Status } from './base/status.jsx';
+export { Menu } from './overlay/menu.jsx';
+
+// ---- messages ----
+
+// ---- composer ----
+
+// ---- lists of chats and people ----

@@ -1,0 +1,88 @@
+import MarkdownIt from 'markdown-it';
+import { useMemo } from 'react';
+import { useColorScheme, useWindowDimensions } from 'react-native';
+import { ParleyProvider } from '../../react/index.js';
+import { installParsers } from '../../view/text/install.js';
+import {
+  ActionsContext,
+  PalettesContext,
+  PartsContext,
+  RenderMessageContext,
+  ScreensContext,
+  ServicesContext,
+  TextsContext,
+  WithoutContext,
+} from './contexts.js';
+import { applyLanguage, buildLanguage } from './language.js';
+import * as defaultParts from './parts.js';
+import * as screens from './screens.js';
+import { useStable } from './stable.js';
+import { TABLES } from './texts/index.js';
+import { palettesOf } from './theme.js';
+
+/**
+ * @typedef {import('./index.js').Components} Components
+ * @typedef {import('./index.js').ParleyUiProps} ParleyUiProps
+ * @typedef {import('./internal.js').AllTexts} AllTexts
+ * @typedef {import('./internal.js').ModalScreens} ModalScreens
+ */
+
+installParsers(/** @type {any} */ (MarkdownIt));
+
+/** @param {ParleyUiProps} props */
+function usePalettes({ theme = {} }) {
+  const given = useStable(theme);
+  const isDark = useColorScheme() === 'dark';
+  const { fontScale } = useWindowDimensions();
+  return useMemo(() => palettesOf(given, { isDark, fontScale }), [given, isDark, fontScale]);
+}
+
+/** @param {ParleyUiProps} props */
+function useLanguage({ language = 'en', texts }) {
+  const given = useStable({ language, overrides: texts });
+  return useMemo(() => {
+    const built = buildLanguage({ ...given, additions: TABLES });
+    applyLanguage(built); // an effect would be too late, because the children format dates while they render
+    return /** @type {AllTexts} */ (built.texts);
+  }, [given]);
+}
+
+/** @param {ParleyUiProps} props */
+function useComponents({ components = {} }) {
+  const given = useStable(components);
+  return useMemo(() => {
+    const replacements = Object.entries(given).filter(([, part]) => part);
+    /** @type {Partial<Components>} */
+    const parts = { ...defaultParts, ...Object.fromEntries(replacements) };
+    return /** @type {Components} */ (parts);
+  }, [given]);
+}
+
+/** @param {ParleyUiProps} props */
+export function ParleyUi(props) {
+  const { client, actions, renderMessage, children } = props;
+  const palettes = usePalettes(props);
+  const texts = useLanguage(props);
+  const parts = useComponents(props);
+  const services = useStable(props.services ?? {});
+  const without = useStable(props.without ?? []);
+  return (
+    <ParleyProvider client={client}>
+      <PalettesContext.Provider value={palettes}>
+        <TextsContext.Provider value={texts}>
+          <PartsContext.Provider value={parts}>
+            <ScreensContext.Provider value={/** @type {ModalScreens} */ (screens)}>
+              <ServicesContext.Provider value={services}>
+                <WithoutContext.Provider value={without}>
+                  <ActionsContext.Provider value={actions}>
+                    <RenderMessageContext.Provider value={renderMessage}>{children}</RenderMessageContext.Provider>
+                  </ActionsContext.Provider>
+                </WithoutContext.Provider>
+              </ServicesContext.Provider>
+            </ScreensContext.Provider>
+          </PartsContext.Provider>
+        </TextsContext.Provider>
+      </PalettesContext.Provider>
+    </ParleyProvider>
+  );
+}

@@ -1,0 +1,9 @@
+// The screens. Each export is public. openers.jsx gets those that it shows in a modal from a context, because an import
+// would be a cycle: a thread contains the list that opens it.
+export {};
+
+// ---- conversations ----
+
+// ---- composer ----
+
+// ---- lists, details and photos ----

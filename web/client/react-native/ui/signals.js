@@ -1,0 +1,58 @@
+// Connects the MessageList and the Composer of one chat or thread. They find each other through the client, so an app
+// can mount them anywhere.
+import { useEffect, useMemo } from 'react';
+import { useClient } from '../../react/index.js';
+import { useLatest } from './stable.js';
+
+/**
+ * @typedef {import('../../index.js').Client} Client
+ * @typedef {import('./index.js').ChatTarget} ChatTarget
+ * @typedef {import('./internal.js').SignalHandlers} SignalHandlers
+ * @typedef {import('./internal.js').Signaller} Signaller
+ * @typedef {import('./internal.js').Signals} Signals
+ * @typedef {{client: Client, chat: ChatTarget, thread?: number, handlers: SignalHandlers}} Party
+ */
+
+/** @type {Set<{current: Party}>} The mounted lists and composers, oldest first. */
+const parties = new Set();
+
+/** A direct chat is identified by its peer, because it may not have an ID yet. @param {Party} party */
+function keyOf({ client, chat, thread = 0 }) {
+  const peer = typeof chat === 'string' ? client.chat(chat)?.peer : chat.to;
+  return peer ? `${thread} user ${peer}` : `${thread} chat ${chat}`;
+}
+
+/**
+ * If a navigator's stack contains a chat twice, the screen on top is the one that was mounted last.
+ * @template {keyof Signals} Name
+ * @param {Party} sender
+ * @param {Name} name
+ * @returns {SignalHandlers[Name]}
+ */
+function handlerOf(sender, name) {
+  const receiver = [...parties]
+    .map(({ current }) => current)
+    .findLast((party) => party.handlers[name] && party.client === sender.client && keyOf(party) === keyOf(sender));
+  return receiver?.handlers[name];
+}
+
+/**
+ * Handles the signals of a chat or thread while the component is mounted, and returns the means to send some.
+ * @param {{chat: ChatTarget, thread?: number}} where
+ * @param {SignalHandlers} handlers May be written inline.
+ * @returns {Signaller}
+ */
+export function useSignals({ chat, thread }, handlers) {
+  const party = useLatest({ client: useClient(), chat, thread, handlers });
+  useEffect(() => {
+    parties.add(party);
+    return () => void parties.delete(party);
+  }, [party]);
+  return useMemo(
+    () => ({
+      emit: (name, detail) => handlerOf(party.current, name)?.(detail),
+      isHandled: (name) => handlerOf(party.current, name) !== undefined,
+    }),
+    [party],
+  );
+}

@@ -1,0 +1,24 @@
+// The English strings that only the phone screens need. Every other table in this folder has the same keys. Look for a
+// suitable string in the shared table first: view/texts/en.js.
+
+export default {
+  // ---- replacements for shared strings that describe a browser or the web app's layout ----
+  noChatsHow: 'Your conversations will appear here.',
+  problems: { locked: 'Unlock this device first.' },
+  undecryptable: { locked: 'Unlock this device to read this message.' },
+  lockedNotice: 'Encrypted chats are locked on this device.',
+  encryptionUnavailable: 'This app doesn’t support encrypted chats.',
+
+  // ---- all screens ----
+  goBack: 'Back',
+
+  // ---- Chat, MessageList and Thread ----
+
+  // ---- Composer and services ----
+
+  // ---- ChatList and ThreadList ----
+
+  // ---- NewChat, ChatInfo and PhotoViewer ----
+
+  // ---- encryption ----
+};

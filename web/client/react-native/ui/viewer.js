@@ -1,0 +1,58 @@
+// Adapts the hooks to the arguments of the shared view logic.
+import { useCallback, useContext, useMemo, useSyncExternalStore } from 'react';
+import { useClient, useNames } from '../../react/index.js';
+import { WithoutContext } from './contexts.js';
+
+/**
+ * @typedef {import('../../index.js').Chat} Chat
+ * @typedef {import('../../offline/index.js').Client} Client
+ * @typedef {import('../../view/types.js').Viewer} Viewer
+ * @typedef {import('./index.js').ChatTarget} ChatTarget
+ * @typedef {import('./index.js').Feature} Feature
+ */
+
+/** Returns the client with the type that `ParleyUi` requires, which has methods such as `retry`. */
+export const usePhoneClient = () => /** @type {Client} */ (useClient());
+
+/**
+ * Returns the first argument of functions such as `titleOf` and `messageActions`. It changes with any user's name or
+ * photo, so a message's row uses `useName` instead.
+ * @returns {Viewer & {client: Client}}
+ */
+export function useViewer() {
+  const client = usePhoneClient();
+  const names = useNames();
+  const without = useContext(WithoutContext);
+  return useMemo(
+    () => ({
+      client,
+      me: client.user,
+      names,
+      get isGuest() {
+        return Boolean(client.connection.server?.guest);
+      },
+      has: (feature) => !without.includes(/** @type {Feature} */ (feature)),
+    }),
+    [client, names, without],
+  );
+}
+
+/**
+ * Returns the chat, or undefined if the client does not know it or it is a direct chat that does not exist yet.
+ * @param {ChatTarget} target
+ * @returns {Chat | undefined}
+ */
+export function useChatOf(target) {
+  const client = useClient();
+  const subscribe = useCallback(
+    (/** @type {() => void} */ changed) => {
+      const removers = [client.on('chats', changed), client.on('reset', changed)];
+      return () => {
+        for (const remove of removers) remove();
+      };
+    },
+    [client],
+  );
+  const read = () => (typeof target === 'string' ? client.chat(target) : client.directWith(target.to));
+  return useSyncExternalStore(subscribe, read, read);
+}
