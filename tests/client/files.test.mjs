@@ -131,6 +131,36 @@ test('an upload times out after 15 minutes if the file storage or the server doe
   assert.deepEqual(tried, ['link', 'link']);
 });
 
+test('an upload fails at once if the error is not that of the network', async (t) => {
+  const link = async () => ({ url: '/1', ref: 'one' });
+  const upload = (file, send) => new Files('ws://localhost/v1/ws', link, send).upload({ chat: 'c' }, file, {});
+  const broken = (message) => () => assert.fail(message);
+  await assert.rejects(upload({ size: 5, slice: broken('no slice') }, put), /no slice/);
+  const deleted = { size: 5, slice: () => ({ arrayBuffer: broken('deleted') }) };
+  const lose = () => Promise.reject(new TypeError('the upload connection failed'));
+  await assert.rejects(upload(deleted, lose), /deleted/);
+  globalThis.XMLHttpRequest = class {
+    upload = {};
+    open() {}
+    setRequestHeader() {}
+    send = broken('bad body');
+  };
+  t.after(() => delete globalThis.XMLHttpRequest);
+  await assert.rejects(upload(new Uint8Array(5), browserPut), /bad body/);
+});
+
+test('a part has a Content-Type, without which Android refuses to send it', async () => {
+  const links = [{ partSize: 5 }, { complete: true }];
+  const types = [];
+  const send = async (_url, _body, { headers }) => {
+    types.push(headers['Content-Type']);
+    return { status: 200, text: '' };
+  };
+  const link = async () => ({ url: '/1', ref: 'one', ...links.shift() });
+  await new Files('ws://localhost/v1/ws', link, send).upload({ chat: 'c' }, new Uint8Array(5), {});
+  assert.deepEqual(types, ['application/octet-stream']);
+});
+
 test('the documented CORS rule allows the methods and headers that browsers use for files', async (t) => {
   const page = readFileSync(new URL('../../docs/operations/file-storage.md', import.meta.url), 'utf8');
   const [rule] = JSON.parse(/### CORS.*?```json(.*?)```/s.exec(page)[1]).CORSRules;

@@ -70,7 +70,9 @@ export class ChatFiles {
   /** @param {MessageAt} from @param {Attachment} attachment @param {Where} where @returns {Promise<Attachment>} */
   async copy(from, { key, ...attachment }, { chat, to }) {
     if (isExternal({ ...attachment, key })) return attachment;
-    const file = await this.download(from, attachment.ref);
+    const stored = await this.#files.download(from.chat, from.seq, attachment.ref);
+    // Not every version of React Native can put decrypted bytes into a Blob.
+    const file = key ? (await (await this.#crypto()).decryptBytes(stored, { ...attachment, key })).bytes : stored;
     return { ...attachment, ...(await this.upload({ chat, to }, file, attachment)) };
   }
 }

@@ -112,6 +112,8 @@ export class Files {
       const answer = await sendRest(file, { ...upload, url, link, isNew });
       checkAborted(signal);
       if (answer === STORED) return { ref, ...description };
+      // A file that was changed or deleted on disk fails like a connection. Reading it throws the real error.
+      if (!answer) await /** @type {Blob} */ (file).slice(0, 1).arrayBuffer?.();
       /** @type {boolean} */
       const isExpired = answer?.status === DENIED && !wasDenied;
       wasDenied ||= isExpired;
@@ -137,6 +139,7 @@ export class Files {
     const sink = {
       size: 0,
       type: '',
+      needsBlob: globalThis.navigator?.product === 'ReactNative', // whose Blob cannot be created from bytes
       add(bytes) {
         parts.push(bytes);
         sink.size += bytes.length;

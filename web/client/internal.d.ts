@@ -294,6 +294,8 @@ export interface Platform {
   put: PutFile;
   /** For the downloads of the offline client. */
   fetch?: typeof fetch;
+  /** For the files of the offline client, if the constructor of Blob does not accept bytes. */
+  createBlob?: (bytes: Uint8Array<ArrayBuffer>, type: string) => Promise<Blob>;
   rows: (name: string, options: Options) => Promise<Rows>;
   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
 }
@@ -537,6 +539,8 @@ export interface UploadAttempt {
 export interface Sink {
   size: number;
   type: string;
+  /** The sink cannot use bytes, even if the response has a stream. */
+  needsBlob?: boolean;
   /** Without streams, the whole body is one Blob. */
   add(bytes: Json): void;
   clear(): void;

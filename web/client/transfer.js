@@ -58,7 +58,8 @@ export function errorOf({ status, text }) {
 }
 
 /**
- * Runs a request, which reports its progress with `alive`. Returns nothing if the connection fails or stalls.
+ * Runs a request, which reports its progress with `alive`. Returns nothing if the connection fails or stalls. An error
+ * that `request` throws before it has started is not the network's, so it is passed on and not retried.
  * @param {AbortSignal | undefined} signal
  * @param {(signal: AbortSignal, alive: () => void) => Promise<Answer>} request
  */
@@ -68,13 +69,11 @@ async function watched(signal, request, firstMs = STALLED_MS) {
   let timer = setTimeout(stop, firstMs);
   signal?.addEventListener('abort', stop);
   try {
-    checkAborted(signal);
+    if (signal?.aborted) return undefined;
     return await request(own.signal, () => {
       clearTimeout(timer);
       timer = setTimeout(stop, STALLED_MS);
-    });
-  } catch {
-    return undefined;
+    }).catch(() => undefined);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', stop);
@@ -220,7 +219,9 @@ export async function sendRest(file, attempt) {
   if (link.complete) return STORED;
   if (partSize) {
     onStored(partOffset);
-    const answer = await send(file, attempt, 'PUT', {}, partOffset, partOffset + partSize);
+    // Android refuses a body without a type. The signature of a part does not cover this header.
+    const headers = { 'Content-Type': 'application/octet-stream' };
+    const answer = await send(file, attempt, 'PUT', headers, partOffset, partOffset + partSize);
     if (answer?.status === 404) return; // the bucket has lost the upload, so the next link starts another
     return answer && answer.status < 300 ? PART_STORED : answer;
   }
@@ -253,8 +254,8 @@ export async function receiveRest(sink, urlOf, { fetch = globalThis.fetch, signa
       if (status >= 300) return { status, text: await response.text() };
       if (status === 200) sink.clear();
       sink.type = response.headers.get('Content-Type') ?? '';
-      const reader = response.body?.getReader();
-      if (!reader) sink.add(await response.blob()); // React Native has no streams
+      const reader = sink.needsBlob ? undefined : response.body?.getReader();
+      if (!reader) sink.add(await response.blob());
       for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) {
         alive();
         sink.add(piece.value);

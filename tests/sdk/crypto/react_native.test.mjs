@@ -7,7 +7,7 @@ import { Library } from '../../../web/client/encryption/native/library.js';
 import { deliver, receive, Site } from '../../client/lib/encryption/site.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
 import { bundle } from '../react_native/bundle.mjs';
-import { Phone } from '../react_native/phone.mjs';
+import { bytesOf, Phone } from '../react_native/phone.mjs';
 import { cryptoModule, LibraryProcess } from './lib/process.mjs';
 
 const code = await bundle();
@@ -100,6 +100,28 @@ test('a phone with another store key starts over when the user agrees, and cache
   const paths = readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`);
   const stored = Buffer.concat(paths.filter((path) => statSync(path).isFile()).map((path) => readFileSync(path)));
   for (const encoding of ['latin1', 'base64']) assert.ok(!stored.includes(photo.toString(encoding, 0, 60)));
+});
+
+test('file() decrypts where a Blob can be created, and forwarding works everywhere', async (t) => {
+  const [site, folder, app, photo] = [await Site.up(t), tempDir('phone'), new App(), randomBytes(1000)];
+  const [bob, first] = [await site.login('bob'), await launch(t, site, folder, app, { platform: 'expo' })];
+  await first.client.encryption.loaded();
+  const { chat } = await bob.createDirect('ann', { encrypted: true });
+  const file = await bob.upload({ chat }, new Blob([photo], { type: 'image/png' }));
+  const { seq } = await bob.send({ chat, attachments: [file] });
+  await until('the photo arrives', () => first.client.chat(chat)?.last?.attachments);
+  assert.ok(photo.equals(bytesOf(await first.client.file(chat, seq, file.ref))));
+  await first.client.close();
+
+  for (const platform of ['android', 'expo']) {
+    const { client } = await launch(t, site, folder, app, { platform });
+    if (platform === 'android')
+      await assert.rejects(async () => client.file(chat, seq, file.ref), { name: 'unsupported', message: /DataUrl/ });
+    const sent = await client.send({ chat, forward: { chat, seq } });
+    const { attachments } = await receive(bob, sent);
+    assert.ok(photo.equals(Buffer.from(await (await bob.file(chat, sent.seq, attachments[0].ref)).arrayBuffer())));
+    await client.close();
+  }
 });
 
 test('a phone that has lost its store key creates one only when the user agrees', async (t) => {

@@ -14,7 +14,7 @@ import { Real } from '../../client/lib/real.mjs';
 import { apnsSettings } from '../../lib/apns.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
 import { bundle } from './bundle.mjs';
-import { expoSqlite, Phone } from './phone.mjs';
+import { bytesOf, expoSqlite, Phone } from './phone.mjs';
 
 const folder = tempDir('phone');
 const code = await bundle();
@@ -88,6 +88,59 @@ test('changes and a photo from flight mode survive a kill, and are sent when the
   assert.ok((await client.fileDataUrl(chat, seq, attachments[0].ref)) === preview, 'the download differs');
   phone.setOnline(false);
   assert.ok((await client.fileDataUrl(chat, seq, attachments[0].ref)) === preview, 'the cached photo differs');
+});
+
+async function receivePhoto(client) {
+  const photo = randomBytes(600001);
+  const file = await bob.upload({ to: client.user }, photo, { contentType: 'image/png' });
+  const { chat, seq } = await bob.send({ to: client.user, attachments: [file] });
+  await until('the photo arrives', () => client.chat(chat)?.last?.seq === seq);
+  return { photo, place: [chat, seq, file.ref] };
+}
+
+for (const platform of ['expo', 'ios']) {
+  test(`file() continues a download after a kill, and then works offline (${platform})`, async (t) => {
+    const first = await launch(t, platform, { platform });
+    const { photo, place } = await receivePhoto(first.client);
+    const ranges = [];
+    first.phone.events.on('fetch', ({ headers }) => ranges.push(headers.Range) === 2 && first.phone.setOnline(false));
+    first.client.file(...place).catch(() => {});
+    await until('two pieces are requested', () => ranges.length === 2);
+    await first.client.close();
+
+    const { phone, client } = await launch(t, platform, { platform });
+    phone.events.on('fetch', ({ headers }) => ranges.push(headers.Range));
+    assert.ok(photo.equals(bytesOf(await client.file(...place))), 'the download differs');
+    assert.doesNotMatch(ranges[2], /=0-/);
+    phone.setOnline(false);
+    const cached = await client.file(...place);
+    assert.deepEqual([cached.type, photo.equals(bytesOf(cached))], ['image/png', true]);
+    assert.ok((await client.fileDataUrl(...place)).endsWith(`,${photo.toString('base64')}`), 'the data URL differs');
+  });
+}
+
+test('file() downloads a native Blob where none can be created from bytes', async (t) => {
+  const { client } = await launch(t, 'android');
+  const { photo, place } = await receivePhoto(client);
+  assert.ok(photo.equals(bytesOf(await client.file(...place))));
+});
+
+test('a data URL of a cached file is neither decoded nor encoded', async (t) => {
+  const { phone, client } = await launch(t, 'joe');
+  const { place } = await receivePhoto(client);
+  const downloaded = await client.fileDataUrl(...place);
+  phone.globals.atob = phone.globals.btoa = () => assert.fail('the file was converted');
+  assert.ok((await client.fileDataUrl(...place)) === downloaded);
+});
+
+test("upload() accepts Expo's File, whose slice() throws", async (t) => {
+  const { client } = await launch(t, 'kim', { platform: 'expo' });
+  const file = { name: 'a.pdf', type: 'application/pdf', size: 3, slice: assert.fail };
+  file.arrayBuffer = async () => new TextEncoder().encode('PDF').buffer;
+  const attachment = await client.upload({ to: 'bob' }, file);
+  assert.deepEqual([attachment.name, attachment.contentType], ['a.pdf', 'application/pdf']);
+  const { chat, seq } = await client.send({ to: 'bob', attachments: [attachment] });
+  assert.equal(await (await bob.file(chat, seq, attachment.ref)).text(), 'PDF');
 });
 
 test("the user's activity follows the app's state until the client is closed", async (t) => {
@@ -279,6 +332,16 @@ for (const method of ['erase', 'logout']) {
     assert.deepEqual([phone.warnings.length, readFileSync(join(folder, name)).includes('canary')], [1, false]);
   });
 }
+
+test('the option `directory` applies to the database and to its repair', async () => {
+  const [unused, name] = [tempDir('default'), 'elsewhere.db'];
+  await damage(name, DAMAGES.end, [['o/1', 'kept']]);
+  const storage = await retryIfDamaged(sqliteStorage(expoSqlite(unused), name, { directory: folder, onRebuilt() {} }));
+  assert.deepEqual(await storage.get(['o/1', 'filler']), ['kept', undefined]);
+  await storage.close();
+  assert.deepEqual([readdirSync(unused), readdirSync(folder).includes(`${name}.salvaged`)], [[], false]);
+  assert.throws(() => sqliteStorage(expoSqlite(unused), name, { directory: {} }), /directory must be a path/);
+});
 
 test('a repair that is cut off at any statement loses nothing', async () => {
   for (let statement = 0, isCut = true; isCut; statement++) {

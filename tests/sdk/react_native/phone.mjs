@@ -28,9 +28,9 @@ export function expoSqlite(folder, beforeStatement = () => {}) {
   const opened = [];
   return {
     closeAll: () => opened.filter((db) => db.isOpen).forEach((db) => db.close()),
-    deleteDatabaseAsync: async (name) => beforeStatement('') ?? rmSync(join(folder, name)),
-    async openDatabaseAsync(name) {
-      const db = new Database(join(folder, name));
+    deleteDatabaseAsync: async (name, directory = folder) => beforeStatement('') ?? rmSync(join(directory, name)),
+    async openDatabaseAsync(name, _, directory = folder) {
+      const db = new Database(join(directory, name));
       opened.push(db);
       const method = (how) => async (sql, parameters) => {
         await new Promise(setImmediate);
@@ -46,14 +46,48 @@ export function expoSqlite(folder, beforeStatement = () => {}) {
   };
 }
 
-class Upload {
+/** Like React Native's class, it refuses bytes, and only refers to an entry of the native blob store. */
+class NativeBlob {
+  static #store = [];
+
+  static store = (bytes) => String(NativeBlob.#store.push(Buffer.from(bytes)));
+  static of = (bytes) => new NativeBlob([{ data: { blobId: NativeBlob.store(bytes), offset: 0, size: bytes.length } }]);
+  static read = ({ data: { blobId, offset, size } }) => NativeBlob.#store[blobId - 1].subarray(offset, offset + size);
+
+  constructor(parts = [], { type = '' } = {}) {
+    if (parts.some(ArrayBuffer.isView)) throw new Error("Creating blobs from 'ArrayBufferView' is not supported");
+    const bytes = Buffer.concat(parts.map(NativeBlob.read));
+    this.data = { blobId: NativeBlob.store(bytes), offset: 0, size: bytes.length };
+    this.type = type;
+  }
+  get size() {
+    return this.data.size;
+  }
+  slice(from, to, type) {
+    return new NativeBlob([NativeBlob.of(NativeBlob.read(this).subarray(from, to))], { type });
+  }
+}
+export const bytesOf = NativeBlob.read;
+
+class BlobReader {
+  readAsDataURL(blob) {
+    this.result = `data:${blob.type};base64,${bytesOf(blob).toString('base64')}`;
+    setImmediate(() => this.onload());
+  }
+}
+
+class Request {
   upload = {};
   #headers = {};
   #method;
   #url;
   #offset;
   #abort = new AbortController();
+  #readsDataUrls;
 
+  constructor(readsDataUrls) {
+    this.#readsDataUrls = readsDataUrls;
+  }
   open(method, url) {
     this.#method = method;
     this.#url = url;
@@ -67,7 +101,13 @@ class Upload {
   abort() {
     this.#abort.abort();
   }
-  send(bytes) {
+  send(body) {
+    if (this.#url.startsWith('data:')) {
+      this.response = NativeBlob.of(Buffer.from(this.#url.split(',')[1], 'base64'));
+      setImmediate(() => (this.#readsDataUrls ? this.onload() : this.onerror()));
+      return;
+    }
+    const bytes = body instanceof NativeBlob ? bytesOf(body) : body;
     const onSent = (loaded) => this.upload.onprogress({ loaded });
     const options = { method: this.#method, headers: this.#headers, signal: this.#abort.signal, onSent };
     put(this.#url, Buffer.from(bytes ?? []), options).then(
@@ -90,7 +130,8 @@ export class Phone {
   #sockets = [];
   #sqlite;
 
-  constructor(code, folder, { isOnline = true, state = 'active' } = {}) {
+  /** `platform` is `android`, `ios`, or `expo` for Android with the additions of Expo 57. */
+  constructor(code, folder, { isOnline = true, state = 'active', platform = 'android' } = {}) {
     this.#isOnline = isOnline;
     this.#sqlite = expoSqlite(folder, () => (this.#isKilled ? new Promise(() => {}) : undefined));
     this.globals = createContext({
@@ -101,15 +142,33 @@ export class Phone {
       performance: { now: () => performance.now() },
       navigator: { product: 'ReactNative' },
       // React Native's fetch accepts its own kind of signal, and Node's does not.
-      fetch: (url, { signal, ...options } = {}) =>
-        this.#isOnline ? fetch(url, options) : Promise.reject(new TypeError('Network request failed')),
+      fetch: (url, { signal, ...options } = {}) => this.#fetch(url, options, platform === 'expo'),
+      Blob: NativeBlob,
+      FileReader: BlobReader,
+      ...(platform === 'expo' && {
+        expo: { modules: { ExpoFetchModule: { unstable_createBlobData: async (bytes) => NativeBlob.store(bytes) } } },
+      }),
       WebSocket: new Proxy(NodeWebSocket, { construct: (_, args) => this.#openSocket(...args) }),
-      XMLHttpRequest: Upload,
+      XMLHttpRequest: Request.bind(null, platform === 'ios'),
       nativeModules: this.#nativeModules(state),
     });
     runInContext(REMOVE_BUILT_INS, this.globals);
     runInContext(code, this.globals);
     this.app = this.globals.app;
+  }
+
+  async #fetch(url, options, hasStreams) {
+    if (!this.#isOnline || url.startsWith('data:')) throw new TypeError('Network request failed');
+    this.events.emit('fetch', options);
+    const response = await fetch(url, options);
+    const { ok, status, headers } = response;
+    return {
+      ...{ ok, status, headers, body: hasStreams ? response.body : undefined },
+      text: () => response.text(),
+      json: () => response.json(),
+      arrayBuffer: () => response.arrayBuffer(),
+      blob: async () => NativeBlob.of(Buffer.from(await response.arrayBuffer())),
+    };
   }
 
   #nativeModules(currentState) {

@@ -68,6 +68,7 @@ function ignoreClosed(error) {
 export class OfflineClient extends BaseClient {
   #logouts;
   #newId;
+  #createBlob;
   #pendingInList;
   /** @type {{sources: unknown[], rows: import('../index.js').Chat[]}} */
   #list = { sources: [], rows: [] };
@@ -96,6 +97,7 @@ export class OfflineClient extends BaseClient {
     this.#encryption = /** @type {import('../encryption/internal.js').Provider | undefined} */ (options.encryption);
     this.#logouts = logouts;
     this.#newId = platform.newId;
+    this.#createBlob = platform.createBlob;
     this.#pendingInList = pendingInList;
   }
 
@@ -204,7 +206,7 @@ export class OfflineClient extends BaseClient {
   async file(chat, seq, ref) {
     try {
       const { bytes, type } = await this.#decrypted(await BaseClient.callEngine(this, 'file', chat, seq, ref));
-      return new Blob([bytes], { type });
+      return this.#createBlob?.(bytes, type) ?? new Blob([bytes], { type });
     } catch (error) {
       // A leader tab of release 1.1.0 lacks the method.
       if (/** @type {Error} */ (error).name === 'TypeError') return super.file(chat, seq, ref);
@@ -213,7 +215,9 @@ export class OfflineClient extends BaseClient {
   }
   /** @param {string} chat @param {number} seq @param {string} ref */
   async fileDataUrl(chat, seq, ref) {
-    const { bytes, type } = await this.#decrypted(await BaseClient.callEngine(this, 'file', chat, seq, ref));
+    const file = await BaseClient.callEngine(this, 'file', chat, seq, ref, true);
+    if (file.base64) return `data:${file.type};base64,${file.base64}`;
+    const { bytes, type } = await this.#decrypted(file);
     return `data:${type};base64,${toChunks(bytes).join('')}`;
   }
   /** @param {{bytes: Uint8Array<ArrayBuffer>, type: string, attachment: import('../index.js').Attachment}} file */

@@ -28,6 +28,9 @@ export const toBase64 = (bytes) =>
 /** @param {Uint8Array} bytes */
 export const toChunks = (bytes) => split(bytes, CHUNK_BYTES).map(toBase64);
 
+/** Returns true if the concatenated chunks are valid base64, which has padding only at its end. @param {string[]} chunks */
+export const areJoinable = (chunks) => !chunks.slice(0, -1).some((chunk) => chunk.endsWith('='));
+
 /** @param {string[]} chunks */
 export function fromChunks(chunks) {
   const texts = chunks.map((chunk) => atob(chunk));

@@ -5,7 +5,10 @@ import { joined } from '../metadata/bytes.js';
 import { receiveRest } from '../transfer.js';
 import { CHUNK_BYTES, fromChunks, toChunks } from './copies.js';
 
-/** @typedef {import('../internal.js').CachedFile} CachedFile */
+/**
+ * @typedef {import('../internal.js').CachedFile} CachedFile
+ * @typedef {{type: string} & ({bytes: Uint8Array} | {chunks: string[]})} Content A cached file is left in base64.
+ */
 
 const notFound = (/** @type {string} */ ref) =>
   new ParleyError({ name: 'not_found', message: `the message has no readable file ${ref}` });
@@ -45,7 +48,8 @@ class CacheSink {
     this.#parts.push(bytes);
     this.#unsaved.push(bytes);
     this.size += bytes.length;
-    if (this.size - this.#file.size >= CHUNK_BYTES) this.#save(false);
+    // Saving a multiple of 3 bytes avoids padding, so that a data URL can join the chunks.
+    if (this.size - this.#file.size >= CHUNK_BYTES) this.#save(false, (this.size - this.#file.size) % 3);
   }
 
   clear() {
@@ -61,12 +65,15 @@ class CacheSink {
     return isComplete && !isOtherFile;
   }
 
-  /** @param {boolean} isComplete */
-  #save(isComplete) {
+  /** @param {boolean} isComplete @param {number} [held] The number of bytes at the end that wait for the next save. */
+  #save(isComplete, held = 0) {
     const parts = this.#unsaved.splice(0);
     if (this.#file.isTransient) return;
-    this.saved = this.#cache.append(this.#file, toChunks(joined(parts)), {
-      size: this.size,
+    const bytes = joined(parts);
+    const end = bytes.length - held;
+    if (held > 0) this.#unsaved.push(bytes.slice(end));
+    this.saved = this.#cache.append(this.#file, toChunks(bytes.subarray(0, end)), {
+      size: this.size - held,
       type: this.type,
       isComplete,
     });
@@ -76,7 +83,7 @@ class CacheSink {
 export class Downloads {
   #context;
   #options;
-  /** @type {Map<CachedFile, {result: Promise<{bytes: Uint8Array, type: string}>, control: AbortController}>} */
+  /** @type {Map<CachedFile, {result: Promise<Content>, control: AbortController}>} */
   #running = new Map();
   #isClosed = false;
 
@@ -119,14 +126,14 @@ export class Downloads {
     return result;
   }
 
-  /** @param {CachedFile} file @param {number | undefined} size @param {AbortSignal} signal */
+  /** @param {CachedFile} file @param {number | undefined} size @param {AbortSignal} signal @returns {Promise<Content>} */
   async #fetch(file, size, signal) {
     const { files } = this.#context;
     try {
       const { isComplete } = file; // an eviction during the read resets it
-      const cached = fromChunks(await files.read(file));
-      if (isComplete && cached.length > 0) return { bytes: cached, type: file.type };
-      const sink = new CacheSink(files, file, cached, size);
+      const chunks = await files.read(file);
+      if (isComplete && chunks.length > 0) return { chunks, type: file.type };
+      const sink = new CacheSink(files, file, fromChunks(chunks), size);
       let url = '';
       const urlOf = async (/** @type {boolean} */ isExpired) => (url = (!isExpired && url) || (await this.#url(file)));
       await receiveRest(sink, urlOf, { fetch: this.#options.fetch, signal });

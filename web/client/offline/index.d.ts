@@ -104,7 +104,7 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
    * uncached file fails with `offline`. The next call continues an interrupted download.
    */
   file(chat: string, seq: number, ref: string): Promise<Blob>;
-  /** Like `file`, but returns a `data:` URL. In React Native, only this method uses the cache. */
+  /** Like `file`, but returns a `data:` URL. */
   fileDataUrl(chat: string, seq: number, ref: string): Promise<string>;
   /** Deletes the cached files. Those of pending messages stay. */
   clearFileCache(): Promise<void>;

@@ -2,7 +2,7 @@
 import { newMe } from '../chat_cache.js';
 import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
-import { filesOf, readChunks } from './copies.js';
+import { areJoinable, filesOf, fromChunks, readChunks } from './copies.js';
 
 /** @typedef {import('./notifications.js').Subject} Subject */
 
@@ -84,10 +84,17 @@ export class Methods {
     return `data:${file.contentType};base64,${(await readChunks(this.#context.rows, file)).join('')}`;
   }
 
-  /** @param {string} chat @param {number} seq @param {string} ref */
-  async file(chat, seq, ref) {
+  /**
+   * @param {string} chat @param {number} seq @param {string} ref
+   * @param {boolean} [prefersBase64] Returns `base64` instead of `bytes`, if the cache has the plaintext in that form.
+   */
+  async file(chat, seq, ref, prefersBase64) {
     const attachment = (await this.#engine.find(chat, seq))?.attachments?.find((one) => one.ref === ref);
-    return { attachment, ...(await this.#context.downloads.get({ chat, seq }, ref, attachment)) };
+    const content = await this.#context.downloads.get({ chat, seq }, ref, attachment);
+    if ('bytes' in content) return { attachment, ...content };
+    const { chunks, type } = content;
+    if (prefersBase64 && !attachment?.key && areJoinable(chunks)) return { attachment, type, base64: chunks.join('') };
+    return { attachment, type, bytes: fromChunks(chunks) };
   }
 
   clearFileCache() {

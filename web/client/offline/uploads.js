@@ -162,7 +162,8 @@ export class Uploads {
     const isOver = () => signal.aborted || !mutations.outbox.isBusy(item);
     const answer = await this.#attempt(item, file, upload, { signal, isOver }).catch((error) => {
       // A delay that outlasts the request means that a quota is exhausted. The user decides when to try again.
-      if (!isOffline(error) || error.afterMs > LINK_MS) upload.error = { ...error, message: error.message };
+      if (!isOffline(error) || error.afterMs > LINK_MS)
+        upload.error = { ...error, name: error.name, message: error.message };
     });
     if (isOver()) return mutations.resume();
     if (answer === STORED) {

@@ -51,9 +51,13 @@ export interface Database {
  */
 export declare function sqliteStorage(
   sqlite: {
-    openDatabaseAsync(name: string, options: { useNewConnection: boolean }): Promise<Database>;
-    deleteDatabaseAsync(name: string): Promise<unknown>;
+    openDatabaseAsync(name: string, options: { useNewConnection: boolean }, directory?: string): Promise<Database>;
+    deleteDatabaseAsync(name: string, directory?: string): Promise<unknown>;
   },
   name: string,
-  options?: { onRebuilt?: () => void },
+  options?: {
+    /** The database's folder, as a path or a `file:` URL. Default: that of expo-sqlite, which backups include. */
+    directory?: string;
+    onRebuilt?: () => void;
+  },
 ): () => Promise<Storage>;

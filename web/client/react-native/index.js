@@ -3,6 +3,7 @@ import { Client as PlainClient } from '../index.js';
 import { OfflineClient } from '../offline/client.js';
 import { retryIfDamaged } from '../offline/damage.js';
 import { OwnRows } from '../storage/own.js';
+import { canCreateBlobs, createBlob } from './blobs.js';
 import { fetchInPieces } from './pieces.js';
 
 export { SessionEnded } from '../offline/engine.js';
@@ -10,6 +11,13 @@ export { sqliteStorage } from './sqlite.js';
 
 /** @type {Record<string, import('../internal.js').Activity>} iOS reports `inactive` under a system dialog. */
 const ACTIVITIES = { active: 'active', inactive: 'away' };
+
+/**
+ * Returns true for a Blob that is not React Native's own, such as the `File` of expo-file-system. XMLHttpRequest cannot
+ * send a slice of it.
+ * @param {any} file @returns {file is Blob}
+ */
+const isForeignBlob = (file) => typeof file?.arrayBuffer === 'function' && !file.data?.blobId;
 
 export class Client extends OfflineClient {
   #appState;
@@ -25,7 +33,8 @@ export class Client extends OfflineClient {
     if (!options.storage) throw new TypeError('storage: is required; pass the result of sqliteStorage()');
     const { newId, open, put } = /** @type {any} */ (PlainClient).platform;
     // Unlike a browser, do not fall back to memory if the storage is locked, because messages would be lost.
-    super(options, { newId, open, put, fetch: fetchInPieces, rows: () => OwnRows.open(options.storage, options.user) });
+    const rows = () => OwnRows.open(options.storage, options.user);
+    super(options, { newId, open, put, fetch: fetchInPieces, createBlob, rows });
     this.#appState = appState;
     this.#netInfo = netInfo;
   }
@@ -48,9 +57,19 @@ export class Client extends OfflineClient {
     return retryIfDamaged(() => super.erase());
   }
 
-  /** React Native cannot create a Blob from bytes. @param {string} chat @param {number} seq @param {string} ref */
-  file(chat, seq, ref) {
+  /** @param {string} chat @param {number} seq @param {string} ref */
+  async file(chat, seq, ref) {
+    if (await canCreateBlobs()) return super.file(chat, seq, ref);
+    // Here only a response can become a Blob, so the cache is of no use.
     return PlainClient.prototype.file.call(this, chat, seq, ref);
+  }
+
+  /** @type {OfflineClient['upload']} */
+  async upload(where, file, options) {
+    if (!isForeignBlob(file)) return super.upload(where, file, options);
+    const bytes = new Uint8Array(await file.arrayBuffer());
+    const name = options?.name ?? /** @type {File} */ (file).name;
+    return super.upload(where, bytes, { ...options, name, contentType: options?.contentType || file.type });
   }
 
   #follow() {

@@ -80,21 +80,24 @@ class SqliteStorage {
   }
 }
 
-// A shared connection would share its lock.
-/** @param {Sqlite} sqlite @param {string} name */
-const connect = (sqlite, name) => sqlite.openDatabaseAsync(name, { useNewConnection: true });
+/** The databases in one folder. @param {Sqlite} sqlite @param {string} [directory] */
+const folderOf = (sqlite, directory) => ({
+  // A shared connection would share its lock.
+  open: (/** @type {string} */ name) => sqlite.openDatabaseAsync(name, { useNewConnection: true }, directory),
+  delete: (/** @type {string} */ name) => sqlite.deleteDatabaseAsync(name, directory),
+});
 
 // A repair passes the salvaged rows through a second database, so that a crash at any point loses none of them.
 class SqliteFile {
-  #sqlite;
+  #folder;
   #name;
   #copy;
   #onRebuilt;
   #isDamaged = false;
 
-  /** @param {Sqlite} sqlite @param {string} name @param {() => void} onRebuilt */
-  constructor(sqlite, name, onRebuilt) {
-    this.#sqlite = sqlite;
+  /** @param {ReturnType<typeof folderOf>} folder @param {string} name @param {() => void} onRebuilt */
+  constructor(folder, name, onRebuilt) {
+    this.#folder = folder;
     this.#name = name;
     this.#copy = `${name}.salvaged`;
     this.#onRebuilt = onRebuilt;
@@ -120,7 +123,7 @@ class SqliteFile {
 
   /** @param {string} name */
   async #lock(name) {
-    const db = await connect(this.#sqlite, name);
+    const db = await this.#folder.open(name);
     await db.execAsync(SETUP).catch(async (error) => {
       await db.closeAsync();
       throw error;
@@ -157,13 +160,13 @@ class SqliteFile {
   }
 
   async #evacuate() {
-    const db = await connect(this.#sqlite, this.#name);
+    const db = await this.#folder.open(this.#name);
     const rows = await salvage(db).finally(() => db.closeAsync());
     await this.#deleteCopy();
     const copy = await this.#lock(this.#copy);
     // One more row, so that the repair is reported even if nothing was readable.
     await copy.write({ clear: [], put: [...rows, ['k/rebuilt', true]] }).finally(() => copy.close());
-    await this.#sqlite.deleteDatabaseAsync(this.#name);
+    await this.#folder.delete(this.#name);
     this.#isDamaged = false;
   }
 
@@ -177,16 +180,18 @@ class SqliteFile {
   }
 
   #deleteCopy() {
-    return this.#sqlite.deleteDatabaseAsync(this.#copy).catch(() => {}); // there is usually none
+    return this.#folder.delete(this.#copy).catch(() => {}); // there is usually none
   }
 }
 
 /** @type {typeof import('./index.js').sqliteStorage} */
-export function sqliteStorage(sqlite, name, { onRebuilt } = {}) {
+export function sqliteStorage(sqlite, name, { directory, onRebuilt } = {}) {
   if (!sqlite?.openDatabaseAsync || !sqlite.deleteDatabaseAsync)
     throw new TypeError("sqliteStorage: pass the result of import * from 'expo-sqlite'");
   if (typeof name !== 'string' || !name) throw new TypeError(`sqliteStorage: expected a file name, got ${name}`);
+  if (directory !== undefined && (typeof directory !== 'string' || !directory))
+    throw new TypeError(`sqliteStorage: directory must be a path or a file URL, got ${directory}`);
   const warn = () => console.warn(`parley: ${name} was damaged and has been rebuilt; unsent changes may be lost`);
-  const file = new SqliteFile(sqlite, name, onRebuilt ?? warn);
+  const file = new SqliteFile(folderOf(sqlite, directory), name, onRebuilt ?? warn);
   return () => file.open();
 }

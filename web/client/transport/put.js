@@ -1,15 +1,19 @@
 // Uploads a file in browsers. It uses XMLHttpRequest, which reports upload progress (fetch does not) and
 // streams the file from disk.
 
-/** @type {import('../files.js').Put} */
-export const put = (url, file, { method = 'PUT', headers, signal, onSent }) =>
-  new Promise((done, fail) => {
-    const request = new XMLHttpRequest();
-    const stop = () => request.abort();
-    const over = () => signal.removeEventListener('abort', stop);
-    request.open(method, url);
-    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
-    request.upload.onprogress = ({ loaded }) => onSent(loaded);
+/**
+ * Throws if the request cannot be started, and rejects if the connection fails.
+ * @type {import('../files.js').Put}
+ */
+export const put = (url, file, { method = 'PUT', headers, signal, onSent }) => {
+  const request = new XMLHttpRequest();
+  const stop = () => request.abort();
+  const over = () => signal.removeEventListener('abort', stop);
+  request.open(method, url);
+  for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+  request.upload.onprogress = ({ loaded }) => onSent(loaded);
+  /** @type {ReturnType<import('../files.js').Put>} */
+  const answer = new Promise((done, fail) => {
     request.onload = () => {
       over();
       // Browsers log an error for a header that CORS does not expose, as that of a bucket.
@@ -20,6 +24,8 @@ export const put = (url, file, { method = 'PUT', headers, signal, onSent }) =>
       over();
       fail(new TypeError('the upload connection failed'));
     };
-    signal.addEventListener('abort', stop);
-    request.send(method === 'HEAD' || method === 'GET' ? null : /** @type {XMLHttpRequestBodyInit} */ (file));
   });
+  signal.addEventListener('abort', stop);
+  request.send(method === 'HEAD' || method === 'GET' ? null : /** @type {XMLHttpRequestBodyInit} */ (file));
+  return answer;
+};

@@ -1,4 +1,5 @@
 // Encrypts and decrypts files with the native library. The bytes cross the module's interface as base64.
+import { createBlob } from '../../react-native/blobs.js';
 import { checkFileSize, safeTypeOf } from '../file_rules.js';
 import { callOnce } from './library.js';
 
@@ -47,6 +48,6 @@ export const nativeFiles = (module) => ({
   },
   async decryptFile(file, { key, contentType }) {
     const { data } = await callOnce(module, 'decrypt_file', { data: await base64Of(file), key });
-    return (await fetch(`data:${safeTypeOf(contentType)};base64,${data}`)).blob(); // React Native's Blob takes no bytes
+    return createBlob(bytesOf(data), safeTypeOf(contentType));
   },
 });
