@@ -11,6 +11,7 @@ import { Client } from '../../web/client/node.js';
 import { Conversation } from '../../web/client/react/conversation.js';
 import { directoryOf } from '../../web/client/react/directory.js';
 import { memberListOf } from '../../web/client/react/member_list.js';
+import { FileUrlStore } from '../../web/client/react/file_url.js';
 import { openChat, typeIn } from '../../web/client/open_chats.js';
 import { watchUsers } from '../../web/client/watched_users.js';
 import { Screens } from '../../web/client/screens.js';
@@ -128,6 +129,93 @@ test('a failed load is reported, and retried when the chat appears', async () =>
   });
 });
 
+const range = (from, to) => Array.from({ length: to - from + 1 }, (_, i) => from + i);
+
+/** Mounts a list on a chat whose messages are 1 to `count`. */
+async function mountChat(count, limit, maxMessages) {
+  const listeners = new Listeners(true);
+  const client = {
+    connection: { state: 'offline', live: false },
+    chat: () => ({ last: { seq: count } }),
+    on: (event, listener) => listeners.add(event, listener),
+    async history(_, { before = count + 1, after, around }) {
+      const start = around ? around - limit / 2 : (after ?? before - limit - 1) + 1;
+      const [from, to] = [Math.max(1, start), Math.min(count, start + limit - 1)];
+      return { messages: range(from, to).map((seq) => message(seq)), hasMore: after ? to < count : from > 1 };
+    },
+  };
+  const conversation = new Conversation(client, 'c', limit, undefined, undefined, maxMessages);
+  conversation.subscribe(() => {});
+  await settled();
+  return {
+    conversation,
+    receive: () => listeners.emit('message', message(++count)),
+    reconnect() {
+      client.connection = { state: 'online', live: true };
+      listeners.emit('connection', client.connection);
+      return settled();
+    },
+    assertShown(from, to) {
+      const { messages, hasMore, hasNewer } = conversation.snapshot();
+      assert.deepEqual([messages.map(({ seq }) => seq), hasMore, hasNewer], [range(from, to), from > 1, to < count]);
+    },
+  };
+}
+
+test('maxMessages drops the far end, a reconnect keeps the range, and loadNewest returns to the end', async () => {
+  const { conversation, receive, reconnect, assertShown } = await mountChat(100, 10, 25);
+  for (let i = 0; i < 4; i++) await conversation.loadOlder();
+  assertShown(51, 75);
+  receive();
+  await reconnect();
+  assertShown(51, 75);
+  await conversation.loadNewer();
+  assertShown(61, 85);
+  const jump = conversation.loadNewest();
+  receive();
+  await jump;
+  assertShown(92, 102);
+  for (let i = 0; i < 20; i++) receive();
+  assertShown(98, 122);
+  await conversation.loadNewest();
+  assertShown(98, 122);
+});
+
+test('a full list has no hole if a message arrives while an older page loads', async () => {
+  const { conversation, receive, assertShown } = await mountChat(100, 10, 1);
+  await conversation.loadOlder();
+  assertShown(81, 100);
+  const loading = conversation.loadOlder();
+  receive();
+  await loading;
+  assertShown(71, 90);
+});
+
+test('2,000 messages keep their identity through a new message and a reconnect', async () => {
+  const { conversation, receive, reconnect } = await mountChat(2000, 200);
+  while (conversation.snapshot().hasMore) await conversation.loadOlder();
+  const before = conversation.snapshot().messages;
+  receive();
+  const { messages } = conversation.snapshot();
+  assert.deepEqual([messages.length, before.every((one, i) => one === messages[i])], [2001, true]);
+  await reconnect();
+  assert.ok(conversation.snapshot().messages === messages);
+});
+
+test('the plain client shows a file by its signed URL, and a decrypted one by an object URL', async (t) => {
+  const client = { on: () => () => {}, fileUrl: async () => 'https://signed', file: async () => new Blob(['x']) };
+  const { mock } = t.mock.method(URL, 'revokeObjectURL');
+  const urls = [];
+  for (const key of [undefined, 'secret']) {
+    const store = new FileUrlStore(client, { chat: 'c', seq: 1, attachment: { ref: 'r', key } });
+    const unmount = store.subscribe(() => {});
+    await settled();
+    urls.push(store.snapshot().url);
+    unmount();
+  }
+  assert.deepEqual([urls[0], ...mock.calls.map((call) => call.arguments[0])], ['https://signed', urls[1]]);
+});
+
 test('components share open chats and watched users', () => {
   const calls = [];
   const client = { open: (_, on = true) => calls.push(on), typing() {}, watch: (users) => calls.push(users.join()) };
@@ -170,15 +258,16 @@ test('the values for hydration do not depend on what the client has received', a
     import { renderToString } from 'react-dom/server';
     import * as parley from '../../web/client/react/index.js';
     const All = () => JSON.stringify([parley.useConnection(), parley.useChats(), parley.useChat('c'), parley.useUnread(),
-      parley.useMessages('c'), parley.useTyping('c'), [...parley.usePresence(['bob'])],
-      parley.useNames().of('bob'), parley.useName('bob'), parley.useAvatar('bob'), parley.useMembers('c')]);
+      parley.useNames().of('bob'), parley.useName('bob'), parley.useAvatar('bob'), parley.useMembers('c'),
+      parley.useMessages('c'), parley.useTyping('c'), parley.useDraft('c'), parley.useReadCount('c', 1),
+      parley.useFile({ id: 'f' }), [...parley.usePresence(['bob'])]]);
     export const render = (client) => renderToString(h(parley.ParleyProvider, { client }, h(All)));`;
   const resolveDir = fileURLToPath(new URL('.', import.meta.url));
   const options = { bundle: true, write: false, platform: 'node', nodePaths: [`${resolveDir}node_modules`] };
   const { outputFiles } = await build({ ...options, stdin: { contents, resolveDir } });
   const module = {};
   new Function('module', 'require', outputFiles[0].text)(module, createRequire(import.meta.url));
-  const chat = { id: 'c', unread: 2, mentions: 1 };
+  const chat = { id: 'c', unread: 2, mentions: 1, draft: 'text' };
   const connected = {
     connection: { state: 'online', live: true },
     chats: [chat],

@@ -1,5 +1,6 @@
 // Compile-time checks of the subpaths of @parley/client. types.test.mjs runs them.
 import { type CryptoModule, nativeEncryption } from '../../web/client/react-native/encryption.js';
+import * as phoneHooks from '../../web/client/react-native/hooks.js';
 import { Client as NativeClient, sqliteStorage } from '../../web/client/react-native/index.js';
 import type { Backend as Implementation } from '../../web/client/server/backend.js';
 import { useMessages, usePresence, useThread } from '../../web/client/react/index.js';
@@ -101,4 +102,16 @@ export function useThreadsOption(options: ConstructorParameters<typeof NativeCli
 export function usePeople(): string[] {
   const names = useNames(useMessages<{ price: number }>('c').messages);
   return [useName(null), ...useMembers('c').members.map(({ user, role }) => `${names.labelOf(user)} ${role}`)];
+}
+
+export function usePhoneHooks(bytes: Uint8Array) {
+  const client = phoneHooks.useClient();
+  const { chat = '', messages, pending, loadNewest } = phoneHooks.useMessages({ to: 'bob' }, { maxMessages: 500 });
+  client.send({ chat, body: phoneHooks.useDraft(chat).text, files: [{ bytes }] }).then(loadNewest);
+  client.retry(pending[0].id);
+  phoneHooks.useFile(pending[0].files?.[0]);
+  // @ts-expect-error the provider needs the phone's client
+  phoneHooks.ParleyProvider({ client: {} as import('../../web/client/index.js').Client });
+  const { seq, attachments = [] } = messages[0];
+  return phoneHooks.useFile({ chat, seq, attachment: attachments[0] }).url ?? client.fileDataUrl(chat, seq, 'ref');
 }

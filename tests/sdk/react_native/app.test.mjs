@@ -42,6 +42,11 @@ async function launch(t, user, options) {
   return {
     phone,
     client,
+    async mount(use) {
+      const results = phone.app.renderHook(client, use);
+      await until('the hook has rendered', () => results.length > 0);
+      return results;
+    },
     press: () => void elements('Button')[0].props.onPress(),
     shows: (...wanted) => until(`the screen shows ${wanted}`, () => isDeepStrictEqual(texts(), wanted)),
   };
@@ -141,6 +146,125 @@ test("upload() accepts Expo's File, whose slice() throws", async (t) => {
   assert.deepEqual([attachment.name, attachment.contentType], ['a.pdf', 'application/pdf']);
   const { chat, seq } = await client.send({ to: 'bob', attachments: [attachment] });
   assert.equal(await (await bob.file(chat, seq, attachment.ref)).text(), 'PDF');
+});
+
+test('drafts of a chat, a thread and a new chat survive a kill offline, and a logout deletes them', async (t) => {
+  const { chat, seq } = await bob.send({ to: 'lea', body: 'root' });
+  const use = ({ useDraft }) => [useDraft(chat), useDraft(chat, { thread: seq }), useDraft({ to: 'max' })];
+  const textsOf = (results) => [...results.at(-1)].map(({ text }) => text).join();
+  const first = await launch(t, 'lea');
+  await first.shows('root');
+  first.phone.setOnline(false);
+  const typed = await first.mount(use);
+  for (const [i, text] of ['chat', 'thread', 'new'].entries()) typed[0][i].setText(text);
+  typed[0][0].setReplyTo(seq);
+  const isStored = ({ text, replyTo }) => text === 'chat' && replyTo === seq;
+  await until('they are stored', async () => (await first.client.localDrafts.load()).some(isStored));
+  first.phone.kill();
+
+  const { phone, client, mount } = await launch(t, 'lea', { isOnline: false });
+  const drafts = await mount(use);
+  await until('they are restored', () => textsOf(drafts) === 'chat,thread,new');
+  phone.setOnline(true);
+  const laptop = await real.enter('lea');
+  t.after(() => laptop.close());
+  await until("the chat's draft is synced", () => laptop.chat(chat)?.draftReplyTo === seq);
+  await laptop.send({ to: 'max', body: 'first' });
+  await until('the draft has moved to the new chat', () => laptop.directWith('max')?.draft === 'new');
+  await client.logout();
+  await until("the thread's draft is gone", () => drafts.at(-1)[1].text === '');
+  assert.ok(!readFileSync(join(folder, 'parley-lea.db')).includes('thread'));
+});
+
+test('a draft follows another device unless it has unsaved text, and typing renders no list', async (t) => {
+  const { chat, seq } = await bob.send({ to: 'ned', body: 'hi' });
+  const { client, mount, shows } = await launch(t, 'ned');
+  const laptop = await real.enter('ned');
+  t.after(() => laptop.close());
+  await client.live();
+  await shows('hi');
+  const lists = await mount(({ useMessages }) => useMessages({ to: 'bob' }));
+  const drafts = await mount(({ useDraft }) => useDraft({ to: 'bob' }));
+  await laptop.saveDraft(chat, 'remote');
+  await until('it follows', () => drafts.at(-1).text === 'remote' && !lists.at(-1).loading);
+  const renders = lists.length;
+  drafts[0].setText('typed');
+  await until('it is synced', () => laptop.chat(chat)?.draft === 'typed');
+  const long = 'x'.repeat(4001);
+  drafts[0].setText(long);
+  await laptop.saveDraft(chat, 'late', seq);
+  await until('the other draft arrives', () => client.chat(chat).draft === 'late');
+  await until('the typed text stays', () => drafts.at(-1).text === long);
+  drafts[0].clear();
+  await until('it is deleted', () => laptop.chat(chat).draft === '');
+  assert.ok(!drafts.some(({ text }) => text === 'late'));
+  assert.deepEqual([lists.length, lists.at(-1).chat], [renders, chat]);
+});
+
+test('useFile keeps the URL of a pending file when it is sent, and retries when the network returns', async (t) => {
+  const { phone, client, mount } = await launch(t, 'oda', { isOnline: false });
+  client.send({ to: 'bob', files: [{ bytes: phone.app.bytes([1, 2, 3]), contentType: 'image/png', width: 1 }] });
+  const files = await mount(({ useMessages, useFile }) => {
+    const { chat, messages, pending } = useMessages({ to: 'bob' });
+    const { seq, attachments } = messages.at(-1) ?? {};
+    return { seq, ...useFile(attachments ? { chat, seq, attachment: attachments[0] } : pending[0]?.files[0]) };
+  });
+  await until('the preview shows', () => files.at(-1).url === 'data:image/png;base64,AQID');
+  const start = files.length;
+  phone.setOnline(true);
+  await until('it is sent', () => files.at(-1).seq);
+  assert.deepEqual([...new Set(files.slice(start).map(({ url }) => url))], ['data:image/png;base64,AQID']);
+
+  const offline = phone.app.error({ name: 'offline' }); // a real one would take 30 s
+  const { mock } = t.mock.method(client, 'fileDataUrl');
+  mock.mockImplementationOnce(() => Promise.reject(offline));
+  const { photo } = await receivePhoto(client);
+  await until('the download has failed', () => files.at(-1).error);
+  phone.setOnline(false);
+  phone.setOnline(true);
+  await until('the photo shows', () => files.at(-1).url?.endsWith(photo.toString('base64')));
+});
+
+test('useReadCount has the count that arrived before it was mounted', async (t) => {
+  const { client, mount } = await launch(t, 'pia');
+  const { chat } = await client.createGroup('team', ['bob']);
+  await mount(({ useMessages }) => useMessages(chat));
+  const counts = [];
+  client.on('readBy', ({ count }) => void counts.push(count));
+  const { seq } = await client.send({ chat, body: 'news' });
+  await bob.read(chat, seq);
+  await until('the count arrives', () => counts.includes(1));
+  const results = await mount(({ useReadCount }) => [useReadCount(chat, seq), useReadCount(chat, seq - 1)]);
+  assert.deepEqual([...results[0]], [1, 0]);
+});
+
+test("the guide's task shows a data message, and a reply that is reported twice is sent once", async (t) => {
+  const { phone, client, shows } = await launch(t, 'quin');
+  const { 'expo-notifications': notifications, 'expo-task-manager': tasks } = phone.globals.nativeModules;
+  let task, listener, shown;
+  tasks.defineTask = (_, given) => (task = given);
+  Object.assign(notifications, {
+    registerTaskAsync() {},
+    getLastNotificationResponse: () => null,
+    clearLastNotificationResponse() {},
+    dismissNotificationAsync() {},
+    addNotificationResponseReceivedListener: (given) => (listener = given),
+    scheduleNotificationAsync: (given) => (shown = given),
+  });
+  phone.app.handleNotifications(() => client, assert.fail);
+  await client.live();
+  const { chat } = await bob.send({ to: 'quin', body: 'question' });
+  await task({ data: { data: { ...payloadOf(client.connection.device, chat), tag: 't', body: 'question' } } });
+  assert.deepEqual([shown.identifier, shown.content.body], ['t', 'question']);
+  const responseWith = (content) => ({
+    actionIdentifier: 'reply',
+    userText: 'answer',
+    notification: { date: 1.5, request: { identifier: 't', trigger: null, content } },
+  });
+  await task({ data: responseWith({ dataString: JSON.stringify(shown.content.data) }) });
+  await listener(responseWith({ data: shown.content.data }));
+  await client.send({ chat, body: 'end' });
+  await shows('question', 'answer', 'end');
 });
 
 test("the user's activity follows the app's state until the client is closed", async (t) => {

@@ -8,7 +8,13 @@ import { tempDir } from '../../lib/cluster.mjs';
 import { unpack } from '../../lib/package.mjs';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
-const NATIVE = ['react-native', 'expo-sqlite', '@react-native-community/netinfo'];
+const NATIVE = [
+  'react-native',
+  'expo-sqlite',
+  '@react-native-community/netinfo',
+  'expo-notifications',
+  'expo-task-manager',
+];
 
 execFileSync('scripts/npm-install.sh', [here]);
 export const require = createRequire(import.meta.url);

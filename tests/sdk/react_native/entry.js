@@ -6,12 +6,20 @@ Object.assign(globalThis, { AbortController, AbortSignal });
 
 const { createElement } = require('react');
 const { create } = require('react-test-renderer');
-const { ParleyProvider } = require('@parley/client/react');
+const { ParleyProvider, ...hooks } = require('@parley/client/react-native/hooks');
 const { App, ChatList, ...guide } = require('./guide.js');
 
 globalThis.app = {
   ...guide,
   render: (client) => create(createElement(App, { client })),
   renderList: (client) => create(createElement(ParleyProvider, { client }, createElement(ChatList))),
+  /** Mounts a component that calls `use(hooks)`, and returns a list that receives the result of each render. */
+  renderHook(client, use) {
+    const results = [];
+    const Probe = () => void results.push(use(hooks));
+    create(createElement(ParleyProvider, { client }, createElement(Probe)));
+    return results;
+  },
+  error: (fields) => new (require('@parley/client').ParleyError)(fields),
   bytes: (values) => Uint8Array.from(values),
 };

@@ -17,6 +17,7 @@ import { BaseClient } from '../client.js';
 import { noOption } from '../encrypted.js';
 import { toAttachments, toChunks } from './copies.js';
 import { createEngine } from './engine.js';
+import { LocalDrafts } from './local_drafts.js';
 import { Logouts } from './logout.js';
 import { HANDLER_MS, subjectOf } from './notifications.js';
 import { rowsWithPending } from './pending_rows.js';
@@ -66,6 +67,8 @@ function ignoreClosed(error) {
 }
 
 export class OfflineClient extends BaseClient {
+  // Not public, but useDraft() reads it.
+  localDrafts = new LocalDrafts((method, ...args) => BaseClient.callEngine(this, method, ...args));
   #logouts;
   #newId;
   #createBlob;

@@ -97,6 +97,15 @@ export class Methods {
     return { attachment, type, bytes: fromChunks(chunks) };
   }
 
+  localDrafts() {
+    return this.#context.rows.range('d/', 'd0');
+  }
+
+  /** @param {[string, unknown][]} drafts By key. Null deletes a draft. */
+  saveLocalDrafts(drafts) {
+    return this.#context.rows.write({ put: drafts.map(([key, draft]) => [`d/${key}`, draft ?? undefined]) });
+  }
+
   clearFileCache() {
     return this.#context.files.clear();
   }

@@ -1,6 +1,7 @@
 // An external store for React's useSyncExternalStore() that holds the messages of one chat, or the replies of one
 // thread. It loads pages of history and updates them from the client's events.
 import { isNoAccess, isOffline } from '../errors.js';
+import { reusing } from './identity.js';
 
 /**
  * @typedef {import('../protocol.js').Message} Message
@@ -9,6 +10,8 @@ import { isNoAccess, isOffline } from '../errors.js';
  * @typedef {{before?: number, after?: number, around?: number}} Position
  * @typedef {import('../index.js').History & {endsEarly?: boolean}} Page
  */
+
+export const PAGE = 50; // the default of `limit`
 
 /**
  * Returns the list with one update applied. Changes of messages that are not loaded are ignored.
@@ -54,6 +57,7 @@ export class Conversation {
   #chat;
   #limit;
   #thread;
+  #maxMessages;
   #around; // the seq at which to load the list again, until the list has reached the newest message
   /** @type {State} */
   #state;
@@ -71,8 +75,11 @@ export class Conversation {
    * @param {number} [limit]
    * @param {number} [around]
    * @param {number} [thread] The seq of a root, or of one of its replies. The list then has that thread's replies.
+   * @param {number} [maxMessages]
    */
-  constructor(client, chat, limit, around, thread) {
+  constructor(client, chat, limit, around, thread, maxMessages) {
+    // With less room, a page would displace the messages that the user is reading.
+    this.#maxMessages = Math.max(maxMessages || Infinity, 2 * (limit ?? PAGE));
     this.#thread = thread;
     this.#around = around || undefined;
     this.#client = client;
@@ -95,7 +102,7 @@ export class Conversation {
         if (this.#thread && message.chatDeleted && message.chat === this.#chat) this.#load();
       }),
       client.on('changed', (message) => this.#take({ message, isNew: false })),
-      client.on('reset', () => this.#restart()),
+      client.on('reset', () => void this.#restart()),
       client.on('gap', ({ chat }) => void (chat === this.#chat && this.#restart())),
       client.on('connection', ({ state, live }) => {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
@@ -125,9 +132,17 @@ export class Conversation {
     if (!loading && hasNewer) await this.#load({ after: messages.at(-1)?.seq });
   };
 
+  loadNewest = async () => {
+    const { hasNewer, loading } = this.#state;
+    if (!hasNewer && !(loading && this.#around)) return;
+    this.#around = undefined;
+    await this.#restart();
+  };
+
+  /** @returns {Promise<void>} */
   #restart() {
     this.#hasGap = true;
-    this.#load();
+    return this.#load();
   }
 
   // What the chat list says about the user's access to the chat.
@@ -168,7 +183,24 @@ export class Conversation {
     if (!fits(update, this.#state.hasNewer)) return;
     if (update.message.chatDeleted) this.#set({ hasNewer: false });
     const messages = applied(this.#state.messages, update);
-    if (messages !== this.#state.messages) this.#set({ messages });
+    if (messages === this.#state.messages) return;
+    // A running load may attach its page to the oldest message, and limits the list when it ends.
+    this.#set(this.#updates ? { messages } : this.#limited({ ...this.#state, messages }));
+  }
+
+  /**
+   * Drops the messages beyond `maxMessages`: first the oldest ones, as far as they precede `keepsFrom`, then the newest.
+   * @param {State} state @param {number} [keepsFrom] A seq.
+   * @returns {State}
+   */
+  #limited(state, keepsFrom = Infinity) {
+    const excess = state.messages.length - this.#maxMessages;
+    if (excess <= 0) return state;
+    const start = state.messages.slice(0, excess).filter(({ seq }) => seq < keepsFrom).length;
+    const messages = state.messages.slice(start, start + this.#maxMessages);
+    const hasNewer = state.hasNewer || start < excess;
+    this.#around = hasNewer ? messages[messages.length >> 1].seq : undefined;
+    return { ...state, messages, hasMore: state.hasMore || start > 0, hasNewer };
   }
 
   /**
@@ -223,14 +255,18 @@ export class Conversation {
     const endsEarly = page.endsEarly ?? (messages.at(-1)?.seq ?? newest) < newest;
     const hasNewer = before ? old.hasNewer : endsEarly && Boolean(after ? page.hasMore : around);
     if (after && !hasNewer) this.#around = undefined;
-    this.#set({
-      messages: updates
-        .filter((update) => isListed(update.message) && fits(update, hasNewer))
-        .reduce(applied, messages),
+    const current = updates
+      .filter((update) => isListed(update.message) && fits(update, hasNewer))
+      .reduce(applied, messages);
+    const state = {
+      ...old,
+      messages: reusing(old.messages, current, ({ seq }) => seq),
       hasMore: after ? old.hasMore : page.hasMore,
       hasNewer,
       loading: false,
-    });
+    };
+    if (before) this.#set(this.#limited(state, 0));
+    else this.#set(this.#limited(state, around && old.messages[0]?.seq));
   }
 
   /**

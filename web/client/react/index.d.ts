@@ -45,14 +45,28 @@ export interface PagedMessages<M = Metadata> extends Messages<M> {
   /** Loads the next page. It never rejects. */
   loadNewer(): Promise<void>;
 }
+export interface MessagesOptions {
+  /** The page size. Default: 50. */
+  limit?: number;
+  /** The `seq` of the message around which the list starts. Default: it starts with the newest page. */
+  around?: number;
+  /** Limits the loaded messages, to no fewer than two pages. The far end is dropped. Default: no limit. */
+  maxMessages?: number;
+}
+export interface ChatPosition {
+  /** The chat's ID. It is undefined while no chat is selected, and until the chat of `{to}` exists. */
+  chat: string | undefined;
+  /** Replaces the list with the newest page, if `hasNewer` is true. It never rejects. */
+  loadNewest(): Promise<void>;
+}
 /**
  * Loads the newest page of a chat, or the page `around` a seq, and keeps it current. `{to: user}` is the direct chat
- * with a user, which need not exist yet. `limit` is the page size. It does not mark the chat as read.
+ * with a user, which need not exist yet. It does not mark the chat as read.
  */
 export declare function useMessages<M extends Metadata = Metadata>(
   chat: ChatId | { to: string },
-  options?: { limit?: number; around?: number },
-): PagedMessages<M>;
+  options?: MessagesOptions,
+): PagedMessages<M> & ChatPosition;
 
 export interface ThreadMessages<M = Metadata> extends PagedMessages<M> {
   /** The thread's first message, which is not in `messages`. It is absent if it is gone, or not on an offline device. */
@@ -66,8 +80,8 @@ export interface ThreadMessages<M = Metadata> extends PagedMessages<M> {
 export declare function useThread<M extends Metadata = Metadata>(
   chat: ChatId,
   thread: number | null | undefined,
-  options?: { limit?: number; around?: number },
-): ThreadMessages<M>;
+  options?: MessagesOptions,
+): ThreadMessages<M> & ChatPosition;
 /** Returns the followed threads, the number of those with unread replies, and the unread mentions in them. */
 export declare function useThreads(): { available: boolean; threads: Thread[]; unread: number; mentions: number };
 /** Returns a chat's recently active threads, the latest reply first. It is empty until the server has responded. */
@@ -77,6 +91,37 @@ export declare function useThreadRoot<M extends Metadata = Metadata>(
   chat: string,
   thread: number,
 ): Message<M> | undefined;
+
+export interface Draft {
+  text: string;
+  /** The `seq` of the message that the draft replies to, or 0. */
+  replyTo: number;
+  /** Call it on every keystroke. */
+  setText(text: string): void;
+  /** Pass 0 to end the reply. */
+  setReplyTo(seq: number): void;
+  /** Deletes the draft. Call it after sending. */
+  clear(): void;
+}
+/** Returns the draft of a chat, or of one of its threads. A chat's draft is synced with the user's other devices. */
+export declare function useDraft(chat: ChatId | { to: string }, options?: { thread?: number | null }): Draft;
+
+/** An attachment of a message, or one of the `files` of a pending message. */
+export type FileSource =
+  | { chat: string; seq: number; attachment: NonNullable<Message['attachments']>[number] }
+  | NonNullable<Pending['files']>[number];
+export interface FileUrl {
+  url: string | undefined;
+  loading: boolean;
+  error: ParleyError | null;
+  /** Loads the URL again. It never rejects. */
+  retry(): Promise<void>;
+}
+/** Returns a URL that shows a file, decrypted if necessary. If that fails offline, it tries again when online. */
+export declare function useFile(source: FileSource | null | undefined): FileUrl;
+
+/** Returns how many members have read the message `seq`. The server counts only a chat's last message; others have 0. */
+export declare function useReadCount(chat: ChatId, seq: number | null | undefined): number;
 
 /** Returns the other users who are typing. Call `setTyping(true)` on every keystroke. */
 export declare function useTyping(chat: ChatId): { users: string[]; setTyping(on?: boolean): void };

@@ -1,7 +1,11 @@
 // Entry point of @parley/client/react: a provider and hooks that render the state of a Client.
 'use client';
 import { createContext, createElement, useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
-import { Conversation, pendingIn } from './conversation.js';
+import { Conversation, PAGE, pendingIn } from './conversation.js';
+import { sendsSelector } from './identity.js';
+import { recordReadCounts, useReadCountOf } from './read_count.js';
+import { useDraftOf } from './use_draft.js';
+import { useFileOf } from './use_file.js';
 import { activeItem } from '../active_threads.js';
 import { openChat, typeIn } from '../open_chats.js';
 import { activeThreadsStore, presenceStore, rootStore, typingStore } from './subscriptions.js';
@@ -20,7 +24,6 @@ const UNCONNECTED = {
   threads: [],
   threadsAvailable: false,
 };
-const PAGE = 50;
 
 const Context = createContext(/** @type {Client | null} */ (null));
 
@@ -81,43 +84,55 @@ export function useUnread(chat) {
  */
 function useOpen(chat, shown) {
   const client = useClient();
+  useEffect(() => recordReadCounts(client), [client]);
   useEffect(() => (chat ? openChat(client, chat, shown) : undefined), [client, chat, shown]);
 }
 
+/** Returns the messages in the outbox. */
+function useSends() {
+  const select = useMemo(sendsSelector, []);
+  return useClientState(EVENTS.pending, (state) => (state === UNCONNECTED ? state.pending : select(state)));
+}
+
 /** @type {typeof import('./index.js').useMessages<any>} */
-export function useMessages(where, { limit, around } = {}) {
+export function useMessages(where, { limit, around, maxMessages } = {}) {
   const client = useClient();
   const to = typeof where === 'object' ? where?.to : undefined;
   const chat = useClientState(EVENTS.chats, (state) =>
     to ? state.chats.find(({ peer }) => peer === to)?.id : /** @type {string | undefined} */ (where),
   );
-  const conversation = useMemo(() => new Conversation(client, chat, limit, around), [client, chat, limit, around]);
+  const conversation = useMemo(
+    () => new Conversation(client, chat, limit, around, undefined, maxMessages),
+    [client, chat, limit, around, maxMessages],
+  );
   const state = useStore(conversation);
-  const outbox = useClientState(EVENTS.pending, ({ pending }) => pending);
+  const outbox = useSends();
   useOpen(chat, limit ?? PAGE);
   return useMemo(() => {
     const pending = pendingIn(client, outbox, { chat, to }, state);
-    return { ...state, pending, loadOlder: conversation.loadOlder, loadNewer: conversation.loadNewer };
+    const { loadOlder, loadNewer, loadNewest } = conversation;
+    return { ...state, chat: chat || undefined, pending, loadOlder, loadNewer, loadNewest };
   }, [client, chat, to, conversation, state, outbox]);
 }
 
 /** @type {typeof import('./index.js').useThread<any>} */
-export function useThread(given, thread, { limit, around } = {}) {
+export function useThread(given, thread, { limit, around, maxMessages } = {}) {
   const client = useClient();
   const chat = thread ? given : undefined;
   const conversation = useMemo(
-    () => new Conversation(client, chat, limit, around, thread ?? undefined),
-    [client, chat, limit, around, thread],
+    () => new Conversation(client, chat, limit, around, thread ?? undefined, maxMessages),
+    [client, chat, limit, around, thread, maxMessages],
   );
   const state = useStore(conversation);
-  const outbox = useClientState(EVENTS.pending, ({ pending }) => pending);
+  const outbox = useSends();
   const followed = useClientState(EVENTS.threads, ({ threads }) =>
     threads.find((item) => item.chat === chat && item.thread === (state.thread ?? thread)),
   );
   useOpen(chat, limit ?? PAGE);
   return useMemo(() => {
     const pending = pendingIn(client, outbox, { chat, thread }, state);
-    return { ...state, followed, pending, loadOlder: conversation.loadOlder, loadNewer: conversation.loadNewer };
+    const { loadOlder, loadNewer, loadNewest } = conversation;
+    return { ...state, chat: chat || undefined, followed, pending, loadOlder, loadNewer, loadNewest };
   }, [client, chat, thread, conversation, state, outbox, followed]);
 }
 
@@ -147,6 +162,18 @@ export function useActiveThreads(chat, { limit } = {}) {
 export function useThreadRoot(chat, thread) {
   const client = useClient();
   return useStore(useMemo(() => rootStore(client, chat, thread), [client, chat, thread]));
+}
+
+/** @type {typeof import('./index.js').useDraft} */
+export const useDraft = (where, { thread } = {}) => useDraftOf(useClient(), where, thread);
+
+/** @type {typeof import('./index.js').useFile} */
+export const useFile = (source) => useFileOf(useClient(), source);
+
+/** @type {typeof import('./index.js').useReadCount} */
+export function useReadCount(chat, seq) {
+  useOpen(seq ? chat : undefined, 0);
+  return useReadCountOf(useClient(), chat, seq);
 }
 
 /** @type {typeof import('./index.js').useTyping} */

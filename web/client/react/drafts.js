@@ -1,0 +1,170 @@
+// The drafts behind useDraft(). A client has one store, so that a draft outlives the component that edits it.
+//
+// A chat's draft is normally the client's, which follows the user's other devices. Typing creates a local draft, which
+// hides the client's until the server has confirmed the same text. A draft that the server cannot hold stays local:
+// that of a thread or of a chat that does not exist yet, a long one, and a reply without text. The offline client
+// stores each change of a local draft, because a phone can stop an app before any timer fires.
+
+/**
+ * @typedef {import('../index.js').Client} Client
+ * @typedef {{chat?: string, to?: string, thread?: number}} Place
+ * @typedef {{text: string, replyTo: number}} Draft
+ * @typedef {Draft & {place: Place}} LocalDraft
+ */
+
+const SAVE_MS = 500; // the pause in typing after which a draft is sent to the server
+const DRAFT_MAX = 4000; // the server's limit, in characters
+
+/** @param {Place} place */
+const keyOf = ({ chat, to, thread = 0 }) => (chat ? `chat/${thread}/${chat}` : `to/${to}`);
+
+export class Drafts {
+  #client;
+  /** @type {import('../offline/local_drafts.js').LocalDrafts | undefined} */
+  #storage;
+  /** @type {Map<string, LocalDraft>} */
+  #local = new Map();
+  /** @type {Map<string, ReturnType<typeof setTimeout>>} */
+  #timers = new Map();
+  /** @type {Set<string>} The drafts to save when their chat appears in the list. */
+  #waiting = new Set();
+  /** @type {Set<string>} The drafts that are newer than whatever the storage had at the start. */
+  #edited = new Set();
+  /** @type {Set<() => void>} */
+  #subscribers = new Set();
+  /** @type {Promise<void> | undefined} */
+  #restoring;
+  #isStarted = false;
+
+  /** @param {Client} client */
+  constructor(client) {
+    this.#client = client;
+    this.#storage = /** @type {any} */ (client).localDrafts;
+  }
+
+  /** @param {() => void} changed */
+  subscribe = (changed) => {
+    this.#start();
+    this.#subscribers.add(changed);
+    return () => void this.#subscribers.delete(changed);
+  };
+
+  /** @param {Place} place @returns {Draft} */
+  get(place) {
+    const resolved = this.#resolve(place);
+    const chat = this.#chatOf(resolved);
+    return this.#local.get(keyOf(resolved)) ?? { text: chat?.draft ?? '', replyTo: chat?.draftReplyTo ?? 0 };
+  }
+
+  /** @param {Place} given @param {Partial<Draft>} change */
+  write(given, change) {
+    const place = this.#resolve(given);
+    const key = keyOf(place);
+    this.#set(key, { ...this.get(place), ...change, place });
+    clearTimeout(this.#timers.get(key));
+    const timer = setTimeout(() => this.#save(key), SAVE_MS);
+    this.#timers.set(key, timer);
+  }
+
+  /** Saves a changed draft without waiting for a pause. @param {Place} place */
+  flush(place) {
+    const key = keyOf(this.#resolve(place));
+    if (this.#timers.has(key)) this.#save(key);
+  }
+
+  #start() {
+    if (this.#isStarted) return;
+    this.#isStarted = true;
+    this.#client.on('chats', () => this.#chatsChanged());
+    this.#client.on('reset', () => this.#chatsChanged());
+    this.#client.on('connection', ({ erased }) => (erased ? this.#forget() : this.#restore()));
+    this.#restore();
+  }
+
+  #restore() {
+    if (this.#client.connection.state === 'closed') return;
+    this.#restoring ??= this.#storage?.load().then(
+      (/** @type {LocalDraft[]} */ drafts) => {
+        for (const draft of drafts) {
+          const key = keyOf(draft.place);
+          if (this.#edited.has(key)) continue;
+          this.#local.set(key, draft);
+          this.#waiting.add(key);
+        }
+        this.#chatsChanged();
+      },
+      () => {
+        this.#restoring = undefined; // the next change of the connection tries again
+      },
+    );
+  }
+
+  #forget() {
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+    for (const collection of [this.#local, this.#timers, this.#waiting, this.#edited]) collection.clear();
+    this.#notify();
+  }
+
+  #chatsChanged() {
+    for (const [key, draft] of [...this.#local]) {
+      if (draft.place.to && this.#resolve(draft.place).chat) this.#moveToChat(key, draft);
+      else if (this.#waiting.has(key) && this.#chatOf(draft.place)) this.#save(key);
+    }
+    this.#notify();
+  }
+
+  /** The new chat may already have a draft from another device. @param {string} key @param {LocalDraft} draft */
+  #moveToChat(key, { place, text }) {
+    const texts = new Set([text, this.get(place).text].filter(Boolean));
+    if (text) this.write(place, { text: [...texts].join('\n') });
+    this.#set(key, undefined);
+  }
+
+  /** @param {string} key */
+  async #save(key) {
+    clearTimeout(this.#timers.get(key));
+    this.#timers.delete(key);
+    this.#waiting.delete(key);
+    const draft = this.#local.get(key);
+    if (!draft) return;
+    const { place, text, replyTo } = draft;
+    const chat = this.#chatOf(place);
+    if (!chat) {
+      if (text || replyTo) this.#waiting.add(key);
+      else this.#set(key, undefined);
+      return;
+    }
+    if (text.length > DRAFT_MAX) return;
+    try {
+      await this.#client.saveDraft(chat.id, text, (text && replyTo) || undefined);
+    } catch (error) {
+      if (/** @type {Error} */ (error).name === 'closed') this.#waiting.add(key);
+      return; // the draft stays local
+    }
+    if (this.#local.get(key) === draft && (text || !replyTo)) this.#set(key, undefined);
+  }
+
+  /** @param {string} key @param {LocalDraft | undefined} draft */
+  #set(key, draft) {
+    if (draft) this.#local.set(key, draft);
+    else this.#local.delete(key);
+    this.#edited.add(key);
+    this.#storage?.save(key, draft);
+    this.#notify();
+  }
+
+  #notify() {
+    for (const changed of this.#subscribers) changed();
+  }
+
+  /** Replaces a user with the direct chat, once that exists. @param {Place} place @returns {Place} */
+  #resolve(place) {
+    const chat = place.to && this.#client.directWith(place.to)?.id;
+    return chat ? { chat } : place;
+  }
+
+  /** Returns the chat that can hold this draft on the server. @param {Place} place */
+  #chatOf({ chat, thread }) {
+    return chat && !thread ? this.#client.chat(chat) : undefined;
+  }
+}

@@ -1,0 +1,119 @@
+// An external store for useFile(): the URL of one sent or pending file.
+import { isOffline, ParleyError } from '../errors.js';
+
+/**
+ * @typedef {import('../index.js').Client & Partial<Pick<OfflineClient, 'fileDataUrl' | 'pendingFileUrl'>>} Client
+ * @typedef {import('../offline/index.js').Client} OfflineClient
+ * @typedef {import('./index.js').FileSource} Source
+ * @typedef {Omit<import('./index.js').FileUrl, 'retry'>} State
+ */
+
+/** @param {Source | null | undefined} source */
+function keyOf(source) {
+  if (!source) return '';
+  return 'attachment' in source ? `${source.chat} ${source.seq} ${source.attachment.ref}` : source.id;
+}
+
+/** @param {Omit<import('../index.js').Attachment, 'ref'>} file */
+const descriptionOf = ({ name, contentType, size, width, height }) =>
+  JSON.stringify([name || '', contentType, size, width || 0, height || 0]);
+
+/** @param {Client} client @param {Source} source */
+async function urlOf(client, source) {
+  if (!('attachment' in source)) {
+    if (client.pendingFileUrl) return client.pendingFileUrl(source.id);
+    throw new ParleyError({ name: 'unsupported', message: 'only the offline client has pending files' });
+  }
+  const { chat, seq, attachment } = source;
+  if (client.fileDataUrl) return client.fileDataUrl(chat, seq, attachment.ref);
+  // An object URL has the page's origin. Only a decrypted file is sure to have a type that cannot run scripts.
+  if (!attachment.key) return client.fileUrl(chat, seq, attachment.ref);
+  return URL.createObjectURL(await client.file(chat, seq, attachment.ref));
+}
+
+/** @param {string | undefined} url */
+function release(url) {
+  if (url?.startsWith('blob:')) URL.revokeObjectURL(url);
+}
+
+export class FileUrlStore {
+  #client;
+  #source;
+  /** @type {State} */
+  #state;
+  #changed = () => {};
+  #version = 0; // a later load, or the end of the subscription, discards the result of a running load
+
+  /** @param {Client} client @param {Source | null | undefined} source @param {string} [url] If it is already known. */
+  constructor(client, source, url) {
+    this.#client = client;
+    this.#source = source;
+    this.#state = { url, loading: Boolean(source) && !url, error: null };
+    this.initial = this.#state;
+  }
+
+  /**
+   * Returns the store for a source, which is this one if the file is the same. An attachment takes over the URL of the
+   * pending file that it replaces.
+   * @param {Client} client @param {Source | null | undefined} source
+   */
+  storeFor(client, source) {
+    if (client !== this.#client) return new FileUrlStore(client, source);
+    const old = this.#source;
+    if (keyOf(source) === keyOf(old)) return this;
+    const isSent =
+      old &&
+      !('attachment' in old) &&
+      source &&
+      'attachment' in source &&
+      descriptionOf(old) === descriptionOf(source.attachment);
+    return new FileUrlStore(client, source, isSent ? this.#state.url : undefined);
+  }
+
+  snapshot = () => this.#state;
+
+  /** Supports one subscriber at a time. @param {() => void} changed */
+  subscribe = (changed) => {
+    this.#changed = changed;
+    const off = this.#client.on('connection', ({ state, live }) => {
+      const { error } = this.#state;
+      if ((live && isOffline(error)) || (state !== 'closed' && error?.name === 'closed')) this.retry();
+    });
+    if (!this.#state.url) this.retry();
+    return () => {
+      off();
+      this.#version++;
+      if (!this.#state.url?.startsWith('blob:')) return;
+      release(this.#state.url);
+      this.#state = this.initial;
+    };
+  };
+
+  retry = async () => {
+    const source = this.#source;
+    if (!source) return;
+    const version = ++this.#version;
+    if (!this.#state.loading) this.#set({ url: undefined, loading: true, error: null });
+    try {
+      const url = await urlOf(this.#client, source);
+      if (version === this.#version) this.#set({ url, loading: false, error: null });
+      else release(url);
+    } catch (error) {
+      if (version !== this.#version || this.#isAboutToBeReplaced()) return;
+      this.#set({ url: undefined, loading: false, error: /** @type {import('../index.js').ParleyError} */ (error) });
+    }
+  };
+
+  /** A confirmed message stays pending for a moment after its files have moved to the cache. */
+  #isAboutToBeReplaced() {
+    const id = keyOf(this.#source);
+    return this.#client.pending.some(({ sent, files }) => sent && files?.some((file) => file.id === id));
+  }
+
+  /** @param {State} state */
+  #set(state) {
+    release(this.#state.url);
+    this.#state = state;
+    this.#changed();
+  }
+}
