@@ -3,40 +3,17 @@
 //
 // Code in a page can import the app's modules that EXPOSED in scripts/web/page-app.mjs lists, such as /app/model.js.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { after, before } from 'node:test';
-import { chromium } from 'playwright-core';
 import { LONG_MS, parley, tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
+import { launchChromium, launching } from './chromium.mjs';
 import { defineDeep } from './deep.mjs';
 
-export { parley, until };
+export { launching, parley, until };
 
 export const data = tempDir('web');
 let server;
 export let browser, base;
-const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
-// Full Chromium loads two hidden pages for the address bar of each window, unless those features are disabled. Chromium
-// uses only the last --disable-features argument, so ours must repeat the features that Playwright disables.
-const { chromiumSwitches } = createRequire(import.meta.url)(
-  './node_modules/playwright-core/lib/server/chromium/chromiumSwitches.js',
-);
-const disabledFeatures = chromiumSwitches.find((flag) => flag.startsWith('--disable-features='));
-export const launching = {
-  executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
-  args: [
-    '--disable-gpu',
-    '--disable-quic',
-    '--no-first-run',
-    '--disable-background-networking',
-    '--disable-component-update',
-    '--disable-sync',
-    '--use-fake-device-for-media-stream',
-    '--use-fake-ui-for-media-stream',
-    `${disabledFeatures},WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,SpareRendererForSitePerProcess`,
-  ],
-};
 
 /** Pauses or resumes the server. While it is paused, connections are accepted but get no response. */
 export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
@@ -217,10 +194,7 @@ before(async () => {
   server = await startServer({ data });
   server.child.stderr.pipe(process.stderr); // puts the server's log next to a failure in the test output
   base = server.url;
-  browser = await chromium.launch({
-    ...launching,
-    executablePath: process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : launching.executablePath),
-  });
+  browser = await launchChromium();
 });
 
 after(async () => {
