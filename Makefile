@@ -169,6 +169,10 @@ build-live build-http build-web build-client build-sdk: $(B)/parley page
 build-live: libparley
 build-push: $(B)/parley $(B)/tests/push/stand
 
+# The first bundle takes up to a minute, which must not count towards a test's timeout.
+build-phone: $(B)/parley page
+	node tests/phone/lib/bundle.mjs android
+
 # ---- tests: they run under ASan and UBSan unless MODE is set on the command line ----
 TEST_MODE := $(if $(filter command line,$(origin MODE)),$(MODE),asan)
 TEST_B := $(if $(filter command line,$(origin B)),$(B),build/$(TEST_MODE))
@@ -183,7 +187,7 @@ test:
 quick:
 	@scripts/quick.sh $(TEST_MODE) $(TEST_B) $(BASE)
 
-unit simulation random corpus live push http web client sdk:
+unit simulation random corpus live push http web client sdk phone:
 	$(MAKE) -s -j$(JOBS) MODE=$(TEST_MODE) build-$@
 	$(RUN) $(TEST_B) $@
 
@@ -227,9 +231,9 @@ check-build:
 # What CI runs after check-readme. The encryption library takes minutes to build, so its tests are all optional.
 check-ci: export OPTIONAL_SETUP := scripts/crypto.sh build
 check-ci:
-	+$(TEST_MAKE) $(DRIVERS) all libparley build-random build-corpus build-push build-bench
-	LINT_STEPS='dart ktlint swift python recent:crypto $(if $(CHECK_LINT),tsc recent:cppcheck recent:clang-tidy)' \
-	    $(RUN) $(TEST_B) lint gate random corpus optional
+	+$(TEST_MAKE) $(DRIVERS) all libparley build-random build-corpus build-push build-bench build-phone
+	LINT_STEPS='dart ktlint swift python recent:crypto $(if $(CHECK_LINT),tsc tsc-phone recent:cppcheck recent:clang-tidy)' \
+	    $(RUN) $(TEST_B) lint phone gate random corpus optional
 
 check-server: check-build
 	LINT_STEPS='clang-format shellcheck layout docs cppcheck clang-tidy' \
@@ -238,6 +242,10 @@ check-server: check-build
 check-web:
 	+$(TEST_MAKE) build-web
 	SDKS= LINT_STEPS='docs biome tsc' $(RUN) $(TEST_B) $(CHECK_LINT) area-web
+
+check-phone:
+	+$(TEST_MAKE) build-phone
+	LINT_STEPS='docs biome tsc-phone' $(RUN) $(TEST_B) $(CHECK_LINT) phone
 
 # The tests of an SDK also compile its earlier releases, its guides and its examples, so a file may take longer.
 check-sdk check-encryption: export FILE_SECONDS ?= 1200
@@ -330,7 +338,8 @@ clean:
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: always all page unit simulation story random corpus live push http web client sdk fuzz chaos upgrade test quick \
-    check check-build check-readme check-ci check-server check-web check-sdk check-encryption \
+.PHONY: always all page unit simulation story random corpus live push http web client sdk phone fuzz chaos upgrade test quick \
+    check check-build check-readme check-ci check-server check-web check-phone check-sdk check-encryption \
     lint lint-flags test-scripts generate docs format install install-command deb dist clean \
-    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto
+    build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto \
+    build-phone

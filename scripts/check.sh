@@ -8,7 +8,7 @@ usage() {
 usage: scripts/check.sh [AREA | sdk [NAME] | long]
   (nothing)    a quick test of the server, the JavaScript SDK and the web app, with Debian and npm packages alone;
                with SLOW=1, all their tests and linters
-  AREA         all tests and linters of server, web, encryption, dart, kotlin, swift or python
+  AREA         all tests and linters of server, web, phone, encryption, dart, kotlin, swift or python
   sdk [NAME]   those of the phone and Python SDKs and their encryption library, or of dart, kotlin, swift, python or crypto
   long         the slow checks that have not yet passed on this commit
 SANITIZE=1 builds the server with sanitizers. That is the default for the area `server`.
@@ -25,12 +25,17 @@ case "$*" in
     [ "${SLOW:-0}" = 0 ] || exec make check MODE=$mode
     export LEFT_OUT="left out: most Node and browser files, random tests, fuzz corpora, tsc, cppcheck and clang-tidy
   run them with \`SLOW=1 scripts/check.sh\`, or by area with \`scripts/check.sh server\` and \`scripts/check.sh web\`
-left out: the phone and Python SDKs (\`scripts/check.sh sdk\`), and the long checks (\`scripts/check.sh long\`)"
+left out: the phone and Python SDKs (\`scripts/check.sh sdk\`), the phone screens (\`scripts/check.sh phone\`),
+  and the long checks (\`scripts/check.sh long\`)"
     exec make check-readme MODE=$mode
     ;;
 server | web)
     scripts/deps.sh test
     exec make "check-$1" MODE=$mode
+    ;;
+phone)
+    scripts/deps.sh test phone
+    exec make check-phone MODE=$mode
     ;;
 encryption)
     scripts/deps.sh test rust dart kotlin swift python

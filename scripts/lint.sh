@@ -2,9 +2,10 @@
 # Runs the formatters, linters, type checks and consistency checks, and lists the steps that failed.
 #
 # usage: lint.sh [fast | STEP…]
-# steps: clang-format shellcheck layout docs biome tsc dart ktlint swift python crypto cppcheck clang-tidy clang-analyzer
-#        The default omits clang-analyzer. It includes dart, ktlint, swift, python and crypto only with LINT_FILES,
-#        because they need the toolchains of their SDKs. `fast` also omits cppcheck and clang-tidy.
+# steps: clang-format shellcheck layout docs biome tsc tsc-phone dart ktlint swift python crypto cppcheck clang-tidy
+#        clang-analyzer
+#        The default omits clang-analyzer. It includes tsc-phone, dart, ktlint, swift, python and crypto only with
+#        LINT_FILES, because they need their own toolchains. `fast` also omits cppcheck and clang-tidy.
 #        `recent:STEP` checks only the files that recent-files.sh prints.
 #
 # LINT_JOBS (one per core)    number of cppcheck and clang-tidy processes
@@ -133,6 +134,12 @@ step_tsc() {
     return "$status"
 }
 
+# The phone screens and the reference app, with the types of the packages in examples/phone.
+step_tsc-phone() {
+    is_needed '^(examples/phone/.*|web/client/react-native/(ui|expo)/.*|tests/phone/tsconfig)\.(jsx?|ts|json)$' || return 0
+    scripts/npm-install.sh scripts/lint && scripts/phone.sh install && "$tools/tsc" -p tests/phone
+}
+
 # cppcheck skips code that it cannot preprocess or parse, so every message about skipped code must fail this step:
 # - Never suppress syntaxError or unknownMacro. Define the macro instead: --library=bsd covers <sys/queue.h>,
 #   except for its loops.
@@ -186,7 +193,7 @@ run_step() { # STEP
 
 steps=(clang-format shellcheck layout docs biome tsc)
 case "${1:-}" in
-'') steps+=(cppcheck clang-tidy ${LINT_FILES+dart ktlint swift python crypto}) ;;
+'') steps+=(cppcheck clang-tidy ${LINT_FILES+tsc-phone dart ktlint swift python crypto}) ;;
 fast) ;;
 *) steps=("$@") ;;
 esac

@@ -39,6 +39,8 @@ areas() { # FILE: prints the areas of check.sh that cover it
     sdk/swift* | tests/sdk/apple/* | Package.swift) echo swift ;;
     sdk/python/* | tests/sdk/python*) echo python ;;
     sdk/* | tests/sdk/*) echo web dart kotlin swift ;;
+    examples/phone/* | tests/phone/* | web/client/react-native/ui/* | web/client/react-native/expo/*) echo phone ;;
+    web/client/react*/* | web/client/view/*) echo web phone ;;
     web/* | tests/web/* | tests/client/* | scripts/web/*) echo web ;;
     *) echo server ;;
     esac

@@ -56,9 +56,13 @@ function recentFirst(names) {
   return [...names].sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
 }
 
+// These need the packages of examples/phone, and Node 20.19 or later to bundle it, so they are not part of `all`.
+const PHONE = inFolders('phone');
+
 // CI runs these in this order, and the last one only while it has time.
 const TIERS = {
   readme: README,
+  phone: PHONE,
   gate: without(REGULAR, ...README, ...SLOW),
   optional: SLOW,
 };
@@ -82,6 +86,7 @@ const LONG = {
   'long-releases': ['sdk/long/releases'],
   'long-sdk': without(matching(/^sdk\/long\//), 'sdk/long/mutants', 'sdk/long/releases'),
   'long-engines': ['web/engines'],
+  'long-phone': matching(/^phone\/long\//),
   'long-dist': matching(/^dist\//),
   'long-helm': matching(/^helm\/long\//),
   'long-openapi': matching(/^openapi\/long\//),

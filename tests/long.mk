@@ -6,7 +6,7 @@ LONG_PARTS := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-be
     long-tests-server long-tests-clients long-random long-recovery long-live long-disasters long-client long-engines \
     long-mixed-versions $(LONG_UPGRADES) long-sdk long-mutants long-releases \
     long-crypto long-crypto-native long-crypto-mixed $(LONG_AGREEMENT) \
-    long-dist long-helm long-openapi \
+    long-phone long-dist long-helm long-openapi \
     long-debian12 long-debian12-server long-debian12-clients long-debian13 long-debian13-server long-debian13-clients
 LONG := $(LONG_PARTS)
 check-long:
@@ -99,6 +99,11 @@ $(LONG_NODE):
 long-upgrade: $(LONG_UPGRADES)
 $(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade
+
+long-phone:
+	+$(TEST_MAKE) build-phone
+	node tests/phone/lib/bundle.mjs web
+	NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
 long-openapi:
 	+$(TEST_MAKE) $(TEST_B)/parley

@@ -329,7 +329,9 @@ test("clang's analyzer follows paths through a function", slow, () => {
 
 test('tsc reaches every source and declaration file of the SDK, the web app and the scripts', slow, () => {
   // web/app/lit.js only re-exports files that exist after the build, so tsc reads lit.d.ts in its place.
-  const targets = matching(/^(web\/.*\.(js|ts)|scripts\/.*\.mjs)$/).filter((file) => file !== 'web/app/lit.js');
+  // The phone screens have a step of their own, which needs Expo's packages.
+  const isLeftOut = (file) => /^web\/(app\/lit\.js|client\/react-native\/(ui|expo)\/)/.test(file);
+  const targets = matching(/^(web\/.*\.(js|ts)|scripts\/.*\.mjs)$/).filter((file) => !isLeftOut(file));
   for (const file of targets) {
     appendFileSync(
       join(copy, file),
