@@ -3,7 +3,7 @@
 import { registerRootComponent } from 'expo';
 import { useSyncExternalStore } from 'react';
 import { Platform } from 'react-native';
-import { adaptToPage } from './page.jsx';
+import { adaptToPage, Page } from './page.jsx';
 
 // What bench.require() offers. Each module loads at its first use, so a test needs substitutes only for what it uses.
 const MODULES = {
@@ -32,7 +32,9 @@ function mountScene(name) {
   const Scene = scenes(`./${file}.jsx`)[exported];
   if (!Scene) throw new Error(`scenes/${file}.jsx has no export named ${exported}`);
   registerRootComponent(function Stage() {
-    return <Scene client={bench.client} {...useSyncExternalStore(subscribe, () => props)} />;
+    const current = useSyncExternalStore(subscribe, () => props);
+    const scene = <Scene client={bench.client} {...current} />;
+    return Platform.OS === 'web' ? <Page>{scene}</Page> : scene;
   });
 }
 

@@ -1,8 +1,7 @@
 // Gives a browser the system settings that react-native-web does not read: the writing direction and the font scale.
-import { AppRegistry, Dimensions, I18nManager, View } from 'react-native';
+import { Dimensions, I18nManager, View } from 'react-native';
 
 export function adaptToPage({ locale, isRtl, fontScale }) {
-  const dir = isRtl ? 'rtl' : 'ltr';
   I18nManager.isRTL = isRtl;
   I18nManager.getConstants = () => ({ isRTL: isRtl });
 
@@ -13,10 +12,14 @@ export function adaptToPage({ locale, isRtl, fontScale }) {
   style.textContent = `* { text-size-adjust: ${fontScale * 100}% !important }`;
   document.head.append(style);
 
-  Object.assign(document.documentElement, { dir, lang: locale });
-  AppRegistry.setWrapperComponentProvider(() => ({ children }) => (
-    <View dir={dir} style={{ flex: 1 }}>
+  Object.assign(document.documentElement, { dir: isRtl ? 'rtl' : 'ltr', lang: locale });
+}
+
+/** react-native-web takes `start` and `end` from the nearest View with `dir`. The app needs such a View of its own. */
+export function Page({ children }) {
+  return (
+    <View dir={document.documentElement.dir} style={{ flex: 1 }}>
       {children}
     </View>
-  ));
+  );
 }
