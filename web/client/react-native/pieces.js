@@ -21,6 +21,8 @@ export async function fetchInPieces(url, { signal, headers } = {}) {
     if (response.status === 416) return {};
     if (response !== first && response.status !== 206) throw new Error(`the status is ${response.status}`);
     const value = new Uint8Array(await response.arrayBuffer());
+    // On Android, Expo's fetch returns a truncated body without an error.
+    if (value.length < Number(response.headers.get('Content-Length'))) throw new Error('the response is truncated');
     at += value.length;
     isLast = response.status === 200 || value.length < PIECE_BYTES;
     return { value };
