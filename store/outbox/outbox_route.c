@@ -89,11 +89,10 @@ static void join(store_outbox *ob, size_t which, const uint64_t *ids, size_t n)
     if (n == 0) {
         return;
     }
-    const uint64_t *waiting = r->waiting + r->first;
     uint64_t *all = mesh_alloc((r->n + n) * sizeof *all);
     while (old < r->n || new < n) {
-        bool is_old = new == n || (old < r->n && waiting[old] <= ids[new]);
-        uint64_t id = is_old ? waiting[old++] : ids[new ++];
+        bool is_old = new == n || (old < r->n && r->waiting[r->first + old] <= ids[new]);
+        uint64_t id = is_old ? r->waiting[r->first + old++] : ids[new ++];
         if (made > 0 && all[made - 1] == id) {
             store_outbox_release(ob, store_outbox_row_of(ob, id), id);
         } else {
