@@ -1,6 +1,8 @@
 /* Fuzzes the decoders of a cold block, of its index row, of the name of its segment, and of the time in an ID. */
 #include <assert.h>
+#include <ctype.h>
 
+#include "mesh/ulid.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/id_time.h"
@@ -49,13 +51,48 @@ static void check_name(const uint8_t *data, size_t size)
     assert(!valid || (id.slot < MESH_SLOTS && name[strspn(name, "0123456789abcdef/-")] == '\0'));
 }
 
+/* In `shape`, "x" stands for a character of `digits`, and "v" for the variant of a UUID. Returns the number that the
+ * first n digits form, or 0 if the ID has another shape. */
+static uint64_t model_number(const char *id, const char *shape, const char *digits, size_t n)
+{
+    uint64_t number = 0;
+    if (strlen(id) != strlen(shape)) {
+        return 0;
+    }
+    for (; *id != '\0'; id++, shape++) {
+        const int c = toupper((unsigned char)*id);
+        const char *allowed = *shape == 'x' ? digits : *shape == 'v' ? "89AB" : (char[]){ *shape, '\0' };
+        if (strchr(allowed, c) == NULL) {
+            return 0;
+        }
+        if (*shape == 'x' && n > 0) {
+            number = number * strlen(digits) + (uint64_t)(strchr(digits, c) - digits);
+            n--;
+        }
+    }
+    return number;
+}
+
+static uint64_t model_ms(const char *id)
+{
+    static const char hex[] = "0123456789ABCDEF";
+    const uint64_t ulid = model_number(id, "xxxxxxxxxxxxxxxxxxxxxxxxxx", "0123456789ABCDEFGHJKMNPQRSTVWXYZ", 10);
+    return (ulid < UINT64_C(1) << 48 ? ulid : 0) + model_number(id, "xxxxxxxxxxxx7xxxvxxxxxxxxxxxxxxx", hex, 12) +
+           model_number(id, "xxxxxxxx-xxxx-7xxx-vxxx-xxxxxxxxxxxx", hex, 12);
+}
+
 static void check_id(const uint8_t *data, size_t size)
 {
     char id[MESH_ID_MAX + 1] = "";
     for (size_t i = 0; i < size && i < MESH_ID_MAX; i++) {
         id[i] = (char)data[i];
     }
-    assert(store_id_time_ms(id) >> 48 == 0);
+    assert(store_id_time_ms(id) == model_ms(id));
+    if (size >= 8) {
+        const uint64_t bits = mesh_get_u64be(data);
+        mesh_ulid_format(bits >> 16, bits, ~bits, id);
+        assert(store_id_time_ms(id) == bits >> 16);
+    }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

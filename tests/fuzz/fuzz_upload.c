@@ -38,8 +38,6 @@ static void start(void)
     fuzz_must(mesh_conf_set(edge.conf, "media.free_min_mib", "1"));
     fuzz_must(edge_media_new(edge.conf, &edge.media));
     edge_media_signed_url_put(edge_media_key(edge.media), &link, &edge.url);
-    edge.files =
-        edge_media_conns_new(&(edge_media_conns_conf){ .uv = &edge.uv, .media = edge.media, .release = on_release });
 }
 
 /* Returns the client's socket, or -1 if the edge would not treat the bytes as a file transfer. */
@@ -108,9 +106,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     int fds[CONNECTIONS] = { -1, -1, -1, -1 };
     mesh_buf part = { 0 }, whole = { 0 };
-    if (edge.files == NULL) {
+    if (edge.media == NULL) {
         start();
     }
+    edge.files =
+        edge_media_conns_new(&(edge_media_conns_conf){ .uv = &edge.uv, .media = edge.media, .release = on_release });
     for (mesh_slice rest = { data, size }, chunk; fuzz_chunk(&rest, &chunk) && chunk.size > 0;) {
         int *fd = &fds[chunk.data[0] % CONNECTIONS];
         const mesh_slice bytes = { chunk.data + 1, chunk.size - 1 };
@@ -135,6 +135,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         uv_run(&edge.uv, UV_RUN_ONCE);
     }
     run();
+    edge_media_conns_destroy(&edge.files); /* releases the reserved space, which must keep the stored bytes */
+    check_growth(EDGE_MEDIA_RESUMABLE, &part);
     check_and_delete();
     mesh_buf_fini(&part);
     mesh_buf_fini(&whole);

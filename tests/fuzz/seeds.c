@@ -408,6 +408,17 @@ static void put_store_thread(const mesh_samples *m, mesh_buf *out)
     active.corr = 12;
     active.epoch = 1;
     active.key = of_chat.chat;
+    Mesh__SearchCriteria criteria = MESH__SEARCH_CRITERIA__INIT;
+    criteria.sender = threads.user;
+    criteria.exclude = "bye";
+    Mesh__History history = MESH__HISTORY__INIT;
+    history.user = threads.user;
+    history.chat = of_chat.chat;
+    history.criteria = &criteria;
+    MESH_MSG(search, HISTORY, history, &history);
+    search.corr = 13;
+    search.epoch = 1;
+    search.key = history.chat;
     seeds_empty_stores(out);
     chunk_from_router(out, &m->lease);
     chunk_from_router(out, &m->attach);
@@ -415,6 +426,28 @@ static void put_store_thread(const mesh_samples *m, mesh_buf *out)
     seeds_log_thread(chunk_from_router, out);
     chunk_from_router(out, &list);
     chunk_from_router(out, &active);
+    chunk_from_router(out, &search);
+    seeds_put(out->data, out->size);
+    mesh_buf_put(out, "", 1); /* the parity of the size selects a slow disk */
+    seeds_put_buf(out);
+}
+
+/* The webhook of the tenant overrides that of its family for one kind of event. */
+static void put_family_hooks(const mesh_samples *m, mesh_buf *out)
+{
+    Mesh__Hook family = MESH__HOOK__INIT, tenant = MESH__HOOK__INIT;
+    family.name = "family";
+    family.tenant = "def*";
+    family.kinds = 1u << MESH__HOOK_KIND__HOOK_MESSAGE | 1u << MESH__HOOK_KIND__HOOK_CHAT;
+    tenant.name = tenant.tenant = "default";
+    tenant.kinds = 1u << MESH__HOOK_KIND__HOOK_CHAT;
+    Mesh__Hooks hooks = MESH__HOOKS__INIT;
+    hooks.hooks = (Mesh__Hook *[]){ &family, &tenant };
+    hooks.n_hooks = 2;
+    MESH_MSG(msg, HOOKS, hooks, &hooks);
+    chunk_entry(out, &m->genesis);
+    chunk_entry(out, &msg);
+    seeds_log_group(chunk_entry, out);
     seeds_put_buf(out);
 }
 
@@ -471,6 +504,7 @@ static void put_mesh(const char *dir, mesh_buf *out)
     seeds_log_thread(chunk_entry, out);
     seeds_log_removals(chunk_entry, out);
     seeds_put_buf(out);
+    put_family_hooks(&m, out);
 
     seeds_begin(dir, "router");
     seeds_chunk_msg(out, "\1", &m.ring);
@@ -518,6 +552,7 @@ int main(int argc, char **argv)
     seeds_http(argv[1]);
     seeds_wals(argv[1]);
     seeds_cold_blocks(argv[1]);
+    seeds_cold_histories(argv[1]);
     seeds_keys(argv[1]);
     seeds_confirmed(argv[1], &out);
     seeds_states(argv[1], &out);

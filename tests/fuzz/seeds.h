@@ -30,6 +30,7 @@ void seeds_formats(const char *dir);
 void seeds_http(const char *dir);
 void seeds_wals(const char *dir);
 void seeds_cold_blocks(const char *dir);
+void seeds_cold_histories(const char *dir);
 void seeds_keys(const char *dir);
 void seeds_empty_stores(mesh_buf *out); /* appends chunks that make the store bootstrap its group */
 void seeds_replicas(mesh_buf *out);     /* this function and those below it write complete seed files */

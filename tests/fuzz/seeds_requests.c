@@ -88,6 +88,7 @@ static const request scenarios[] = {
     { USER, "history", "'chat':'g'" },
     { USER, "search",
       "'chat':'g','sender':'ann','since_ms':1000000000000,'until_ms':4000000000000,'has_file':true,'exclude':'bye'" },
+    { USER, "search", "'query':'hello','exclude':'a b c d e f g h i j k l m n o p q'" },
     { USER, "chats", "'limit':1,'pages':3" },
     { USER, "chats", "'kind':'group'" },
     { CONNECTION, "focus", "'chat':'c'" },

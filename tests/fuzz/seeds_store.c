@@ -5,6 +5,7 @@
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/kv/kv_rows.h"
+#include "tests/fuzz/cold_history.h"
 #include "tests/fuzz/seeds.h"
 
 /* ---- stores of a shard ---- */
@@ -293,5 +294,97 @@ void seeds_cold_blocks(const char *dir)
     seeds_put_buf(&out);
     mesh_buf_puts(&out, "01941f29-7c00-7abc-9def-0123456789ab");
     seeds_put_buf(&out);
+    mesh_buf_puts(&out, "01941F297C007ABCBDEF0123456789AB");
+    seeds_put_buf(&out);
+    mesh_buf_puts(&out, "7zzzzzzzzzzzzzzzzzzzzzzzzz"); /* the latest time */
+    seeds_put_buf(&out);
+    mesh_buf_fini(&out);
+}
+
+typedef struct history_step {
+    fuzz_history_step type;
+    uint8_t a, b, c;
+    const char *text;
+} history_step;
+
+/* The IDs are from the first minutes of the chat. */
+static const history_step retries[] = {
+    { FUZZ_HISTORY_SEND, 0, 0, 1, "old\nhi" },
+    { FUZZ_HISTORY_SEND, 0, 128, 1, "\nhi" },
+    { FUZZ_HISTORY_SEND, 1, 128, 9, "\nhi" },
+    { FUZZ_HISTORY_OFFLOAD, 1, 0, 2, "" },
+    { FUZZ_HISTORY_FINALIZE, 0, 0, 0, "" },
+    { FUZZ_HISTORY_SEND, 1, 0, 20, "01a3185c-5000-7abc-9def-0123456789ab\nhi" },
+    { FUZZ_HISTORY_SEND, 2, 0, 20, "01A3185C50017ABC9DEF0123456789AB\nhi" },
+    { FUZZ_HISTORY_SEND, 4, 128, 1, "\nwith a file" },
+    { FUZZ_HISTORY_SEND, 2, 255, 1, "\nfrom a fast clock" },
+    { FUZZ_HISTORY_SEND, 3, 100, 30, "\nfrom a slow clock" },
+    { FUZZ_HISTORY_SEND, 3, 128, 1, "\nlast" },
+    { FUZZ_HISTORY_OFFLOAD, 5, 0, 4, "" },
+    { FUZZ_HISTORY_SEND, 1, 0, 0, "01a3185c-5000-7abc-9def-000000000000\nnew, at an old time" },
+    { FUZZ_HISTORY_OFFLOAD, 2, 0, 4, "" },
+    { FUZZ_HISTORY_OFFLOAD, 2, 0, 7, "" },
+    { FUZZ_HISTORY_RETRY, 0, 0, 4, "" },
+    { FUZZ_HISTORY_RETRY, 0, 0, 8, "" },
+    { FUZZ_HISTORY_RETRY, 0, 0, 3, "" },
+    { .text = NULL },
+};
+
+static const history_step searches[] = {
+    { FUZZ_HISTORY_FINALIZE, 0, 0, 0, "" },
+    { FUZZ_HISTORY_SEND, 5, 128, 1, "\nNew York, \xe7\x94\xa8 zoom" },
+    { FUZZ_HISTORY_FILL, 0, 128, 5, "a" },
+    { FUZZ_HISTORY_FILL, 2, 0, 5, "b" },
+    { FUZZ_HISTORY_SEND, 1, 128, 1, "\nnew" },
+    { FUZZ_HISTORY_INDEX, 0, 0, 0, "" },
+    { FUZZ_HISTORY_SEARCH, 0, 0, 0, "new\nyork" },
+    { FUZZ_HISTORY_OFFLOAD, 9, 0, 2, "" },
+    { FUZZ_HISTORY_OFFLOAD, 63, 0, 129, "" },
+    { FUZZ_HISTORY_PACK, 1, 0, 0, "" },
+    { FUZZ_HISTORY_SEARCH, 13, 0, 0, "" },
+    { FUZZ_HISTORY_SEARCH, 16, 64, 66, "" },
+    { FUZZ_HISTORY_SEARCH, 0, 65, 66, "b" }, /* only the second filter has these times */
+    { FUZZ_HISTORY_EXPORT, 3, 0, 0, "" },
+    { FUZZ_HISTORY_EDIT, 0, 0, 3, "changed" },
+    /* The edit has recalled a block and dropped the pack. */
+    { FUZZ_HISTORY_SEARCH, 0, 0, 0, "changed" },
+    { .text = NULL },
+};
+
+/* The first filter has the format 1, one byte of bits, a time and a target. The second is malformed. */
+static const history_step altered_packs[] = {
+    { FUZZ_HISTORY_FINALIZE, 0, 0, 0, "" },
+    { FUZZ_HISTORY_FILL, 0, 128, 1, "a" },
+    { FUZZ_HISTORY_INDEX, 0, 0, 0, "" },
+    { FUZZ_HISTORY_PACK, 0, 0, 0, "" },
+    { FUZZ_HISTORY_ALTER, 0, 0, 0,
+      "\x10\1\x1a\1\1\x38\1\x28\1\x22\x20"
+      "\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1\1" },
+    { FUZZ_HISTORY_SEARCH, 9, 1, 0, "b" },
+    { FUZZ_HISTORY_EXPORT, 1, 0, 0, "" },
+    { FUZZ_HISTORY_RECALL, 0, 0, 0, "" },
+    { FUZZ_HISTORY_PACK, 0, 0, 0, "" },
+    { FUZZ_HISTORY_ALTER, 0, 1, 0, "\x1a\x7f" },
+    { FUZZ_HISTORY_SEARCH, 9, 0, 0, "b" },
+    { FUZZ_HISTORY_RECALL, 0, 1, 0, "" },
+    { .text = NULL },
+};
+
+void seeds_cold_histories(const char *dir)
+{
+    const history_step *const seeds[] = { retries, searches, altered_packs };
+    mesh_buf out = { 0 }, chunk = { 0 };
+    seeds_begin(dir, "cold_history");
+    for (size_t i = 0; i < sizeof seeds / sizeof *seeds; i++) {
+        for (const history_step *s = seeds[i]; s->text != NULL; s++) {
+            const uint8_t head[] = { (uint8_t)s->type, s->a, s->b, s->c };
+            mesh_buf_clear(&chunk);
+            mesh_buf_put(&chunk, head, sizeof head);
+            mesh_buf_puts(&chunk, s->text);
+            seeds_chunk(&out, NULL, chunk.data, chunk.size);
+        }
+        seeds_put_buf(&out);
+    }
+    mesh_buf_fini(&chunk);
     mesh_buf_fini(&out);
 }

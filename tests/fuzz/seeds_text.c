@@ -10,6 +10,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#define HASH "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+
 static void text(const char *s)
 {
     seeds_put(s, strlen(s));
@@ -43,6 +45,11 @@ void seeds_texts(const char *dir)
          "hook\n    a\n        url = http://a/\n        secret_file = s\n        events = message\n        tenant = "
          "org-*\n"
          "    b\n        url = http://a/\n        secret_file = s\n        events = read\n        tenant = org-1\n");
+    text("cluster\n    hash_key = 00112233445566778899aabbccddeeff\nstore\n    keep_days = 7\n"
+         "edge\n    origins = http://a\n"
+         "tenant\n    default\n        rate = 5\n"
+         "\fcluster\n    hash_key = 00112233445566778899aabbccddeeff\n"
+         "edge\n    origins = 'http://b http://c' # two\n    rate = 9\n");
 
     seeds_begin(dir, "token");
     text("1{\"alg\":\"HS256\",\"typ\":\"JWT\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"name\":\"Ann\",\"tenant\":"
@@ -52,6 +59,14 @@ void seeds_texts(const char *dir)
     text("1{\"alg\":\"HS512\"}\n{\"sub\":\"../ann\",\"exp\":\"soon\"}");
     text("eyJhbGciOiJub25lIn0.eyJzdWIiOiJhbm4ifQ.");
     text("..");
+    text("1{\"alg\":\"HS256\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"tenant\":\"org-1\","
+         "\"rights\":[\"parley-guest\"]}");
+
+    seeds_begin(dir, "tenant");
+    text("default org-*|org-1|#family all org-* app send,read 2026-01-31 " HASH "\n#reserved team-*/app\n");
+    text("org-* a|org-|one org- app send,read 2026-01-31 " HASH "\n# a comment\n#family b\n");
+    text("a b234567890123456789012345678901*|b2345678901234567890123456789012|#reserved b*/app\n#reserved a/old");
+    text("* a** *a a*b A|a/b|");
 
     seeds_begin(dir, "jwks");
     text("{\"keys\":[{\"kty\":\"RSA\",\"n\":\"36HTkZo1vH7kLk3eaIYkoizOektZDWOcoA75QxGEMttsgcS4eqSXgt6q6LlaaN_"
@@ -98,6 +113,7 @@ void seeds_texts(const char *dir)
     seeds_begin(dir, "search");
     text("\"new york\" 1.2.3 www.a.b/c\nNew, York 1.2.3 www.a.b/c");
     text("«用 zoom» łodz 🙏\n用Zoom Łódź🙏");
+    text("c# 10:30 \"a b\nnew york\" 1.");
     text("@ann a@b\nhi @ann, a@b");
 
     seeds_begin(dir, "head");
@@ -121,7 +137,9 @@ void seeds_texts(const char *dir)
     text("POST /v1/send HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\nContent-Length: 60\r\n\r\n"
          "{\"tenant\":\"org-1\",\"to\":\"app\",\"client_msg_id\":\"a\",\"body\":\"x\"}"
          "GET /v1/reports?tenant=org-2 HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n"
-         "GET /v1/chats?tenant=default HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n");
+         "GET /v1/chats?tenant=default HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n"
+         "GET /v1/chats?tenant=org-* HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n"
+         "GET /v1/chats HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer family\r\n\r\n");
 }
 
 void seeds_formats(const char *dir)
@@ -135,6 +153,9 @@ void seeds_formats(const char *dir)
          "|1073741824\n|0::/pod/a\n");
     text("edge|PARLEY_EDGE_PROT=1\nPARLEY_EDGE_TRUSTED_PROXIES=::1/128\nPARLEY_CLUSTER_TENANTS=a b"
          "|max\n|3:cpu:/\n4:memory:/a/b\n");
+    text("edge|PARLEY_HOOK_MY_APP_URL=http://a/\nPARLEY_HOOK_MY_APP_SECRET_FILE=s\nPARLEY_HOOK_MY_APP_EVENTS=message\n"
+         "PARLEY_HOOK_MY_APP_TENANT=org-*\nPARLEY_HOOK_B_URL=x\nPARLEY_HOOK_C=1\nPARLEY_WEBHOOK_D_URL=x\n"
+         "PARLEY_KEEP_DAYZ=1||");
 
     seeds_begin(dir, "metadata");
     text("{\"a\":1,\"b\":[{\"c\":\"},\\\"\"}],\"d\":19.99}\n{\"a\":null,\"e\":{}}\n{\"a\":1.0,\"e\":null}");
