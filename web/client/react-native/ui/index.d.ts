@@ -123,7 +123,10 @@ export interface LocalFile {
 
 /** The screens hide the controls of a missing service. If one rejects, they show the error's message. */
 export interface Services {
-  /** Lets the user select up to `limit` photos. Resolves with none if the user cancels. */
+  /**
+   * Lets the user select up to `limit` photos. Resolves with none if the user cancels. If a picker has no limit, return
+   * all, and the composer says why it leaves some out. Reject with the name `NotAllowedError` if access is denied.
+   */
   pickPhotos?(options: { limit: number }): Promise<LocalFile[]>;
   /** Like `pickPhotos`, for files of any type. They are sent unchanged. */
   pickFiles?(options: { limit: number }): Promise<LocalFile[]>;
@@ -177,7 +180,8 @@ export interface ActionContext<M = sdk.Metadata> {
 
 /**
  * Returns the items of a menu. Falsy items are skipped, and an exception leaves the menu empty. The hook runs when a
- * menu opens, before a tap on a reaction takes effect, and while `ChatInfo` renders the chat's actions.
+ * menu opens, before a tap on a reaction takes effect, and while `ChatInfo` or `Composer` renders actions of
+ * the chat.
  */
 export type SelectActions<M = sdk.Metadata> = (
   actions: Action[],

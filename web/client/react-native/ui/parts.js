@@ -11,5 +11,7 @@ export { Menu } from './overlay/menu.jsx';
 // ---- messages ----
 
 // ---- composer ----
+export { Input } from './composer/input.jsx';
+export { SendButton } from './composer/send_button.jsx';
 
 // ---- lists of chats and people ----

@@ -5,5 +5,6 @@ export {};
 // ---- conversations ----
 
 // ---- composer ----
+export { Composer } from './composer/composer.jsx';
 
 // ---- lists, details and photos ----

@@ -15,6 +15,8 @@ export default {
   // ---- Chat, MessageList and Thread ----
 
   // ---- Composer and services ----
+  filesTooBig: (/** @type {string} */ max) => `The files of one message can’t be larger than ${max} together.`,
+  pickerDenied: 'To attach photos and files, allow access in the system’s settings.',
 
   // ---- ChatList and ThreadList ----
 

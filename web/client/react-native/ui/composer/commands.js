@@ -1,0 +1,154 @@
+// What the user can do in the composer. Each command reads the stores and not a render's copy of them, so the second tap
+// of a double tap finds nothing to send.
+import { isTooLong } from '../../../view/posting.js';
+import { trimBlankLines } from '../../../view/text/parser.js';
+import { problemOf } from '../overlay/problem.js';
+import { newExtras } from './compositions.js';
+import { addFiles, filesOfRejected } from './files.js';
+import { sendEdit, sendMessage } from './sending.js';
+
+/**
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../../../index.js').NewMessage} NewMessage
+ * @typedef {import('../../../index.js').ParleyError} ParleyError
+ * @typedef {import('../../../index.js').Pending} Pending
+ * @typedef {import('./types.js').Revision} Revision
+ * @typedef {import('./types.js').Words} Words
+ * @typedef {object} Tools
+ * @property {import('./store.js').Store<import('./types.js').Composition>} composition
+ * @property {ReturnType<typeof import('./held_draft.js').useHeldDraft>[1]} draft
+ * @property {import('../internal.js').Overlay} overlay
+ * @property {import('../internal.js').AllTexts} t
+ * @property {(position: number) => void} moveCursor
+ * @property {(isTyping: boolean) => void} setTyping
+ * @property {() => void} onSent
+ * @typedef {Tools & import('./sending.js').Place} Context
+ */
+
+// The second tap of a double tap on "Save" must not send the draft that has just returned.
+const DOUBLE_TAP_MS = 500;
+
+/** @param {Context} context @param {Revision} revision */
+function begin({ composition, moveCursor, setTyping }, revision) {
+  setTyping(false);
+  composition.set({ revision });
+  moveCursor(revision.text.length);
+}
+
+/** @param {Context} context @param {string} text */
+export function setText({ composition, draft, setTyping }, text) {
+  const { revision } = composition.state;
+  if (revision) return composition.set({ revision: { ...revision, text } });
+  draft.write({ text });
+  setTyping(text !== '');
+}
+
+/** A reply in a thread answers its root anyway. @param {Context} context @param {Message} message */
+export function reply({ composition, draft, thread, moveCursor }, { seq }) {
+  composition.set({ revision: undefined });
+  draft.write({ replyTo: seq === thread ? 0 : seq });
+  moveCursor(draft.read().text.length);
+}
+
+/** @param {Context} context @param {Message} message */
+export const edit = (context, message) =>
+  begin(context, { message, text: message.body ?? '', replyTo: 0, extras: newExtras() });
+
+/** @param {Context} context @param {Pending} rejected */
+export async function rewrite(context, rejected) {
+  const { viewer, thread, overlay, t } = context;
+  /** @type {NewMessage} */
+  const { body = '', replyTo = 0, threadOnly } = rejected.fields;
+  const extras = newExtras(!threadOnly);
+  begin(context, { rejected, text: body, replyTo: replyTo === thread ? 0 : replyTo, extras });
+  const problems = await addFiles(extras, filesOfRejected(viewer.client, rejected), t);
+  if (problems) overlay.notify(problems);
+}
+
+/** @param {Context} context */
+export function endReply({ composition, draft }) {
+  const { revision } = composition.state;
+  if (revision) composition.set({ revision: { ...revision, replyTo: 0 } });
+  else draft.write({ replyTo: 0 });
+}
+
+/** @param {Context} context */
+export const endRevision = ({ composition }) => composition.set({ revision: undefined });
+
+/** @param {Context} context @param {Words} words */
+async function sendDraft(context, words) {
+  const { composition, draft, setTyping, onSent } = context;
+  const { extras } = composition.state;
+  const taken = extras.state;
+  const queued = sendMessage(context, words, taken);
+  draft.clear();
+  extras.set({ files: [], alsoToChat: false });
+  setTyping(false);
+  onSent();
+  try {
+    await queued;
+  } catch (error) {
+    const since = draft.read();
+    draft.write({ text: [words.text, since.text].filter(Boolean).join('\n'), replyTo: since.replyTo || words.replyTo });
+    extras.set({ files: [...taken.files, ...extras.state.files], alsoToChat: taken.alsoToChat });
+    throw error;
+  }
+}
+
+/** @param {Context} context @param {Revision} revision @param {Pending} rejected */
+async function sendCorrection(context, revision, rejected) {
+  const { composition, viewer, onSent } = context;
+  onSent();
+  try {
+    await sendMessage(context, revision, revision.extras.state, rejected);
+  } catch (error) {
+    if (!composition.state.revision) composition.set({ revision });
+    throw error;
+  }
+  await viewer.client.cancel(rejected.id);
+}
+
+/** @param {Context} context @param {Revision} revision @param {Message} message */
+async function saveEdit(context, revision, message) {
+  const { composition, viewer, overlay, t } = context;
+  if (revision.text === (message.body ?? '')) return;
+  try {
+    await sendEdit(context, message, revision.text);
+  } catch (error) {
+    const { name, id } = /** @type {ParleyError} */ (error);
+    if (name === 'cancelled' || name === 'closed') return; // the outbox sends it after the next start
+    overlay.notify(`${t.notEdited}: ${problemOf(error)}`);
+    if (composition.state.revision) return; // the outbox keeps the rejected text
+    composition.set({ revision });
+    if (id) await viewer.client.cancel(id);
+  }
+}
+
+/** Sends the draft or the revision. It rejects with an error for the user. @param {Context} context */
+export async function submit(context) {
+  const { composition, draft, t } = context;
+  const { revision, revisedMs = -Infinity } = composition.state;
+  const { text: typed, replyTo } = revision ?? draft.read();
+  const { files, preparing } = (revision ?? composition.state).extras.state;
+  const text = typed.trim() && trimBlankLines(typed);
+  if (preparing > 0) return;
+  if (isTooLong(text)) throw new Error(t.problems.text_too_long);
+  if (!text && files.length === 0 && !hasStoredFiles(revision)) {
+    if (revision?.message) throw new Error(t.emptyEdit);
+    return;
+  }
+  if (!revision) {
+    if (performance.now() - revisedMs >= DOUBLE_TAP_MS) await sendDraft(context, { text, replyTo });
+    return;
+  }
+  composition.set({ revision: undefined, revisedMs: performance.now() });
+  if (revision.message) await saveEdit(context, { ...revision, text }, revision.message);
+  else if (revision.rejected) await sendCorrection(context, { ...revision, text }, revision.rejected);
+}
+
+/** Returns true if the revised message has files that are not in the tray. @param {Revision} [revision] */
+export function hasStoredFiles(revision) {
+  /** @type {Pick<NewMessage, 'attachments'> | undefined} */
+  const revised = revision?.message ?? revision?.rejected?.fields;
+  return Boolean(revised?.attachments?.length);
+}

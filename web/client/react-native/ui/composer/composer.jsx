@@ -1,0 +1,66 @@
+// The root of the composer. A key press renders `Editor` and its text field, and nothing above them.
+import { useEffect, useMemo } from 'react';
+import { StyleSheet, View } from 'react-native';
+import { openChat } from '../../../open_chats.js';
+import { restrictionOf } from '../../../view/posting.js';
+import { Backdrop } from '../base/backdrop.jsx';
+import { Frame } from '../base/screen.jsx';
+import { useTexts, useTheme } from '../contexts.js';
+import { useChatOf, useViewer } from '../viewer.js';
+import { useClientValue } from './client_value.js';
+import { Editor } from './editor.jsx';
+import { RestrictionBar } from './restriction_bar.jsx';
+
+/**
+ * @typedef {import('../../../index.js').Chat} Chat
+ * @typedef {import('../index.js').ComposerProps} ComposerProps
+ */
+
+/** Returns as much of a direct chat as the composer reads, before its first message creates it. @param {string} peer */
+const futureChatWith = (peer) => /** @type {Chat} */ ({ id: '', kind: 'direct', peer, role: 'member', rules: {} });
+
+/** @param {ComposerProps} props */
+function Content({ chat: target, thread }) {
+  const { border, fill } = useTheme();
+  const viewer = useViewer();
+  const known = useChatOf(target);
+  const peer = typeof target === 'string' ? undefined : target.to;
+  const chat = useMemo(() => known ?? (peer ? futureChatWith(peer) : undefined), [known, peer]);
+
+  // Typing notifications need an open chat, and the client knows a channel that it has not joined only while it is open.
+  const id = typeof target === 'string' ? target : known?.id;
+  useEffect(() => (id ? openChat(viewer.client, id) : undefined), [viewer.client, id]);
+
+  // restrictionOf() reads the strings and the blocked users.
+  useTexts();
+  useClientValue('me', (client) => client.me);
+
+  if (!chat) return null;
+  const restriction = restrictionOf(viewer, chat);
+  return (
+    <View style={[styles.bar, { backgroundColor: fill, borderColor: border }]}>
+      {restriction ? (
+        <RestrictionBar key={chat.id} chat={chat} restriction={thread ? { words: restriction.words } : restriction} />
+      ) : (
+        <Editor chat={chat} thread={thread} />
+      )}
+    </View>
+  );
+}
+
+/** @param {ComposerProps} props */
+export function Composer({ chat, thread, style }) {
+  return (
+    <Frame style={[styles.frame, style]}>
+      <Backdrop name="surface">
+        <Content chat={chat} thread={thread} />
+      </Backdrop>
+    </Frame>
+  );
+}
+
+// Above the keyboard of a small phone, the suggestions and the tray shrink, so that the field stays visible.
+const styles = StyleSheet.create({
+  frame: { flexShrink: 1 },
+  bar: { flexShrink: 1, borderTopWidth: StyleSheet.hairlineWidth },
+});

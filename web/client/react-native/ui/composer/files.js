@@ -1,0 +1,80 @@
+// Moves files into a composer's tray, and from there into a message.
+import { fromChunks } from '../../../offline/copies.js';
+import { formatSize } from '../../../view/format.js';
+import { isImage } from '../../../view/media/attachments.js';
+import { sanitizeName } from '../../../view/names.js';
+import { problemOf } from '../overlay/problem.js';
+import { FILES_MAX, TOTAL_BYTES_MAX } from './limits.js';
+
+/**
+ * @typedef {import('../../../index.js').Pending} Pending
+ * @typedef {import('../../../offline/index.js').Client} Client
+ * @typedef {import('../internal.js').AllTexts} AllTexts
+ * @typedef {import('./store.js').Store<import('./types.js').Extras>} ExtrasStore
+ * @typedef {import('./types.js').ChosenFile} ChosenFile
+ */
+
+/** @param {ChosenFile[]} files */
+const bytesOf = (files) =>
+  files.reduce((sum, { outgoing }) => sum + outgoing.bytes.byteLength + (outgoing.thumbnail?.bytes.byteLength ?? 0), 0);
+
+/**
+ * Adds files one at a time, because decoding a photo takes much memory. A file that fails does not stop the others.
+ * @param {ExtrasStore} extras
+ * @param {(() => Promise<ChosenFile>)[]} preparations
+ * @param {AllTexts} t
+ * @returns {Promise<string>} Why files were left out, or ''.
+ */
+export async function addFiles(extras, preparations, t) {
+  /** @type {Set<string>} */
+  const problems = new Set();
+  extras.set({ preparing: extras.state.preparing + 1 });
+  for (const prepare of preparations) {
+    try {
+      const file = extras.state.files.length < FILES_MAX && (await prepare());
+      // Another selection may have filled the tray meanwhile.
+      if (!file || extras.state.files.length >= FILES_MAX) throw new Error(t.filesMax(FILES_MAX));
+      const files = [...extras.state.files, file];
+      if (bytesOf(files) > TOTAL_BYTES_MAX) throw new Error(t.filesTooBig(formatSize(TOTAL_BYTES_MAX)));
+      extras.set({ files });
+    } catch (error) {
+      problems.add(problemOf(error));
+    }
+  }
+  extras.set({ preparing: extras.state.preparing - 1 });
+  return [...problems].join(' ');
+}
+
+/**
+ * Returns the functions that read the files of a rejected message from the outbox.
+ * @param {Client} client
+ * @param {Pending} rejected
+ * @returns {(() => Promise<ChosenFile>)[]}
+ */
+export function filesOfRejected(client, { files = [] }) {
+  /** @param {(typeof files)[number]} file */
+  async function read({ id, contentType, width, height }) {
+    const url = await client.pendingFileUrl(id);
+    return { url, content: { bytes: fromChunks([url.slice(url.indexOf(',') + 1)]), contentType, width, height } };
+  }
+
+  return files.flatMap((file, index) => {
+    if (file.preview) return [];
+    const next = files[index + 1];
+    return async () => {
+      const full = await read(file);
+      const small = next?.preview ? await read(next) : undefined;
+      return {
+        id: file.id,
+        outgoing: { ...full.content, name: sanitizeName(file.name ?? ''), thumbnail: small?.content },
+        previewUri: isImage({ ...file, ref: '' }) ? (small ?? full).url : undefined,
+      };
+    };
+  });
+}
+
+/** Thumbnails count as attachments, so the last photos go without one if necessary. @param {ChosenFile[]} files */
+export function outgoingFiles(files) {
+  const withThumbnail = files.filter(({ outgoing }) => outgoing.thumbnail).slice(0, FILES_MAX - files.length);
+  return files.map((file) => (withThumbnail.includes(file) ? file.outgoing : { ...file.outgoing, thumbnail: undefined }));
+}

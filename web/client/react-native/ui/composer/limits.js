@@ -1,0 +1,49 @@
+// The limits on the files of a message, and the messages that explain them.
+import { formatSize } from '../../../view/format.js';
+import { t } from '../../../view/texts.js';
+import { useClientValue } from './client_value.js';
+
+/** @typedef {import('./types.js').FileLimits} FileLimits */
+
+/** The attachments of one message, including thumbnails. */
+export const FILES_MAX = 10;
+/** The outbox's limit for all files of one message. */
+export const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
+
+/** @type {FileLimits} If the app has started offline, the server checks a file when it is sent. */
+const UNKNOWN = { bytes: TOTAL_BYTES_MAX, types: ['*'] };
+
+/** @type {WeakMap<object, {server: object, limits: FileLimits}>} */
+const lastKnown = new WeakMap();
+
+/** An offline client has no `server`, so the last limits are kept. @param {import('../../../index.js').Client} client */
+function limitsOf(client) {
+  const { server } = client.connection;
+  if (server && server !== lastKnown.get(client)?.server) {
+    const { fileBytes = 0, fileTypes = '' } = server.limits ?? {};
+    const limits = { bytes: Math.min(fileBytes, TOTAL_BYTES_MAX), types: fileTypes.split(' ') };
+    lastKnown.set(client, { server, limits });
+  }
+  return lastKnown.get(client)?.limits ?? UNKNOWN;
+}
+
+/** `bytes` is 0 if the server stores no files. */
+export const useFileLimits = () => useClientValue('connection', limitsOf);
+
+/** @param {FileLimits} limits @param {string} type */
+export const acceptsType = ({ types }, type) =>
+  types.some((one) => one === type || (one.endsWith('*') && type.startsWith(one.slice(0, -1))));
+
+/**
+ * Throws an error for the user if the server would reject the file.
+ * @param {FileLimits} limits
+ * @param {{name: string, contentType: string, size?: number}} file
+ */
+export function checkFile(limits, { name, contentType, size }) {
+  if (!acceptsType(limits, contentType)) {
+    const kinds = limits.types.map((type) => /** @type {Record<string, string>} */ (t.fileKinds)[type] ?? type);
+    throw new Error(t.fileNotTaken(name, kinds.join(', ')));
+  }
+  if (size === 0) throw new Error(t.fileEmpty(name));
+  if (size && size > limits.bytes) throw new Error(t.fileTooBig(name, formatSize(size), formatSize(limits.bytes)));
+}

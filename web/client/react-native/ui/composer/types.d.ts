@@ -1,0 +1,52 @@
+// The composer's state. None of this is public.
+import type { Message, Pending } from '../../../index.js';
+import type { OutgoingFile } from '../../../offline/index.js';
+import type { Store } from './store.js';
+
+/** The server's limits for one file. */
+export interface FileLimits {
+  bytes: number;
+  /** Such as `image/*` or `application/pdf`. `*` accepts all types. */
+  types: string[];
+}
+
+/** A file that is ready for the outbox. Its bytes are in memory, so sending cannot fail to read it. */
+export interface ChosenFile {
+  id: string;
+  outgoing: OutgoingFile & { name: string };
+  /** The image to show in the tray. */
+  previewUri?: string;
+  /** True for a photo or video that is sent unchanged. */
+  mayHaveLocation?: boolean;
+}
+
+/** What a message has besides its text and its quote. */
+export interface Extras {
+  files: ChosenFile[];
+  /** The number of selections whose files are still being read. */
+  preparing: number;
+  /** In a thread: the reply is also shown in the chat. */
+  alsoToChat: boolean;
+}
+
+export interface Words {
+  text: string;
+  /** The `seq` of the quoted message, or 0. */
+  replyTo: number;
+}
+
+/** The edit of a sent message, or the correction of a rejected one. It hides the draft, which returns afterwards. */
+export interface Revision extends Words {
+  message?: Message;
+  /** It stays in the outbox until its replacement is there. */
+  rejected?: Pending;
+  extras: Store<Extras>;
+}
+
+/** The unsent work in one chat or thread, apart from the words of its draft. */
+export interface Composition {
+  extras: Store<Extras>;
+  revision?: Revision;
+  /** When the user last submitted a revision, on the clock of `performance.now()`. */
+  revisedMs?: number;
+}
