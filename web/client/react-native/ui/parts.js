@@ -9,6 +9,10 @@ export { Status } from './base/status.jsx';
 export { Menu } from './overlay/menu.jsx';
 
 // ---- messages ----
+export { Attachment } from './message/attachment.jsx';
+export { Message } from './message/message.jsx';
+export { MessageFooter } from './message/message_footer.jsx';
+export { MessageText } from './message/message_text.jsx';
 
 // ---- composer ----
 export { Input } from './composer/input.jsx';

@@ -3,6 +3,9 @@
 export {};
 
 // ---- conversations ----
+export { Chat } from './chat/chat.jsx';
+export { MessageList } from './chat/message_list.jsx';
+export { Thread } from './chat/thread.jsx';
 
 // ---- composer ----
 export { Composer } from './composer/composer.jsx';

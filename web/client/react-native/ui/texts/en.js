@@ -13,6 +13,8 @@ export default {
   goBack: 'Back',
 
   // ---- Chat, MessageList and Thread ----
+  noMessages: 'No messages yet.',
+  notSent: 'Not sent',
 
   // ---- Composer and services ----
   filesTooBig: (/** @type {string} */ max) => `The files of one message can’t be larger than ${max} together.`,

@@ -1,0 +1,61 @@
+// Goes to a message or to the end of the chat, whether or not it is loaded.
+import { useEffect, useRef, useState } from 'react';
+import { useClient } from '../../../react/index.js';
+import { hasVanished } from '../../../view/lines.js';
+import { useTexts } from '../contexts.js';
+import { useOverlay } from '../overlay/contexts.js';
+import { messageIn } from './rows.js';
+
+const HIGHLIGHT_MS = 1600;
+
+/**
+ * @param {object} list
+ * @param {string} [list.chat]
+ * @param {number} [list.thread]
+ * @param {import('./types.js').Place} list.place
+ * @param {(target: number | 'end') => void} list.moveTo
+ * @param {import('./types.js').History} list.history
+ * @param {import('./types.js').Row[]} list.rows
+ * @param {import('../internal.js').Openers} list.openers
+ */
+export function useJumps({ chat, thread, place, moveTo, history, rows, openers }) {
+  const t = useTexts();
+  const client = useClient();
+  const { attempt, notify } = useOverlay();
+  const scroller = useRef(/** @type {import('@legendapp/list/react-native').LegendListRef | null} */ (null));
+  const [highlighted, setHighlighted] = useState(typeof place.target === 'number' ? place.target : 0);
+
+  const { isOpening } = history;
+  useEffect(() => {
+    if (!highlighted || isOpening) return;
+    const timer = setTimeout(() => setHighlighted(0), HIGHLIGHT_MS);
+    return () => clearTimeout(timer);
+  }, [highlighted, isOpening]);
+
+  /** The message is fetched first, so that the user keeps the place if it is unavailable. @param {number} seq */
+  async function jumpFar(seq) {
+    const message = chat && (await client.threadRoot(chat, seq));
+    if (!message || hasVanished(message)) {
+      notify(client.connection.live ? t.messageGone : t.olderLater);
+    } else if (!thread && message.thread && message.threadOnly && client.threadsEnabled) {
+      openers.openThread({ chat, thread: message.thread, around: seq });
+    } else {
+      moveTo(seq);
+    }
+  }
+
+  /** @param {number} seq */
+  function jump(seq) {
+    const row = rows.find((one) => messageIn(one)?.seq === seq);
+    if (!row) return void attempt(() => jumpFar(seq));
+    setHighlighted(seq);
+    scroller.current?.scrollToKey({ key: row.key, viewPosition: 0.3 });
+  }
+
+  function jumpToEnd() {
+    if (history.hasNewer) moveTo('end');
+    else scroller.current?.scrollToEnd({ animated: false });
+  }
+
+  return { scroller, highlighted, jump, jumpToEnd };
+}

@@ -1,0 +1,145 @@
+// The messages of a chat or thread. types.d.ts has an overview of this folder.
+import { useMemo, useState } from 'react';
+import { StyleSheet, View } from 'react-native';
+import { Backdrop } from '../base/backdrop.jsx';
+import { common } from '../base/metrics.js';
+import { Frame } from '../base/screen.jsx';
+import { useParts, useTheme } from '../contexts.js';
+import { useOpeners } from '../openers.jsx';
+import { useSignals } from '../signals.js';
+import { useStable } from '../stable.js';
+import { useChatOf } from '../viewer.js';
+import { useHistory } from './history.js';
+import { useJumps } from './jumps.js';
+import { LatestButton } from './latest_button.jsx';
+import { ListContext } from './list_context.js';
+import { useListActions } from './message_menu.js';
+import { NoMessages } from './no_messages.jsx';
+import { useEdges, usePaging } from './paging.js';
+import { keyOfTarget, usePlace } from './place.js';
+import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections } from './reading.js';
+import { messageIn, useRows } from './rows.js';
+import { Scroller } from './scroller.jsx';
+
+/**
+ * @typedef {import('../../../index.js').Chat} Chat
+ * @typedef {import('../index.js').MessageListProps} MessageListProps
+ * @typedef {import('./types.js').Row} Row
+ */
+
+/**
+ * @param {Row[]} rows
+ * @param {string[]} keys
+ * @returns {import('./types.js').Range | undefined}
+ */
+function rangeOf(rows, keys) {
+  const isVisible = (/** @type {Row} */ { key }) => keys.includes(key);
+  const first = rows.findIndex(isVisible);
+  return first < 0 ? undefined : { first, last: rows.findLastIndex(isVisible) };
+}
+
+/** @param {Row[]} rows @param {{older?: Row, newer?: Row}} edges @param {number} highlighted */
+function decorate(rows, { older, newer }, highlighted) {
+  const marked = rows.map((row) => (messageIn(row)?.seq === highlighted ? { ...row, isHighlighted: true } : row));
+  return [older ?? [], marked, newer ?? []].flat();
+}
+
+/** @param {Parameters<typeof useListActions>[0]} surroundings */
+function useListContext(surroundings) {
+  const { chat, thread, openers } = surroundings;
+  const actions = useListActions(surroundings);
+  const { id, kind, channel, role, encrypted } = chat ?? {};
+  const traits = useStable({ id, kind, channel, role, encrypted });
+  const [expanded] = useState(() => new Set());
+  return useMemo(
+    () => ({ ...actions, ...openers, traits, thread, expanded }),
+    [actions, openers, traits, thread, expanded],
+  );
+}
+
+/**
+ * One contiguous range of messages.
+ * @param {{list: MessageListProps, chat?: Chat, place: import('./types.js').Place,
+ *   moveTo: (target: number | 'end') => void}} props
+ */
+function Timeline({ list, chat, place, moveTo }) {
+  const history = useHistory({ target: list.chat, chat, thread: list.thread }, place);
+  const thread = history.thread ?? list.thread;
+  const rows = useRows(history, { chat, isThread: Boolean(thread), unread: place.unread });
+  const edges = useEdges(history, rows);
+
+  const openers = useOpeners(list);
+  const { scroller, highlighted, jump, jumpToEnd } = useJumps({
+    chat: chat?.id,
+    thread,
+    place,
+    moveTo,
+    history,
+    rows,
+    openers,
+  });
+  const signals = useSignals(list, { jump, sent: jumpToEnd });
+  const context = useListContext({ chat, thread, signals, openers, jump });
+  const shown = useMemo(() => decorate(rows, edges, highlighted), [rows, edges, highlighted]);
+
+  const [visibleKeys, setVisibleKeys] = useState(/** @type {string[]} */ ([]));
+  const [isAtEnd, setIsAtEnd] = useState(true);
+  const visible = useMemo(() => rangeOf(rows, visibleKeys), [rows, visibleKeys]);
+  usePaging(history, rows, visible);
+
+  const isWatched = useIsWatched(list.isFocused ?? true);
+  useReadMark({ chat, thread }, isWatched ? seenSeqOf(history, rows, visible) : 0);
+  useArrivals({ chat, thread }, isWatched);
+  useRejections(chat?.id, isWatched);
+
+  // The list takes its first position from its first rows, so unsent messages alone must not mount it too early.
+  if (shown.length === 0 || (history.isOpening && place.target !== 'end'))
+    return <NoMessages history={history} isThread={Boolean(thread)} />;
+  const unread = (thread ? history.followed : chat)?.unread ?? 0;
+  return (
+    <ListContext.Provider value={context}>
+      <Scroller
+        listRef={scroller}
+        rows={shown}
+        place={place}
+        hasNewer={history.hasNewer}
+        onVisible={setVisibleKeys}
+        onAtEnd={setIsAtEnd}
+      />
+      {(history.hasNewer || !isAtEnd) && <LatestButton unread={unread} onPress={jumpToEnd} />}
+    </ListContext.Provider>
+  );
+}
+
+/** @param {MessageListProps} props */
+function Conversation(props) {
+  const { Status } = useParts();
+  const chat = useChatOf(props.chat);
+  const [place, moveTo] = usePlace(chat, props);
+  return (
+    <>
+      <Timeline key={place.key} list={props} chat={chat} place={place} moveTo={moveTo} />
+      <View style={styles.status}>
+        <Status />
+      </View>
+    </>
+  );
+}
+
+/** @param {MessageListProps} props */
+export function MessageList(props) {
+  const { chat, thread, around, style } = props;
+  const { background } = useTheme();
+  return (
+    <Frame style={[common.fill, { backgroundColor: background }, style]}>
+      <Backdrop name="background">
+        <Conversation key={`${thread} ${around} ${keyOfTarget(chat)}`} {...props} />
+      </Backdrop>
+    </Frame>
+  );
+}
+
+const styles = StyleSheet.create({
+  // It floats, so that no message moves when the connection changes.
+  status: { position: 'absolute', top: 0, start: 0, end: 0, pointerEvents: 'box-none' },
+});

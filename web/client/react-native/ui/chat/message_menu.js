@@ -1,0 +1,139 @@
+// The menu of a message, and the other actions that rows ask their list for.
+import { useMemo } from 'react';
+import { hasReacted, messageActions } from '../../../view/actions.js';
+import { useSelectActions } from '../actions.js';
+import { useServices, useTexts } from '../contexts.js';
+import { useModeration } from '../moderation.js';
+import { useOverlay } from '../overlay/contexts.js';
+import { useLatest } from '../stable.js';
+import { useViewer } from '../viewer.js';
+
+/**
+ * @typedef {import('../../../index.js').Chat} Chat
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../internal.js').MaybeAction} MaybeAction
+ * @typedef {import('../internal.js').MenuAction} MenuAction
+ * @typedef {{chat?: Chat, thread?: number, signals: import('../internal.js').Signaller,
+ *   openers: import('../internal.js').Openers, jump: (seq: number) => void}} Surroundings
+ * @typedef {ReturnType<typeof useTools>} Tools
+ */
+
+/** @param {Surroundings} surroundings */
+const useTools = (surroundings) => ({
+  ...surroundings,
+  t: useTexts(),
+  viewer: useViewer(),
+  overlay: useOverlay(),
+  services: useServices(),
+  moderation: useModeration(),
+  select: useSelectActions(),
+});
+
+/** `useRejections` reports the server's errors, which have a code. @param {Promise<unknown>} change */
+const withoutRejection = (change) =>
+  change.catch((error) => {
+    if (!error.code) throw error;
+  });
+
+/** @param {Tools} tools @param {Message} message @param {string} reaction */
+const react = ({ viewer }, message, reaction) =>
+  withoutRejection(viewer.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)));
+
+/** @param {Tools} tools @param {Message} message */
+const quickReactions = (tools, message) =>
+  Object.entries(tools.t.reactionNames).map(([emoji, label]) => ({
+    emoji,
+    label,
+    isOn: hasReacted(message, emoji),
+    run: () => react(tools, message, emoji),
+  }));
+
+/** @param {Tools} tools @param {Message} message @param {ReturnType<typeof messageActions>} may */
+function askToDelete({ t, viewer, overlay }, { chat, seq }, may) {
+  const remove = (/** @type {boolean} */ forMe) => withoutRejection(viewer.client.remove(chat, seq, { forMe }));
+  overlay.menu({
+    title: t.deleteThis,
+    actions: [
+      may.deleteForMe && { id: 'delete', label: t.deleteForMe, isDanger: true, run: () => remove(true) },
+      may.deleteForAll && { id: 'delete', label: t.deleteForAll, isDanger: true, run: () => remove(false) },
+    ],
+  });
+}
+
+/** @param {Tools} tools @param {Message} message @returns {MaybeAction} */
+const copyAction = ({ t, services }, { body }) =>
+  body && services.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => services.copy?.(body) };
+
+/** @param {Tools} tools @param {Chat} chat @param {Message} message @returns {MaybeAction[]} */
+function storedActions(tools, chat, message) {
+  const { t, viewer, overlay, signals, openers, moderation, thread } = tools;
+  const may = messageActions(viewer, chat, message);
+  const showReactions = () => overlay.menu({ actions: [], reactions: quickReactions(tools, message) });
+  const openThread = () => openers.openThread({ chat: chat.id, thread: message.thread || message.seq });
+  const canReply = may.reply && signals.isHandled('reply');
+  const canEdit = may.edit && signals.isHandled('edit');
+  const canOpenThread = may.thread && !thread && viewer.client.threadsAvailable;
+  const canDelete = may.deleteForMe || may.deleteForAll;
+  return [
+    may.react && { id: 'react', label: t.react, run: showReactions },
+    canReply && { id: 'reply', label: t.reply, icon: 'reply', run: () => signals.emit('reply', message) },
+    canOpenThread && { id: 'thread', label: t.replyInThread, icon: 'thread', run: openThread },
+    copyAction(tools, message),
+    canEdit && { id: 'edit', label: t.edit, icon: 'edit', run: () => signals.emit('edit', message) },
+    may.report && { id: 'report', label: t.report, icon: 'flag', run: () => moderation.report(message) },
+    canDelete && {
+      id: 'delete',
+      label: t.delete,
+      icon: 'trash',
+      isDanger: true,
+      run: () => askToDelete(tools, message, may),
+    },
+  ];
+}
+
+/** @param {Tools} tools @param {Message} message @returns {MaybeAction[]} */
+function unsentActions(tools, message) {
+  const { t, viewer } = tools;
+  const discard = () => viewer.client.cancel(message.clientMsgId ?? '');
+  return [copyAction(tools, message), { id: 'delete', label: t.discard, icon: 'trash', isDanger: true, run: discard }];
+}
+
+/** @param {Tools} tools @param {Message} message @returns {MenuAction[]} */
+function actionsOf(tools, message) {
+  const { chat, select } = tools;
+  if (!chat) return message.seq ? [] : unsentActions(tools, message).filter((action) => !!action);
+  const builtIn = message.seq ? storedActions(tools, chat, message) : unsentActions(tools, message);
+  return select(builtIn, { menu: 'message', chat, message });
+}
+
+/** @param {MenuAction} action */
+const isReact = ({ id }) => id === 'react';
+
+/**
+ * The result never changes. Its functions read the chat and the app's hooks when they are called.
+ * @param {Surroundings} surroundings
+ * @returns {import('./types.js').ListActions}
+ */
+export function useListActions(surroundings) {
+  const latest = useLatest(useTools(surroundings));
+  return useMemo(
+    () => ({
+      openMenu(message) {
+        const tools = latest.current;
+        const actions = actionsOf(tools, message);
+        tools.overlay.menu({
+          actions: actions.filter((action) => !isReact(action)),
+          reactions: actions.some(isReact) ? quickReactions(tools, message) : undefined,
+        });
+      },
+      toggleReaction(message, reaction) {
+        const tools = latest.current;
+        if (actionsOf(tools, message).some(isReact)) tools.overlay.attempt(() => react(tools, message, reaction));
+      },
+      jump: (seq) => latest.current.jump(seq),
+      rewrite: (pending) => latest.current.signals.emit('rewrite', pending),
+      canRewrite: () => latest.current.signals.isHandled('rewrite'),
+    }),
+    [latest],
+  );
+}

@@ -1,0 +1,77 @@
+// Loads the next page before the user reaches an end of the loaded messages.
+import { useEffect, useMemo } from 'react';
+import { isOffline } from '../../../errors.js';
+import { useConnection } from '../../../react/index.js';
+import { useLatest } from '../stable.js';
+import { isEntry, messageIn } from './rows.js';
+
+/**
+ * @typedef {import('./types.js').EdgeRowData} EdgeRowData
+ * @typedef {import('./types.js').History} History
+ * @typedef {import('./types.js').Range} Range
+ * @typedef {import('./types.js').Row} Row
+ */
+
+/** A page loads when no more than this many rows are left. */
+const ROWS_AHEAD = 15;
+/** After this many messages without a row, the user must ask for more. A chat's whole history may have disappeared. */
+const HIDDEN_MAX = 200;
+
+/** @param {History} history @param {Row[]} rows */
+function isPaused({ messages }, rows) {
+  const oldest = rows.find(isEntry);
+  const oldestSeq = (oldest && messageIn(oldest)?.seq) ?? Infinity;
+  return (messages[HIDDEN_MAX]?.seq ?? Infinity) < oldestSeq;
+}
+
+/** @param {History} history @returns {EdgeRowData['state']} */
+function stateOf({ error }) {
+  if (!error) return 'loading';
+  return isOffline(error) ? 'offline' : 'failed';
+}
+
+/**
+ * Returns the rows that stand for the messages before and after the loaded ones.
+ * @param {History} history
+ * @param {Row[]} rows
+ * @returns {{older?: Row, newer?: Row}}
+ */
+export function useEdges(history, rows) {
+  const { hasMore, hasNewer, isOpening, loading, loadOlder, loadNewer } = history;
+  const state = stateOf(history);
+  const olderState = !loading && state === 'loading' && isPaused(history, rows) ? 'paused' : state;
+  return useMemo(() => {
+    /** @type {Row} */
+    const older = { key: 'older', type: 'edge', side: 'older', state: olderState, onLoad: loadOlder };
+    /** @type {Row} */
+    const newer = { key: 'newer', type: 'edge', side: 'newer', state, onLoad: loadNewer };
+    return isOpening ? {} : { older: hasMore ? older : undefined, newer: hasNewer ? newer : undefined };
+  }, [isOpening, hasMore, hasNewer, state, olderState, loadOlder, loadNewer]);
+}
+
+/**
+ * The list's own `onStartReached` would not fire again when the network returns, or after a page without rows.
+ * @param {History} history
+ * @param {Row[]} rows
+ * @param {Range | undefined} visible
+ */
+export function usePaging(history, rows, visible) {
+  const { hasMore, hasNewer, isOpening, loading, error, loadOlder, loadNewer } = history;
+  const { live } = useConnection();
+  const isBlank = !isOpening && !rows.some(isEntry);
+  const wantsOlder = hasMore && (visible ? visible.first < ROWS_AHEAD : isBlank) && !isPaused(history, rows);
+  const wantsNewer = hasNewer && (visible ? visible.last >= rows.length - ROWS_AHEAD : isBlank);
+  const load = wantsNewer ? loadNewer : wantsOlder ? loadOlder : undefined;
+
+  // A page from the device can arrive before React has rendered `loading`, so the count must also run the effect.
+  const count = history.messages.length;
+  useEffect(() => {
+    if (count > 0 && !loading && !error) load?.();
+  }, [load, loading, error, count]);
+
+  // A failed page is tried once more when the network returns, or when the user comes back to that end.
+  const hasFailed = useLatest(error !== null);
+  useEffect(() => {
+    if (live && hasFailed.current) load?.();
+  }, [live, load, hasFailed]);
+}

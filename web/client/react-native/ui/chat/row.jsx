@@ -1,0 +1,62 @@
+// One row of the list. It renders only if one of its own props changes.
+import { memo, useCallback, useMemo } from 'react';
+import { useClient } from '../../../react/index.js';
+import { useParts } from '../contexts.js';
+import { DayRow, EdgeRow, EventRow, RepliesRow, UnreadRow } from './dividers.jsx';
+import { useList } from './list_context.js';
+
+/**
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../../../index.js').Pending} Pending
+ */
+
+/**
+ * Gives an unsent message the shape of a stored one, so that the same parts draw both.
+ * @param {Pending} pending
+ * @param {string} sender
+ * @param {Message} [replied]
+ * @returns {Message}
+ */
+function messageOf({ id, atMs, fields }, sender, replied) {
+  const { chat = '', body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, replyTo } = fields;
+  const quote = replyTo ? { ...replied, seq: replyTo } : undefined;
+  const content = { body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, quote };
+  return { chat, seq: 0, messageId: '', clientMsgId: id, tsMs: atMs, kind: 'text', sender, ...content };
+}
+
+/** @param {import('./types.js').MessageRowData} props */
+function MessageRow({ message: stored, pending, replied, isNext, isHighlighted = false, mark }) {
+  const { Message } = useParts();
+  const me = useClient().user;
+  const { traits, openMenu } = useList();
+  const message = useMemo(
+    () => stored ?? messageOf(/** @type {Pending} */ (pending), me, replied),
+    [stored, pending, me, replied],
+  );
+  const onLongPress = useCallback(() => openMenu(message), [openMenu, message]);
+  return (
+    <Message
+      {...{ message, pending, isNext, isHighlighted, mark }}
+      isOwn={message.sender === me}
+      isInGroup={traits.kind === 'group'}
+      onLongPress={message.deleted ? undefined : onLongPress}
+    />
+  );
+}
+
+export const Row = memo(function Row(/** @type {import('./types.js').RowData} */ row) {
+  switch (row.type) {
+    case 'message':
+      return <MessageRow {...row} />;
+    case 'event':
+      return <EventRow {...row} />;
+    case 'day':
+      return <DayRow {...row} />;
+    case 'new':
+      return <UnreadRow />;
+    case 'replies':
+      return <RepliesRow {...row} />;
+    case 'edge':
+      return <EdgeRow {...row} />;
+  }
+});

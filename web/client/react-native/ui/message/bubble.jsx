@@ -1,0 +1,160 @@
+import { StyleSheet, View } from 'react-native';
+import { useClient } from '../../../react/index.js';
+import { hue } from '../../../view/avatars.js';
+import { withThumbnails } from '../../../view/media/attachments.js';
+import { linkPreviewOf } from '../../../view/media/metadata.js';
+import { aliasOf } from '../../../view/names.js';
+import { Label } from '../base/label.jsx';
+import { useList } from '../chat/list_context.js';
+import { useParts, useRenderMessage, useTexts, useTheme } from '../contexts.js';
+import { isPhoto, PHOTO_SIDE } from './attachment.jsx';
+import { isContent, isPlaceholder, trustNoteOf, useAuthor } from './content.js';
+import { LinkCard } from './link_card.jsx';
+import { Quote } from './quote.jsx';
+import { useSpeech } from './speech.js';
+import { StreamStatus } from './stream_status.jsx';
+import { Upload } from './unsent.jsx';
+
+/**
+ * @typedef {import('../../../index.js').Attachment} File
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../index.js').MessageProps} MessageProps
+ */
+
+/** The padding around quotes, photos and files. Text has a further `TEXT_INSET`. */
+const PADDING = 4;
+const TEXT_INSET = 8;
+/** The radius of the corner that points at the sender. */
+const TAIL_RADIUS = 5;
+
+/** @param {{message: Message}} props */
+function Sender({ message }) {
+  const { senders } = useTheme();
+  return (
+    <Label aria-hidden kind="smallBold" numberOfLines={1} style={[styles.note, { color: senders[hue(message.sender)] }]}>
+      {useAuthor(message)}
+    </Label>
+  );
+}
+
+/** @param {{forwarded: NonNullable<Message['forwarded']>}} props */
+function Origin({ forwarded }) {
+  const t = useTexts();
+  return (
+    <Label kind="small" color="muted" style={[styles.note, styles.italic]}>
+      {t.forwardedFrom(useAuthor(forwarded))}
+    </Label>
+  );
+}
+
+/** The lines above a message's content. @param {MessageProps} props */
+function Preamble({ message, isOwn, isNext, isInGroup, onLongPress }) {
+  const t = useTexts();
+  const { traits, thread } = useList();
+  const { forwarded, quote } = isPlaceholder(message) ? /** @type {Partial<Message>} */ ({}) : message;
+  const trust = trustNoteOf(t, traits, message);
+  return (
+    <>
+      {!isOwn && !isNext && (isInGroup || aliasOf(message) !== '') && <Sender message={message} />}
+      {trust ? (
+        <Label aria-hidden kind="captionBold" color="danger" style={styles.note}>
+          {trust}
+        </Label>
+      ) : null}
+      {forwarded && <Origin forwarded={forwarded} />}
+      {thread && message.thread && !message.threadOnly ? (
+        <Label kind="caption" color="muted" style={styles.note}>
+          {t.sentToChat}
+        </Label>
+      ) : null}
+      {quote && quote.seq !== thread && <Quote chat={message.chat} quote={quote} onLongPress={onLongPress} />}
+    </>
+  );
+}
+
+/** The text and the footer, which share a line if they fit. @param {MessageProps} props */
+function Body(props) {
+  const { message, isOwn, mark } = props;
+  const { MessageText, MessageFooter } = useParts();
+  const renderMessage = useRenderMessage();
+  const custom = isPlaceholder(message) ? undefined : renderMessage?.(message);
+  const speech = useSpeech(props, !isContent(custom));
+  return (
+    <>
+      {isContent(custom) && (
+        <View style={styles.note}>{typeof custom === 'object' ? custom : <Label>{custom}</Label>}</View>
+      )}
+      <View {...speech} style={styles.body}>
+        {!isContent(custom) && (
+          <View style={styles.text}>
+            <MessageText message={message} isOwn={isOwn} />
+          </View>
+        )}
+        <View style={styles.footer}>
+          <MessageFooter message={message} isOwn={isOwn} mark={mark} />
+        </View>
+      </View>
+    </>
+  );
+}
+
+/** @param {MessageProps} props */
+function filesOf({ message, pending }) {
+  if (isPlaceholder(message)) return [];
+  // A pending file has an `id` instead of a `ref`, which the pairing does not read.
+  const unsent = /** @type {File[]} */ (/** @type {unknown} */ (pending?.files ?? []));
+  return withThumbnails([...(message.attachments ?? []), ...unsent]);
+}
+
+/** @param {MessageProps} props */
+export function Bubble(props) {
+  const { message, pending, isOwn, isNext, onLongPress } = props;
+  const { Attachment } = useParts();
+  const { fill, radius, strong } = useTheme();
+  const me = useClient().user;
+  const files = filesOf(props);
+  const preview = isPlaceholder(message) ? undefined : linkPreviewOf(message);
+  const isForMe = !isOwn && !message.deleted && (message.mentionAll || message.mentions?.includes(me));
+  const tail = isNext ? radius : Math.min(radius, TAIL_RADIUS);
+  return (
+    <View style={styles.limit}>
+      <View
+        style={[
+          styles.bubble,
+          { backgroundColor: fill, borderRadius: radius },
+          isOwn ? { borderTopEndRadius: tail } : { borderTopStartRadius: tail },
+          isForMe && { borderColor: strong, borderWidth: 1 },
+          files.some(({ file }) => isPhoto(file)) && styles.withPhoto,
+        ]}
+      >
+        <Preamble {...props} />
+        {files.map(({ file, small }, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: a file's ID changes when it is sent, and its position does not
+          <Attachment key={index} {...{ message, isOwn, file, onLongPress }} thumbnail={small} />
+        ))}
+        {preview && <LinkCard preview={preview} onLongPress={onLongPress} />}
+        <Body {...props} />
+        {message.stream && !message.deleted ? <StreamStatus message={message} /> : null}
+        {pending?.files && !pending.error && !pending.sent && <Upload pending={pending} />}
+      </View>
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  limit: { maxWidth: '100%' },
+  bubble: { padding: PADDING, gap: 2 },
+  withPhoto: { maxWidth: PHOTO_SIDE + 2 * PADDING },
+  note: { paddingHorizontal: TEXT_INSET, paddingTop: 2 },
+  italic: { fontStyle: 'italic' },
+  body: {
+    flexDirection: 'row',
+    flexWrap: 'wrap',
+    alignItems: 'flex-end',
+    columnGap: 8,
+    paddingHorizontal: TEXT_INSET,
+    paddingVertical: 3,
+  },
+  text: { flexGrow: 1, flexShrink: 1, maxWidth: '100%' },
+  footer: { flexGrow: 1, alignItems: 'flex-end', maxWidth: '100%' },
+});

@@ -1,0 +1,66 @@
+// What a screen reader says about a message, and what it can do with one.
+import { formatDeadline, formatTime, textOf } from '../../../view/format.js';
+import { isEdited } from '../../../view/media/metadata.js';
+import { useList } from '../chat/list_context.js';
+import { useTexts } from '../contexts.js';
+import { isLong, isPlaceholder, textIn, treeOf, trustNoteOf, useAuthor } from './content.js';
+
+/**
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../../../view/text/markdown.js').Node} Node
+ */
+
+const LINKS_MAX = 10;
+
+/** @param {Node} node @returns {{label: string, url: string}[]} */
+function linksIn(node) {
+  if (typeof node === 'string') return [];
+  const isLink = node.tag === 'a' || node.tag === 'link';
+  return isLink ? [{ label: textIn(node), url: node.detail ?? '' }] : node.children.flatMap(linksIn);
+}
+
+/** A screen reader gets all of a long text, because it cannot reach "Show more". @param {Message} message */
+function spokenText(message) {
+  if (isPlaceholder(message) || !message.body) return textOf(message);
+  return isLong(message) ? message.body : treeOf(message).map(textIn).join('').replace(/\n+/g, '\n').trim();
+}
+
+/** @param {import('../internal.js').AllTexts} t @param {import('../index.js').Mark} mark */
+export const markText = (t, mark) => (mark === 'failed' ? t.notSent : t.marks[mark]);
+
+/**
+ * Returns the props that make a message's text and footer one element. iOS hides the children of such an element, so
+ * its links become actions.
+ * @param {import('../index.js').MessageProps} props
+ * @param {boolean} hasText False if the app draws the content, which the screen reader then reads by itself.
+ * @returns {import('react-native').ViewProps}
+ */
+export function useSpeech({ message, mark, onLongPress }, hasText) {
+  const t = useTexts();
+  const { traits, openLink } = useList();
+  const author = useAuthor(message);
+  const text = hasText ? spokenText(message) : '';
+  const parts = [
+    text ? `${author}: ${text}` : author,
+    trustNoteOf(t, traits, message),
+    isEdited(message) && !message.deleted && t.edited,
+    formatTime(message.tsMs),
+    message.expiresMs && !message.deleted && t.disappearsAt(formatDeadline(message.expiresMs)),
+    mark && markText(t, mark),
+  ];
+  const links = hasText && !isPlaceholder(message) ? treeOf(message).flatMap(linksIn).slice(0, LINKS_MAX) : [];
+  return {
+    accessible: true,
+    role: 'article',
+    'aria-label': parts.filter(Boolean).join(', '),
+    accessibilityActions: [
+      ...(onLongPress ? [{ name: 'longpress', label: t.messageOptions }] : []),
+      ...links.map(({ label }, index) => ({ name: `link ${index}`, label: `${t.open} ${label}` })),
+    ],
+    onAccessibilityAction({ nativeEvent: { actionName } }) {
+      const link = links.find((_, index) => actionName === `link ${index}`);
+      if (link) openLink(link.url);
+      else onLongPress?.();
+    },
+  };
+}

@@ -1,0 +1,33 @@
+import { StyleSheet, View } from 'react-native';
+import { useClient } from '../../../react/index.js';
+import { canStopStream } from '../../../view/actions.js';
+import { Button } from '../base/button.jsx';
+import { Label } from '../base/label.jsx';
+import { common } from '../base/metrics.js';
+import { useList } from '../chat/list_context.js';
+import { useTexts } from '../contexts.js';
+import { useOverlay } from '../overlay/contexts.js';
+
+/** Says that a streamed message is growing or has ended early. @param {{message: import('../../../index.js').Message}} props */
+export function StreamStatus({ message }) {
+  const t = useTexts();
+  const client = useClient();
+  const { attempt } = useOverlay();
+  const { traits } = useList();
+  const { chat, seq, stream } = message;
+  if (stream !== 'open' && stream !== 'stopped' && stream !== 'interrupted') return null;
+  const canStop = canStopStream({ me: client.user }, /** @type {import('../../../index.js').Chat} */ (traits), message);
+  return (
+    <View style={[common.row, styles.status]}>
+      <Label kind="small" color="muted" style={styles.text}>
+        {t.stream[stream]}
+      </Label>
+      {canStop && <Button label={t.stopStream} onPress={() => attempt(() => client.stopStream(chat, seq))} />}
+    </View>
+  );
+}
+
+const styles = StyleSheet.create({
+  status: { flexWrap: 'wrap', justifyContent: 'space-between' },
+  text: { paddingHorizontal: 8, paddingBottom: 2, fontStyle: 'italic' },
+});
