@@ -1,0 +1,35 @@
+// The functions of device.js for a browser, where a temporary file is an object URL.
+import { fromChunks } from '../../offline/copies.js';
+import { safeFileName } from './names.js';
+
+/** @typedef {typeof import('./device.js')} Device */
+
+/** @type {Set<string>} */
+const objectUrls = new Set();
+
+/** @type {Device['adopt']} */
+export async function adopt(uri) {
+  objectUrls.add(uri);
+  const blob = await (await fetch(uri)).blob();
+  return { uri, size: blob.size, read: () => blob.arrayBuffer() };
+}
+
+/** @type {Device['open']} */
+export async function open({ name, dataUrl }) {
+  const bytes = fromChunks([dataUrl.slice(dataUrl.lastIndexOf(',') + 1)]);
+  // An object URL has the page's origin, so the sender must not choose a type that can run scripts.
+  const href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));
+  objectUrls.add(href);
+  Object.assign(document.createElement('a'), { href, download: safeFileName(name) }).click();
+}
+
+export async function deleteTemporaryFiles() {
+  for (const url of objectUrls) URL.revokeObjectURL(url);
+  objectUrls.clear();
+}
+
+/** @type {Device['storage']} */
+export const storage = {
+  getItem: async (key) => localStorage.getItem(key),
+  setItem: async (key, value) => localStorage.setItem(key, value),
+};
