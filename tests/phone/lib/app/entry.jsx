@@ -10,6 +10,7 @@ const MODULES = {
   '@parley/client/react': () => require('@parley/client/react'),
   '@parley/client/react-native': () => require('@parley/client/react-native'),
   '@parley/client/react-native/encryption': () => require('@parley/client/react-native/encryption'),
+  '@parley/client/react-native/expo': () => require('@parley/client/react-native/expo'),
   '@parley/client/react-native/hooks': () => require('@parley/client/react-native/hooks'),
   '@parley/client/react-native/ui': () => require('@parley/client/react-native/ui'),
   '@parley/client/threads': () => require('@parley/client/threads'),

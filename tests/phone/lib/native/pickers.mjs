@@ -1,0 +1,62 @@
+// expo-image-picker's ImagePickerModule.kt and expo-document-picker's DocumentPickerModule.kt. Both copy what the user
+// selects into the cache, under a random name.
+import { randomUUID } from 'node:crypto';
+import { extname } from 'node:path';
+import { uprightSize } from '../photos.mjs';
+import { mimeTypeOf } from './file_system.mjs';
+
+const CANCELED = { canceled: true, assets: null };
+// toImageFileExtension() calls any other format a JPEG, although the copy is not converted.
+const EXTENSIONS = { 'image/png': '.png', 'image/gif': '.gif', 'image/bmp': '.bmp', 'image/webp': '.webp' };
+
+function dimensionsOf(bytes) {
+  try {
+    return uprightSize(bytes);
+  } catch {
+    return { width: -1, height: -1 }; // as BitmapFactory reports
+  }
+}
+
+export default function pickers(phone) {
+  const selections = [];
+  const openedPickers = [];
+
+  function select(picker, options, limit) {
+    openedPickers.push({ picker, ...options });
+    const selection = selections.shift() ?? [];
+    if (selection instanceof Error) throw selection;
+    return selection.slice(0, limit);
+  }
+
+  async function launchImageLibraryAsync(options) {
+    const limit = options.allowsMultipleSelection ? options.selectionLimit || Infinity : 1;
+    const assets = select('photos', options, limit).map(({ bytes, name, mimeType = mimeTypeOf(name ?? '.jpg') }) => {
+      const copy = randomUUID() + (EXTENSIONS[mimeType] ?? '.jpeg');
+      const uri = phone.writeFile(`cache/ImagePicker/${copy}`, bytes);
+      return { type: 'image', uri, ...dimensionsOf(bytes), fileName: name ?? copy, fileSize: bytes.length, mimeType };
+    });
+    return assets.length > 0 ? { canceled: false, assets } : CANCELED;
+  }
+
+  async function getDocumentAsync(options) {
+    const files = select('files', options, options.multiple ? Infinity : 1);
+    const assets = files.map(({ bytes, name, mimeType = mimeTypeOf(name), size = bytes.length }) => {
+      const uri = phone.writeFile(`cache/DocumentPicker/${randomUUID()}${extname(name)}`, bytes);
+      return { uri, name, mimeType, size, lastModified: Date.now() };
+    });
+    return assets.length > 0 ? { canceled: false, assets } : CANCELED;
+  }
+
+  return {
+    expoModules: { ExponentImagePicker: { launchImageLibraryAsync }, ExpoDocumentPicker: { getDocumentAsync } },
+    controls: {
+      /** `{picker, …options}` for each picker that the app has opened. */
+      openedPickers,
+      /**
+       * Sets what the user selects in the next picker: a list of `{name, bytes, mimeType, size}`, or an error. A provider
+       * may report `null` for the last two. Without a selection, the user cancels.
+       */
+      willPick: (selection) => void selections.push(selection),
+    },
+  };
+}
