@@ -11,6 +11,9 @@ import { common } from './metrics.js';
 const SHOW = Platform.OS === 'ios' ? 'keyboardWillShow' : 'keyboardDidShow';
 const HIDE = Platform.OS === 'ios' ? 'keyboardWillHide' : 'keyboardDidHide';
 
+// React Native loads `Keyboard` at its first use, and it misses a keyboard that has opened before then.
+Keyboard.isVisible();
+
 /**
  * Reports the position of a view's lower edge in the window. On Android, `measureInWindow` can subtract the status bar
  * although the app is drawn behind it. The position in the root view is then the larger one, and is correct.
