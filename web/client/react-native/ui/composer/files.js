@@ -75,6 +75,7 @@ export function filesOfRejected(client, { files = [] }) {
 
 /** Thumbnails count as attachments, so the last photos go without one if necessary. @param {ChosenFile[]} files */
 export function outgoingFiles(files) {
-  const withThumbnail = files.filter(({ outgoing }) => outgoing.thumbnail).slice(0, FILES_MAX - files.length);
+  const room = Math.max(0, FILES_MAX - files.length);
+  const withThumbnail = files.filter(({ outgoing }) => outgoing.thumbnail).slice(0, room);
   return files.map((file) => (withThumbnail.includes(file) ? file.outgoing : { ...file.outgoing, thumbnail: undefined }));
 }

@@ -35,7 +35,7 @@ export function useHeldDraft({ id, peer }, thread) {
         const words = { ...read(), ...change };
         copy.set({ held: words });
         setText(words.text);
-        setReplyTo(words.replyTo);
+        if ('replyTo' in change || words.replyTo !== latest.current.replyTo) setReplyTo(words.replyTo);
       },
       clear() {
         copy.set({ held: { text: '', replyTo: 0 } });
