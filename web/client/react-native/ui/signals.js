@@ -15,6 +15,14 @@ import { useLatest } from './stable.js';
 
 /** @type {Set<{current: Party}>} The mounted lists and composers, oldest first. */
 const parties = new Set();
+/** @type {Set<() => void>} */
+const observers = new Set();
+
+/** Calls `changed` whenever a list or composer is mounted or unmounted. @param {() => void} changed */
+export function observeParties(changed) {
+  observers.add(changed);
+  return () => void observers.delete(changed);
+}
 
 /** A direct chat is identified by its peer, because it may not have an ID yet. @param {Party} party */
 function keyOf({ client, chat, thread = 0 }) {
@@ -46,7 +54,11 @@ export function useSignals({ chat, thread }, handlers) {
   const party = useLatest({ client: useClient(), chat, thread, handlers });
   useEffect(() => {
     parties.add(party);
-    return () => void parties.delete(party);
+    for (const changed of observers) changed();
+    return () => {
+      parties.delete(party);
+      for (const changed of observers) changed();
+    };
   }, [party]);
   return useMemo(
     () => ({
