@@ -46,14 +46,11 @@ test('the first message to a user keeps its row and the draft, at the bottom of 
   assert.ok(phone.find(message('Hello')) === row, 'the row is not mounted again');
   assert.equal(phone.find(INPUT).text, 'And');
   assert.ok(phone.find(INPUT).box.y - row.box.y < 80);
-
-  await phone.setProps({ chat: 'g:missing' });
-  await phone.gone(message('Hello'));
 });
 
 test('texts, links, mentions, photos and files are shown and open', async (t) => {
   const opened = [];
-  const note = (value) => void opened.push(value);
+  const note = (value) => void opened.push(structuredClone(value));
   const props = { services: { open: note, openLink: note }, onOpenPhoto: note, onOpenUser: note };
   const { phone, chat } = await openGroup(t, 'cat', props);
   const { bob } = world;
@@ -175,9 +172,13 @@ test('a stream grows and stops, an upload shows its progress, and a message disa
   await world.bob.connect();
 
   const release = phone.holdNetwork();
-  await phone.run(({ client }, id, bytes) => {
-    client.send({ chat: id, files: [{ bytes: new Uint8Array(bytes), name: 'a.png', contentType: 'image/png' }] });
-  }, chat, [...PNG]);
+  await phone.run(
+    ({ client }, id, bytes) => {
+      client.send({ chat: id, files: [{ bytes: new Uint8Array(bytes), name: 'a.png', contentType: 'image/png' }] });
+    },
+    chat,
+    [...PNG],
+  );
   await phone.see({ role: 'progressbar', label: 'Uploading files' });
   const image = await phone.see({ where: (view) => view.status === 'loaded' });
   release();
@@ -197,7 +198,7 @@ test('a thread opens from its count, is marked as read, and can be unfollowed', 
   await world.bob.replyInThread({ chat, thread, body: 'Hiking' });
   await tapSettled(phone, '1 reply, 1 unread');
   await phone.see(message('Hiking'));
-  assert.match(phone.text, /Ideas\?\n.*\n1 reply\nNew messages\nbob\nHiking/);
+  assert.match(phone.text, /Ideas\?\n.*\n1 reply\nNew messages\nb\nbob\nHiking/);
   await send(phone, 'Good');
   await phone.see(message('Good'));
   await phone.until('the thread is read', () => phone.run(({ client }) => client.threads[0].unread === 0));

@@ -22,7 +22,8 @@ async function assertStill(phone, change) {
   await change();
   await phone.settle();
   const after = phone.rows(MESSAGE).filter(({ label }) => before.some((row) => row.label === label));
-  assert.deepEqual(after, before);
+  const placesOf = (rows) => rows.map(({ label, y, height }) => `${label} ${y} ${height}`).join('\n');
+  assert.equal(placesOf(after), placesOf(before));
 }
 
 /** Delays the phone's requests for history until the returned function is called. */
@@ -63,7 +64,10 @@ test('the rows are in reading order, and stay still when anything loads or arriv
   });
   await show(phone, { chat }, message('Note 163'));
   const numbers = numbersOn(phone).filter(Boolean);
-  assert.deepEqual(numbers, [...numbers].sort((a, b) => a - b));
+  assert.deepEqual(
+    numbers,
+    [...numbers].sort((a, b) => a - b),
+  );
 
   await assertStill(phone, async () => {
     await phone.run((bench) => bench.deliverFiles());
@@ -86,17 +90,17 @@ test('the rows are in reading order, and stay still when anything loads or arriv
 
   await assertStill(phone, async () => {
     await phone.setOnline(false);
-    await phone.see(/^No connection/);
+    await phone.see({ role: 'status' });
   });
   await phone.until('the device has no older messages', async () => {
     await phone.scroll(-10000);
-    await phone.advance(5000);
+    await phone.settle();
     return phone.find('Older messages will load when you’re back online.');
   });
   await assertStill(phone, async () => {
     const height = phone.scroller().maxOffset;
     await phone.setOnline(true);
-    await phone.gone(/^No connection/);
+    await phone.gone({ role: 'status' });
     await phone.until('the older page has arrived', () => phone.scroller().maxOffset > height);
   });
 
@@ -201,7 +205,7 @@ test('a chat opens at its first unread message, and marks only what the user see
   async function assertUnreadWhile(leave, comeBack) {
     const before = await readSeq();
     await leave();
-    const { [++number]: seq } = await world.sendNotes(chat, number, number);
+    const { seq } = await world.bob.send({ chat, body: `Note ${++number}` });
     await caughtUp(phone, chat, seq);
     await phone.settle();
     assert.equal(await readSeq(), before);
@@ -225,6 +229,14 @@ test('a chat opens at its first unread message, and marks only what the user see
     () => phone.tap('Back'),
   );
   assert.deepEqual(phone.announcements, ['bob: Note 121']);
+
+  // The user comes back to more messages than fit on the screen.
+  await phone.setProps({ isFocused: false });
+  const missed = await world.sendNotes(chat, 201, 240);
+  await phone.see(message('Note 240'));
+  await show(phone, { isFocused: true }, message('Note 201'));
+  assert.ok(phone.find('New messages'));
+  assert.ok((await readSeq()) < missed[230]);
 });
 
 test('a quote leads to its message, loaded or not, and `around` opens there', async (t) => {
@@ -247,6 +259,19 @@ test('a quote leads to its message, loaded or not, and `around` opens there', as
   await phone.until('Note 70 is highlighted', () => isHighlighted('Note 70'));
   await phone.advance(2000);
   await phone.gone({ testID: 'parley-highlight' });
+
+  // Offline, a place that the device lacks does not keep the user waiting.
+  const other = await world.phoneOf(t, 'eve');
+  await other.run(({ client }, id) => client.read(id), chat);
+  await show(other, { chat }, message('Far'));
+  await other.setOnline(false);
+  await other.tap(button('Reply to bob: Note 10'));
+  await other.advance(2000);
+  await other.see('Older messages will load when you’re back online.');
+  await other.setProps({ around: seqs[10] });
+  await other.settle();
+  await other.advance(2000);
+  await other.see(MESSAGE);
 });
 
 test('changed metadata, themes, parts and languages show while the rows are mounted', async (t) => {

@@ -23,7 +23,13 @@ export function setUp() {
   const world = {
     /** Starts a phone that is live and shows nothing yet. */
     async phoneOf(t, user, options) {
-      const phone = await startPhone(t, { server: world.server, user, scene: 'chat', client: { threads: true }, ...options });
+      const phone = await startPhone(t, {
+        server: world.server,
+        user,
+        scene: 'chat',
+        client: { threads: true },
+        ...options,
+      });
       await phone.run((bench) => bench.connected.then(() => bench.client.live()));
       return phone;
     },

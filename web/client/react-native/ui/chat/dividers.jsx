@@ -108,8 +108,15 @@ export function EdgeRow({ side, state, onLoad }) {
 const styles = StyleSheet.create({
   centered: { textAlign: 'center' },
   hidden: { opacity: 0 },
-  day: { alignSelf: 'center', margin: 12, marginBottom: 4, paddingHorizontal: 12, paddingVertical: 4, borderRadius: 12 },
-  event: { alignItems: 'center', paddingHorizontal: 2 * GUTTER, paddingTop: 8, paddingBottom: 2 },
+  day: {
+    alignSelf: 'center',
+    margin: 12,
+    marginBottom: 4,
+    paddingHorizontal: 12,
+    paddingVertical: 4,
+    borderRadius: 12,
+  },
+  event: { alignItems: 'center', paddingHorizontal: 2 * GUTTER, paddingVertical: 6 },
   divider: { gap: 10, paddingHorizontal: GUTTER, paddingTop: 14, paddingBottom: 6 },
   title: { flexShrink: 1 },
   line: { flexGrow: 1, height: 1, opacity: 0.35 },

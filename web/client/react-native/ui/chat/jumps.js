@@ -4,16 +4,26 @@ import { useClient } from '../../../react/index.js';
 import { hasVanished } from '../../../view/lines.js';
 import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { DEVICE_WAIT_MS } from './history.js';
 import { messageIn } from './rows.js';
 
 const HIGHLIGHT_MS = 1600;
+
+/** Resolves with undefined if the message is unavailable. @param {import('../../../index.js').Client} client @param {string} chat @param {number} seq */
+function fetchMessage(client, chat, seq) {
+  const request = client.threadRoot(chat, seq); // it returns any message
+  if (client.connection.live) return request;
+  /** @type {Promise<undefined>} */
+  const timeout = new Promise((resolve) => setTimeout(resolve, DEVICE_WAIT_MS));
+  return Promise.race([request, timeout]);
+}
 
 /**
  * @param {object} list
  * @param {string} [list.chat]
  * @param {number} [list.thread]
  * @param {import('./types.js').Place} list.place
- * @param {(target: number | 'end') => void} list.moveTo
+ * @param {import('./types.js').MoveTo} list.moveTo
  * @param {import('./types.js').History} list.history
  * @param {import('./types.js').Row[]} list.rows
  * @param {import('../internal.js').Openers} list.openers
@@ -34,7 +44,7 @@ export function useJumps({ chat, thread, place, moveTo, history, rows, openers }
 
   /** The message is fetched first, so that the user keeps the place if it is unavailable. @param {number} seq */
   async function jumpFar(seq) {
-    const message = chat && (await client.threadRoot(chat, seq));
+    const message = chat && (await fetchMessage(client, chat, seq));
     if (!message || hasVanished(message)) {
       notify(client.connection.live ? t.messageGone : t.olderLater);
     } else if (!thread && message.thread && message.threadOnly && client.threadsEnabled) {
@@ -49,7 +59,7 @@ export function useJumps({ chat, thread, place, moveTo, history, rows, openers }
     const row = rows.find((one) => messageIn(one)?.seq === seq);
     if (!row) return void attempt(() => jumpFar(seq));
     setHighlighted(seq);
-    scroller.current?.scrollToKey({ key: row.key, viewPosition: 0.3 });
+    scroller.current?.scrollToKey({ key: row.key, viewPosition: 0.3, animated: false });
   }
 
   function jumpToEnd() {

@@ -17,7 +17,7 @@ import { useListActions } from './message_menu.js';
 import { NoMessages } from './no_messages.jsx';
 import { useEdges, usePaging } from './paging.js';
 import { keyOfTarget, usePlace } from './place.js';
-import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections } from './reading.js';
+import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
 import { messageIn, useRows } from './rows.js';
 import { Scroller } from './scroller.jsx';
 
@@ -60,7 +60,7 @@ function useListContext(surroundings) {
 /**
  * One contiguous range of messages.
  * @param {{list: MessageListProps, chat?: Chat, place: import('./types.js').Place,
- *   moveTo: (target: number | 'end') => void}} props
+ *   moveTo: import('./types.js').MoveTo}} props
  */
 function Timeline({ list, chat, place, moveTo }) {
   const history = useHistory({ target: list.chat, chat, thread: list.thread }, place);
@@ -89,13 +89,14 @@ function Timeline({ list, chat, place, moveTo }) {
 
   const isWatched = useIsWatched(list.isFocused ?? true);
   useReadMark({ chat, thread }, isWatched ? seenSeqOf(history, rows, visible) : 0);
+  const unread = (thread ? history.followed : chat)?.unread ?? 0;
+  useReturn(isWatched, unread, () => isAtEnd && !history.hasNewer && !highlighted && moveTo('unread'));
   useArrivals({ chat, thread }, isWatched);
   useRejections(chat?.id, isWatched);
 
   // The list takes its first position from its first rows, so unsent messages alone must not mount it too early.
   if (shown.length === 0 || (history.isOpening && place.target !== 'end'))
     return <NoMessages history={history} isThread={Boolean(thread)} />;
-  const unread = (thread ? history.followed : chat)?.unread ?? 0;
   return (
     <ListContext.Provider value={context}>
       <Scroller

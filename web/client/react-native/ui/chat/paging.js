@@ -24,9 +24,9 @@ function isPaused({ messages }, rows) {
   return (messages[HIDDEN_MAX]?.seq ?? Infinity) < oldestSeq;
 }
 
-/** @param {History} history @returns {EdgeRowData['state']} */
-function stateOf({ error }) {
-  if (!error) return 'loading';
+/** A request waits 30 s for a connection before it fails. @param {History} history @param {boolean} live @returns {EdgeRowData['state']} */
+function stateOf({ error }, live) {
+  if (!error) return live ? 'loading' : 'offline';
   return isOffline(error) ? 'offline' : 'failed';
 }
 
@@ -38,8 +38,8 @@ function stateOf({ error }) {
  */
 export function useEdges(history, rows) {
   const { hasMore, hasNewer, isOpening, loading, loadOlder, loadNewer } = history;
-  const state = stateOf(history);
-  const olderState = !loading && state === 'loading' && isPaused(history, rows) ? 'paused' : state;
+  const state = stateOf(history, useConnection().live);
+  const olderState = !loading && !history.error && isPaused(history, rows) ? 'paused' : state;
   return useMemo(() => {
     /** @type {Row} */
     const older = { key: 'older', type: 'edge', side: 'older', state: olderState, onLoad: loadOlder };

@@ -34,7 +34,7 @@ function openingOfThread(followed) {
  * Returns the list's place, and a function that replaces the list with one at another place.
  * @param {Chat | undefined} chat
  * @param {{thread?: number, around?: number}} params
- * @returns {[Place, (target: number | 'end') => void]}
+ * @returns {[Place, import('./types.js').MoveTo]}
  */
 export function usePlace(chat, { thread, around: wanted }) {
   const client = useClient();
@@ -42,10 +42,10 @@ export function usePlace(chat, { thread, around: wanted }) {
   if (chat && !opening) setOpening(thread ? openingOfThread(client.thread(chat.id, thread)) : openingOfChat(chat));
 
   const [move, setMove] = useState({ count: 0, target: /** @type {Place['target']} */ (wanted || 'unread') });
-  const moveTo = useCallback(
-    (/** @type {number | 'end'} */ target) => setMove(({ count }) => ({ count: count + 1, target })),
-    [],
-  );
+  const moveTo = useCallback((/** @type {Place['target']} */ target) => {
+    if (target === 'unread') setOpening(undefined);
+    setMove(({ count }) => ({ count: count + 1, target }));
+  }, []);
 
   const target = move.target === 'unread' && !opening?.unread ? 'end' : move.target;
   const around = typeof target === 'number' ? target : target === 'unread' ? opening?.around : undefined;

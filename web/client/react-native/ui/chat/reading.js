@@ -1,8 +1,8 @@
 // What happens only while the user is looking at the list: read marks, announcements and reports of rejected changes.
-import { useEffect, useState, useSyncExternalStore } from 'react';
+import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
 import { AccessibilityInfo, AppState } from 'react-native';
 import { directoryOf } from '../../../react/directory.js';
-import { useClient } from '../../../react/index.js';
+import { useClient, useConnection } from '../../../react/index.js';
 import { authorLabel, describe, errorMessage } from '../../../view/format.js';
 import { useTexts } from '../contexts.js';
 import { useIsCovered, useOverlay } from '../overlay/contexts.js';
@@ -58,12 +58,17 @@ export function useReadMark({ chat, thread }, seq) {
   // Opening a chat clears the mark "unread". If the user sets it while the chat is open, it stays.
   const [wasMarked] = useState(!thread && chat?.markedUnread);
   const [sentSeq, setSentSeq] = useState(0);
-  const isDue = seq > sentSeq && readSeq !== undefined && (seq > readSeq || (wasMarked && sentSeq === 0));
+  const { state, live } = useConnection();
+  const isCatchingUp = state === 'online' && !live; // missed messages are rushing past
+  const isDue =
+    !isCatchingUp && seq > sentSeq && readSeq !== undefined && (seq > readSeq || (wasMarked && sentSeq === 0));
 
   const send = useLatest(() => {
     if (!chat || !isDue) return;
     setSentSeq(seq);
-    const request = thread ? client.readThread(chat.id, thread, seq) : client.read(chat.id, Math.max(seq, chat.readSeq));
+    const request = thread
+      ? client.readThread(chat.id, thread, seq)
+      : client.read(chat.id, Math.max(seq, chat.readSeq));
     request.catch(() => {}); // the user can do nothing about it, and the next message tries again
   });
   useEffect(() => {
@@ -71,6 +76,24 @@ export function useReadMark({ chat, thread }, seq) {
     const timer = setInterval(() => send.current(), READ_INTERVAL_MS);
     return () => clearInterval(timer);
   }, [isDue, send]);
+}
+
+/**
+ * A list at the end follows new messages even while the user is away or the client catches up, and would then mark them
+ * all as read. This calls `onMissed` if several have arrived by the time that the user is back.
+ * @param {boolean} isWatched
+ * @param {number} unread
+ * @param {() => unknown} onMissed
+ */
+export function useReturn(isWatched, unread, onMissed) {
+  const isPresent = useConnection().live && isWatched;
+  const latest = useLatest({ unread, onMissed });
+  const unreadAtLeaving = useRef(unread);
+  useEffect(() => {
+    const now = latest.current;
+    if (isPresent && now.unread > unreadAtLeaving.current + 1) now.onMissed();
+    unreadAtLeaving.current = now.unread;
+  }, [isPresent, latest]);
 }
 
 /**

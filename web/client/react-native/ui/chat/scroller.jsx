@@ -27,8 +27,11 @@ const KEYBOARD = Platform.select({
 
 /** @param {RowItem} row */
 const keyOf = (row) => row.key;
-/** @param {RowItem} row */
-const typeOf = (row) => row.type;
+/**
+ * The list estimates a row by the average of its type. That is a fraction, and rounding it moves the visible rows by a
+ * pixel when a page loads. With a type of its own, each row has the constant estimate.
+ */
+const typeOf = keyOf;
 /** @param {{item: RowItem}} info */
 const renderRow = ({ item: { key, ...row } }) => <Row key={key} {...row} />;
 
@@ -44,6 +47,18 @@ function startOf(rows, { target, unread }) {
 }
 
 /**
+ * The list holds its first visible row still while it measures others. Where the spinner was, that is a row of the new
+ * page, whose size is only an estimate. So the oldest message becomes the anchor, until the list scrolls again.
+ * @param {import('@legendapp/list/react-native').LegendListRef | null} list
+ */
+function anchorBelowEdge(list) {
+  if (!list) return;
+  const { data, scroll, positionAtIndex } = list.getState();
+  const index = data[0]?.type === 'edge' ? data.findIndex(isEntry) : -1;
+  if (index >= 0 && scroll <= positionAtIndex(index)) list.anchorVisibleContent({ key: data[index].key });
+}
+
+/**
  * @param {object} props
  * @param {import('react').RefObject<import('@legendapp/list/react-native').LegendListRef | null>} props.listRef
  * @param {RowItem[]} props.rows
@@ -56,6 +71,7 @@ export function Scroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd })
   const [start] = useState(() => startOf(rows, place));
   const [isReady, setIsReady] = useState(false);
   const onReady = useCallback(() => setIsReady(true), []);
+  const onScroll = useCallback(() => anchorBelowEdge(listRef.current), [listRef]);
 
   const [keys, setKeys] = useState(/** @type {string[]} */ ([]));
   const onViewableItemsChanged = useCallback(
@@ -94,6 +110,7 @@ export function Scroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd })
       viewabilityConfig={VIEWABILITY}
       onViewableItemsChanged={onViewableItemsChanged}
       onReady={onReady}
+      onScroll={onScroll}
       style={FILL}
       {...KEYBOARD}
       {...start}

@@ -28,6 +28,9 @@ export interface Place {
   unread?: Unread;
 }
 
+/** Replaces the list with one at another place. `unread` also moves the divider to the current read position. */
+export type MoveTo = (target: Place['target']) => void;
+
 export interface History extends ThreadMessages {
   /** True until the first page has arrived or failed. `messages` is empty meanwhile. */
   isOpening: boolean;

@@ -4,6 +4,7 @@ import { Fragment } from 'react';
 import { Pressable, ScrollView, StyleSheet, View } from 'react-native';
 import { Label } from '../base/label.jsx';
 import { textIn } from './content.js';
+import { Direction } from './direction.jsx';
 import { codeStyle, drawSpans } from './spans.jsx';
 
 /**
@@ -40,11 +41,13 @@ function Sideways({ pen, children }) {
 function Code({ node, pen }) {
   return (
     <View style={[styles.code, { backgroundColor: pen.theme.shade }]}>
-      <Sideways pen={pen}>
-        <Label kind="small" style={[codeStyle(pen), styles.codeText]}>
-          {node.children.map(textIn).join('')}
-        </Label>
-      </Sideways>
+      <Direction direction="ltr">
+        <Sideways pen={pen}>
+          <Label kind="small" style={[codeStyle(pen), styles.codeText]}>
+            {node.children.map(textIn).join('')}
+          </Label>
+        </Sideways>
+      </Direction>
     </View>
   );
 }
@@ -70,7 +73,7 @@ function List({ node, pen }) {
 
 /** React Native has no table layout, so the columns' widths are estimated, and cells wrap. @param {BlockProps} props */
 function Table({ node, pen }) {
-  const { scale, shade, muted } = pen.theme;
+  const { scale, shade } = pen.theme;
   const rows = blocksIn(node).flatMap(blocksIn).map(blocksIn);
   const widths = (rows[0] ?? []).map((_, column) => {
     const longest = rows.reduce((most, row) => Math.max(most, textIn(row[column] ?? '').trim().length), COLUMN.min);
@@ -79,7 +82,7 @@ function Table({ node, pen }) {
   return (
     <Sideways pen={pen}>
       {rows.map((cells, index) => (
-        <View key={index} style={[styles.tableRow, { borderColor: muted }, index === 0 && { backgroundColor: shade }]}>
+        <View key={index} style={[styles.tableRow, { borderColor: shade }, index === 0 && { backgroundColor: shade }]}>
           {cells.map(({ tag, children, detail }, column) => (
             <Label
               key={column}
@@ -160,7 +163,7 @@ const styles = StyleSheet.create({
   list: { gap: 2 },
   item: { flexDirection: 'row', gap: 6 },
   marker: { minWidth: 14, flexShrink: 0, fontVariant: ['tabular-nums'] },
-  tableRow: { flexDirection: 'row', borderBottomWidth: StyleSheet.hairlineWidth },
+  tableRow: { flexDirection: 'row', borderBottomWidth: 1 },
   cell: { flexGrow: 1, paddingHorizontal: CELL_PADDING, paddingVertical: 6 },
   rule: { height: StyleSheet.hairlineWidth, marginVertical: 4 },
 });

@@ -31,7 +31,12 @@ const TAIL_RADIUS = 5;
 function Sender({ message }) {
   const { senders } = useTheme();
   return (
-    <Label aria-hidden kind="smallBold" numberOfLines={1} style={[styles.note, { color: senders[hue(message.sender)] }]}>
+    <Label
+      aria-hidden
+      kind="smallBold"
+      numberOfLines={1}
+      style={[styles.note, { color: senders[hue(message.sender)] }]}
+    >
       {useAuthor(message)}
     </Label>
   );

@@ -1,16 +1,17 @@
 import { useMemo, useState } from 'react';
 import { StyleSheet, Text } from 'react-native';
+import { useClient } from '../../../react/index.js';
 import { textOf } from '../../../view/format.js';
 import { aliasOf } from '../../../view/names.js';
 import { mentionHighlighter } from '../../../view/text/mentions.js';
 import { parse } from '../../../view/text/parser.js';
-import { useClient } from '../../../react/index.js';
 import { Button } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { drawBlocks } from './blocks.jsx';
 import { isAction, isLargeEmoji, isLong, isPlaceholder, treeOf, usePublicNames } from './content.js';
+import { Direction, directionOf } from './direction.jsx';
 
 /** @typedef {import('../index.js').MessageTextProps} MessageTextProps */
 
@@ -55,7 +56,9 @@ function FormattedText(props) {
   const nodes = isAction(message) ? [{ tag: 'em', children: [actor] }, ...tree] : tree;
   return (
     <>
-      {drawBlocks(nodes, { theme, highlight, openLink, onLongPress })}
+      <Direction direction={directionOf(message.body ?? '')}>
+        {drawBlocks(nodes, { theme, highlight, openLink, onLongPress })}
+      </Direction>
       {isLong(message) && !isExpanded && <Button label={t.showAll} onPress={expand} />}
     </>
   );

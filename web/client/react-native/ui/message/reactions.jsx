@@ -48,7 +48,14 @@ export function Reactions({ message, isOwn }) {
 
 const styles = StyleSheet.create({
   // The targets are higher than their chips, and overlap the bubble's edge.
-  reactions: { flexDirection: 'row', flexWrap: 'wrap', columnGap: 4, marginTop: -13, marginBottom: -4, marginHorizontal: 6 },
+  reactions: {
+    flexDirection: 'row',
+    flexWrap: 'wrap',
+    columnGap: 4,
+    marginTop: -13,
+    marginBottom: -4,
+    marginHorizontal: 6,
+  },
   own: { justifyContent: 'flex-end' },
   target: { maxWidth: '100%' },
   chip: { gap: 4, paddingHorizontal: 8, paddingVertical: 3, borderRadius: 999, borderWidth: 1 },

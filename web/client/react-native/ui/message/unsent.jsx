@@ -1,5 +1,5 @@
 // The state of a message in the outbox.
-import { useEffect, useState } from 'react';
+import { useSyncExternalStore } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { errorMessage, formatSize } from '../../../view/format.js';
 import { Button, IconButton } from '../base/button.jsx';
@@ -8,6 +8,7 @@ import { common } from '../base/metrics.js';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { observeParties } from '../signals.js';
 import { usePhoneClient } from '../viewer.js';
 
 /** @typedef {{pending: import('../../../index.js').Pending}} Props */
@@ -23,7 +24,15 @@ export function Upload({ pending: { id, files = [] } }) {
   const percent = Math.min(100, Math.round((100 * sent) / (size || 1)));
   return (
     <View style={[common.row, styles.upload]}>
-      <View accessible role="progressbar" aria-label={t.filesOnWay} aria-valuemin={0} aria-valuemax={100} aria-valuenow={percent} style={styles.progress}>
+      <View
+        accessible
+        role="progressbar"
+        aria-label={t.filesOnWay}
+        aria-valuemin={0}
+        aria-valuemax={100}
+        aria-valuenow={percent}
+        style={styles.progress}
+      >
         <View style={[styles.track, { backgroundColor: shade }]}>
           <View style={[styles.track, { width: `${percent}%`, backgroundColor: strong }]} />
         </View>
@@ -42,15 +51,19 @@ function Remedies({ pending }) {
   const client = usePhoneClient();
   const { attempt } = useOverlay();
   const { rewrite, canRewrite } = useList();
-  const [hasComposer, setHasComposer] = useState(false);
-  useEffect(() => setHasComposer(canRewrite()), [canRewrite]);
+  const hasComposer = useSyncExternalStore(observeParties, canRewrite, canRewrite);
   return (
     <View style={styles.remedies}>
       <Button label={t.retry} onPress={() => attempt(() => client.retry(pending.id))} style={styles.remedy} />
       {hasComposer && !pending.fields.forward && (
         <Button label={t.writeAgain} onPress={() => rewrite(pending)} style={styles.remedy} />
       )}
-      <Button label={t.discard} isDanger onPress={() => attempt(() => client.cancel(pending.id))} style={styles.remedy} />
+      <Button
+        label={t.discard}
+        isDanger
+        onPress={() => attempt(() => client.cancel(pending.id))}
+        style={styles.remedy}
+      />
     </View>
   );
 }
