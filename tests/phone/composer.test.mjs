@@ -151,9 +151,13 @@ test('a reply is restored from the draft, and a key press renders only the field
   await first.see('Reply to bob');
   assert.ok(first.focusedInput);
   await first.type(INPUT, 'Ye');
+  await first.until('the draft is saved', async () => (await chatOn(first, chat)).draft === 'Ye');
   await isSettled(first);
   await checkTargets(first);
 
+  // The timer that saves the draft changes the chat, and could fire within a frame on a busy machine.
+  await first.setAppState('active', { pausesTimers: true });
+  await first.settle();
   const renders = first.countRenders();
   await first.type(INPUT, 's');
   const around = ['List', 'Screen', 'Composer', 'Content', 'Reply', 'FileTray', 'Attach', 'RuleNotes'];
@@ -338,7 +342,10 @@ test('photos are shrunk and cleaned, and are sent after flight mode and a kill',
     { name: 'logo.png', bytes: png({ width: 50, height: 40, hasAlpha: true }) },
     { name: 'screen.png', bytes: png({ width: 300, height: 600 }) },
   ]);
-  await first.until('the preview has loaded', () => first.find({ type: 'RCTImageView', hidden: true })?.status === 'loaded');
+  await first.until(
+    'the preview has loaded',
+    () => first.find({ type: 'RCTImageView', hidden: true })?.status === 'loaded',
+  );
   await first.tap('Remove mistake.jpg');
   await first.type(INPUT, 'Holiday');
   await isReady(first);
@@ -455,10 +462,14 @@ test('a message that fails keeps its text and files, and can be corrected', asyn
   await showsText(phone, 'My draft');
 });
 
-test("the services open a file under a harmless name, copy, and remember", async (t) => {
+test('the services open a file under a harmless name, copy, and remember', async (t) => {
   const first = await startPhone(t);
   const call = (phone, name, ...args) =>
-    phone.run(({ require }, key, given) => require('@parley/client/react-native/expo').services[key](...given), name, args);
+    phone.run(
+      ({ require }, key, given) => require('@parley/client/react-native/expo').services[key](...given),
+      name,
+      args,
+    );
   const names = {
     'Bericht für März (2).pdf': 'Bericht für März (2).pdf',
     '../../files/SQLite/parley.db': 'files_SQLite_parley.db',

@@ -19,7 +19,10 @@ function drawNoise() {
 
 async function attach(page, source, file) {
   await page.getByLabel('Attach files').tap();
-  const [chooser] = await Promise.all([page.waitForEvent('filechooser'), page.getByText(source, { exact: true }).tap()]);
+  const [chooser] = await Promise.all([
+    page.waitForEvent('filechooser'),
+    page.getByText(source, { exact: true }).tap(),
+  ]);
   await chooser.setFiles(file);
 }
 

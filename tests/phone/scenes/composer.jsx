@@ -14,7 +14,8 @@ function List({ chat, thread, onSignal }) {
     { chat, thread },
     { sent: () => onSignal?.('sent'), jump: (seq) => onSignal?.(`jump ${seq}`) },
   );
-  const last = (isOwn) => messages.findLast(({ kind, sender }) => kind === 'text' && isOwn === (sender === client.user));
+  const last = (isOwn) =>
+    messages.findLast(({ kind, sender }) => kind === 'text' && isOwn === (sender === client.user));
   const rejected = () => client.pending.find(({ type, error }) => type === 'send' && error);
   return (
     <View style={{ flex: 1, overflow: 'hidden' }}>

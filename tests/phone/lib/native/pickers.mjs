@@ -53,8 +53,8 @@ export default function pickers(phone) {
       /** `{picker, …options}` for each picker that the app has opened. */
       openedPickers,
       /**
-       * Sets what the user selects in the next picker: a list of `{name, bytes, mimeType, size}`, or an error. A provider
-       * may report `null` for the last two. Without a selection, the user cancels.
+       * Sets what the user selects in the next picker: a list of `{name, bytes, mimeType, size}`, or an error. A
+       * provider may report `null` for the last two. Without a selection, the user cancels.
        */
       willPick: (selection) => void selections.push(selection),
     },

@@ -27,7 +27,7 @@ export async function adopt(uri) {
   return { uri: file.uri, size: file.size, read: () => file.bytes() };
 }
 
-/** @type {Services['open']} */
+/** @param {Parameters<Services['open']>[0]} file */
 export async function open({ name, contentType, dataUrl }) {
   const file = newTemporaryFile(name);
   file.create();

@@ -7,7 +7,10 @@ import { common, GUTTER } from '../base/metrics.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { useStore } from './store.js';
 
-/** The checkbox that also shows a thread's next reply in its chat. @param {{extras: import('./files.js').ExtrasStore}} props */
+/**
+ * The checkbox that also shows a thread's next reply in its chat.
+ * @param {{extras: import('./files.js').ExtrasStore}} props
+ */
 function Checkbox({ extras }) {
   const t = useTexts();
   const { accent, muted } = useTheme();
@@ -36,7 +39,7 @@ function Checkbox({ extras }) {
 export const AlsoToChat = memo(Checkbox);
 
 const styles = StyleSheet.create({
-  row: { gap: 12, paddingHorizontal: GUTTER },
+  row: { gap: 12, paddingHorizontal: GUTTER, paddingVertical: 4 },
   box: { borderWidth: 2, borderRadius: 5 },
   hidden: { opacity: 0 }, // the icon gives the box its size, which grows with the text
 });

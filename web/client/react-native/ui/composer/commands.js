@@ -1,5 +1,5 @@
-// What the user can do in the composer. Each command reads the stores and not a render's copy of them, so the second tap
-// of a double tap finds nothing to send.
+// What the user can do in the composer. Each command reads the stores and not a render's copy of them, so the second
+// tap of a double tap finds nothing to send.
 import { isTooLong } from '../../../view/posting.js';
 import { trimBlankLines } from '../../../view/text/parser.js';
 import { problemOf } from '../overlay/problem.js';

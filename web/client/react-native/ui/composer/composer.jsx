@@ -27,7 +27,7 @@ function Content({ chat: target, thread }) {
   const peer = typeof target === 'string' ? undefined : target.to;
   const chat = useMemo(() => known ?? (peer ? futureChatWith(peer) : undefined), [known, peer]);
 
-  // Typing notifications need an open chat, and the client knows a channel that it has not joined only while it is open.
+  // Typing notifications need an open chat. So does a channel that the user has not joined, to be known at all.
   const id = typeof target === 'string' ? target : known?.id;
   useEffect(() => (id ? openChat(viewer.client, id) : undefined), [viewer.client, id]);
 

@@ -77,5 +77,7 @@ export function filesOfRejected(client, { files = [] }) {
 export function outgoingFiles(files) {
   const room = Math.max(0, FILES_MAX - files.length);
   const withThumbnail = files.filter(({ outgoing }) => outgoing.thumbnail).slice(0, room);
-  return files.map((file) => (withThumbnail.includes(file) ? file.outgoing : { ...file.outgoing, thumbnail: undefined }));
+  return files.map((file) =>
+    withThumbnail.includes(file) ? file.outgoing : { ...file.outgoing, thumbnail: undefined },
+  );
 }

@@ -9,7 +9,10 @@ const HEIGHT_MAX = 140; // about six lines of the default size
 /** @type {{props?: object, style?: object}} */
 const GROWING = Platform.OS === 'web' ? { props: { rows: 1 }, style: { fieldSizing: 'content' } } : {};
 
-/** The field grows with its text, up to a fifth of the window, and then scrolls. @param {import('../index.js').InputProps} props */
+/**
+ * The field grows with its text, up to a fifth of the window, and then scrolls.
+ * @param {import('../index.js').InputProps} props
+ */
 export function Input({ style, ...props }) {
   const { scale } = useTheme();
   const { height } = useWindowDimensions();

@@ -16,7 +16,10 @@ const UNKNOWN = { bytes: TOTAL_BYTES_MAX, types: ['*'] };
 /** @type {WeakMap<object, {server: object, limits: FileLimits}>} */
 const lastKnown = new WeakMap();
 
-/** An offline client has no `server`, so the last limits are kept. @param {import('../../../index.js').Client} client */
+/**
+ * An offline client has no `server`, so the last limits are kept.
+ * @param {import('../../../index.js').Client} client
+ */
 function limitsOf(client) {
   const { server } = client.connection;
   if (server && server !== lastKnown.get(client)?.server) {

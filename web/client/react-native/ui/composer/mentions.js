@@ -13,7 +13,7 @@ const MEMBERS_MAX = 2000; // no further pages are loaded beyond this
 
 /**
  * Returns the IDs of a group's members. The first page loads early, so that it is there if the network fails. The other
- * pages, and the subscribers of a channel, load once the text has an @.
+ * pages, and the subscribers of a channel, load once the text has an at sign.
  * @param {Chat} chat
  * @param {string} text
  */

@@ -11,7 +11,11 @@ import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { useViewer } from '../viewer.js';
 
-/** @typedef {{chat: import('../../../index.js').Chat, restriction: import('../../../view/types.js').Restriction}} Props */
+/**
+ * @typedef {object} Props
+ * @property {import('../../../index.js').Chat} chat
+ * @property {import('../../../view/types.js').Restriction} restriction
+ */
 
 const MAIN_ACTIONS = ['accept', 'unblock', 'start-again', 'join'];
 

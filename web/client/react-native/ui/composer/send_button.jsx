@@ -5,5 +5,7 @@ import { useTexts } from '../contexts.js';
 export function SendButton({ disabled, isEditing, onPress }) {
   const t = useTexts();
   const label = isEditing ? t.save : t.send;
-  return <IconButton icon={isEditing ? 'check' : 'send'} label={label} isFilled disabled={disabled} onPress={onPress} />;
+  return (
+    <IconButton icon={isEditing ? 'check' : 'send'} label={label} isFilled disabled={disabled} onPress={onPress} />
+  );
 }

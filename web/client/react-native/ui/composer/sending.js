@@ -36,7 +36,11 @@ function enqueue(client, send) {
   }).finally(() => unsubscribe());
 }
 
-/** Returns the fields of a rejected message that the composer does not show. @param {NewMessage} old @param {number} target */
+/**
+ * Returns the fields of a rejected message that the composer does not show.
+ * @param {NewMessage} old
+ * @param {number} target
+ */
 function keptFields({ contentType, metadata, attachments, replyTo, replyToId, cursorEra }, target) {
   return {
     ...(contentType && { contentType }),
@@ -46,7 +50,12 @@ function keptFields({ contentType, metadata, attachments, replyTo, replyToId, cu
   };
 }
 
-/** Returns true if a reply stays in its thread. @param {Client} client @param {number | undefined} thread @param {Extras} extras */
+/**
+ * Returns true if a reply stays in its thread.
+ * @param {Client} client
+ * @param {number | undefined} thread
+ * @param {Extras} extras
+ */
 export const isThreadOnly = (client, thread, { alsoToChat }) =>
   Boolean(thread) && client.threadsAvailable && !alsoToChat;
 

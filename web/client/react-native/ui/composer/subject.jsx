@@ -50,7 +50,10 @@ function Strip({ icon, title, text, onPress, onCancel }) {
   );
 }
 
-/** A draft has only the `seq` of its quote, so the message is loaded. @param {Handlers & {chat: string, seq: number}} props */
+/**
+ * A draft has only the `seq` of its quote, so the message is loaded.
+ * @param {Handlers & {chat: string, seq: number}} props
+ */
 function Reply({ chat, seq, onShow, onCancel }) {
   const t = useTexts();
   const { user } = usePhoneClient();

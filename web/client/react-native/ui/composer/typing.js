@@ -4,7 +4,7 @@ import { useFeature } from '../contexts.js';
 import { usePhoneClient } from '../viewer.js';
 
 /**
- * Returns the function that reports whether the user is typing. Unlike `useTyping`, it renders nothing when others type.
+ * Returns a function that reports the user's typing. Unlike `useTyping`, it renders nothing when others type.
  * @param {import('../../../index.js').Chat} chat
  */
 export function useSetTyping({ id, channel }) {
