@@ -6,7 +6,7 @@ import { Drafts } from '../../web/app/drafts.js';
 import { daysOf, linesOf } from '../../web/client/view/lines.js';
 import { Model } from '../../web/app/view_model.js';
 import { Names, sanitizeName } from '../../web/client/view/names.js';
-import { findUsers } from '../../web/app/people/find_users.js';
+import { findUsers } from '../../web/client/view/find_users.js';
 import { isQuietHours } from '../../web/app/quiet.js';
 import { WINDOW_MAX, PAGE, Timeline } from '../../web/app/timeline.js';
 import { authorLabel, formatDay, describe, formatLastSeen } from '../../web/client/view/format.js';

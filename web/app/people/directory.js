@@ -1,7 +1,7 @@
 // Finds people: contacts, members of shared chats, exact user IDs, and the server's user search if it is enabled.
 // Every name that the server returns goes into `model.names`, so that all matching happens in one place.
 import { USER_ID } from '../../client/view/names.js';
-import { findUsers } from './find_users.js';
+import { findUsers } from '../../client/view/find_users.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 

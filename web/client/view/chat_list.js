@@ -16,7 +16,10 @@ export const isMuted = (chat) => chat.mutedUntilMs > Date.now();
 /** @param {Chat} chat */
 export const isUnread = (chat) => chat.unread > 0 || chat.markedUnread;
 
-/** Returns the text in the badge of an unread chat. It is empty if the chat is only marked. @param {{unread: number}} chat */
+/**
+ * Returns the text in the badge of an unread chat or thread. It is empty if a chat is only marked.
+ * @param {{unread: number}} counts
+ */
 export const badgeText = ({ unread }) => (unread > 99 ? '99+' : String(unread || ''));
 /** Describes that badge for a screen reader. @param {Chat} chat */
 export const badgeLabel = ({ unread }) => (unread > 0 ? t.unread(unread) : t.markedUnread);

@@ -69,6 +69,8 @@ export interface Question {
   isDanger?: boolean;
   /** Shown below the text, such as a recovery key. */
   content?: ReactElement;
+  /** A further button, which cancels the dialog and then runs. */
+  alternative?: { label: string; run: () => void };
 }
 export interface Prompt extends Question {
   /** The name of the text field. */
@@ -150,8 +152,9 @@ export interface Signaller {
 // ---- encryption ----
 
 /**
- * The props of `EncryptionNotice`, which asks the user to unlock the device or to save the recovery key. It renders
- * nothing unless `chat` is encrypted or, without `chat`, one of the user's chats is.
+ * The props of `EncryptionNotice`, which asks the user to unlock the device or to save the recovery key. Apart
+ * from a request to approve a device, it renders nothing unless `chat` is encrypted or, without `chat`, one of the
+ * user's chats is.
  */
 export interface EncryptionNoticeProps {
   chat?: Chat;

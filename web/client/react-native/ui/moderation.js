@@ -12,11 +12,11 @@ export function useModeration() {
   const t = useTexts();
   return useMemo(
     () => ({
-      /** @param {import('../../index.js').Message} message */
-      async report({ chat, seq, encrypted }) {
+      /** @param {import('../../index.js').Message} message @param {string} [note] Says which message it is. */
+      async report({ chat, seq, encrypted }, note) {
         const reason = await overlay.prompt({
           title: t.reportTo,
-          text: encrypted ? t.reportReveals : undefined,
+          text: [note, encrypted && t.reportReveals].filter(Boolean).join(' '),
           label: t.whatIsWrong,
           action: t.reportNow,
           maxLength: REASON_MAX,

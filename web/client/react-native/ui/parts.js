@@ -19,3 +19,5 @@ export { Input } from './composer/input.jsx';
 export { SendButton } from './composer/send_button.jsx';
 
 // ---- lists of chats and people ----
+export { ChatRow } from './lists/chat_row.jsx';
+export { MemberRow } from './people/member_row.jsx';

@@ -161,6 +161,6 @@ export function palettesOf(theme, system) {
     background: on('background'),
     bubble: { ...on('bubble'), text: bubbleText },
     ownBubble: { ...on('ownBubble'), text: ownBubbleText },
-    photo: { ...on('photo'), text: css(WHITE) },
+    photo: { ...on('photo'), text: css(WHITE), border: PHOTO },
   };
 }

@@ -3,6 +3,9 @@ import { useTexts, useTheme } from '../contexts.js';
 import { useTextStyle } from './label.jsx';
 import { GUTTER, TARGET } from './metrics.js';
 
+/** The props of a field for a key, an ID or a search. @type {import('react-native').TextInputProps} */
+export const VERBATIM = { autoCapitalize: 'none', autoComplete: 'off', autoCorrect: false, spellCheck: false };
+
 /**
  * A text field. `label` is its name for screen readers, and its default placeholder.
  * @param {import('../index.js').InputProps & {label?: string}} props

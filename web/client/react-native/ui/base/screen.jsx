@@ -37,14 +37,14 @@ export function Frame({ style, children }) {
   return <DirectedView style={style}>{hasHost ? children : <OverlayHost>{children}</OverlayHost>}</DirectedView>;
 }
 
-/**
- * The part `Header`, unless the app has turned headers off. A screen in a modal keeps it, because it has the only way
- * back.
- * @param {import('../index.js').HeaderProps} props
- */
+/** Returns false if the app has turned headers off. A screen in a modal keeps its header, as the only way back. */
+export function useHasHeader() {
+  const isModal = useContext(IsModalContext);
+  return useFeature('header') || isModal;
+}
+
+/** The part `Header`, if the screen has one. @param {import('../index.js').HeaderProps} props */
 export function ScreenHeader(props) {
   const { Header } = useParts();
-  const hasHeaders = useFeature('header');
-  const isModal = useContext(IsModalContext);
-  return hasHeaders || isModal ? <Header {...props} /> : null;
+  return useHasHeader() ? <Header {...props} /> : null;
 }

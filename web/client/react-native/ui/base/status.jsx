@@ -16,7 +16,7 @@ const TOKEN_ERRORS = ['unauthorized', 'token_expired'];
  * attempts do not make the notice flicker.
  * @param {import('../../../index.js').Connection} connection
  */
-function useIsDisconnected({ state, error }) {
+export function useIsDisconnected({ state, error }) {
   const [wasDisconnected, setWasDisconnected] = useState(false);
   const hasFailed = state === 'offline' || (state === 'closed' && error !== undefined);
   const isDisconnected = hasFailed || (state === 'connecting' && wasDisconnected);

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { useAnnouncement } from '../base/announce.js';
 import { Button } from '../base/button.jsx';
-import { Field } from '../base/field.jsx';
+import { Field, VERBATIM } from '../base/field.jsx';
 import { Label } from '../base/label.jsx';
 import { common } from '../base/metrics.js';
 import { useTexts } from '../contexts.js';
@@ -11,27 +11,27 @@ import { useDismissal } from './dismissal.js';
 import { Popup } from './popup.jsx';
 import { problemOf } from './problem.js';
 
+/** @typedef {import('../internal.js').Dismiss} Dismiss */
 /** @typedef {import('../internal.js').Prompt} Prompt */
 /** @typedef {import('../internal.js').Question} Question */
 
-/** @type {import('react-native').TextInputProps} */
-const VERBATIM = { autoCapitalize: 'none', autoComplete: 'off', autoCorrect: false, spellCheck: false };
+/** @type {(dismiss: Dismiss, onCancel: () => void) => Dismiss} */
+const cancelling = (dismiss, onCancel) => (then) =>
+  dismiss(() => {
+    onCancel();
+    then?.();
+  });
 
 /**
  * @param {object} props
  * @param {Question} props.question
  * @param {boolean} [props.canAccept]
  * @param {() => void} props.onAccept
- * @param {() => void} props.onCancel
+ * @param {Dismiss} props.onCancel
  * @param {import('react').ReactNode} [props.children]
  */
-function Form({
-  question: { title, text, content, action, isDanger },
-  canAccept = true,
-  onAccept,
-  onCancel,
-  children,
-}) {
+function Form({ question, canAccept = true, onAccept, onCancel, children }) {
+  const { title, text, content, alternative, action, isDanger } = question;
   const t = useTexts();
   return (
     <View style={styles.form}>
@@ -41,8 +41,9 @@ function Form({
       {text ? <Label color="muted">{text}</Label> : null}
       {children}
       {content}
+      {alternative && <Button label={alternative.label} onPress={() => onCancel(alternative.run)} />}
       <View style={[common.row, styles.buttons]}>
-        <Button label={t.cancel} onPress={onCancel} />
+        <Button label={t.cancel} onPress={() => onCancel()} />
         <Button label={action} isFilled={!isDanger} isDanger={isDanger} disabled={!canAccept} onPress={onAccept} />
       </View>
     </View>
@@ -53,9 +54,10 @@ function Form({
 export function ConfirmDialog({ question, onClose, onAnswer }) {
   const dismissal = useDismissal(onClose, () => onAnswer(false));
   const accept = () => dismissal.dismiss(() => onAnswer(true));
+  const cancel = cancelling(dismissal.dismiss, () => onAnswer(false));
   return (
     <Popup dismissal={dismissal} place="middle" label={question.title}>
-      <Form question={question} onAccept={accept} onCancel={() => dismissal.dismiss()} />
+      <Form question={question} onAccept={accept} onCancel={cancel} />
     </Popup>
   );
 }
@@ -63,6 +65,7 @@ export function ConfirmDialog({ question, onClose, onAnswer }) {
 /** @param {{prompt: Prompt, onClose: () => void, onAnswer: (value: string | undefined) => void}} props */
 export function PromptDialog({ prompt, onClose, onAnswer }) {
   const dismissal = useDismissal(onClose, () => onAnswer(undefined));
+  const cancel = cancelling(dismissal.dismiss, () => onAnswer(undefined));
   const [text, setText] = useState(prompt.initial ?? '');
   const [isChecking, setIsChecking] = useState(false);
   const [problem, setProblem] = useState('');
@@ -86,10 +89,11 @@ export function PromptDialog({ prompt, onClose, onAnswer }) {
   // At the top, the field stays visible even if Android does not report the keyboard of a modal's window.
   return (
     <Popup dismissal={dismissal} place="top" label={prompt.title}>
-      <Form question={prompt} canAccept={canAccept} onAccept={accept} onCancel={() => dismissal.dismiss()}>
+      <Form question={prompt} canAccept={canAccept} onAccept={accept} onCancel={cancel}>
         <Field
           {...(prompt.isVerbatim && VERBATIM)}
           autoFocus
+          selectTextOnFocus
           label={prompt.label}
           maxLength={prompt.maxLength}
           value={text}

@@ -21,8 +21,20 @@ export default {
   pickerDenied: 'To attach photos and files, allow access in the system’s settings.',
 
   // ---- ChatList and ThreadList ----
+  clearSearch: 'Clear search',
+  listLater: 'This list will load when you’re back online.',
+  hasFailedMessage: 'a message wasn’t sent',
+  markRead: 'Mark as read',
 
   // ---- NewChat, ChatInfo and PhotoViewer ----
+  newEncryptedGroup: 'New encrypted group',
+  nextStep: 'Next',
+  findPeople: 'Find people',
+  isBlocked: 'blocked',
+  reportsLatest: (/** @type {string} */ name) => `This reports the latest message from ${name}.`,
+  nothingToReport: 'This chat has no recent message to report.',
+  sharePhoto: 'Save or share',
 
   // ---- encryption ----
+  keyCopied: 'Copied',
 };

@@ -1,11 +1,11 @@
 // Searches the known users by name. The elements do not need it in their first download.
-import { END, findTerm, fold, termsOf } from '../../client/matching.js';
+import { END, findTerm, fold, termsOf } from '../matching.js';
 
 /**
  * Returns the users that match `text`, ignoring case and accents. A user matches if each word of `text` is the start of
  * a word in the user's name or ID. The exact ID comes first, then IDs and names that equal the text, then names that
  * start with the text, then the rest.
- * @param {import('../../client/view/names.js').Names} names
+ * @param {import('./names.js').Names} names
  * @param {string} text
  * @param {string[]} [users] The candidates.
  * @returns {string[]}

@@ -1,0 +1,84 @@
+// Selects the chats that the list shows.
+import { useState } from 'react';
+import { useChats, useThreads } from '../../../react/index.js';
+import { badgeText, belongsInList, isUnread } from '../../../view/chat_list.js';
+import { fold } from '../../../matching.js';
+import { titleOf } from '../../../view/titles.js';
+import { Badge } from '../base/badge.jsx';
+import { Chip, Chips } from '../base/chips.jsx';
+import { SearchField } from '../base/search_field.jsx';
+import { useFeature, useTexts } from '../contexts.js';
+import { useViewer } from '../viewer.js';
+
+/** @typedef {import('../../../index.js').Chat} Chat */
+/** @typedef {'all' | 'unread' | 'archived'} Folder */
+
+/** @type {Record<Folder, (chat: Chat) => boolean>} */
+const FOLDERS = {
+  all: (chat) => !chat.archived,
+  unread: (chat) => !chat.archived && isUnread(chat),
+  archived: (chat) => chat.archived,
+};
+
+export function useFilter() {
+  const viewer = useViewer();
+  const hasSearch = useFeature('search');
+  const [text, setText] = useState('');
+  const [folder, setFolder] = useState(/** @type {Folder} */ ('all'));
+
+  const listed = useChats().filter((chat) => chat.pendingMessage || belongsInList(viewer, chat));
+  const archivedCount = listed.filter(FOLDERS.archived).length;
+  if (folder === 'archived' && archivedCount === 0) setFolder('all');
+
+  // A search covers all folders, because the user may not remember having archived a chat.
+  const query = hasSearch ? fold(text.trim()) : '';
+  const matches = (/** @type {Chat} */ chat) => fold(`${titleOf(viewer, chat)} ${chat.peer}`).includes(query);
+  return {
+    chats: listed.filter(query ? matches : FOLDERS[folder]),
+    listed,
+    archivedCount,
+    folder,
+    setFolder,
+    isSearching: query !== '',
+    text,
+    setText,
+  };
+}
+
+/** @param {{onPress: () => void}} props */
+function ThreadsChip({ onPress }) {
+  const t = useTexts();
+  const { available, unread, mentions } = useThreads();
+  if (!available) return null;
+  const label = [t.threads, unread && t.unreadThreads(unread), mentions && t.mentionsYouInThread];
+  return (
+    <Chip text={t.threads} aria-label={label.filter(Boolean).join(', ')} onPress={() => onPress()}>
+      {mentions > 0 && <Badge value="@" />}
+      {unread > 0 && <Badge value={badgeText({ unread })} />}
+    </Chip>
+  );
+}
+
+/** @param {{filter: ReturnType<typeof useFilter>, onOpenThreads?: () => void}} props */
+export function Filters({ filter, onOpenThreads }) {
+  const t = useTexts();
+  const hasSearch = useFeature('search');
+  const hasThreads = useFeature('threads');
+  /** @param {Folder} folder @param {string} text */
+  const chip = (folder, text) => (
+    <Chip text={text} isSelected={filter.folder === folder} onPress={() => filter.setFolder(folder)} />
+  );
+  return (
+    <>
+      {hasSearch && <SearchField label={t.search} value={filter.text} onChangeText={filter.setText} />}
+      {!filter.isSearching && (
+        <Chips>
+          {chip('all', t.filterAll)}
+          {chip('unread', t.filterUnread)}
+          {hasThreads && onOpenThreads && <ThreadsChip onPress={onOpenThreads} />}
+          {filter.archivedCount > 0 && chip('archived', t.archivedChats(filter.archivedCount))}
+        </Chips>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,78 @@
+// The second line of a chat's row.
+import { useEffect, useState } from 'react';
+import { useClient, useDraft } from '../../../react/index.js';
+import { previewOf } from '../../../view/chat_list.js';
+import { textOf } from '../../../view/format.js';
+import { markOf } from '../../../view/marks.js';
+import { isImage } from '../../../view/media/attachments.js';
+import { useFeature, useTexts } from '../contexts.js';
+import { useRowViewer } from './row_viewer.js';
+
+/**
+ * @typedef {import('../../../index.js').Chat} Chat
+ * @typedef {import('../../../index.js').Client} Client
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../../../index.js').Pending} Pending
+ * @typedef {import('../internal.js').AllTexts} AllTexts
+ * @typedef {ReturnType<typeof previewOf> & {mark?: Exclude<import('../index.js').Mark, 'failed'>}} Preview
+ */
+
+const LOOK_BACK = 50; // messages
+
+/** A row learns of unsent messages from `Chat.pendingMessage`, so that it need not follow the whole outbox. */
+const WITHOUT_OUTBOX = /** @type {Client} */ (/** @type {unknown} */ ({ pending: [] }));
+
+/** @param {Chat} chat @returns {import('../index.js').ChatTarget} */
+export const targetOf = ({ id, peer }) => id || { to: peer };
+
+/** Returns the chat's last message, or an earlier one if the user has used "Delete for me". @param {Chat} chat */
+function useLastVisible({ id, last }) {
+  const client = useClient();
+  const before = last?.hidden ? last.seq : 0;
+  const [found, setFound] = useState(/** @type {{before: number, message?: Message}} */ ({ before: 0 }));
+  useEffect(() => {
+    if (!before) return;
+    const search = () =>
+      client.history(id, { before, limit: LOOK_BACK, messagesOnly: true }).then(
+        ({ messages }) => setFound({ before, message: messages.findLast(({ hidden }) => !hidden) }),
+        () => {}, // the next connection searches again
+      );
+    const removers = [
+      client.on('changed', ({ chat }) => void (chat === id && search())),
+      client.on('connection', ({ live }) => void (live && search())),
+    ];
+    search();
+    return () => {
+      for (const remove of removers) remove();
+    };
+  }, [client, id, before]);
+  if (!before) return last;
+  return found.before === before ? found.message : undefined;
+}
+
+/** A camera's file name says nothing. @param {AllTexts} t @param {Pick<Message, 'body' | 'attachments'>} message */
+const photoText = (t, { body, attachments }) => (!body && attachments?.[0] && isImage(attachments[0]) ? t.picture : '');
+
+/** @param {AllTexts} t @param {Pending} pending @returns {Preview} */
+function pendingPreview(t, { fields, files, error, sent }) {
+  const message = { ...fields, attachments: files?.map((file) => ({ ...file, ref: '' })) ?? fields.attachments };
+  const text = fields.forward ? t.aForwarded : photoText(t, message) || textOf(message);
+  if (error) return { text, sender: t.You };
+  return { text, sender: t.You, mark: sent ? 'sent' : 'sending' };
+}
+
+/** @param {Chat} chat @returns {Preview} */
+export function usePreview(chat) {
+  const t = useTexts();
+  const hasReceipts = useFeature('receipts');
+  const draft = useDraft(targetOf(chat)).text.trim();
+  const last = useLastVisible(chat);
+  const viewer = useRowViewer(last);
+  if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage);
+
+  const preview = previewOf({ ...viewer, client: WITHOUT_OUTBOX }, chat, draft, last);
+  if (chat.request || draft || last?.kind !== 'text' || last.deleted) return preview;
+  const text = photoText(t, last) || preview.text;
+  if (last.sender !== viewer.me) return { ...preview, text };
+  return { ...preview, text, mark: hasReceipts ? markOf(chat, last) : 'sent' };
+}

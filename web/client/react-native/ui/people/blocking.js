@@ -1,0 +1,27 @@
+import { useCallback, useSyncExternalStore } from 'react';
+import { useClient } from '../../../react/index.js';
+import { useTexts } from '../contexts.js';
+import { useModeration } from '../moderation.js';
+
+/** Returns the IDs of the blocked users. */
+export function useBlocked() {
+  const client = useClient();
+  const subscribe = useCallback((/** @type {() => void} */ changed) => client.on('me', changed), [client]);
+  const read = () => client.me.blocked;
+  return useSyncExternalStore(subscribe, read, read);
+}
+
+/**
+ * Returns a function that builds the item which blocks or unblocks a user.
+ * @returns {(user: string, name: string) => import('../internal.js').MenuAction}
+ */
+export function useBlockAction() {
+  const t = useTexts();
+  const client = useClient();
+  const blocked = useBlocked();
+  const { block } = useModeration();
+  return (user, name) =>
+    blocked.includes(user)
+      ? { id: 'block', icon: 'block', label: t.unblock, run: () => client.block(user, false) }
+      : { id: 'block', icon: 'block', label: t.blockName(name), isDanger: true, run: () => block(user, name) };
+}

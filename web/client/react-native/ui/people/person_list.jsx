@@ -1,0 +1,44 @@
+import { memo, useCallback } from 'react';
+import { useClient, useNames } from '../../../react/index.js';
+import { List } from '../base/list.jsx';
+import { useParts } from '../contexts.js';
+import { useLatest } from '../stable.js';
+
+/**
+ * @typedef {import('../index.js').MemberRowProps} MemberRowProps
+ * @typedef {Pick<MemberRowProps, 'user' | 'role' | 'isSelected'>} Person
+ * @typedef {(user: string, role?: Person['role']) => void} OnPress
+ * @typedef {import('@legendapp/list/react-native').LegendListProps<Person>} ListProps
+ */
+
+/** @param {Person} person */
+const keyOf = ({ user }) => user;
+
+/** @param {Person & {name: string, onPress?: {current: OnPress}}} props */
+function PersonItem({ onPress, ...props }) {
+  const { MemberRow } = useParts();
+  return <MemberRow {...props} onPress={onPress && (() => onPress.current(props.user, props.role))} />;
+}
+const Item = memo(PersonItem);
+
+/**
+ * A list of the part `MemberRow`. The user's own row is no button in a list of members.
+ * @param {{people: Person[], onPress: OnPress} &
+ *   Pick<ListProps, 'ListHeaderComponent' | 'ListFooterComponent' | 'onEndReached'>} props
+ */
+export function PersonList({ people, onPress, ...props }) {
+  const me = useClient().user;
+  const names = useNames();
+  const latest = useLatest(onPress);
+  const renderItem = useCallback(
+    (/** @type {{item: Person}} */ { item }) => (
+      <Item
+        {...item}
+        name={names.listLabelOf(item.user)}
+        onPress={item.role && item.user === me ? undefined : latest}
+      />
+    ),
+    [names, me, latest],
+  );
+  return <List data={people} keyExtractor={keyOf} renderItem={renderItem} estimatedItemSize={60} {...props} />;
+}

@@ -1,0 +1,130 @@
+import { useState } from 'react';
+import { StyleSheet, View } from 'react-native';
+import { useFile } from '../../../react/index.js';
+import { authorLabel, formatDay, formatTime } from '../../../view/format.js';
+import { isImage, isOwn, withThumbnails } from '../../../view/media/attachments.js';
+import { Backdrop } from '../base/backdrop.jsx';
+import { IconButton } from '../base/button.jsx';
+import { Label } from '../base/label.jsx';
+import { common, TARGET } from '../base/metrics.js';
+import { Screen, ScreenHeader, useHasHeader } from '../base/screen.jsx';
+import { useServices, useTexts } from '../contexts.js';
+import { useRowViewer } from '../lists/row_viewer.js';
+import { useOverlay } from '../overlay/contexts.js';
+import { problemOf } from '../overlay/problem.js';
+import { Loading, Photo, Problem } from './photo.jsx';
+import { useMessage } from './use_message.js';
+
+/**
+ * @typedef {import('../../../index.js').Attachment} Attachment
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {import('../index.js').PhotoViewerProps} PhotoViewerProps
+ * @typedef {ReturnType<typeof withThumbnails>} Photos
+ */
+
+/** @param {Message} [message] */
+function photosOf(message) {
+  if (!message || message.deleted || message.hidden) return [];
+  return withThumbnails(message.attachments ?? []).filter(({ file }) => isImage(file) && isOwn(file.ref));
+}
+
+/** @param {{index: number, count: number, onChange: (index: number) => void}} props */
+function Pager({ index, count, onChange }) {
+  const t = useTexts();
+  return (
+    <>
+      <IconButton icon="back" label={t.previousFile} disabled={index === 0} onPress={() => onChange(index - 1)} />
+      <Label kind="small" style={styles.position}>
+        {t.position(index + 1, count)}
+      </Label>
+      <IconButton
+        icon="forward"
+        label={t.nextFile}
+        disabled={index === count - 1}
+        onPress={() => onChange(index + 1)}
+      />
+    </>
+  );
+}
+
+/** @param {{file: Attachment, dataUrl?: string}} props */
+function ShareButton({ file: { name, contentType = '' }, dataUrl }) {
+  const t = useTexts();
+  const services = useServices();
+  const { attempt } = useOverlay();
+  if (!services.open) return null;
+  const share = () => dataUrl && services.open?.({ name: name || t.picture, contentType, dataUrl });
+  return <IconButton icon="share" label={t.sharePhoto} disabled={!dataUrl} onPress={() => attempt(share)} />;
+}
+
+/** @param {{chat: string, seq: number, photos: Photos, initial: number}} props */
+function Gallery({ chat, seq, photos, initial }) {
+  const [index, setIndex] = useState(initial);
+  const { file, small } = photos[index] ?? photos[initial];
+  const full = useFile({ chat, seq, attachment: file });
+  const thumbnail = useFile(small && { chat, seq, attachment: small });
+  return (
+    <>
+      <Photo key={file.ref} name={file.name} full={full} thumbnailUrl={thumbnail.url} />
+      <View style={[common.row, styles.toolbar]}>
+        <View style={styles.side} />
+        <View style={[common.row, styles.pager]}>
+          {photos.length > 1 && <Pager index={index} count={photos.length} onChange={setIndex} />}
+        </View>
+        <View style={styles.side}>
+          <ShareButton file={file} dataUrl={full.url} />
+        </View>
+      </View>
+    </>
+  );
+}
+
+/** @param {PhotoViewerProps} props */
+function Content({ chat, seq, file, onBack, headerActions }) {
+  const t = useTexts();
+  const hasHeader = useHasHeader();
+  const { message, isLoading, error, retry } = useMessage(chat, seq);
+  const { names, me } = useRowViewer(message);
+  const photos = photosOf(message);
+  const initial = photos.findIndex((photo) => photo.file.ref === file);
+  const sentMs = message?.tsMs;
+  return (
+    <>
+      <ScreenHeader
+        screen="PhotoViewer"
+        title={message ? authorLabel(names, me, message) : t.picture}
+        subtitle={sentMs ? `${formatDay(sentMs)} · ${formatTime(sentMs)}` : undefined}
+        actions={headerActions}
+        onBack={onBack}
+      />
+      {!hasHeader && onBack && (
+        <IconButton icon="close" label={t.close} onPress={() => onBack()} style={styles.close} />
+      )}
+      <View style={common.fill}>
+        {initial >= 0 && <Gallery chat={chat} seq={seq} photos={photos} initial={initial} />}
+        {isLoading && <Loading />}
+        {error !== undefined && <Problem text={problemOf(error)} onRetry={retry} />}
+        {!isLoading && error === undefined && initial < 0 && <Problem text={t.messageGone} />}
+      </View>
+    </>
+  );
+}
+
+/** @param {PhotoViewerProps} props */
+export function PhotoViewer(props) {
+  return (
+    <Backdrop name="photo">
+      <Screen style={props.style}>
+        <Content key={`${props.chat} ${props.seq} ${props.file}`} {...props} />
+      </Screen>
+    </Backdrop>
+  );
+}
+
+const styles = StyleSheet.create({
+  close: { alignSelf: 'flex-start', margin: 4 },
+  toolbar: { padding: 4 },
+  side: { width: TARGET, minHeight: TARGET },
+  pager: { flex: 1, justifyContent: 'center' },
+  position: { flexShrink: 1, paddingHorizontal: 4, textAlign: 'center', fontVariant: ['tabular-nums'] },
+});

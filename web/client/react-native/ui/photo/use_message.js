@@ -1,0 +1,48 @@
+import { useCallback, useEffect, useState } from 'react';
+import { useClient } from '../../../react/index.js';
+
+/**
+ * @typedef {import('../../../index.js').Client} Client
+ * @typedef {import('../../../index.js').Message} Message
+ * @typedef {{isLoading?: boolean, message?: Message, error?: unknown}} State
+ */
+
+/** @param {Client} client @param {string} chat @param {number} seq */
+async function fetchMessage(client, chat, seq) {
+  if (client.threadsAvailable) return client.threadRoot(chat, seq); // it also finds a reply that is not in the timeline
+  const { messages } = await client.history(chat, { before: seq + 1, limit: 1 });
+  return messages.find((message) => message.seq === seq);
+}
+
+/** Loads one message, and follows its changes, such as a deletion. @param {string} chat @param {number} seq */
+export function useMessage(chat, seq) {
+  const client = useClient();
+  const [state, setState] = useState(/** @type {State} */ ({ isLoading: true }));
+  const retry = useCallback(() => setState((old) => (old.message ? old : { isLoading: true })), []);
+
+  useEffect(() => {
+    if (!state.isLoading) return;
+    /** @param {State} result */
+    const finish = (result) => setState((current) => (current === state ? result : current));
+    fetchMessage(client, chat, seq).then(
+      (message) => finish({ message }),
+      (error) => finish({ error }),
+    );
+  }, [client, chat, seq, state]);
+
+  useEffect(() => {
+    const removers = [
+      client.on('changed', (message) => {
+        if (message.chat === chat && message.seq === seq) setState({ message });
+      }),
+      client.on('connection', ({ live }) => {
+        if (live) retry();
+      }),
+    ];
+    return () => {
+      for (const remove of removers) remove();
+    };
+  }, [client, chat, seq, retry]);
+
+  return { ...state, retry };
+}
