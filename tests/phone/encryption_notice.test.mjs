@@ -11,8 +11,11 @@ const button = (label) => ({ role: 'button', label });
 const LOCKED = 'Encrypted chats are locked on this device.';
 const REMINDER = /^Save your recovery key/;
 
+/** The SDK would need a library for this. */
 async function createEncrypted(user) {
-  const { frame } = await server.call(server.token('bob'), 'chat.create', { kind: 'direct', members: [user], encrypted: true });
+  const fields = { client_msg_id: user, kind: 'direct', members: [user], encrypted: true };
+  const { status, frame, text } = await server.call(server.token('bob'), 'chat.create', fields);
+  assert.equal(status, 200, text);
   return frame.chat;
 }
 
@@ -31,7 +34,8 @@ const emit = (phone, event, detail) =>
     detail,
   );
 
-const callsOf = (phone, name) => phone.run(({ library }, call) => library.calls.filter((one) => one.call === call), name);
+const callsOf = (phone, name) =>
+  phone.run(({ library }, call) => library.calls.filter((one) => one.call === call), name);
 
 test('a locked device asks for the recovery key until it is right', async (t) => {
   const { phone } = await openWithKeys(t, 'ann', { state: 'locked' });

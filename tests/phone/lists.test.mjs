@@ -24,7 +24,7 @@ test('an empty list tells loading, offline and no chats apart', async (t) => {
   await phone.see('No chats yet.');
   await phone.tap('New chat');
   assert.deepEqual(events, [['onNewChat']]);
-  await phone.setProps({ replacesParts: true });
+  await phone.setProps({ parts: 'replaced' });
   await phone.see('Empty ChatList');
 
   const second = await phone.restart({ isOnline: true });
@@ -37,7 +37,7 @@ test('rows show previews and counts, and a change in one chat renders one row', 
   await cat.send({ chat, body: 'Hello **all**\nand Ann', mentions: ['ann'] });
   await cat.send({ to: 'ann', body: 'Coffee?' });
   const direct = await bob.send({ to: 'ann', body: 'Lunch?' });
-  const { phone, events } = await open(t, 'ann', LIST);
+  const { phone, events } = await open(t, 'ann', { ...LIST, parts: 'recorded' });
   await seeRow(phone, `chat-${chat}`, /^Team, 1 unread, mentions you, Cat Diaz: Hello all and Ann, /);
   await seeOrder(phone, 'Bob Miller', 'Cat Diaz', 'Team');
   await checkTargets(phone);
@@ -48,15 +48,15 @@ test('rows show previews and counts, and a change in one chat renders one row', 
   await phone.run(({ client }, chat) => client.send({ chat, body: 'Lost', replyTo: 999 }).catch(() => {}), chat);
   await seeRow(phone, `chat-${chat}`, /a message wasn’t sent, You: Lost/);
   await phone.settle();
-  const renders = phone.countRenders();
+  await phone.run((bench) => void (bench.renderedRows = new Set()));
   await cat.send({ to: 'ann', body: 'Or tea?' });
   await seeRow(phone, 'chat-cat', /^Cat Diaz, 2 unread, Or tea\?/);
   await seeOrder(phone, 'Cat Diaz', 'Team', 'Bob Miller');
   await phone.setProps({ theme: {} }); // also passes new callbacks
   await phone.settle();
-  assert.equal(renders.ChatRow, 1);
+  assert.deepEqual(await phone.run((bench) => [...bench.renderedRows]), ['Cat Diaz']);
 
-  await phone.setProps({ theme: { text: '#123456' }, replacesParts: true });
+  await phone.setProps({ theme: { text: '#123456' }, parts: 'replaced' });
   assert.equal((await phone.see('CAT DIAZ')).props.color & 0xffffff, 0x123456);
   await phone.setProps({ language: 'de' });
   await seeRow(phone, 'chat-cat', /2 ungelesen/);

@@ -68,6 +68,7 @@ test('NewChat creates a group, whose owner adds, promotes and removes members', 
   await phone.type(FIELD, 'Cat D');
   await phone.tap(member('cat'));
   await phone.tap('Remove Cat Diaz');
+  await phone.see(member('bob'));
   await checkTargets(phone);
   assert.deepEqual([phone.find(member('bob')).state.checked, phone.find(member('cat')).state.checked], [true, false]);
   await phone.tap('Next');
@@ -90,6 +91,7 @@ test('NewChat creates a group, whose owner adds, promotes and removes members', 
   await phone.tap(member('cat'));
   await phone.tap('Make admin');
   await seeRow(phone, 'member-cat', 'Cat Diaz, cat, admin');
+  await phone.settle();
   assert.equal(await membersOf(chat), 'bob member,cat admin,dan owner');
   assert.deepEqual(
     phone.rows(/^member-/).map(({ label }) => label),
@@ -103,7 +105,7 @@ test('NewChat creates a group, whose owner adds, promotes and removes members', 
   await phone.see('2 members');
   assert.deepEqual(events.at(-1), ['onOpenChat', { chat: { to: 'cat' } }]);
 
-  await phone.setProps({ replacesParts: true, theme: { text: '#123456' } });
+  await phone.setProps({ parts: 'replaced', theme: { text: '#123456' } });
   assert.equal((await phone.see('BOB MILLER')).props.color & 0xffffff, 0x123456);
 });
 

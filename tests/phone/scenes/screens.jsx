@@ -11,18 +11,28 @@ import { fakeLibrary } from './fake_library.js';
 const LoudChatRow = (props) => <ui.ChatRow {...props} title={props.title.toUpperCase()} />;
 const LoudMemberRow = (props) => <ui.MemberRow {...props} name={props.name.toUpperCase()} />;
 const PlainEmpty = ({ screen }) => <Text>{`Empty ${screen}`}</Text>;
-const REPLACEMENTS = { ChatRow: LoudChatRow, MemberRow: LoudMemberRow, Empty: PlainEmpty };
+
+/** Calls the default row as a function, so that the renders which its hooks cause are recorded too. */
+function RecordedChatRow(props) {
+  bench.renderedRows?.add(props.title);
+  return ui.ChatRow(props);
+}
+
+const PARTS = {
+  replaced: { ChatRow: LoudChatRow, MemberRow: LoudMemberRow, Empty: PlainEmpty },
+  recorded: { ChatRow: RecordedChatRow },
+};
 
 function ChatNotice({ chat }) {
   const known = useChatOf(chat);
   return <Screen>{known && <EncryptionNotice chat={known} />}</Screen>;
 }
 
-export default function OneScreen({ screen, params, callbacks = [], onEvent = () => {}, replacesParts, ...settings }) {
+export default function OneScreen({ screen, params, callbacks = [], onEvent = () => {}, parts, ...settings }) {
   const Shown = { ...ui, ChatNotice }[screen];
   const handlers = Object.fromEntries(callbacks.map((name) => [name, (...args) => onEvent(name, ...args)]));
   return (
-    <ui.ParleyUi {...settings} components={replacesParts ? REPLACEMENTS : undefined}>
+    <ui.ParleyUi {...settings} components={PARTS[parts]}>
       <Shown {...params} {...handlers} />
     </ui.ParleyUi>
   );

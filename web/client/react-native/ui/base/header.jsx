@@ -7,7 +7,7 @@ import { common, GUTTER, LARGE_SCALE } from './metrics.js';
 /** @typedef {import('../index.js').HeaderProps} HeaderProps */
 
 /**
- * The title and subtitle have one line each, so that a typing indicator cannot move the messages.
+ * The header has room for two lines, so that a typing indicator cannot move the messages. A plain title may use both.
  * @param {HeaderProps} props
  */
 function Identity({ title, subtitle, avatar, onBack }) {
@@ -17,7 +17,7 @@ function Identity({ title, subtitle, avatar, onBack }) {
     <>
       {scale < LARGE_SCALE && avatar}
       <View style={common.fill}>
-        <Label role="heading" kind={isTopLevel ? 'title' : 'heading'} numberOfLines={1}>
+        <Label role="heading" kind={isTopLevel ? 'title' : 'heading'} numberOfLines={avatar || subtitle ? 1 : 2}>
           {title}
         </Label>
         {subtitle ? (

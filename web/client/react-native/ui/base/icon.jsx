@@ -7,6 +7,9 @@ import { GRID, MIRRORED, SHAPES, STROKE } from './shapes.js';
 /** @typedef {import('../internal.js').IconName} IconName */
 /** @typedef {import('../internal.js').Ink} Ink */
 
+/** Layout rounds sizes to pixels, which would make strokes uneven. Shapes are therefore laid out larger, and scaled. */
+const ZOOM = 2;
+
 /**
  * A transform moves the shape from the icon's center, because a right-to-left app swaps `left` and `right`.
  * @param {import('./shapes.js').Shape} shape
@@ -16,11 +19,16 @@ import { GRID, MIRRORED, SHAPES, STROKE } from './shapes.js';
  */
 const styleOf = ({ x, y, width, height, radius, angle = 0, isOutline }, unit, color) => ({
   position: 'absolute',
-  width: width * unit,
-  height: height * unit,
-  borderRadius: radius * unit,
-  ...(isOutline ? { borderWidth: STROKE * unit, borderColor: color } : { backgroundColor: color }),
-  transform: [{ translateX: (x - GRID / 2) * unit }, { translateY: (y - GRID / 2) * unit }, { rotate: `${angle}rad` }],
+  width: width * ZOOM,
+  height: height * ZOOM,
+  borderRadius: radius * ZOOM,
+  ...(isOutline ? { borderWidth: STROKE * ZOOM, borderColor: color } : { backgroundColor: color }),
+  transform: [
+    { translateX: (x - GRID / 2) * unit },
+    { translateY: (y - GRID / 2) * unit },
+    { rotate: `${angle}rad` },
+    { scale: unit / ZOOM },
+  ],
 });
 
 /**
@@ -30,7 +38,7 @@ const styleOf = ({ x, y, width, height, radius, angle = 0, isOutline }, unit, co
 function Drawing({ name, size = GRID, color = 'muted', label }) {
   const theme = useTheme();
   const { direction } = useTexts();
-  const side = size * Math.min(Math.max(theme.scale, 1), LARGE_SCALE);
+  const side = Math.round(size * Math.min(Math.max(theme.scale, 1), LARGE_SCALE));
   const isMirrored = direction === 'rtl' && MIRRORED.includes(name);
   return (
     <View

@@ -16,7 +16,7 @@ import { useTexts, useTheme } from '../contexts.js';
  */
 export function Popup({ dismissal: { modal, dismiss }, place, label, children }) {
   const t = useTexts();
-  const { scrim, surface } = useTheme();
+  const { scrim, surface, border } = useTheme();
   const close = () => dismiss();
   return (
     <Modal {...modal} aria-label={label} transparent animationType="fade">
@@ -24,7 +24,7 @@ export function Popup({ dismissal: { modal, dismiss }, place, label, children })
         <SafeArea>
           <KeyboardView>
             <View style={[styles.area, styles[place]]}>
-              <View style={[styles.card, { backgroundColor: surface }]}>
+              <View style={[styles.card, { backgroundColor: surface, borderColor: border }]}>
                 <ScrollView keyboardShouldPersistTaps="handled" alwaysBounceVertical={false} style={styles.scroller}>
                   <Backdrop name="surface">{children}</Backdrop>
                 </ScrollView>
@@ -44,6 +44,14 @@ const styles = StyleSheet.create({
   top: { paddingHorizontal: 20, paddingTop: 48, paddingBottom: 8 },
   middle: { justifyContent: 'center', paddingHorizontal: 20, paddingVertical: 48 },
   bottom: { justifyContent: 'flex-end', paddingHorizontal: 8, paddingTop: 48, paddingBottom: 8 },
-  card: { zIndex: 1, flexShrink: 1, width: '100%', maxWidth: 480, borderRadius: 24, overflow: 'hidden' },
+  card: {
+    zIndex: 1,
+    flexShrink: 1,
+    width: '100%',
+    maxWidth: 480,
+    borderRadius: 24,
+    borderWidth: 1,
+    overflow: 'hidden',
+  },
   scroller: { flexGrow: 0 },
 });

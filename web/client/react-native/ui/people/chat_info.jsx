@@ -85,8 +85,8 @@ function WithMembers({ chat, onLeave, onOpenChat }) {
       people={people}
       onPress={showMenu}
       onEndReached={pages.hasMore && !pages.error ? pages.loadMore : undefined}
-      ListHeaderComponent={header}
-      ListFooterComponent={<Progress pages={pages} />}
+      header={header}
+      footer={<Progress pages={pages} />}
     />
   );
 }

@@ -29,7 +29,7 @@ export function MemberRow({ user, name, role, isSelected, onPress }) {
   const title = isMe ? t.You : name;
   const rank = role ? t.roles[role] : '';
   // The ID tells apart users who have chosen the same name.
-  const details = [title !== user && user, isBlocked && t.isBlocked].filter(Boolean).join(' · ');
+  const details = [title !== user && user, isBlocked && t.isBlocked].filter(Boolean);
   const rankLabel = rank ? (
     <Label kind="captionBold" color="strong">
       {rank}
@@ -37,7 +37,7 @@ export function MemberRow({ user, name, role, isSelected, onPress }) {
   ) : null;
   const props = {
     testID: `member-${user}`,
-    'aria-label': [title, details, rank].filter(Boolean).join(', '),
+    'aria-label': [title, ...details, rank].filter(Boolean).join(', '),
     style: [common.row, styles.row],
     children: (
       <>
@@ -46,9 +46,9 @@ export function MemberRow({ user, name, role, isSelected, onPress }) {
           <Label kind="bold" numberOfLines={isLarge ? 2 : 1}>
             {title}
           </Label>
-          {details ? (
+          {details.length > 0 ? (
             <Label kind="small" color="muted" numberOfLines={1}>
-              {details}
+              {details.join(' · ')}
             </Label>
           ) : null}
           {isLarge && rankLabel}

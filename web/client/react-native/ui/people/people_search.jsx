@@ -71,7 +71,7 @@ export function PeopleSearch({ isOffered, askUnknown, onPick, selected, shortcut
           <Empty screen="NewChat" title={query ? t.nobodyCalled(query) : t.findPeople} text={t.nameOrIdHelp} />
         </>
       ) : (
-        <PersonList people={people} onPress={pick} ListHeaderComponent={header || null} ListFooterComponent={footer} />
+        <PersonList people={people} onPress={pick} header={header} footer={footer} />
       )}
     </>
   );

@@ -1,14 +1,15 @@
 import { memo, useCallback } from 'react';
+import { View } from 'react-native';
 import { useClient, useNames } from '../../../react/index.js';
 import { List } from '../base/list.jsx';
 import { useParts } from '../contexts.js';
 import { useLatest } from '../stable.js';
 
 /**
+ * @typedef {import('react').ReactNode} ReactNode
  * @typedef {import('../index.js').MemberRowProps} MemberRowProps
  * @typedef {Pick<MemberRowProps, 'user' | 'role' | 'isSelected'>} Person
  * @typedef {(user: string, role?: Person['role']) => void} OnPress
- * @typedef {import('@legendapp/list/react-native').LegendListProps<Person>} ListProps
  */
 
 /** @param {Person} person */
@@ -23,10 +24,9 @@ const Item = memo(PersonItem);
 
 /**
  * A list of the part `MemberRow`. The user's own row is no button in a list of members.
- * @param {{people: Person[], onPress: OnPress} &
- *   Pick<ListProps, 'ListHeaderComponent' | 'ListFooterComponent' | 'onEndReached'>} props
+ * @param {{people: Person[], onPress: OnPress, header?: ReactNode, footer?: ReactNode, onEndReached?(): void}} props
  */
-export function PersonList({ people, onPress, ...props }) {
+export function PersonList({ people, onPress, header, footer, onEndReached }) {
   const me = useClient().user;
   const names = useNames();
   const latest = useLatest(onPress);
@@ -40,5 +40,15 @@ export function PersonList({ people, onPress, ...props }) {
     ),
     [names, me, latest],
   );
-  return <List data={people} keyExtractor={keyOf} renderItem={renderItem} estimatedItemSize={60} {...props} />;
+  return (
+    <List
+      data={people}
+      keyExtractor={keyOf}
+      renderItem={renderItem}
+      estimatedItemSize={60}
+      ListHeaderComponent={<View>{header}</View>}
+      ListFooterComponent={<View>{footer}</View>}
+      onEndReached={onEndReached}
+    />
+  );
 }
