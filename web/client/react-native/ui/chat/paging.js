@@ -1,8 +1,7 @@
 // Loads the next page before the user reaches an end of the loaded messages.
-import { useEffect, useMemo } from 'react';
+import { useEffect, useMemo, useRef } from 'react';
 import { isOffline } from '../../../errors.js';
 import { useConnection } from '../../../react/index.js';
-import { useLatest } from '../stable.js';
 import { isEntry, messageIn } from './rows.js';
 
 /**
@@ -56,22 +55,20 @@ export function useEdges(history, rows) {
  * @param {Range | undefined} visible
  */
 export function usePaging(history, rows, visible) {
-  const { hasMore, hasNewer, isOpening, loading, error, loadOlder, loadNewer } = history;
+  const { messages, hasMore, hasNewer, isOpening, loading, loadOlder, loadNewer } = history;
   const { live } = useConnection();
   const isBlank = !isOpening && !rows.some(isEntry);
   const wantsOlder = hasMore && (visible ? visible.first < ROWS_AHEAD : isBlank) && !isPaused(history, rows);
   const wantsNewer = hasNewer && (visible ? visible.last >= rows.length - ROWS_AHEAD : isBlank);
   const load = wantsNewer ? loadNewer : wantsOlder ? loadOlder : undefined;
 
-  // A page from the device can arrive before React has rendered `loading`, so the count must also run the effect.
-  const count = history.messages.length;
+  // Offline, the client may return an empty page at once. So each page is requested once, and again only when the
+  // network returns or the user comes back to that end.
+  const request = load && `${wantsNewer ? messages.at(-1)?.seq : messages[0]?.seq} ${live}`;
+  const lastRequest = useRef(/** @type {string | undefined} */ (undefined));
   useEffect(() => {
-    if (count > 0 && !loading && !error) load?.();
-  }, [load, loading, error, count]);
-
-  // A failed page is tried once more when the network returns, or when the user comes back to that end.
-  const hasFailed = useLatest(error !== null);
-  useEffect(() => {
-    if (live && hasFailed.current) load?.();
-  }, [live, load, hasFailed]);
+    if (loading || request === lastRequest.current) return;
+    lastRequest.current = request;
+    load?.();
+  }, [load, request, loading]);
 }
