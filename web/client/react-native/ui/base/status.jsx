@@ -10,6 +10,8 @@ import { LARGE_SCALE } from './metrics.js';
 
 /** The messages of these errors are written for the developer. */
 const TOKEN_ERRORS = ['unauthorized', 'token_expired'];
+/** A WebSocket closes with this code if the network fails. Its reason is then the system's untranslated text. */
+const ABNORMAL_CLOSURE = 1006;
 
 /**
  * Returns true from a failure until the client is online again. The first attempt to connect shows nothing, and later
@@ -30,7 +32,8 @@ export function Status() {
   const connection = useConnection();
   const isDisconnected = useIsDisconnected(connection);
   const { state, error } = connection;
-  const reason = error?.code && !TOKEN_ERRORS.includes(error.name) ? errorMessage(error) : t.noConnection;
+  const isForUser = error?.code && error.code !== ABNORMAL_CLOSURE && !TOKEN_ERRORS.includes(error.name);
+  const reason = isForUser ? errorMessage(error) : t.noConnection;
   useAnnouncement(isDisconnected ? reason : '');
   if (!isDisconnected) return null;
 
