@@ -90,13 +90,15 @@ test('the rows are in reading order, and stay still when anything loads or arriv
 
   await assertStill(phone, async () => {
     await phone.setOnline(false);
-    await phone.see({ role: 'status' });
+    await phone.see(/^No connection/);
   });
+  await phone.advance(2000); // an attempt to reconnect fails, with the system's own words
   await phone.until('the device has no older messages', async () => {
     await phone.scroll(-10000);
     await phone.settle();
     return phone.find('Older messages will load when you’re back online.');
   });
+  assert.ok(phone.find(/^No connection/));
   await assertStill(phone, async () => {
     const height = phone.scroller().maxOffset;
     await phone.setOnline(true);
@@ -265,6 +267,7 @@ test('a quote leads to its message, loaded or not, and `around` opens there', as
   await other.run(({ client }, id) => client.read(id), chat);
   await show(other, { chat }, message('Far'));
   await other.setOnline(false);
+  await other.see({ role: 'status' });
   await other.tap(button('Reply to bob: Note 10'));
   await other.advance(2000);
   await other.see('Older messages will load when you’re back online.');

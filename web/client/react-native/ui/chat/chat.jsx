@@ -18,7 +18,7 @@ const AVATAR_SIZE = 40;
 /** @param {ChatProps} props */
 function ChatHeader(props) {
   const { chat: target, onBack, headerActions } = props;
-  useTexts();
+  useTexts(); // the shared formatters follow the language
   const viewer = useViewer();
   const { openInfo } = useOpeners(props);
   const chat = useChatOf(target);

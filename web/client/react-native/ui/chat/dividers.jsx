@@ -12,7 +12,7 @@ import { useList } from './list_context.js';
 
 /** @param {{ms: number}} props */
 export function DayRow({ ms }) {
-  useTexts();
+  useTexts(); // the shared formatters follow the language
   const { shade } = useTheme();
   return (
     <View style={[styles.day, { backgroundColor: shade }]}>

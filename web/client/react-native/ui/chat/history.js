@@ -15,7 +15,7 @@ import { useConnection, useMessages, useThread } from '../../../react/index.js';
 const NO_MESSAGES = [];
 /** The search for the first unread message ends after this many. */
 const SOUGHT_MAX = 1000;
-/** A message that the device has loads within this time. A request for any other waits 30 s for a connection. */
+/** A message that the device has loads within this time. A request for any other may wait 30 s for a connection. */
 export const DEVICE_WAIT_MS = 1500;
 
 /**

@@ -9,7 +9,12 @@ import { messageIn } from './rows.js';
 
 const HIGHLIGHT_MS = 1600;
 
-/** Resolves with undefined if the message is unavailable. @param {import('../../../index.js').Client} client @param {string} chat @param {number} seq */
+/**
+ * Resolves with undefined if the message is unavailable.
+ * @param {import('../../../index.js').Client} client
+ * @param {string} chat
+ * @param {number} seq
+ */
 function fetchMessage(client, chat, seq) {
   const request = client.threadRoot(chat, seq); // it returns any message
   if (client.connection.live) return request;
@@ -26,21 +31,21 @@ function fetchMessage(client, chat, seq) {
  * @param {import('./types.js').MoveTo} list.moveTo
  * @param {import('./types.js').History} list.history
  * @param {import('./types.js').Row[]} list.rows
+ * @param {boolean} list.isShown True once the list is in position.
  * @param {import('../internal.js').Openers} list.openers
  */
-export function useJumps({ chat, thread, place, moveTo, history, rows, openers }) {
+export function useJumps({ chat, thread, place, moveTo, history, rows, isShown, openers }) {
   const t = useTexts();
   const client = useClient();
   const { attempt, notify } = useOverlay();
   const scroller = useRef(/** @type {import('@legendapp/list/react-native').LegendListRef | null} */ (null));
   const [highlighted, setHighlighted] = useState(typeof place.target === 'number' ? place.target : 0);
 
-  const { isOpening } = history;
   useEffect(() => {
-    if (!highlighted || isOpening) return;
+    if (!highlighted || !isShown) return;
     const timer = setTimeout(() => setHighlighted(0), HIGHLIGHT_MS);
     return () => clearTimeout(timer);
-  }, [highlighted, isOpening]);
+  }, [highlighted, isShown]);
 
   /** The message is fetched first, so that the user keeps the place if it is unavailable. @param {number} seq */
   async function jumpFar(seq) {

@@ -68,6 +68,11 @@ function Timeline({ list, chat, place, moveTo }) {
   const rows = useRows(history, { chat, isThread: Boolean(thread), unread: place.unread });
   const edges = useEdges(history, rows);
 
+  const [visibleKeys, setVisibleKeys] = useState(/** @type {string[]} */ ([]));
+  const [isAtEnd, setIsAtEnd] = useState(true);
+  const visible = useMemo(() => rangeOf(rows, visibleKeys), [rows, visibleKeys]);
+  usePaging(history, rows, visible);
+
   const openers = useOpeners(list);
   const { scroller, highlighted, jump, jumpToEnd } = useJumps({
     chat: chat?.id,
@@ -76,16 +81,12 @@ function Timeline({ list, chat, place, moveTo }) {
     moveTo,
     history,
     rows,
+    isShown: visible !== undefined,
     openers,
   });
   const signals = useSignals(list, { jump, sent: jumpToEnd });
   const context = useListContext({ chat, thread, signals, openers, jump });
   const shown = useMemo(() => decorate(rows, edges, highlighted), [rows, edges, highlighted]);
-
-  const [visibleKeys, setVisibleKeys] = useState(/** @type {string[]} */ ([]));
-  const [isAtEnd, setIsAtEnd] = useState(true);
-  const visible = useMemo(() => rangeOf(rows, visibleKeys), [rows, visibleKeys]);
-  usePaging(history, rows, visible);
 
   const isWatched = useIsWatched(list.isFocused ?? true);
   useReadMark({ chat, thread }, isWatched ? seenSeqOf(history, rows, visible) : 0);

@@ -23,7 +23,12 @@ function isPaused({ messages }, rows) {
   return (messages[HIDDEN_MAX]?.seq ?? Infinity) < oldestSeq;
 }
 
-/** A request waits 30 s for a connection before it fails. @param {History} history @param {boolean} live @returns {EdgeRowData['state']} */
+/**
+ * Offline, a page may come back empty or late, without an error.
+ * @param {History} history
+ * @param {boolean} live
+ * @returns {EdgeRowData['state']}
+ */
 function stateOf({ error }, live) {
   if (!error) return live ? 'loading' : 'offline';
   return isOffline(error) ? 'offline' : 'failed';

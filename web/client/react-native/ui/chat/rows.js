@@ -37,7 +37,11 @@ export const isEntry = (row) => row.type === 'message' || Boolean(messageIn(row)
 /** Returns the number of replies that are not deleted. @param {Message} root */
 export const replyCountOf = ({ replies = 0, deletedReplies = 0 }) => replies - deletedReplies;
 
-/** @param {Message[]} messages @param {string} me @param {Partial<import('../../../view/types.js').LinesInput>} [more] */
+/**
+ * @param {Message[]} messages
+ * @param {string} me
+ * @param {Partial<import('../../../view/types.js').LinesInput>} [more]
+ */
 function visibleLines(messages, me, more) {
   const shown = messages.filter((message) => !hasVanished(message));
   return linesOf({ messages: shown, me, atStart: true, atEnd: true, pending: [], seen: Infinity, readBy: 0, ...more });
@@ -102,7 +106,8 @@ function withPending(stored, pending, me) {
 }
 
 /**
- * Returns the seq of each message that has been the oldest loaded one. It keeps its sender's name when the previous page
+ * Returns the seq of each message that has been the oldest loaded one. It keeps its sender's name when the previous
+ * page
  * arrives, because a shorter row would move the rows below it.
  * @param {Message[]} messages
  */
@@ -113,7 +118,10 @@ function useTops(messages) {
   return tops;
 }
 
-/** Returns the fields that `markOf` reads, so that no other change of the chat builds the rows again. @param {Chat} [chat] */
+/**
+ * Returns the fields that `markOf` reads, so that no other change of the chat builds the rows again.
+ * @param {Chat} [chat]
+ */
 function useReceipts(chat) {
   const { othersReadSeq, othersDeliveredSeq, othersMissed, channel } = chat ?? {};
   return useStable(useFeature('receipts') ? { othersReadSeq, othersDeliveredSeq, othersMissed, channel } : {});

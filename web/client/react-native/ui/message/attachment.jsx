@@ -28,7 +28,10 @@ const WINDOW_SHARE = 0.66;
 /** A data URL lives in JavaScript's memory, so a larger image loads only in the viewer. */
 const INLINE_BYTES_MAX = 300_000;
 
-/** A file in the app's own storage is not loaded, because its sender could track the reader. @param {MessageFile} file */
+/**
+ * A file in the app's own storage is not loaded, because its sender could track the reader.
+ * @param {MessageFile} file
+ */
 const isLoadable = (file) => !('ref' in file) || isOwn(file.ref);
 
 /** @param {MessageFile} file */
@@ -37,7 +40,11 @@ export const isPhoto = (file) => isLoadable(file) && isImage(/** @type {File} */
 /** Returns the `ref` of a file that the server can deliver. @param {AttachmentProps} props */
 const refOf = ({ message, file }) => (message.seq > 0 && 'ref' in file && isOwn(file.ref) ? file.ref : undefined);
 
-/** @param {Message} message @param {MessageFile} file @returns {import('../../../react/index.js').FileSource | undefined} */
+/**
+ * @param {Message} message
+ * @param {MessageFile} file
+ * @returns {import('../../../react/index.js').FileSource | undefined}
+ */
 function sourceOf({ chat, seq }, file) {
   if (!isPhoto(file) || (file.size ?? Infinity) > INLINE_BYTES_MAX) return undefined;
   if (!('ref' in file)) return file;

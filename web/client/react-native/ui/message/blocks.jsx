@@ -55,7 +55,10 @@ function Code({ node, pen }) {
 /** @param {BlockProps} props */
 function List({ node, pen }) {
   const start = Number(node.detail || 1);
-  /** A chat's item has its typed marker, and a document's numbered item has none. @type {(item: Element, index: number) => string} */
+  /**
+   * A chat's item has its typed marker, and a document's numbered item has none.
+   * @type {(item: Element, index: number) => string}
+   */
   const markerOf = ({ detail }, index) => (detail ? detail.replace(/^[-*]$/, '•') : `${start + index}.`);
   return (
     <View style={styles.list}>

@@ -63,7 +63,10 @@ export function trustNoteOf(t, chat, message) {
   return message.unverifiedSender ? t.unverifiedSender : '';
 }
 
-/** Like `authorLabel`, but no other user's name causes a render. @param {import('../../../view/names.js').Authored} authored */
+/**
+ * Like `authorLabel`, but no other user's name causes a render.
+ * @param {import('../../../view/names.js').Authored} authored
+ */
 export function useAuthor(authored) {
   const t = useTexts();
   const me = useClient().user;

@@ -9,7 +9,8 @@ import { Inset } from './inset.jsx';
 /** @typedef {NonNullable<ReturnType<typeof import('../../../view/media/metadata.js').linkPreviewOf>>} Preview */
 
 /**
- * A link's preview. It names the real host, because the sender chooses the other texts, and it contacts no other server.
+ * A link's preview. It names the real host, because the sender chooses the other texts, and it contacts no other
+ * server.
  * @param {{preview: Preview, onLongPress?: () => void}} props
  */
 export function LinkCard({ preview: { href, host, title, description, image }, onLongPress }) {

@@ -6,7 +6,10 @@ import { Label } from '../base/label.jsx';
 import { common } from '../base/metrics.js';
 import { useTexts } from '../contexts.js';
 
-/** @type {Record<import('../index.js').Mark, {name: import('../internal.js').IconName, color: import('../internal.js').Ink}>} */
+/**
+ * @type {Record<import('../index.js').Mark, {name: import('../internal.js').IconName, color:
+ * import('../internal.js').Ink}>}
+ */
 const MARKS = {
   sending: { name: 'clock', color: 'muted' },
   failed: { name: 'alert', color: 'danger' },
@@ -15,7 +18,10 @@ const MARKS = {
   read: { name: 'doubleCheck', color: 'read' },
 };
 
-/** The label of the enclosing element says all this in words. @param {import('../index.js').MessageFooterProps} props */
+/**
+ * The label of the enclosing element says all this in words.
+ * @param {import('../index.js').MessageFooterProps} props
+ */
 export function MessageFooter({ message, mark }) {
   const t = useTexts();
   const time = formatTime(message.tsMs);

@@ -67,7 +67,7 @@ function FormattedText(props) {
 /** @param {MessageTextProps} props */
 export function MessageText(props) {
   const { message } = props;
-  useTexts();
+  useTexts(); // the shared formatters follow the language
   if (isPlaceholder(message))
     return (
       <Label color="muted" style={styles.placeholder}>

@@ -32,7 +32,10 @@ function Chip({ reaction, count, mine = false, onPress }) {
   );
 }
 
-/** The reactions below a bubble. A tap adds or removes the user's own. @param {import('../index.js').MessageTextProps} props */
+/**
+ * The reactions below a bubble. A tap adds or removes the user's own.
+ * @param {import('../index.js').MessageTextProps} props
+ */
 export function Reactions({ message, isOwn }) {
   const { toggleReaction } = useList();
   return (

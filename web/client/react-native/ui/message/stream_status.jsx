@@ -8,7 +8,10 @@ import { useList } from '../chat/list_context.js';
 import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
 
-/** Says that a streamed message is growing or has ended early. @param {{message: import('../../../index.js').Message}} props */
+/**
+ * Says that a streamed message is growing or has ended early.
+ * @param {{message: import('../../../index.js').Message}} props
+ */
 export function StreamStatus({ message }) {
   const t = useTexts();
   const client = useClient();

@@ -68,7 +68,10 @@ function Remedies({ pending }) {
   );
 }
 
-/** Says why a message is delayed or was rejected, and what the user can do about a rejected one. @param {Props} props */
+/**
+ * Says why a message is delayed or was rejected, and what the user can do about a rejected one.
+ * @param {Props} props
+ */
 export function Problem({ pending }) {
   const t = useTexts();
   const { error, delay } = pending;
