@@ -9,5 +9,5 @@ export const canMessage = ({ client, isGuest }, user) => !isGuest || client.dire
 /** @param {Client} client @param {string} user @returns {import('../index.js').ChatTarget} */
 export const directTarget = (client, user) => client.directWith(user)?.id ?? { to: user };
 
-/** Stands in for a chat that the first message will create. Its ID is empty. @param {string} peer */
+/** Returns a placeholder for a chat that does not exist yet. Its ID is empty. @param {string} peer */
 export const futureChatWith = (peer) => toPublicChat({ ...newChat(''), kind: 'direct', peer }, [], {});
