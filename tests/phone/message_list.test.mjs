@@ -273,7 +273,6 @@ test('a quote leads to its message, loaded or not, and `around` opens there', as
   await other.see('Older messages will load when you’re back online.');
   await other.setProps({ around: seqs[10] });
   await other.settle();
-  await other.advance(2000);
   await other.see(MESSAGE);
 });
 

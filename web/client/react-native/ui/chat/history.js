@@ -15,8 +15,6 @@ import { useConnection, useMessages, useThread } from '../../../react/index.js';
 const NO_MESSAGES = [];
 /** The search for the first unread message ends after this many. */
 const SOUGHT_MAX = 1000;
-/** A message that the device has loads within this time. A request for any other may wait 30 s for a connection. */
-export const DEVICE_WAIT_MS = 1500;
 
 /**
  * The first message to a user leaves the outbox before the new chat's first page has loaded. Its row must stay.
@@ -47,8 +45,8 @@ function endsBeforeUnread({ messages, hasNewer, error }, { target, unread }) {
  * @returns {import('./types.js').History}
  */
 export function useHistory({ target, chat, thread }, place) {
-  const { live, state } = useConnection();
-  const [around, setAround] = useState(place.around);
+  const { live } = useConnection();
+  const { around } = place;
   const id = typeof target === 'string' ? target : chat?.id;
   const ofChat = useMessages(thread ? null : target, { around });
   const ofThread = useThread(id, thread, { around });
@@ -65,16 +63,6 @@ export function useHistory({ target, chat, thread }, place) {
   const [openedId, setOpenedId] = useState(/** @type {string | undefined | null} */ (null));
   const isOpening = openedId !== id && (loading || isSeeking || lacksChat);
   if (!isOpening && openedId !== id) setOpenedId(id);
-
-  // Offline, the newest page is better than none. The timer outlasts the attempts to reconnect.
-  const [hasFailed, setHasFailed] = useState(false);
-  if (state === 'offline' && !hasFailed) setHasFailed(true);
-  const isStuck = isOpening && hasFailed && state !== 'online';
-  useEffect(() => {
-    if (!isStuck) return;
-    const timer = setTimeout(() => setAround(undefined), DEVICE_WAIT_MS);
-    return () => clearTimeout(timer);
-  }, [isStuck]);
 
   const pending = useLingering(loaded.pending, isOpening);
   return { ...loaded, messages: isOpening ? NO_MESSAGES : loaded.messages, pending, isOpening };

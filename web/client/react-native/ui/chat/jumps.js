@@ -4,10 +4,11 @@ import { useClient } from '../../../react/index.js';
 import { hasVanished } from '../../../view/lines.js';
 import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { DEVICE_WAIT_MS } from './history.js';
 import { messageIn } from './rows.js';
 
 const HIGHLIGHT_MS = 1600;
+/** A message that the device has loads within this time. A request for any other may wait 30 s for a connection. */
+const DEVICE_WAIT_MS = 1500;
 
 /**
  * Resolves with undefined if the message is unavailable.

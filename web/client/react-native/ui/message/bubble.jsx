@@ -134,7 +134,7 @@ export function Bubble(props) {
       >
         <Preamble {...props} />
         {files.map(({ file, small }, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: a file's ID changes when it is sent, and its position does not
+          // biome-ignore lint/suspicious/noArrayIndexKey: sending changes a file's ID, but not its position
           <Attachment key={index} {...{ message, isOwn, file, onLongPress }} thumbnail={small} />
         ))}
         {preview && <LinkCard preview={preview} onLongPress={onLongPress} />}
