@@ -94,7 +94,7 @@ test('the rows are in reading order, and stay still when anything loads or arriv
   });
   await phone.advance(2000); // an attempt to reconnect fails, with the system's own words
   await phone.until('the device has no older messages', async () => {
-    await phone.scroll(-10000);
+    await phone.scroll(-300); // one step, because the list ignores a leap just after a page has loaded
     await phone.settle();
     return phone.find('Older messages will load when you’re back online.');
   });

@@ -21,7 +21,7 @@ function fetchMessage(client, chat, seq) {
   if (client.connection.live) return request;
   /** @type {Promise<undefined>} */
   const timeout = new Promise((resolve) => setTimeout(resolve, DEVICE_WAIT_MS));
-  return Promise.race([request, timeout]);
+  return Promise.race([request.catch(() => undefined), timeout]);
 }
 
 /**
