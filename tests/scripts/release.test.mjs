@@ -19,6 +19,7 @@ const COPIES = {
   'sdk/kotlin/README.md': /"parley:parley:(.*)"/,
   'sdk/kotlin_encryption/README.md': /"parley:parley-encryption:(.*)"/,
   'sdk/python/README.md': /parley_server-(\S+)-py3/,
+  'packaging/Containerfile': /image\.version="(.*)"/,
   'packaging/helm/Chart.yaml': /^version: (.*)/m,
   'docs/operations/installation.md': /DEB_VERSION=([\d.]+)/,
   'CHANGELOG.md': /^## (\d\S*)/m,
