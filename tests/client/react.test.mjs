@@ -10,6 +10,7 @@ import { Listeners } from '../../web/client/listeners.js';
 import { Client } from '../../web/client/node.js';
 import { Conversation } from '../../web/client/react/conversation.js';
 import { directoryOf } from '../../web/client/react/directory.js';
+import { Drafts } from '../../web/client/react/drafts.js';
 import { memberListOf } from '../../web/client/react/member_list.js';
 import { FileUrlStore } from '../../web/client/react/file_url.js';
 import { openChat, typeIn } from '../../web/client/open_chats.js';
@@ -288,6 +289,52 @@ test('a deleted channel is cleared, also if the client is from another copy of t
   loads[1].fail(new copy.ParleyError({ name: 'not_found', code: 1 }));
   await settled();
   assert.deepEqual(bodies(), []);
+});
+
+// ---- drafts ----
+
+/** Mounts the drafts of a client with the direct chat `d`. Its saves wait in `saves`. */
+function mountDrafts() {
+  const listeners = new Listeners(true);
+  const saves = [];
+  const stored = new Map();
+  const client = {
+    connection: { state: 'online' },
+    chats: [{ id: 'd', peer: 'bob', draft: '' }],
+    pending: [],
+    chat: (id) => client.chats.find((chat) => chat.id === id),
+    directWith: (user) => client.chats.find(({ peer }) => peer === user),
+    on: (event, listener) => listeners.add(event, listener),
+    localDrafts: { load: async () => [], save: (_, draft) => stored.set('text', draft?.text) },
+    saveDraft: (chat, body) => new Promise((done, fail) => saves.push({ chat, body, done, fail })),
+  };
+  const drafts = new Drafts(client);
+  drafts.subscribe(() => {});
+  function emit(event, detail) {
+    client[event === 'reset' ? 'chats' : event] = detail;
+    listeners.emit(event, detail);
+    return settled();
+  }
+  return { drafts, saves, stored, emit };
+}
+
+test('a draft in the outbox is stored again only if the server rejects its text', async () => {
+  for (const [text, name, kept] of [
+    ['hello', 'denied', 'hello'],
+    ['hello', 'closed', undefined],
+    ['', 'denied', undefined],
+  ]) {
+    const { drafts, saves, stored, emit } = mountDrafts();
+    drafts.write({ chat: 'd' }, { text });
+    drafts.flush({ chat: 'd' });
+    assert.equal(stored.get('text'), text);
+    await emit('pending', [{ type: 'draft', fields: { chat: 'd', body: text } }]);
+    assert.equal(stored.get('text'), undefined);
+    saves[0].fail(new ParleyError({ name }));
+    await settled();
+    await emit('chats', [{ id: 'd', draft: 'remote' }]);
+    assert.deepEqual([stored.get('text'), drafts.get({ chat: 'd' }).text, saves.length], [kept, kept ?? 'remote', 1]);
+  }
 });
 
 // ---- names and members ----

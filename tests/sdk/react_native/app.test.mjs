@@ -176,6 +176,40 @@ test('drafts of a chat, a thread and a new chat survive a kill offline, and a lo
   assert.ok(!readFileSync(join(folder, 'parley-lea.db')).includes('thread'));
 });
 
+test('a restart does not save a draft again, over the newer one of another device', async (t) => {
+  const { chat, seq } = await bob.send({ to: 'mia', body: 'hi' });
+  const laptop = await real.enter('mia');
+  t.after(() => laptop.close());
+  const use = ({ useDraft }) => useDraft(chat);
+  const edits = {
+    typed: (draft) => draft.setText('typed'),
+    cleared: (draft) => draft.clear(),
+    replied(draft) {
+      draft.setText('');
+      draft.setReplyTo(seq);
+    },
+  };
+  for (const [name, edit] of Object.entries(edits)) {
+    const first = await launch(t, 'mia');
+    await first.shows('hi');
+    first.phone.setOnline(false);
+    edit((await first.mount(use))[0]);
+    await until('the draft is in the outbox', () => first.client.pending.some(({ type }) => type === 'draft'));
+    await first.client.localDrafts.load(); // follows the writes so far
+    first.phone.kill();
+
+    const { phone, client, mount } = await launch(t, 'mia');
+    await client.live();
+    await until('the outbox is sent', () => client.pending.length === 0);
+    await laptop.saveDraft(chat, `after ${name}`);
+    await until('the newer draft arrives', () => client.chat(chat).draft === `after ${name}`);
+    const drafts = await mount(use);
+    await until('no local draft is left', async () => (await client.localDrafts.load()).length === 0);
+    assert.deepEqual([drafts.at(-1).text, client.chat(chat).draft], [`after ${name}`, `after ${name}`]);
+    phone.kill();
+  }
+});
+
 test('a draft follows another device unless it has unsaved text, and typing renders no list', async (t) => {
   const { chat, seq } = await bob.send({ to: 'ned', body: 'hi' });
   const { client, mount, shows } = await launch(t, 'ned');

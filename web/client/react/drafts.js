@@ -3,13 +3,14 @@
 // A chat's draft is normally the client's, which follows the user's other devices. Typing creates a local draft, which
 // hides the client's until the server has confirmed the same text. A draft that the server cannot hold stays local:
 // that of a thread or of a chat that does not exist yet, a long one, and a reply without text. The offline client
-// stores each change of a local draft, because a phone can stop an app before any timer fires.
+// stores each change of a local draft, because a phone can stop an app before any timer fires. It deletes that copy
+// once its outbox has the draft: a later start would save the copy again, over a newer draft from another device.
 
 /**
  * @typedef {import('../index.js').Client} Client
  * @typedef {{chat?: string, to?: string, thread?: number}} Place
  * @typedef {{text: string, replyTo: number}} Draft
- * @typedef {Draft & {place: Place}} LocalDraft
+ * @typedef {Draft & {place: Place, isSaved?: boolean}} LocalDraft `isSaved`: the client has as much as it can hold.
  */
 
 const SAVE_MS = 500; // the pause in typing after which a draft is sent to the server
@@ -17,6 +18,17 @@ const DRAFT_MAX = 4000; // the server's limit, in characters
 
 /** @param {Place} place */
 const keyOf = ({ chat, to, thread = 0 }) => (chat ? `chat/${thread}/${chat}` : `to/${to}`);
+
+/** Returns what stays local after the client has taken a draft. @param {LocalDraft} draft */
+const remainderOf = (draft) => (draft.replyTo && !draft.text ? { ...draft, isSaved: true } : undefined);
+
+/** @param {import('../index.js').Pending} item @param {LocalDraft} draft */
+const isSaveOf = ({ type, fields, error }, { place, text, replyTo }) =>
+  type === 'draft' &&
+  !error &&
+  fields.chat === place.chat &&
+  fields.body === text &&
+  (!text || (fields.replyTo ?? 0) === replyTo);
 
 export class Drafts {
   #client;
@@ -28,6 +40,8 @@ export class Drafts {
   #timers = new Map();
   /** @type {Set<string>} The drafts to save when their chat appears in the list. */
   #waiting = new Set();
+  /** @type {Set<LocalDraft>} The drafts that are being saved, and are not in the outbox yet. */
+  #unqueued = new Set();
   /** @type {Set<string>} The drafts that are newer than whatever the storage had at the start. */
   #edited = new Set();
   /** @type {Set<() => void>} */
@@ -60,7 +74,7 @@ export class Drafts {
   write(given, change) {
     const place = this.#resolve(given);
     const key = keyOf(place);
-    this.#set(key, { ...this.get(place), ...change, place });
+    this.#set(key, { ...this.get(place), ...change, place, isSaved: false });
     clearTimeout(this.#timers.get(key));
     const timer = setTimeout(() => this.#save(key), SAVE_MS);
     this.#timers.set(key, timer);
@@ -77,6 +91,7 @@ export class Drafts {
     this.#isStarted = true;
     this.#client.on('chats', () => this.#chatsChanged());
     this.#client.on('reset', () => this.#chatsChanged());
+    this.#client.on('pending', () => this.#pendingChanged());
     this.#client.on('connection', ({ erased }) => (erased ? this.#forget() : this.#restore()));
     this.#restore();
   }
@@ -89,7 +104,7 @@ export class Drafts {
           const key = keyOf(draft.place);
           if (this.#edited.has(key)) continue;
           this.#local.set(key, draft);
-          this.#waiting.add(key);
+          if (!draft.isSaved) this.#waiting.add(key);
         }
         this.#chatsChanged();
       },
@@ -109,8 +124,18 @@ export class Drafts {
     for (const [key, draft] of [...this.#local]) {
       if (draft.place.to && this.#resolve(draft.place).chat) this.#moveToChat(key, draft);
       else if (this.#waiting.has(key) && this.#chatOf(draft.place)) this.#save(key);
+      else if (draft.isSaved && this.#chatOf(draft.place)?.draft) this.#set(key, undefined);
     }
     this.#notify();
+  }
+
+  #pendingChanged() {
+    for (const draft of this.#unqueued) {
+      if (!this.#client.pending.some((item) => isSaveOf(item, draft))) continue;
+      this.#unqueued.delete(draft);
+      const key = keyOf(draft.place);
+      if (this.#local.get(key) === draft) this.#storage?.save(key, remainderOf(draft));
+    }
   }
 
   /** The new chat may already have a draft from another device. @param {string} key @param {LocalDraft} draft */
@@ -135,13 +160,15 @@ export class Drafts {
       return;
     }
     if (text.length > DRAFT_MAX) return;
-    try {
-      await this.#client.saveDraft(chat.id, text, (text && replyTo) || undefined);
-    } catch (error) {
-      if (/** @type {Error} */ (error).name === 'closed') this.#waiting.add(key);
-      return; // the draft stays local
-    }
-    if (this.#local.get(key) === draft && (text || !replyTo)) this.#set(key, undefined);
+    this.#unqueued.add(draft);
+    const error = await this.#client.saveDraft(chat.id, text, (text && replyTo) || undefined).catch((error) => error);
+    const isQueued = !this.#unqueued.delete(draft);
+    if (this.#local.get(key) !== draft) return;
+    const isClosed = error?.name === 'closed';
+    if (isClosed && !isQueued) this.#waiting.add(key);
+    else if (error && !isClosed && text)
+      this.#set(key, draft); // a rejected text stays local
+    else this.#set(key, remainderOf(draft));
   }
 
   /** @param {string} key @param {LocalDraft | undefined} draft */
