@@ -337,6 +337,18 @@ test('a draft in the outbox is stored again only if the server rejects its text'
   }
 });
 
+test('typing to a user during a resync continues the draft of the chat', async () => {
+  const { drafts, saves, emit } = mountDrafts();
+  const bob = { to: 'bob' };
+  drafts.write(bob, { text: 'hel' });
+  await emit('reset', []);
+  assert.equal(drafts.get(bob).text, 'hel');
+  drafts.write(bob, { text: 'hello' });
+  drafts.flush(bob);
+  await emit('chats', [{ id: 'd', peer: 'bob', draft: '' }]);
+  assert.deepEqual([drafts.get(bob).text, saves.map(({ body }) => body)], ['hello', ['hello']]);
+});
+
 // ---- names and members ----
 
 /** Returns a client with a cached chat list. Its requests wait in `asked`. */

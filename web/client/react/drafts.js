@@ -44,6 +44,8 @@ export class Drafts {
   #unqueued = new Set();
   /** @type {Set<string>} The drafts that are newer than whatever the storage had at the start. */
   #edited = new Set();
+  /** @type {Map<string, string>} User ID -> the direct chat, which a resync removes from the list for a moment. */
+  #directChats = new Map();
   /** @type {Set<() => void>} */
   #subscribers = new Set();
   /** @type {Promise<void> | undefined} */
@@ -186,8 +188,11 @@ export class Drafts {
 
   /** Replaces a user with the direct chat, once that exists. @param {Place} place @returns {Place} */
   #resolve(place) {
-    const chat = place.to && this.#client.directWith(place.to)?.id;
-    return chat ? { chat } : place;
+    if (!place.to) return place;
+    const chat = this.#client.directWith(place.to)?.id || this.#directChats.get(place.to);
+    if (!chat) return place;
+    this.#directChats.set(place.to, chat);
+    return { chat };
   }
 
   /** Returns the chat that can hold this draft on the server. @param {Place} place */
