@@ -192,6 +192,13 @@ test('a full list has no hole if a message arrives while an older page loads', a
   assertShown(71, 90);
 });
 
+test('loadNewest keeps the newest messages while an older page that would displace them loads', async () => {
+  const { conversation, assertShown } = await mountChat(100, 10, 20);
+  await conversation.loadOlder();
+  await Promise.all([conversation.loadOlder(), conversation.loadNewest()]);
+  assertShown(91, 100);
+});
+
 test('2,000 messages keep their identity through a new message and a reconnect', async () => {
   const { conversation, receive, reconnect } = await mountChat(2000, 200);
   while (conversation.snapshot().hasMore) await conversation.loadOlder();

@@ -133,8 +133,10 @@ export class Conversation {
   };
 
   loadNewest = async () => {
-    const { hasNewer, loading } = this.#state;
-    if (!hasNewer && !(loading && this.#around)) return;
+    const { messages, hasNewer, loading } = this.#state;
+    const isFull = messages.length + (this.#limit ?? PAGE) > this.#maxMessages;
+    const mayEndEarly = loading && (this.#around || isFull); // when the running load ends
+    if (!hasNewer && !mayEndEarly) return;
     this.#around = undefined;
     await this.#restart();
   };
