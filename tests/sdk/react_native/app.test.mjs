@@ -272,6 +272,26 @@ test('useReadCount has the count that arrived before it was mounted', async (t) 
   assert.deepEqual([...results[0]], [1, 0]);
 });
 
+test('the hooks for people follow a group, and useName renders only for its own user', async (t) => {
+  const { client, mount } = await launch(t, 'ray');
+  const { chat } = await client.createGroup('team', ['bob']);
+  const avatar = 'data:image/png;base64,AA==';
+  await bob.request('card.set', { avatar });
+  const own = await mount(({ useName }) => useName('ray'));
+  const results = await mount(({ useAvatar, useMembers, useName, useNames }) => {
+    const { members, count } = useMembers(chat);
+    return [members.map(({ user }) => user).join(), count, useName('bob'), useNames().of('bob'), useAvatar('bob')];
+  });
+  const shows = (...wanted) => until(`it shows ${wanted}`, () => isDeepStrictEqual([...results.at(-1)], wanted));
+  await client.addContact('bob', 'Bobby');
+  await shows('bob,ray', 2, 'Bobby', 'Bobby', avatar);
+  const renders = own.length;
+  await bob.leave(chat);
+  await client.addContact('bob', 'Rob');
+  await shows('ray', 1, 'Rob', 'Rob', avatar);
+  assert.equal(own.length, renders);
+});
+
 test("the guide's task shows a data message, and a reply that is reported twice is sent once", async (t) => {
   const { phone, client, shows } = await launch(t, 'quin');
   const { 'expo-notifications': notifications, 'expo-task-manager': tasks } = phone.globals.nativeModules;

@@ -1,6 +1,7 @@
 // Entry point of @parley/client/react: a provider and hooks that render the state of a Client.
 'use client';
-import { createContext, createElement, useCallback, useContext, useEffect, useMemo, useSyncExternalStore } from 'react';
+import { useCallback, useEffect, useMemo, useSyncExternalStore } from 'react';
+import { useClient } from './context.js';
 import { Conversation, PAGE, pendingIn } from './conversation.js';
 import { sendsSelector } from './identity.js';
 import { recordReadCounts, useReadCountOf } from './read_count.js';
@@ -24,17 +25,6 @@ const UNCONNECTED = {
   threads: [],
   threadsAvailable: false,
 };
-
-const Context = createContext(/** @type {Client | null} */ (null));
-
-/** @type {typeof import('./index.js').ParleyProvider} */
-export const ParleyProvider = ({ client, children }) => createElement(Context.Provider, { value: client }, children);
-
-export function useClient() {
-  const client = useContext(Context);
-  if (!client) throw new Error('parley hooks must be used inside <ParleyProvider client={…}>');
-  return client;
-}
 
 /** @template T @param {import('./subscriptions.js').Store<T>} store */
 const useStore = ({ subscribe, snapshot, initial }) => useSyncExternalStore(subscribe, snapshot, () => initial);
@@ -193,4 +183,5 @@ export function usePresence(users) {
   return useStore(useMemo(() => presenceStore(client, JSON.parse(key)), [client, key]));
 }
 
+export { ParleyProvider, useClient } from './context.js';
 export { useAvatar, useMembers, useName, useNames } from './people.js';

@@ -1,7 +1,7 @@
 // The hooks for users' names and photos, and for a chat's members.
 import { useEffect, useSyncExternalStore } from 'react';
+import { useClient } from './context.js';
 import { directoryOf } from './directory.js';
-import { useClient } from './index.js';
 import { memberListOf, NO_MEMBERS } from './member_list.js';
 
 const NO_CHAT = { subscribe: () => () => {}, snapshot: () => NO_MEMBERS };
