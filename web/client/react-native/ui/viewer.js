@@ -15,6 +15,19 @@ import { WithoutContext } from './contexts.js';
 export const usePhoneClient = () => /** @type {Client} */ (useClient());
 
 /**
+ * Returns `read(client)`, and renders again if an event has changed that value.
+ * @template T
+ * @param {keyof import('../../index.js').Events} event
+ * @param {(client: Client) => T} read
+ */
+export function useClientValue(event, read) {
+  const client = usePhoneClient();
+  const subscribe = useCallback((/** @type {() => void} */ changed) => client.on(event, changed), [client, event]);
+  const snapshot = () => read(client);
+  return useSyncExternalStore(subscribe, snapshot, snapshot);
+}
+
+/**
  * Returns the first argument of functions such as `titleOf` and `messageActions`. It changes with any user's name or
  * photo, so a message's row uses `useName` instead.
  * @returns {Viewer & {client: Client}}

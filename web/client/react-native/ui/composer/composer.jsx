@@ -6,18 +6,12 @@ import { restrictionOf } from '../../../view/posting.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { Frame } from '../base/screen.jsx';
 import { useTexts, useTheme } from '../contexts.js';
-import { useChatOf, useViewer } from '../viewer.js';
-import { useClientValue } from './client_value.js';
+import { futureChatWith } from '../people/direct_chat.js';
+import { useChatOf, useClientValue, useViewer } from '../viewer.js';
 import { Editor } from './editor.jsx';
 import { RestrictionBar } from './restriction_bar.jsx';
 
-/**
- * @typedef {import('../../../index.js').Chat} Chat
- * @typedef {import('../index.js').ComposerProps} ComposerProps
- */
-
-/** Returns as much of a direct chat as the composer reads, before its first message creates it. @param {string} peer */
-const futureChatWith = (peer) => /** @type {Chat} */ ({ id: '', kind: 'direct', peer, role: 'member', rules: {} });
+/** @typedef {import('../index.js').ComposerProps} ComposerProps */
 
 /** @param {ComposerProps} props */
 function Content({ chat: target, thread }) {

@@ -1,7 +1,7 @@
 // The limits on the files of a message, and the messages that explain them.
 import { formatSize } from '../../../view/format.js';
 import { t } from '../../../view/texts.js';
-import { useClientValue } from './client_value.js';
+import { useClientValue } from '../viewer.js';
 
 /** @typedef {import('./types.js').FileLimits} FileLimits */
 

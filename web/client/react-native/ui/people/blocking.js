@@ -1,15 +1,10 @@
-import { useCallback, useSyncExternalStore } from 'react';
 import { useClient } from '../../../react/index.js';
 import { useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
+import { useClientValue } from '../viewer.js';
 
 /** Returns the IDs of the blocked users. */
-export function useBlocked() {
-  const client = useClient();
-  const subscribe = useCallback((/** @type {() => void} */ changed) => client.on('me', changed), [client]);
-  const read = () => client.me.blocked;
-  return useSyncExternalStore(subscribe, read, read);
-}
+export const useBlocked = () => useClientValue('me', ({ me }) => me.blocked);
 
 /**
  * Returns a function that builds the item which blocks or unblocks a user.
