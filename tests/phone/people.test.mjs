@@ -56,6 +56,12 @@ test('a guest is offered only existing chats', async (t) => {
   await phone.gone('New group');
   await phone.type(FIELD, 'cat');
   await phone.see('No user found for “cat”.');
+
+  await phone.setOnline(false);
+  await phone.see({ role: 'status' });
+  await phone.fill(FIELD, '');
+  await phone.see(member('bob'));
+  assert.deepEqual([phone.find('New group'), phone.find(member('cat'))].map(Boolean), [false, false]);
 });
 
 test('NewChat creates a group, whose owner adds, promotes and removes members', async (t) => {

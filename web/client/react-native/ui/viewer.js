@@ -27,6 +27,19 @@ export function useClientValue(event, read) {
   return useSyncExternalStore(subscribe, snapshot, snapshot);
 }
 
+/** @type {WeakMap<Client, Client['connection']['server']>} */
+const lastServers = new WeakMap();
+
+/** An offline client has no `server`, so this returns the last one that a screen has seen. @param {Client} client */
+export function lastServerOf(client) {
+  const { server } = client.connection;
+  if (server) lastServers.set(client, server);
+  return lastServers.get(client);
+}
+
+/** @param {Client} client */
+const isGuestOf = (client) => Boolean(lastServerOf(client)?.guest);
+
 /**
  * Returns the first argument of functions such as `titleOf` and `messageActions`. It changes with any user's name or
  * photo, so a message's row uses `useName` instead.
@@ -35,18 +48,17 @@ export function useClientValue(event, read) {
 export function useViewer() {
   const client = usePhoneClient();
   const names = useNames();
+  const isGuest = useClientValue('connection', isGuestOf);
   const without = useContext(WithoutContext);
   return useMemo(
     () => ({
       client,
       me: client.user,
       names,
-      get isGuest() {
-        return Boolean(client.connection.server?.guest);
-      },
+      isGuest,
       has: (feature) => !without.includes(/** @type {Feature} */ (feature)),
     }),
-    [client, names, without],
+    [client, names, isGuest, without],
   );
 }
 

@@ -1,7 +1,7 @@
 // The limits on the files of a message, and the messages that explain them.
 import { formatSize } from '../../../view/format.js';
 import { t } from '../../../view/texts.js';
-import { useClientValue } from '../viewer.js';
+import { lastServerOf, useClientValue } from '../viewer.js';
 
 /** @typedef {import('./types.js').FileLimits} FileLimits */
 
@@ -13,25 +13,16 @@ export const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
 /** @type {FileLimits} If the app has started offline, the server checks a file when it is sent. */
 const UNKNOWN = { bytes: TOTAL_BYTES_MAX, types: ['*'] };
 
-/** @type {WeakMap<object, {server: object, limits: FileLimits}>} */
-const lastKnown = new WeakMap();
-
 /**
- * An offline client has no `server`, so the last limits are kept.
- * @param {import('../../../index.js').Client} client
+ * `bytes` is 0 if the server stores no files.
+ * @returns {FileLimits}
  */
-function limitsOf(client) {
-  const { server } = client.connection;
-  if (server && server !== lastKnown.get(client)?.server) {
-    const { fileBytes = 0, fileTypes = '' } = server.limits ?? {};
-    const limits = { bytes: Math.min(fileBytes, TOTAL_BYTES_MAX), types: fileTypes.split(' ') };
-    lastKnown.set(client, { server, limits });
-  }
-  return lastKnown.get(client)?.limits ?? UNKNOWN;
+export function useFileLimits() {
+  const server = useClientValue('connection', lastServerOf);
+  if (!server) return UNKNOWN;
+  const { fileBytes = 0, fileTypes = '' } = server.limits ?? {};
+  return { bytes: Math.min(fileBytes, TOTAL_BYTES_MAX), types: fileTypes.split(' ') };
 }
-
-/** `bytes` is 0 if the server stores no files. */
-export const useFileLimits = () => useClientValue('connection', limitsOf);
 
 /** @param {FileLimits} limits @param {string} type */
 export const acceptsType = ({ types }, type) =>
