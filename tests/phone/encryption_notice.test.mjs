@@ -156,6 +156,15 @@ test('NewChat encrypts an existing chat after asking, and creates encrypted chat
   await assertOpensEncrypted();
 });
 
+test('the composer leaves out a file that is too large to encrypt', async (t) => {
+  const chat = await createEncrypted('ida');
+  const file = { uri: '', name: 'big.pdf', contentType: 'application/pdf', size: 25 * 1024 * 1024 + 1 };
+  const services = { pickFiles: async () => [{ ...file, read: async () => new Uint8Array(1) }] };
+  const { phone } = await openWithKeys(t, 'ida', { state: 'ready' }, { screen: 'Chat', params: { chat }, services });
+  await phone.tap('Attach files');
+  await phone.see(/^“big.pdf” is too large/);
+});
+
 test('an app without encryption says that it cannot read an encrypted chat', async (t) => {
   await createEncrypted('hal');
   const { phone } = await open(t, 'hal', { screen: 'ChatList' });

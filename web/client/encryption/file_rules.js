@@ -1,7 +1,7 @@
 // What applies to encrypted files, whichever library encrypts them.
 import { ParleyError } from '../errors.js';
 
-const FILE_BYTES = 25 * 1024 * 1024;
+export const FILE_BYTES = 25 * 1024 * 1024;
 // A blob URL has the page's origin, so a type that can run scripts, such as SVG or HTML, must not reach a Blob.
 const SAFE_TYPE = /^(image\/(png|jpeg|gif|webp|avif|bmp)|(audio|video)\/[a-z0-9.-]+)(?=;|$)/i;
 

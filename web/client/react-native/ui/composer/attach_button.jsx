@@ -8,13 +8,13 @@ import { prepareFile, preparePhoto } from './prepare.js';
 
 /**
  * Offers the pickers that the app has. With only one, it opens that at once.
- * @param {{extras: import('./files.js').ExtrasStore}} props
+ * @param {{extras: import('./files.js').ExtrasStore, isEncrypted: boolean}} props
  */
-function Attach({ extras }) {
+function Attach({ extras, isEncrypted }) {
   const t = useTexts();
   const overlay = useOverlay();
   const services = useServices();
-  const limits = useFileLimits();
+  const limits = useFileLimits(isEncrypted);
   const hasFiles = useFeature('files');
 
   /** @param {'pickPhotos' | 'pickFiles'} picker @param {typeof preparePhoto} prepare */

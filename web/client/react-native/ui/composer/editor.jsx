@@ -111,7 +111,7 @@ export function Editor({ chat, thread }) {
       {replyTo > 0 && <ReplyStrip chat={chat.id} seq={replyTo} onShow={handlers.show} onCancel={handlers.endReply} />}
       <Tray extras={extras} />
       <View style={styles.row}>
-        {!edited && <AttachButton extras={extras} />}
+        {!edited && <AttachButton extras={extras} isEncrypted={Boolean(chat.encrypted)} />}
         <View style={styles.input}>
           <Input
             ref={input}

@@ -1,4 +1,5 @@
 // The limits on the files of a message, and the messages that explain them.
+import { FILE_BYTES as ENCRYPTED_BYTES_MAX } from '../../../encryption/file_rules.js';
 import { formatSize } from '../../../view/format.js';
 import { t } from '../../../view/texts.js';
 import { lastServerOf, useClientValue } from '../viewer.js';
@@ -9,19 +10,30 @@ import { lastServerOf, useClientValue } from '../viewer.js';
 export const FILES_MAX = 10;
 /** The outbox's limit for all files of one message. */
 export const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
+/** The type under which an encrypted file is uploaded. */
+const ENCRYPTED_FILE_TYPE = 'application/octet-stream';
 
 /** @type {FileLimits} If the app has started offline, the server checks a file when it is sent. */
 const UNKNOWN = { bytes: TOTAL_BYTES_MAX, types: ['*'] };
 
-/**
- * `bytes` is 0 if the server stores no files.
- * @returns {FileLimits}
- */
-export function useFileLimits() {
+/** @returns {FileLimits} */
+function useServerLimits() {
   const server = useClientValue('connection', lastServerOf);
   if (!server) return UNKNOWN;
   const { fileBytes = 0, fileTypes = '' } = server.limits ?? {};
   return { bytes: Math.min(fileBytes, TOTAL_BYTES_MAX), types: fileTypes.split(' ') };
+}
+
+/**
+ * `bytes` is 0 if the server stores no files of the chat.
+ * @param {boolean} isEncrypted
+ * @returns {FileLimits}
+ */
+export function useFileLimits(isEncrypted) {
+  const limits = useServerLimits();
+  if (!isEncrypted) return limits;
+  const isAccepted = acceptsType(limits, ENCRYPTED_FILE_TYPE);
+  return { ...limits, bytes: isAccepted ? Math.min(limits.bytes, ENCRYPTED_BYTES_MAX) : 0 };
 }
 
 /** @param {FileLimits} limits @param {string} type */
