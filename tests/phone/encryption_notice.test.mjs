@@ -165,8 +165,13 @@ test('the composer leaves out a file that is too large to encrypt', async (t) =>
   await phone.see(/^“big.pdf” is too large/);
 });
 
-test('an app without encryption says that it cannot read an encrypted chat', async (t) => {
-  await createEncrypted('hal');
+test('an app without encryption says that it cannot read or write in an encrypted chat', async (t) => {
+  const UNSUPPORTED = 'This app doesn’t support encrypted chats.';
+  const chat = await createEncrypted('hal');
   const { phone } = await open(t, 'hal', { screen: 'ChatList' });
-  await phone.see('This app doesn’t support encrypted chats.');
+  await phone.see(UNSUPPORTED);
+  await phone.setProps({ screen: 'Chat', params: { chat } });
+  await phone.gone({ testID: 'chat-bob' });
+  await phone.see(UNSUPPORTED);
+  assert.deepEqual([phone.findAll(UNSUPPORTED).length, Boolean(phone.find(button('Send')))], [1, false]);
 });

@@ -15,6 +15,7 @@ import { RestrictionBar } from './restriction_bar.jsx';
 
 /** @param {ComposerProps} props */
 function Content({ chat: target, thread }) {
+  const t = useTexts();
   const { border, fill } = useTheme();
   const viewer = useViewer();
   const known = useChatOf(target);
@@ -25,12 +26,11 @@ function Content({ chat: target, thread }) {
   const id = typeof target === 'string' ? target : known?.id;
   useEffect(() => (id ? openChat(viewer.client, id) : undefined), [viewer.client, id]);
 
-  // restrictionOf() reads the strings and the blocked users.
-  useTexts();
-  useClientValue('me', (client) => client.me);
+  useClientValue('me', (client) => client.me); // restrictionOf() reads the blocked users
 
   if (!chat) return null;
-  const restriction = restrictionOf(viewer, chat);
+  const lacksEncryption = chat.encrypted && !viewer.client.encryption.enabled;
+  const restriction = restrictionOf(viewer, chat) ?? (lacksEncryption && { words: t.encryptionUnavailable });
   return (
     <View style={[styles.bar, { backgroundColor: fill, borderColor: border }]}>
       {restriction ? (

@@ -12,7 +12,7 @@ import { RecoveryNotice } from './recovery.jsx';
 function Notices({ chat }) {
   const t = useTexts();
   const { enabled } = useClient().encryption;
-  if (!enabled) return <KeyBanner text={t.encryptionUnavailable} />;
+  if (!enabled) return chat ? null : <KeyBanner text={t.encryptionUnavailable} />; // in a chat, the composer says it
   return (
     <>
       <RecoveryNotice />
