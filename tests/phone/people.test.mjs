@@ -64,6 +64,22 @@ test('a guest is offered only existing chats', async (t) => {
   assert.deepEqual([phone.find('New group'), phone.find(member('cat'))].map(Boolean), [false, false]);
 });
 
+test('a screen keeps no dialog or people of its previous chat or client', async (t) => {
+  const { chat } = await bob.createGroup('Private', ['gil', 'confidant']);
+  const { phone } = await open(t, 'gil', info(chat));
+  await phone.tap('Leave…');
+  await phone.see(button('Leave'));
+  await phone.setProps(info({ to: 'cat' }));
+  await phone.see('Block Cat Diaz…');
+
+  await phone.setProps(NEW_CHAT);
+  await phone.see(member('confidant'));
+  const login = { url: server.url, user: 'hal', token: server.token('hal') };
+  await phone.run((bench, given) => bench.logIn(given), login);
+  await phone.setProps({});
+  await phone.see('Find people');
+});
+
 test('NewChat creates a group, whose owner adds, promotes and removes members', async (t) => {
   await bob.send({ to: 'dan', body: 'Hi' });
   const { phone, events } = await open(t, 'dan', NEW_CHAT);

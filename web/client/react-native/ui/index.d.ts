@@ -24,7 +24,7 @@ import type { Client } from '../../offline/index.js';
  * those outside your component, or with `useCallback`.
  */
 export interface ParleyUiProps<M extends sdk.Metadata = sdk.Metadata> {
-  /** The client of `@parley/client/react-native`. The app connects and closes it. */
+  /** The client of `@parley/client/react-native`. The app connects and closes it. A new one resets screens. */
   client: Client<M>;
   /** `accent` alone gives a complete theme. The text colors that you omit adapt to each background. */
   theme?: Partial<Theme>;

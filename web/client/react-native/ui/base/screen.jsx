@@ -1,6 +1,7 @@
 // The roots of the public components.
 import { useContext } from 'react';
 import { View } from 'react-native';
+import { useClient } from '../../../react/index.js';
 import { useFeature, useParts, useTheme } from '../contexts.js';
 import { IsModalContext, OverlayContext } from '../overlay/contexts.js';
 import { OverlayHost } from '../overlay/host.jsx';
@@ -10,6 +11,17 @@ import { SafeArea } from './safe_area.jsx';
 
 /** @typedef {Pick<import('react-native').ViewProps, 'style' | 'children'>} RootProps */
 
+/** @type {WeakMap<object, number>} */
+const clientKeys = new WeakMap();
+let lastClientKey = 0;
+
+/** Returns a key that changes with the client, so that no dialog or loaded data of one account remains in another. */
+function useClientKey() {
+  const client = useClient();
+  if (!clientKeys.has(client)) clientKeys.set(client, ++lastClientKey);
+  return clientKeys.get(client);
+}
+
 /**
  * The root of a screen. It sets the direction, avoids the system's bars and the keyboard, and hosts the overlays. Its
  * color is that of the enclosing `Backdrop`.
@@ -18,12 +30,13 @@ import { SafeArea } from './safe_area.jsx';
 export function Screen({ style, children }) {
   const { fill } = useTheme();
   const { KeyboardView } = useParts();
+  const key = useClientKey();
   return (
     <DirectedView style={[common.fill, { backgroundColor: fill }, style]}>
       <SafeArea>
         <KeyboardView>
           <View style={common.fill}>
-            <OverlayHost>{children}</OverlayHost>
+            <OverlayHost key={key}>{children}</OverlayHost>
           </View>
         </KeyboardView>
       </SafeArea>
@@ -34,7 +47,10 @@ export function Screen({ style, children }) {
 /** The root of a component that an app can also use outside a screen. @param {RootProps} props */
 export function Frame({ style, children }) {
   const hasHost = useContext(OverlayContext) !== null;
-  return <DirectedView style={style}>{hasHost ? children : <OverlayHost>{children}</OverlayHost>}</DirectedView>;
+  const key = useClientKey();
+  return (
+    <DirectedView style={style}>{hasHost ? children : <OverlayHost key={key}>{children}</OverlayHost>}</DirectedView>
+  );
 }
 
 /** Returns false if the app has turned headers off. A screen in a modal keeps its header, as the only way back. */

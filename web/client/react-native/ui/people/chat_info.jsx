@@ -7,6 +7,7 @@ import { Banner } from '../base/banner.jsx';
 import { Button } from '../base/button.jsx';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { Spinner } from '../base/spinner.jsx';
+import { keyOfTarget } from '../chat/place.js';
 import { useParts, useTexts } from '../contexts.js';
 import { Placeholder } from '../lists/placeholder.jsx';
 import { useChatOf, useViewer } from '../viewer.js';
@@ -124,7 +125,7 @@ export function ChatInfo({ chat: target, onBack, onLeave = onBack, onOpenChat, h
   const groupTitle = chat?.channel ? t.aboutChannel : t.aboutGroup;
   const title = chat?.kind === 'group' ? groupTitle : t.aboutChat;
   return (
-    <Screen style={style}>
+    <Screen key={keyOfTarget(target)} style={style}>
       <ScreenHeader screen="ChatInfo" title={title} actions={headerActions} onBack={onBack} />
       <Status />
       {chat ? (
