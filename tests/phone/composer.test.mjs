@@ -350,7 +350,7 @@ test('photos are shrunk and cleaned, and are sent after flight mode and a kill',
   await first.type(INPUT, 'Holiday');
   await isReady(first);
   await doubleTap(first, SEND);
-  await first.gone('Attachments');
+  await first.gone(/^Remove /);
   await first.until('it is queued', () => first.run(({ client }) => client.pending.some(({ files }) => files)));
   assert.equal(first.bitmapCount, 0);
   await first.run(({ require }) => require('@parley/client/react-native/expo').deleteTemporaryFiles());

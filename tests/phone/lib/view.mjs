@@ -31,7 +31,7 @@ export class View {
   }
 
   get label() {
-    return this.props.accessibilityLabel ?? this.props['aria-label'];
+    return this.props.accessibilityLabel; // native code ignores an `aria-label` that JavaScript has not converted
   }
 
   get role() {
