@@ -45,9 +45,8 @@ function useSorted({ members, hasMore }) {
   const names = useNames();
   return useMemo(() => {
     if (hasMore) return members;
-    return [...members].sort(
-      (a, b) => RANKS[a.role] - RANKS[b.role] || names.of(a.user).localeCompare(names.of(b.user)),
-    );
+    const { compare } = new Intl.Collator(); // in Hermes, each localeCompare() would create one
+    return [...members].sort((a, b) => RANKS[a.role] - RANKS[b.role] || compare(names.of(a.user), names.of(b.user)));
   }, [members, hasMore, names]);
 }
 
