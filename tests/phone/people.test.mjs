@@ -131,6 +131,29 @@ test('NewChat creates a group, whose owner adds, promotes and removes members', 
   assert.equal((await phone.see('BOB MILLER')).props.color & 0xffffff, 0x123456);
 });
 
+test('a late response closes a modal screen only after the dialog above it', async (t) => {
+  await bob.send({ to: 'ida', body: 'Hi' });
+  const { phone, events } = await open(t, 'ida', NEW_CHAT);
+  await phone.see(member('bob'));
+  await phone.setOnline(false);
+  await phone.tap('New group');
+  await phone.see('Next');
+  await phone.tap(member('bob'));
+  await phone.tap('Next');
+  await phone.tap('Create');
+  await phone.type(FIELD, 'typo');
+  await phone.tap(button('Use “typo” as a user ID'));
+  await phone.see('Cancel');
+
+  await phone.setOnline(true);
+  const isCreated = ({ client }) => client.pending.length === 0 && client.chats.length === 2;
+  await phone.until('the group exists', () => phone.run(isCreated));
+  await phone.settle();
+  assert.deepEqual([events.length, phone.modals.length], [0, 2]);
+  await phone.tap('Cancel');
+  await phone.until('the chat opens', () => events.length === 1);
+});
+
 test('a member pages through a large group, mutes it, leaves it and deletes it', async (t) => {
   const many = Array.from({ length: 210 }, (_, i) => `m${100 + i}`);
   const { chat } = await bob.createGroup('Crowd', ['eve', ...many]);

@@ -4,6 +4,8 @@ export const OverlayContext = createContext(/** @type {import('../internal.js').
 /** True in a screen that `present()` shows. */
 export const IsModalContext = createContext(false);
 export const IsCoveredContext = createContext(false);
+/** Keeps the enclosing modal screen open, until the returned function is called. */
+export const HoldModalContext = createContext(() => () => {});
 
 export function useOverlay() {
   const overlay = useContext(OverlayContext);

@@ -1,6 +1,7 @@
-import { useCallback, useEffect, useState } from 'react';
+import { useCallback, useContext, useEffect, useState } from 'react';
 import { Platform } from 'react-native';
 import { useLatest } from '../stable.js';
+import { HoldModalContext } from './contexts.js';
 
 /** @type {import('react-native').ModalProps} */
 const MODAL_PROPS = {
@@ -24,6 +25,9 @@ export function useDismissal(onClose, onCancel) {
     onClose();
     (closing?.next ?? onCancel)?.();
   });
+
+  const holdParent = useContext(HoldModalContext);
+  useEffect(() => holdParent(), [holdParent]);
 
   // Android removes a modal at once, and does not call `onDismiss`.
   useEffect(() => {
