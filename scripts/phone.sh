@@ -21,7 +21,7 @@ install_packages() (
     if [ ! -e "$shared/node_modules/.lock-$key" ]; then
         mkdir -p "$shared"
         cp package.json package-lock.json "$shared"
-        (cd "$shared" && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline --loglevel=error >/dev/null)
+        (cd "$shared" && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error >/dev/null)
         touch "$shared/node_modules/.lock-$key"
     fi
     # An interrupted copy must not look complete. Hard links cannot cross file systems.
