@@ -79,8 +79,10 @@ function go(model, place, isStep, at = 0) {
  * @param {number} [at] The seq of a message to scroll to.
  */
 export function openChat(model, id, at = 0) {
-  if (model.host && (id !== model.openId || !at)) return model.host.requestChat(id);
-  if (model.host) return showPlace(model, { chat: id, panel: isWide(model) ? model.panel : '' }, at);
+  if (model.isEmbedded) {
+    if (id !== model.openId || !at) return model.host?.requestChat(id);
+    return showPlace(model, { chat: id, panel: isWide(model) ? model.panel : '' }, at);
+  }
   const { depth = 0, panel } = here();
   // When the user opens a search result, keep the search panel open for further results.
   const stays = panel === 'search' && at > 0;

@@ -26,9 +26,9 @@ class State {
 
 /** @param {Model} model @param {Thread} item */
 function open(model, item) {
-  if (!model.host) return openChatAndPanel(model, item.chat, `thread-${item.thread}`);
+  if (!model.isEmbedded) return openChatAndPanel(model, item.chat, `thread-${item.thread}`);
   selectedThreads.set(model.client, item);
-  model.host.requestChat(item.chat);
+  model.host?.requestChat(item.chat);
   for (const sibling of model.siblings) sibling.changed(); // the chat may be open already
 }
 
