@@ -21,10 +21,8 @@ import { TABLES } from './texts/index.js';
 import { palettesOf } from './theme.js';
 
 /**
- * @typedef {import('./index.js').Components} Components
  * @typedef {import('./index.js').ParleyUiProps} ParleyUiProps
  * @typedef {import('./internal.js').AllTexts} AllTexts
- * @typedef {import('./internal.js').ModalScreens} ModalScreens
  */
 
 installParsers(/** @type {any} */ (MarkdownIt));
@@ -52,9 +50,7 @@ function useComponents({ components = {} }) {
   const given = useStable(components);
   return useMemo(() => {
     const replacements = Object.entries(given).filter(([, part]) => part);
-    /** @type {Partial<Components>} */
-    const parts = { ...defaultParts, ...Object.fromEntries(replacements) };
-    return /** @type {Components} */ (parts);
+    return { ...defaultParts, ...Object.fromEntries(replacements) };
   }, [given]);
 }
 
@@ -71,7 +67,7 @@ export function ParleyUi(props) {
       <PalettesContext.Provider value={palettes}>
         <TextsContext.Provider value={texts}>
           <PartsContext.Provider value={parts}>
-            <ScreensContext.Provider value={/** @type {ModalScreens} */ (screens)}>
+            <ScreensContext.Provider value={screens}>
               <ServicesContext.Provider value={services}>
                 <WithoutContext.Provider value={without}>
                   <ActionsContext.Provider value={actions}>
