@@ -32,5 +32,6 @@ export function Field({ label, style, ...props }) {
 }
 
 const styles = StyleSheet.create({
-  field: { minHeight: TARGET, borderRadius: TARGET / 2, paddingHorizontal: GUTTER, paddingVertical: 12 },
+  // A field with several lines starts at its top, so the padding must center the first line.
+  field: { minHeight: TARGET, borderRadius: TARGET / 2, paddingHorizontal: GUTTER, paddingVertical: 14 },
 });
