@@ -5,7 +5,7 @@ import MarkdownIt from 'markdown-it';
 
 const HOME = 'docs/README.md';
 const INDEX = 'docs/contents.md';
-const IMAGE = /\.(png|svg)$/;
+const IMAGE = /\.(png|svg|webp)$/;
 const markdown = new MarkdownIt({ html: true });
 
 /** Returns the path of a repository file in the site. @param {string} file @param {'.md' | '.html'} extension */

@@ -1,7 +1,8 @@
 /**
- * The public API of @parley/client/react-native/ui: ready-made screens for React Native. It is a preview.
+ * The public API of @parley/client/react-native/ui: ready-made screens for React Native. It is a preview. See
+ * docs/clients/phone-screens.md for an overview.
  *
- * ```jsx
+ * ```tsx
  * <ParleyUi client={client} services={services} theme={{ accent: '#5b3fc4' }}>
  *   <Chat chat={{ to: 'bob' }} />
  * </ParleyUi>
