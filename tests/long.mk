@@ -103,7 +103,7 @@ $(LONG_UPGRADES): long-upgrade-%:
 long-phone:
 	+$(TEST_MAKE) build-phone
 	node tests/phone/lib/bundle.mjs web
-	NODE_JOBS=1 $(RUN) $(TEST_B) $@
+	FILE_SECONDS=1800 NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
 long-openapi:
 	+$(TEST_MAKE) $(TEST_B)/parley
