@@ -68,6 +68,13 @@ test('texts, links, mentions, photos and files are shown and open', async (t) =>
   await phone.see({ role: 'heading', text: 'Plan' });
   assert.match(phone.text, /3\.\none\n4\.\ntwo \$x\^2\$\na\nb\nc\nd\nmake\n<b>raw<\/b>/);
 
+  const outline = Array.from({ length: 10 }, (_, i) => `${'  '.repeat(i)}- level ${i}`).join('\n');
+  await bob.send({ chat, body: outline, contentType: 'text/markdown' });
+  const deepest = await phone.see({ text: /^level 5\n.*level 9$/s });
+  assert.equal(deepest.box.x - phone.find('level 0').box.x, 80, 'the indentation ends');
+  for (let view = phone.find('level 4').parent; view.role !== 'article'; view = view.parent)
+    assert.ok(view.props.flexDirection !== 'row' || view.text === '•\nlevel 4', 'no row is inside another');
+
   const upload = (bytes, name, contentType) => bob.upload({ chat }, bytes, { name, contentType });
   const full = await upload(Buffer.concat([PNG, Buffer.alloc(9)]), 'view.png', 'image/png');
   const small = { ...(await upload(PNG, '', 'image/png')), preview: true };

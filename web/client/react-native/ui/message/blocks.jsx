@@ -18,9 +18,14 @@ import { codeStyle, drawSpans } from './spans.jsx';
 const COLUMN = { min: 3, max: 24 };
 const CHARACTER_WIDTH = 8.5; // of small text, with room for bold and capital letters
 const CELL_PADDING = 8;
+/** Lists and quotes below this depth are plain text, because a bubble has no room to indent them. */
+const DEPTH_MAX = 5;
 
 /** @param {Node} node @returns {node is Element} */
 const isBlock = (node) => typeof node !== 'string' && (Boolean(node.isBlock) || node.tag === 'document');
+
+/** @param {Node} node */
+const isNesting = (node) => typeof node !== 'string' && ['ul', 'ol', 'blockquote'].includes(node.tag);
 
 /** @param {Element} node */
 const blocksIn = (node) => node.children.filter(isBlock);
@@ -52,6 +57,25 @@ function Code({ node, pen }) {
   );
 }
 
+/**
+ * A nested list or quote goes below the marker's row, because the time to lay out rows inside rows is exponential.
+ * @param {BlockProps & {marker: string}} props
+ */
+function Item({ node: { children }, pen, marker }) {
+  const nested = children.findIndex(isNesting);
+  return (
+    <>
+      <View style={styles.item}>
+        <Label color="muted" style={styles.marker}>
+          {marker}
+        </Label>
+        <View style={styles.shrink}>{drawBlocks(nested < 0 ? children : children.slice(0, nested), pen)}</View>
+      </View>
+      {nested >= 0 && <View style={styles.nested}>{drawBlocks(children.slice(nested), pen)}</View>}
+    </>
+  );
+}
+
 /** @param {BlockProps} props */
 function List({ node, pen }) {
   const start = Number(node.detail || 1);
@@ -63,12 +87,7 @@ function List({ node, pen }) {
   return (
     <View style={styles.list}>
       {blocksIn(node).map((item, index) => (
-        <View key={index} style={styles.item}>
-          <Label color="muted" style={styles.marker}>
-            {markerOf(item, index)}
-          </Label>
-          <View style={styles.shrink}>{drawBlocks(item.children, pen)}</View>
-        </View>
+        <Item key={index} node={item} pen={pen} marker={markerOf(item, index)} />
       ))}
     </View>
   );
@@ -108,6 +127,8 @@ function Table({ node, pen }) {
 /** @param {BlockProps} props */
 function Block({ node, pen }) {
   const { muted } = pen.theme;
+  const inner = { ...pen, depth: pen.depth + 1 };
+  if (isNesting(node) && inner.depth > DEPTH_MAX) return <Label>{textIn(node).replace(/\n+/g, '\n').trim()}</Label>;
   switch (node.tag) {
     case 'heading':
       return (
@@ -116,10 +137,10 @@ function Block({ node, pen }) {
         </Label>
       );
     case 'blockquote':
-      return <View style={[styles.quote, { borderColor: muted }]}>{drawBlocks(node.children, pen)}</View>;
+      return <View style={[styles.quote, { borderColor: muted }]}>{drawBlocks(node.children, inner)}</View>;
     case 'ul':
     case 'ol':
-      return <List node={node} pen={pen} />;
+      return <List node={node} pen={inner} />;
     case 'pre':
     case 'listing':
       return <Code node={node} pen={pen} />;
@@ -165,6 +186,7 @@ const styles = StyleSheet.create({
   quote: { borderStartWidth: 3, paddingStart: 10 },
   list: { gap: 2 },
   item: { flexDirection: 'row', gap: 6 },
+  nested: { paddingStart: 20 },
   marker: { minWidth: 14, flexShrink: 0, fontVariant: ['tabular-nums'] },
   tableRow: { flexDirection: 'row', borderBottomWidth: 1 },
   cell: { flexGrow: 1, paddingHorizontal: CELL_PADDING, paddingVertical: 6 },

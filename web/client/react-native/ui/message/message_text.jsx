@@ -57,7 +57,7 @@ function FormattedText(props) {
   return (
     <>
       <Direction direction={directionOf(message.body ?? '')}>
-        {drawBlocks(nodes, { theme, highlight, openLink, onLongPress })}
+        {drawBlocks(nodes, { theme, depth: 0, highlight, openLink, onLongPress })}
       </Direction>
       {isLong(message) && !isExpanded && <Button label={t.showAll} onPress={expand} />}
     </>

@@ -9,6 +9,7 @@ import { textIn } from './content.js';
  *
  * @typedef {object} Pen What drawing one message needs.
  * @property {import('../internal.js').Palette} theme
+ * @property {number} depth The number of enclosing lists and quotes.
  * @property {(text: string) => ReactNode} highlight Marks the mentions in a string.
  * @property {(url: string) => void} openLink
  * @property {() => void} onLongPress A link or a scroll view takes the touch, so it must open the menu itself.
