@@ -68,6 +68,11 @@ test('texts, links, mentions, photos and files are shown and open', async (t) =>
   await phone.see({ role: 'heading', text: 'Plan' });
   assert.match(phone.text, /3\.\none\n4\.\ntwo \$x\^2\$\na\nb\nc\nd\nmake\n<b>raw<\/b>/);
 
+  const links = '[here](https://a.example) [here](https://b.example) [call](tel:1) [run](javascript:1)';
+  await bob.send({ chat, body: links, contentType: 'text/markdown' });
+  const actions = (await phone.see(message('here here call run'))).props.accessibilityActions;
+  assert.equal(actions.map(({ label }) => label).join(), 'Message options,Open here (1),Open here (2)');
+
   const outline = Array.from({ length: 10 }, (_, i) => `${'  '.repeat(i)}- level ${i}`).join('\n');
   await bob.send({ chat, body: outline, contentType: 'text/markdown' });
   const deepest = await phone.see({ text: /^level 5\n.*level 9$/s });

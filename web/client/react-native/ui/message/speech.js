@@ -19,6 +19,13 @@ function linksIn(node) {
   return isLink ? [{ label: textIn(node), url: node.detail ?? '' }] : node.children.flatMap(linksIn);
 }
 
+/**
+ * iOS identifies an action by its label, so a repeated label gets the link's number.
+ * @param {{label: string}} link @param {number} index @param {{label: string}[]} links
+ */
+const uniqueLabel = ({ label }, index, links) =>
+  links.filter((other) => other.label === label).length > 1 ? `${label} (${index + 1})` : label;
+
 /** A screen reader gets all of a long text, because it cannot reach "Show more". @param {Message} message */
 function spokenText(message) {
   if (isPlaceholder(message) || !message.body) return textOf(message);
@@ -55,7 +62,7 @@ export function useSpeech({ message, mark, onLongPress }, hasText) {
     'aria-label': parts.filter(Boolean).join(', '),
     accessibilityActions: [
       ...(onLongPress ? [{ name: 'longpress', label: t.messageOptions }] : []),
-      ...links.map(({ label }, index) => ({ name: `link ${index}`, label: `${t.open} ${label}` })),
+      ...links.map(uniqueLabel).map((label, index) => ({ name: `link ${index}`, label: `${t.open} ${label}` })),
     ],
     onAccessibilityAction({ nativeEvent: { actionName } }) {
       const link = links.find((_, index) => actionName === `link ${index}`);
