@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { button, caughtUp, chatOn, INPUT, MESSAGE, message, PNG, setUp } from './lib/conversations.mjs';
+import { loginOf } from './lib/options.mjs';
 
 const world = setUp();
 const LATEST = button(/^Latest/);
@@ -293,4 +294,20 @@ test('changed metadata, themes, parts and languages show while the rows are moun
   await phone.setProps({ language: 'en', without: ['events'] });
   await phone.see('Today');
   await phone.gone(/created/);
+});
+
+test('a cold start clears the mark "unread", and another client has its own read position', async (t) => {
+  const { phone: first, chat } = await groupWith(t, 'gus', 2);
+  await first.run(({ client }, id) => client.markUnread(id), chat);
+  const phone = await first.restart({ props: { chat } });
+  await phone.see(message('Note 2'));
+  await phone.until('the mark is cleared', async () => !(await chatOn(phone, chat)).markedUnread);
+
+  await world.bob.addMembers(chat, ['hal']);
+  const { seq } = await world.bob.send({ chat, body: 'Both' });
+  await phone.until('gus has read it', async () => (await chatOn(phone, chat)).readSeq === seq);
+  await phone.run((bench, login) => bench.logIn(login), loginOf({ server: world.server, user: 'hal' }));
+  await caughtUp(phone, chat, seq);
+  await show(phone, {}, 'New messages');
+  await phone.until('hal has read it', async () => (await chatOn(phone, chat)).readSeq === seq);
 });

@@ -1,6 +1,7 @@
 // The messages of a chat or thread. types.d.ts has an overview of this folder.
 import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
+import { useClient } from '../../../react/index.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { common } from '../base/metrics.js';
 import { Frame } from '../base/screen.jsx';
@@ -16,7 +17,7 @@ import { ListContext } from './list_context.js';
 import { useListActions } from './message_menu.js';
 import { NoMessages } from './no_messages.jsx';
 import { useEdges, usePaging } from './paging.js';
-import { keyOfTarget, usePlace } from './place.js';
+import { keyOfClient, keyOfTarget, usePlace } from './place.js';
 import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
 import { messageIn, useRows } from './rows.js';
 import { Scroller } from './scroller.jsx';
@@ -132,10 +133,11 @@ function Conversation(props) {
 export function MessageList(props) {
   const { chat, thread, around, style } = props;
   const { background } = useTheme();
+  const client = useClient();
   return (
     <Frame style={[common.fill, { backgroundColor: background }, style]}>
       <Backdrop name="background">
-        <Conversation key={`${thread} ${around} ${keyOfTarget(chat)}`} {...props} />
+        <Conversation key={`${keyOfClient(client)} ${thread} ${around} ${keyOfTarget(chat)}`} {...props} />
       </Backdrop>
     </Frame>
   );

@@ -56,7 +56,8 @@ export function useReadMark({ chat, thread }, seq) {
   const isMember = chat && !(chat.channel && chat.role === 'none');
   const readSeq = thread ? followed?.readSeq : isMember ? chat.readSeq : undefined;
   // Opening a chat clears the mark "unread". If the user sets it while the chat is open, it stays.
-  const [wasMarked] = useState(!thread && chat?.markedUnread);
+  const [wasMarked, setWasMarked] = useState(/** @type {boolean | undefined} */ (undefined));
+  if (chat && wasMarked === undefined) setWasMarked(!thread && chat.markedUnread);
   const [sentSeq, setSentSeq] = useState(0);
   const { state, live } = useConnection();
   const isCatchingUp = state === 'online' && !live; // missed messages are rushing past
