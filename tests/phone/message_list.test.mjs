@@ -294,6 +294,12 @@ test('changed metadata, themes, parts and languages show while the rows are moun
   await phone.setProps({ language: 'en', without: ['events'] });
   await phone.see('Today');
   await phone.gone(/created/);
+  await phone.run(() => {
+    const tomorrow = new Date().setHours(36);
+    Date.now = () => tomorrow;
+  });
+  await phone.setAppState('inactive');
+  await phone.see('Yesterday');
 });
 
 test('a cold start clears the mark "unread", and another client has its own read position', async (t) => {

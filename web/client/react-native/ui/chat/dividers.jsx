@@ -5,6 +5,7 @@ import { Button } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
 import { common, GUTTER, TARGET } from '../base/metrics.js';
 import { Spinner } from '../base/spinner.jsx';
+import { useClock } from '../clock.js';
 import { useFeature, useRenderMessage, useTexts, useTheme } from '../contexts.js';
 import { isContent, trustNoteOf } from '../message/content.js';
 import { FollowButton } from './following.jsx';
@@ -14,10 +15,11 @@ import { useList } from './list_context.js';
 export function DayRow({ ms }) {
   useTexts(); // the shared formatters follow the language
   const { shade } = useTheme();
+  const day = useClock(() => formatDay(ms));
   return (
     <View style={[styles.day, { backgroundColor: shade }]}>
       <Label role="heading" kind="captionBold" color="muted" style={styles.centered}>
-        {formatDay(ms)}
+        {day}
       </Label>
     </View>
   );
