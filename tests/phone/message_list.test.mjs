@@ -112,22 +112,44 @@ test('the rows are in reading order, and stay still when anything loads or arriv
   await phone.gone(LATEST);
 });
 
-test('with 2,000 messages loaded, a message renders one row, a receipt its own, and a key press none', async (t) => {
-  const phone = await world.phoneOf(t, 'cat');
-  const { chat, seq } = await world.bob.send({ to: 'cat', body: 'First' });
+async function longChat(t, user, count) {
+  const phone = await world.phoneOf(t, user);
+  const { chat, seq } = await world.bob.send({ to: user, body: 'First' });
   await caughtUp(phone, chat, seq);
-  // The first page gets 2,000 further messages, which is cheaper than sending them and scrolling through them.
-  await phone.run(({ client }, id) => {
+  // The first page gets the further messages, which is cheaper than sending them and scrolling through them.
+  await phone.run(({ client }, id, length) => {
     const history = client.history.bind(client);
     client.history = async (...args) => {
       const page = await history(...args);
       const last = page.messages.at(-1);
-      const copy = (_, i) => ({ ...last, seq: i - 2000, sender: i % 3 ? 'bob' : 'eve', body: `Old ${i}` });
-      return { ...page, messages: [...Array.from({ length: 2000 }, copy), ...page.messages] };
+      const copy = (_, i) => ({ ...last, seq: i - length, sender: i % 3 ? 'bob' : 'eve', body: `Old ${i}` });
+      return { ...page, messages: [...Array.from({ length }, copy), ...page.messages] };
     };
     return client.read(id);
-  }, chat);
+  }, chat, count);
   await show(phone, { chat }, message('First'));
+  return { phone, chat };
+}
+
+test('a long list drops old messages at its end, but not while the user reads further up', async (t) => {
+  const { phone, chat } = await longChat(t, 'ivy', 2495);
+  const isLong = () => phone.scroller().maxOffset > 2000 * 30;
+  await phone.scroll(-600);
+  await assertStill(phone, async () => {
+    await world.sendNotes(chat, 1, 10);
+    await phone.see(button('Latest, 10 unread'));
+  });
+  assert.ok(isLong());
+  await phone.tap(LATEST);
+  await phone.until('the old messages are dropped', () => !isLong());
+  await phone.settle();
+  assert.ok(phone.find(message('Note 10')) && phone.scroller().isAtEnd);
+  await world.sendNotes(chat, 11, 14);
+  await phone.see(message('Note 14'));
+});
+
+test('with 2,000 messages loaded, a message renders one row, a receipt its own, and a key press none', async (t) => {
+  const { phone, chat } = await longChat(t, 'cat', 2000);
   assert.ok(phone.scroller().maxOffset > 2000 * 30);
 
   /** Returns how often rows and messages render during an action. */

@@ -141,6 +141,12 @@ export class Conversation {
     await this.#restart();
   };
 
+  /** @param {number} count */
+  keepNewest = (count) => {
+    if (this.#updates || !(count < this.#state.messages.length)) return;
+    this.#set(this.#limited(this.#state, Infinity, Math.max(1, count)));
+  };
+
   /** @returns {Promise<void>} */
   #restart() {
     this.#hasGap = true;
@@ -191,15 +197,15 @@ export class Conversation {
   }
 
   /**
-   * Drops the messages beyond `maxMessages`: first the oldest ones, as far as they precede `keepsFrom`, then the newest.
+   * Drops the messages beyond `max`: first the oldest ones, as far as they precede `keepsFrom`, then the newest.
    * @param {State} state @param {number} [keepsFrom] A seq.
    * @returns {State}
    */
-  #limited(state, keepsFrom = Infinity) {
-    const excess = state.messages.length - this.#maxMessages;
+  #limited(state, keepsFrom = Infinity, max = this.#maxMessages) {
+    const excess = state.messages.length - max;
     if (excess <= 0) return state;
     const start = state.messages.slice(0, excess).filter(({ seq }) => seq < keepsFrom).length;
-    const messages = state.messages.slice(start, start + this.#maxMessages);
+    const messages = state.messages.slice(start, start + max);
     const hasNewer = state.hasNewer || start < excess;
     this.#around = hasNewer ? messages[messages.length >> 1].seq : undefined;
     return { ...state, messages, hasMore: state.hasMore || start > 0, hasNewer };

@@ -58,6 +58,8 @@ export interface ChatPosition {
   chat: string | undefined;
   /** Replaces the list with the newest page, if `hasNewer` is true. It never rejects. */
   loadNewest(): Promise<void>;
+  /** Drops all but the newest `count` loaded messages, and sets `hasMore`. It does nothing while `loading`. */
+  keepNewest(count: number): void;
 }
 /**
  * Loads the newest page of a chat, or the page `around` a seq, and keeps it current. `{to: user}` is the direct chat

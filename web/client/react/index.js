@@ -100,8 +100,8 @@ export function useMessages(where, { limit, around, maxMessages } = {}) {
   useOpen(chat, limit ?? PAGE);
   return useMemo(() => {
     const pending = pendingIn(client, outbox, { chat, to }, state);
-    const { loadOlder, loadNewer, loadNewest } = conversation;
-    return { ...state, chat: chat || undefined, pending, loadOlder, loadNewer, loadNewest };
+    const { loadOlder, loadNewer, loadNewest, keepNewest } = conversation;
+    return { ...state, chat: chat || undefined, pending, loadOlder, loadNewer, loadNewest, keepNewest };
   }, [client, chat, to, conversation, state, outbox]);
 }
 
@@ -121,8 +121,8 @@ export function useThread(given, thread, { limit, around, maxMessages } = {}) {
   useOpen(chat, limit ?? PAGE);
   return useMemo(() => {
     const pending = pendingIn(client, outbox, { chat, thread }, state);
-    const { loadOlder, loadNewer, loadNewest } = conversation;
-    return { ...state, chat: chat || undefined, followed, pending, loadOlder, loadNewer, loadNewest };
+    const { loadOlder, loadNewer, loadNewest, keepNewest } = conversation;
+    return { ...state, chat: chat || undefined, followed, pending, loadOlder, loadNewer, loadNewest, keepNewest };
   }, [client, chat, thread, conversation, state, outbox, followed]);
 }
 

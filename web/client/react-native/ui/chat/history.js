@@ -1,5 +1,5 @@
 // Loads the messages of a chat or thread. The hooks' `maxMessages` is not used, because it lets a new message displace
-// the one that the user is reading.
+// the one that the user is reading. `useTrimming` limits them instead.
 import { useEffect, useState } from 'react';
 import { reusing } from '../../../react/identity.js';
 import { useConnection, useMessages, useThread } from '../../../react/index.js';

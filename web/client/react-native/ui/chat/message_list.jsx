@@ -16,7 +16,7 @@ import { LatestButton } from './latest_button.jsx';
 import { ListContext } from './list_context.js';
 import { useListActions } from './message_menu.js';
 import { NoMessages } from './no_messages.jsx';
-import { useEdges, usePaging } from './paging.js';
+import { useEdges, usePaging, useTrimming } from './paging.js';
 import { keyOfClient, keyOfTarget, usePlace } from './place.js';
 import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
 import { messageIn, useRows } from './rows.js';
@@ -73,6 +73,7 @@ function Timeline({ list, chat, place, moveTo }) {
   const [isAtEnd, setIsAtEnd] = useState(true);
   const visible = useMemo(() => rangeOf(rows, visibleKeys), [rows, visibleKeys]);
   usePaging(history, rows, visible);
+  useTrimming(history, rows, visible, isAtEnd);
 
   const openers = useOpeners(list);
   const { scroller, highlighted, jump, jumpToEnd } = useJumps({

@@ -1,4 +1,4 @@
-// Loads the next page before the user reaches an end of the loaded messages.
+// Loads the next page before the user reaches an end of the loaded messages, and drops old ones.
 import { useEffect, useMemo, useRef } from 'react';
 import { isOffline } from '../../../errors.js';
 import { useConnection } from '../../../react/index.js';
@@ -15,6 +15,9 @@ import { isEntry, messageIn } from './rows.js';
 const ROWS_AHEAD = 15;
 /** After this many messages without a row, the user must ask for more. A chat's whole history may have disappeared. */
 const HIDDEN_MAX = 200;
+/** A list at its end that has more messages than the first number keeps the second. */
+const LOADED_MAX = 2500;
+const KEPT = 500;
 
 /** @param {History} history @param {Row[]} rows */
 function isPaused({ messages }, rows) {
@@ -76,4 +79,20 @@ export function usePaging(history, rows, visible) {
     lastRequest.current = request;
     load?.();
   }, [load, request, loading]);
+}
+
+/**
+ * Limits the messages of a busy chat that stays open at its end. Those near the visible rows always stay.
+ * @param {History} history
+ * @param {Row[]} rows
+ * @param {Range | undefined} visible
+ * @param {boolean} isAtEnd
+ */
+export function useTrimming({ messages, hasNewer, loading, keepNewest }, rows, visible, isAtEnd) {
+  const topSeq = visible && messageIn(rows[visible.first])?.seq;
+  const isFarAbove = topSeq ? topSeq > (messages.at(-KEPT / 2)?.seq ?? 0) : !rows.some(messageIn);
+  const isDue = messages.length > LOADED_MAX && isAtEnd && isFarAbove && !hasNewer && !loading;
+  useEffect(() => {
+    if (isDue) keepNewest(KEPT);
+  }, [isDue, keepNewest]);
 }

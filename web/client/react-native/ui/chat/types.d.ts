@@ -6,7 +6,7 @@
  * `message/` draws one message.
  */
 import type { Chat, Message, Pending } from '../../../index.js';
-import type { ThreadMessages } from '../../../react/index.js';
+import type { ChatPosition, ThreadMessages } from '../../../react/index.js';
 import type { Mark } from '../index.js';
 import type { Openers } from '../internal.js';
 
@@ -31,7 +31,7 @@ export interface Place {
 /** Replaces the list with one at another place. `unread` also moves the divider to the current read position. */
 export type MoveTo = (target: Place['target']) => void;
 
-export interface History extends ThreadMessages {
+export interface History extends ThreadMessages, ChatPosition {
   /** True until the first page has arrived or failed. `messages` is empty meanwhile. */
   isOpening: boolean;
 }
