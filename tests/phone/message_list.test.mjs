@@ -95,7 +95,7 @@ test('the rows are in reading order, and stay still when anything loads or arriv
   });
   await phone.advance(2000); // an attempt to reconnect fails, with the system's own words
   await phone.until('the device has no older messages', async () => {
-    await phone.scroll(-300); // one step, because the list ignores a leap just after a page has loaded
+    await phone.scroll(-10000);
     await phone.settle();
     return phone.find('Older messages will load when you’re back online.');
   });
@@ -117,16 +117,20 @@ async function longChat(t, user, count) {
   const { chat, seq } = await world.bob.send({ to: user, body: 'First' });
   await caughtUp(phone, chat, seq);
   // The first page gets the further messages, which is cheaper than sending them and scrolling through them.
-  await phone.run(({ client }, id, length) => {
-    const history = client.history.bind(client);
-    client.history = async (...args) => {
-      const page = await history(...args);
-      const last = page.messages.at(-1);
-      const copy = (_, i) => ({ ...last, seq: i - length, sender: i % 3 ? 'bob' : 'eve', body: `Old ${i}` });
-      return { ...page, messages: [...Array.from({ length }, copy), ...page.messages] };
-    };
-    return client.read(id);
-  }, chat, count);
+  await phone.run(
+    ({ client }, id, length) => {
+      const history = client.history.bind(client);
+      client.history = async (...args) => {
+        const page = await history(...args);
+        const last = page.messages.at(-1);
+        const copy = (_, i) => ({ ...last, seq: i - length, sender: i % 3 ? 'bob' : 'eve', body: `Old ${i}` });
+        return { ...page, messages: [...Array.from({ length }, copy), ...page.messages] };
+      };
+      return client.read(id);
+    },
+    chat,
+    count,
+  );
   await show(phone, { chat }, message('First'));
   return { phone, chat };
 }
@@ -338,4 +342,18 @@ test('a cold start clears the mark "unread", and another client has its own read
   await caughtUp(phone, chat, seq);
   await show(phone, {}, 'New messages');
   await phone.until('hal has read it', async () => (await chatOn(phone, chat)).readSeq === seq);
+});
+
+test('a leap to the top just after a page has loaded shows that page, and the next one moves nothing', async (t) => {
+  const { phone, chat } = await groupWith(t, 'joe', 160);
+  await show(phone, { chat }, message('Note 160'));
+  const releaseFirst = await holdHistory(phone);
+  await phone.scroll(-10000);
+  await phone.see('Loading…');
+  await phone.settle();
+  await releaseFirst();
+  const releaseSecond = await holdHistory(phone);
+  phone.scroller().scrollTo(0);
+  await phone.see('Loading…');
+  await assertStill(phone, releaseSecond);
 });

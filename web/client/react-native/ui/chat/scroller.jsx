@@ -1,6 +1,6 @@
 // The virtualized list. It is not inverted, because Android's screen reader would then read it backwards.
 import { LegendList } from '@legendapp/list/react-native';
-import { useCallback, useEffect, useState } from 'react';
+import { useCallback, useEffect, useRef, useState } from 'react';
 import { Platform } from 'react-native';
 import { ListFooter } from './list_footer.jsx';
 import { Row } from './row.jsx';
@@ -12,6 +12,8 @@ import { DIVIDER, isEntry, messageIn } from './rows.js';
  */
 
 const ESTIMATED_ROW_HEIGHT = 56;
+/** For 100 ms after a page has loaded, the list ignores a long scroll towards that page. */
+const DEAF_MS = 120;
 /** A row counts as visible if all of it is, or if it fills this much of the list. */
 const VIEWABILITY = { viewAreaCoveragePercentThreshold: 10 };
 /** A day's label moves up when older messages of that day load, so only a message can hold the position. */
@@ -59,6 +61,37 @@ function anchorBelowEdge(list) {
 }
 
 /**
+ * At the very top, the list cannot make up for a row that is lower than its estimate, so its anchor must be set again.
+ * @param {import('@legendapp/list/react-native').LegendListRef | null} list
+ */
+function anchorAfterMeasuring(list) {
+  if (list && list.getState().scroll <= 0) anchorBelowEdge(list);
+}
+
+/**
+ * Returns the list's `onScroll`. If the list has ignored the last event, it would keep the wrong rows mounted and hold
+ * the wrong one still. Setting an anchor makes it read the real position.
+ * @param {import('react').RefObject<import('@legendapp/list/react-native').LegendListRef | null>} listRef
+ */
+function useAnchoring(listRef) {
+  const timer = useRef(/** @type {ReturnType<typeof setTimeout> | undefined} */ (undefined));
+  useEffect(() => () => clearTimeout(timer.current), []);
+  return useCallback(
+    (/** @type {{nativeEvent: {contentOffset: {y: number}}}} */ { nativeEvent: { contentOffset } }) => {
+      const isIgnored = () => (listRef.current?.getState().scroll ?? 0) > contentOffset.y + ESTIMATED_ROW_HEIGHT;
+      anchorBelowEdge(listRef.current);
+      clearTimeout(timer.current);
+      if (!isIgnored()) return;
+      timer.current = setTimeout(() => {
+        if (isIgnored()) listRef.current?.anchorVisibleContent();
+        anchorBelowEdge(listRef.current);
+      }, DEAF_MS);
+    },
+    [listRef],
+  );
+}
+
+/**
  * @param {object} props
  * @param {import('react').RefObject<import('@legendapp/list/react-native').LegendListRef | null>} props.listRef
  * @param {RowItem[]} props.rows
@@ -71,7 +104,11 @@ export function Scroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd })
   const [start] = useState(() => startOf(rows, place));
   const [isReady, setIsReady] = useState(false);
   const onReady = useCallback(() => setIsReady(true), []);
-  const onScroll = useCallback(() => anchorBelowEdge(listRef.current), [listRef]);
+  const onScroll = useAnchoring(listRef);
+  const onItemSizeChanged = useCallback(
+    () => void requestAnimationFrame(() => anchorAfterMeasuring(listRef.current)),
+    [listRef],
+  );
 
   const [keys, setKeys] = useState(/** @type {string[]} */ ([]));
   const onViewableItemsChanged = useCallback(
@@ -111,6 +148,7 @@ export function Scroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd })
       onViewableItemsChanged={onViewableItemsChanged}
       onReady={onReady}
       onScroll={onScroll}
+      onItemSizeChanged={onItemSizeChanged}
       style={FILL}
       {...KEYBOARD}
       {...start}
