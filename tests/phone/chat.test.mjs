@@ -73,6 +73,13 @@ test('texts, links, mentions, photos and files are shown and open', async (t) =>
   const actions = (await phone.see(message('here here call run'))).props.accessibilityActions;
   assert.equal(actions.map(({ label }) => label).join(), 'Message options,Open here (1),Open here (2)');
 
+  await bob.send({
+    chat,
+    body: `${'|a'.repeat(30)}\n${'|-'.repeat(30)}${'\n|b'.repeat(20)}`,
+    contentType: 'text/markdown',
+  });
+  await phone.see({ text: /^a \| a \| / });
+
   const outline = Array.from({ length: 10 }, (_, i) => `${'  '.repeat(i)}- level ${i}`).join('\n');
   await bob.send({ chat, body: outline, contentType: 'text/markdown' });
   const deepest = await phone.see({ text: /^level 5\n.*level 9$/s });
@@ -259,4 +266,24 @@ test('a channel shows its posts, and an encrypted chat what it cannot read or tr
   await phone.see(message('This message is damaged or forged.'));
   await phone.see(message('unverified, Unverified sender'));
   await phone.see(message('plain, Not encrypted'));
+});
+
+test('the screen follows the access to its chat, and shows a public channel before the user joins', async (t) => {
+  const { bob } = world;
+  const { chat } = await bob.createGroup('Closed', []);
+  const phone = await world.phoneOf(t, 'hal', { props: { chat } });
+  await phone.see('This chat doesn’t exist, or you don’t have access to it.');
+  await bob.addMembers(chat, ['hal']);
+  await phone.see('bob added you');
+  await phone.see(INPUT);
+  await bob.deleteChat(chat);
+  await phone.see('This chat was deleted.');
+  await phone.gone(INPUT);
+
+  const { chat: channel } = await bob.createChannel('Public', []);
+  await bob.setRules(channel, { read: 'anyone', join: 'anyone' });
+  await bob.send({ chat: channel, body: 'Post' });
+  await phone.setProps({ chat: channel });
+  await phone.see(message('Post'));
+  await phone.see(button('Join channel'));
 });

@@ -18,6 +18,8 @@ import { codeStyle, drawSpans } from './spans.jsx';
 const COLUMN = { min: 3, max: 24 };
 const CHARACTER_WIDTH = 8.5; // of small text, with room for bold and capital letters
 const CELL_PADDING = 8;
+/** Each cell is a native view, and a few hundred characters can describe thousands. A larger table is plain text. */
+const CELLS_MAX = 500;
 /** Lists and quotes below this depth are plain text, because a bubble has no room to indent them. */
 const DEPTH_MAX = 5;
 
@@ -97,6 +99,10 @@ function List({ node, pen }) {
 function Table({ node, pen }) {
   const { scale, shade } = pen.theme;
   const rows = blocksIn(node).flatMap(blocksIn).map(blocksIn);
+  if (rows.flat().length > CELLS_MAX) {
+    const lines = rows.map((cells) => cells.map((cell) => textIn(cell).trim()).join(' | '));
+    return <Label kind="small">{lines.join('\n')}</Label>;
+  }
   const widths = (rows[0] ?? []).map((_, column) => {
     const longest = rows.reduce((most, row) => Math.max(most, textIn(row[column] ?? '').trim().length), COLUMN.min);
     return Math.ceil(Math.min(longest, COLUMN.max) * CHARACTER_WIDTH * scale) + 2 * CELL_PADDING;
