@@ -1,7 +1,6 @@
 // The messages of a chat or thread. types.d.ts has an overview of this folder.
 import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
-import { useClient } from '../../../react/index.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { common } from '../base/metrics.js';
 import { Frame } from '../base/screen.jsx';
@@ -17,7 +16,7 @@ import { ListContext } from './list_context.js';
 import { useListActions } from './message_menu.js';
 import { NoMessages } from './no_messages.jsx';
 import { useEdges, usePaging, useTrimming } from './paging.js';
-import { keyOfClient, keyOfTarget, usePlace } from './place.js';
+import { keyOfTarget, usePlace } from './place.js';
 import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
 import { messageIn, useRows } from './rows.js';
 import { Scroller } from './scroller.jsx';
@@ -134,11 +133,10 @@ function Conversation(props) {
 export function MessageList(props) {
   const { chat, thread, around, style } = props;
   const { background } = useTheme();
-  const client = useClient();
   return (
     <Frame style={[common.fill, { backgroundColor: background }, style]}>
       <Backdrop name="background">
-        <Conversation key={`${keyOfClient(client)} ${thread} ${around} ${keyOfTarget(chat)}`} {...props} />
+        <Conversation key={`${thread} ${around} ${keyOfTarget(chat)}`} {...props} />
       </Backdrop>
     </Frame>
   );

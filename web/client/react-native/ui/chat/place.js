@@ -15,16 +15,6 @@ const FEW_UNREAD = 20;
 /** An app may write `{to}` inline. @param {import('../index.js').ChatTarget} target */
 export const keyOfTarget = (target) => (typeof target === 'string' ? `chat ${target}` : `user ${target.to}`);
 
-/** @type {WeakMap<object, number>} */
-const clientKeys = new WeakMap();
-let clientCount = 0;
-
-/** Another client has its own read position in the same chat. @param {object} client */
-export function keyOfClient(client) {
-  if (!clientKeys.has(client)) clientKeys.set(client, ++clientCount);
-  return clientKeys.get(client);
-}
-
 /** @param {Chat} chat @returns {Opening} */
 function openingOfChat({ unread, unreadSeq, readSeq, last, channel }) {
   if (unreadSeq) return { unread: { seen: Infinity, unreadSeq }, around: unreadSeq };
