@@ -25,8 +25,11 @@ import type { Client } from '../../offline/index.js';
  * those outside your component, or with `useCallback`.
  */
 export interface ParleyUiProps<M extends sdk.Metadata = sdk.Metadata> {
-  /** The client of `@parley/client/react-native`. The app connects and closes it. A new one resets screens. */
-  client: Client<M>;
+  /**
+   * The client of `@parley/client/react-native`. The app connects and closes it. Screens need one, but a login form can
+   * use `useTheme`, `useTexts` and `KeyboardView` while it is null. A new one resets the screens.
+   */
+  client: Client<M> | null;
   /** `accent` alone gives a complete theme. The text colors that you omit adapt to each background. */
   theme?: Partial<Theme>;
   /** Replaces parts. A replacement can render the default part, which is exported under the same name. */

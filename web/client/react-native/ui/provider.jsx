@@ -63,7 +63,7 @@ export function ParleyUi(props) {
   const services = useStable(props.services ?? {});
   const without = useStable(props.without ?? []);
   return (
-    <ParleyProvider client={client}>
+    <ParleyProvider client={/** @type {NonNullable<typeof client>} */ (client)}>
       <PalettesContext.Provider value={palettes}>
         <TextsContext.Provider value={texts}>
           <PartsContext.Provider value={parts}>
