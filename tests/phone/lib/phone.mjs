@@ -77,7 +77,7 @@ class Phone {
     engine.evaluate(script);
     engine.global.bench.start(engine.copyIn({ app, scene, props, login: loginOf(options) }));
     const parameters = engine.copyIn({ rootTag: ROOT_TAG, initialProps: {}, fabric: true });
-    if (app || scene) engine.global.RN$AppRegistry.runApplication('main', parameters);
+    if ((app || scene) && !options.isHeadless) engine.global.RN$AppRegistry.runApplication('main', parameters);
   }
 
   // ---- the process ----
@@ -93,7 +93,7 @@ class Phone {
   /** Kills the app, and returns a new Phone with the same disk and settings, apart from `changes`. */
   restart(changes) {
     this.kill();
-    return startPhone(this.#test, { ...this.options, appState: 'active', ...changes });
+    return startPhone(this.#test, { ...this.options, appState: 'active', isHeadless: false, ...changes });
   }
 
   /**

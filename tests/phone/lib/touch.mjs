@@ -6,7 +6,7 @@ const isInside = ({ x, y, width, height }, point) =>
 
 export function viewAt(view, point) {
   const { display, pointerEvents = 'auto' } = view.props;
-  if (display === 'none' || pointerEvents === 'none') return undefined;
+  if (view.isDetached || display === 'none' || pointerEvents === 'none') return undefined;
   const isHit = isInside(view.box, point);
   if (pointerEvents !== 'box-only' && !view.measure && (isHit || !view.clipsChildren)) {
     const topFirst = [...view.children].sort((a, b) => (a.props.zIndex ?? 0) - (b.props.zIndex ?? 0)).reverse();

@@ -92,9 +92,14 @@ export class View {
     return box;
   }
 
+  /** True for a view that keeps its layout, but is not in the window, such as a covered screen of a stack. */
+  get isDetached() {
+    return false;
+  }
+
   get isVisible() {
     for (let view = this; view; view = view.parent)
-      if (!view.yoga || view.props.display === 'none' || view.props.opacity === 0) return false;
+      if (!view.yoga || view.isDetached || view.props.display === 'none' || view.props.opacity === 0) return false;
     const { width, height } = this.visibleBox;
     return width > 0 && height > 0;
   }

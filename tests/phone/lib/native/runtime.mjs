@@ -25,6 +25,9 @@ export default function runtime(phone) {
   Object.assign(global, {
     RN$Bridgeless: true,
     RN$registerCallableModule() {},
+    // ReactInstance.kt offers the configurations of legacy views. Libraries look there for optional ones.
+    RN$LegacyInterop_UIManager_getConstants: () => ({}),
+    RN$LegacyInterop_UIManager_getConstantsForViewManager: () => null,
     __nativeComponentRegistry__hasComponent: (name) => name in phone.fabric.classes,
     nativeLoggingHook(text, level) {
       phone.logs.push(text);
