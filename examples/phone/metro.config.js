@@ -9,6 +9,8 @@ config.resolver.assetExts.push('wasm'); // for expo-sqlite on the web
 const sdk = path.resolve(__dirname, '../../web/client');
 config.watchFolders.push(sdk);
 config.resolver.extraNodeModules = { '@parley/client': sdk };
+// Metro does not warn of the import cycles of an installed package.
+config.resolver.requireCycleIgnorePatterns.push(/\/web\/client\//);
 
 // The SDK must get the app's copy of React and its other peers, even if another copy lies closer to it.
 config.resolver.resolveRequest = (context, name, platform) => {

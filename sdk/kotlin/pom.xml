@@ -114,7 +114,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- mvn exec:exec@ktlint checks the style of both packages, and with -Dktlint.args=-F it formats them. -->
+      <!-- mvn exec:exec@ktlint checks the style of all Kotlin sources, and with -Dktlint.args=-F it formats them. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -126,7 +126,7 @@
               <executable>${java.home}/bin/java</executable>
               <commandlineArgs>
                 -XX:TieredStopAtLevel=1 -classpath %classpath com.pinterest.ktlint.Main ${ktlint.args}
-                **/*.kt ../kotlin_encryption/**/*.kt
+                **/*.kt ../kotlin_encryption/**/*.kt ../../examples/phone/modules/**/*.kt
               </commandlineArgs>
               <includePluginDependencies>true</includePluginDependencies>
             </configuration>

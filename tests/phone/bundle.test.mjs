@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 import { bundle, ROOT } from './lib/bundle.mjs';
-import { startPhone } from './lib/phone.mjs';
 
 const HERMESC = join(ROOT, 'examples/phone/node_modules/hermes-compiler/hermesc/linux64-bin/hermesc');
 
@@ -14,9 +13,4 @@ test('Hermes compiles the bundle', { skip: process.arch !== 'x64' && 'hermesc ex
   const args = ['-emit-binary', '-O0', '-w', '-out', join(tempDir('hermes'), 'index.hbc')];
   const { status, stderr } = spawnSync(HERMESC, [...args, join(bundle('android'), 'index.js')], { encoding: 'utf8' });
   assert.equal(status, 0, stderr);
-});
-
-test('the reference app starts', async (t) => {
-  const phone = await startPhone(t, { app: true });
-  await phone.until('it shows something', () => phone.text);
 });

@@ -1,0 +1,4 @@
+# The native library exports its functions under the names of this class.
+-keep class parley.crypto.NativeLibrary {
+    native <methods>;
+}
