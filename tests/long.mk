@@ -101,7 +101,7 @@ $(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade
 
 long-phone:
-	+$(TEST_MAKE) build-phone
+	+$(TEST_MAKE) build-phone build-crypto
 	node tests/phone/lib/bundle.mjs web
 	FILE_SECONDS=1800 NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
