@@ -356,6 +356,33 @@ test('typing to a user during a resync continues the draft of the chat', async (
   assert.deepEqual([drafts.get(bob).text, saves.map(({ body }) => body)], ['hello', ['hello']]);
 });
 
+test('the limit of a draft counts characters', () => {
+  const { drafts, saves } = mountDrafts();
+  for (const count of [4000, 4001]) {
+    drafts.write({ chat: 'd' }, { text: '😀'.repeat(count) });
+    drafts.flush({ chat: 'd' });
+  }
+  assert.equal(saves.length, 1);
+});
+
+test('the draft of a thread survives a resync, and is deleted when the user leaves the chat', async () => {
+  const { drafts, stored, emit } = mountDrafts();
+  const place = { chat: 'g', thread: 3 };
+  const setRole = (role) => emit('chats', [{ id: 'g', kind: 'group', role }]);
+  const texts = () => [drafts.get(place).text, stored.get('text')];
+  await setRole('member');
+  drafts.write(place, { text: 'reply' });
+  drafts.flush(place);
+  await emit('reset', []);
+  assert.deepEqual(texts(), ['reply', 'reply']);
+  await setRole('none');
+  assert.deepEqual(texts(), ['', undefined]);
+
+  drafts.write(place, { text: 'before joining' });
+  await setRole('none');
+  assert.equal(drafts.get(place).text, 'before joining');
+});
+
 // ---- names and members ----
 
 /** Returns a client with a cached chat list. Its requests wait in `asked`. */

@@ -16,6 +16,9 @@
 const SAVE_MS = 500; // the pause in typing after which a draft is sent to the server
 const DRAFT_MAX = 4000; // the server's limit, in characters
 
+/** @param {string} text */
+const isTooLong = (text) => text.length > DRAFT_MAX && [...text].length > DRAFT_MAX;
+
 /** @param {Place} place */
 const keyOf = ({ chat, to, thread = 0 }) => (chat ? `chat/${thread}/${chat}` : `to/${to}`);
 
@@ -44,6 +47,8 @@ export class Drafts {
   #unqueued = new Set();
   /** @type {Set<string>} The drafts that are newer than whatever the storage had at the start. */
   #edited = new Set();
+  /** @type {WeakSet<Place>} The places of the drafts that the user typed without being a member, as in a channel. */
+  #typedOutside = new WeakSet();
   /** @type {Map<string, string>} User ID -> the direct chat, which a resync removes from the list for a moment. */
   #directChats = new Map();
   /** @type {Set<() => void>} */
@@ -74,8 +79,9 @@ export class Drafts {
 
   /** @param {Place} given @param {Partial<Draft>} change */
   write(given, change) {
-    const place = this.#resolve(given);
+    const place = { ...this.#resolve(given) };
     const key = keyOf(place);
+    if (this.#isOutside(place)) this.#typedOutside.add(place);
     this.#set(key, { ...this.get(place), ...change, place, isSaved: false });
     clearTimeout(this.#timers.get(key));
     const timer = setTimeout(() => this.#save(key), SAVE_MS);
@@ -125,6 +131,7 @@ export class Drafts {
   #chatsChanged() {
     for (const [key, draft] of [...this.#local]) {
       if (draft.place.to && this.#resolve(draft.place).chat) this.#moveToChat(key, draft);
+      else if (this.#isOutside(draft.place) && !this.#typedOutside.has(draft.place)) this.#set(key, undefined);
       else if (this.#waiting.has(key) && this.#chatOf(draft.place)) this.#save(key);
       else if (draft.isSaved && this.#chatOf(draft.place)?.draft) this.#set(key, undefined);
     }
@@ -161,7 +168,7 @@ export class Drafts {
       else this.#set(key, undefined);
       return;
     }
-    if (text.length > DRAFT_MAX) return;
+    if (isTooLong(text)) return;
     this.#unqueued.add(draft);
     const error = await this.#client.saveDraft(chat.id, text, (text && replyTo) || undefined).catch((error) => error);
     const isQueued = !this.#unqueued.delete(draft);
@@ -193,6 +200,15 @@ export class Drafts {
     if (!chat) return place;
     this.#directChats.set(place.to, chat);
     return { chat };
+  }
+
+  /**
+   * Returns true if the user has left the chat, or it was deleted. A direct chat can start again, but not its threads.
+   * @param {Place} place
+   */
+  #isOutside({ chat: id, thread }) {
+    const chat = id ? this.#client.chat(id) : undefined;
+    return chat?.role === 'none' && (Boolean(thread) || chat.kind === 'group');
   }
 
   /** Returns the chat that can hold this draft on the server. @param {Place} place */
