@@ -461,6 +461,19 @@ test('a photo is fetched once, while it is shown and the client is online', asyn
   assert.deepEqual(['bob', 'dan'].map(directory.snapshot().avatarUrl), ['data:image/png;base64,AA', '']);
 });
 
+test('photos load again when the pause after a rate limit ends', async (t) => {
+  const timers = t.mock.method(globalThis, 'setTimeout', () => 1).mock;
+  const { client, asked } = clientWithPeople(true);
+  const directory = directoryOf(client);
+  directory.showPhoto('bob');
+  asked[0].fail(new ParleyError({ name: 'rate_limited' }));
+  await settled();
+  directory.showPhoto('cat');
+  assert.deepEqual([asked.length, timers.callCount()], [1, 1]);
+  timers.calls[0].arguments[0]();
+  assert.equal(asked[1].user, 'bob');
+});
+
 test('a member list loads in pages, follows the chat, and recovers from errors', async () => {
   const { client, asked, emit } = clientWithPeople();
   const list = memberListOf(client, 'g');

@@ -52,7 +52,7 @@ export class Directory {
   /** @type {Set<string>} The users whose profile has been fetched. */
   #fetched = new Set();
   #isFetching = false;
-  #pausedUntilMs = 0;
+  #isPaused = false;
 
   /** @param {Client} client */
   constructor(client) {
@@ -153,10 +153,19 @@ export class Directory {
     if (this.#isFetching) return;
     this.#isFetching = true;
     for (const user of this.#shown.keys()) {
-      if (!this.#client.connection.live || Date.now() < this.#pausedUntilMs) break;
+      if (!this.#client.connection.live || this.#isPaused) break;
       if (!this.#fetched.has(user)) await this.#fetchProfile(user);
     }
     this.#isFetching = false;
+  }
+
+  #pause() {
+    this.#isPaused = true;
+    const resume = () => {
+      this.#isPaused = false;
+      this.#fetchProfiles();
+    };
+    /** @type {any} */ (setTimeout(resume, PAUSE_MS)).unref?.(); // it must not keep a Node program running
   }
 
   /** @param {string} user */
@@ -168,7 +177,7 @@ export class Directory {
       this.names.setAvatar(user, isLocalImage({ client }, largeAvatar) ? largeAvatar : '');
     } catch (error) {
       if (TEMPORARY.includes(/** @type {Error} */ (error).name)) {
-        if (client.connection.live) this.#pausedUntilMs = Date.now() + PAUSE_MS;
+        if (client.connection.live) this.#pause();
         return;
       }
     }
