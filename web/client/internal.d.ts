@@ -369,6 +369,7 @@ export interface OptionalParts {
   changes: import('./offline/changes.js').Changes;
   overlay: import('./offline/overlay.js').Overlay;
   pages: import('./offline/pages.js').Pages;
+  members: import('./offline/member_rows.js').MemberRows;
   prefetch: import('./offline/prefetch.js').Prefetch;
   liveness: import('./offline/liveness.js').Liveness;
   notifications: import('./offline/notifications.js').Notifications;

@@ -9,6 +9,7 @@ import { after, before, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { payloadOf } from '../../../sdk/conformance/runner/phone.mjs';
 import { retryIfDamaged } from '../../../web/client/offline/damage.js';
+import { MemberRows } from '../../../web/client/offline/member_rows.js';
 import { sqliteStorage } from '../../../web/client/react-native/sqlite.js';
 import { Real } from '../../client/lib/real.mjs';
 import { apnsSettings } from '../../lib/apns.mjs';
@@ -290,6 +291,47 @@ test('the hooks for people follow a group, and useName renders only for its own 
   await client.addContact('bob', 'Rob');
   await shows('ray', 1, 'Rob', 'Rob', avatar);
   assert.equal(own.length, renders);
+});
+
+test('members are stored for a start offline, until the user loses access or logs out', async (t) => {
+  const zed = await real.enter('zed');
+  t.after(() => zed.close());
+  await zed.setName('Zed Quiet');
+  const [{ chat }, { chat: other }] = [await bob.createGroup('a', ['sue']), await bob.createGroup('b', ['sue', 'zed'])];
+  const use = ({ useMembers, useNames }) => {
+    const names = useNames();
+    return [chat, other].map((id) => useMembers(id).members.map(({ user }) => names.of(user))).join(';');
+  };
+  const first = await launch(t, 'sue');
+  await until('the chats are listed', () => first.client.chat(chat) && first.client.chat(other));
+  const loaded = await first.mount(use);
+  await until('the members have loaded', () => loaded.at(-1) === 'bob,sue;bob,sue,Zed Quiet');
+  await bob.addMembers(chat, ['zed']);
+  await until('the join is stored', async () => (await first.client.storedMembers.load(chat)).members.length === 3);
+  first.phone.kill();
+
+  const second = await launch(t, 'sue', { isOnline: false });
+  const restored = await second.mount(use);
+  await until('they are restored', () => restored.at(-1) === 'bob,sue,Zed Quiet;bob,sue,Zed Quiet');
+  second.phone.kill();
+
+  const { client } = await launch(t, 'sue'); // no hook is mounted
+  await client.leave(chat);
+  await until('the list is deleted', async () => !(await client.storedMembers.load(chat)));
+  assert.ok(await client.storedMembers.load(other));
+  await client.logout();
+  assert.ok(!readFileSync(join(folder, 'parley-sue.db')).includes('Zed Quiet'));
+});
+
+test('only the member lists of the 50 chats that were used last are stored', async () => {
+  const stored = new Map();
+  const rows = {
+    get: async (keys) => keys.map((key) => stored.get(key)),
+    write: async ({ put }) => put.map(([key, value]) => (value ? stored.set(key, value) : stored.delete(key))),
+  };
+  const lists = new MemberRows({ rows, cache: { get: () => ({ role: 'member', own: {} }) }, expiry: { now: 1 } });
+  for (const chat of [...Array(50).keys(), 0, 50]) await lists.save(`c${chat}`, { members: [] });
+  assert.deepEqual([stored.size, stored.has('g/c0'), stored.has('g/c1')], [51, true, false]);
 });
 
 test("the guide's task shows a data message, and a reply that is reported twice is sent once", async (t) => {

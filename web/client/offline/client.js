@@ -69,6 +69,11 @@ function ignoreClosed(error) {
 export class OfflineClient extends BaseClient {
   // Not public, but useDraft() reads it.
   localDrafts = new LocalDrafts((method, ...args) => BaseClient.callEngine(this, method, ...args));
+  /** @type {import('./member_rows.js').StoredMembers} Not public, but useMembers() reads it. */
+  storedMembers = {
+    load: (chat) => BaseClient.callEngine(this, 'storedMembers', chat),
+    save: (chat, list) => BaseClient.callEngine(this, 'saveMembers', chat, list),
+  };
   #logouts;
   #newId;
   #createBlob;

@@ -8,6 +8,7 @@ import { Downloads } from './downloads.js';
 import { FileCache } from './file_cache.js';
 import { Gate } from './gate.js';
 import { Liveness } from './liveness.js';
+import { MemberRows } from './member_rows.js';
 import { Methods } from './methods.js';
 import { Notifications } from './notifications.js';
 import { Overlay } from './overlay.js';
@@ -93,6 +94,7 @@ export function createEngine(options) {
       changes: new Changes(context),
       overlay: new Overlay(context),
       pages: new Pages(context),
+      members: new MemberRows(context),
       prefetch: new Prefetch(engine, options.prefetchChats, options.keep),
       liveness: new Liveness(context, engine),
       notifications: new Notifications(context),

@@ -106,6 +106,16 @@ export class Methods {
     return this.#context.rows.write({ put: drafts.map(([key, draft]) => [`d/${key}`, draft ?? undefined]) });
   }
 
+  /** @param {string} chat */
+  storedMembers(chat) {
+    return this.#context.members.get(chat);
+  }
+
+  /** @param {string} chat @param {import('./member_rows.js').StoredList} [list] */
+  saveMembers(chat, list) {
+    return this.#context.members.save(chat, list);
+  }
+
   clearFileCache() {
     return this.#context.files.clear();
   }

@@ -1,10 +1,15 @@
-// The members of a chat as an external store, which all components that show the chat share.
+// The members of a chat as an external store, which all components that show the chat share. The offline client
+// stores the start of the list, which is shown until the server responds.
 import { isNoAccess } from '../errors.js';
 import { Members } from '../view/members.js';
 import { directoryOf } from './directory.js';
 
 /** @typedef {import('../index.js').Client} Client */
 /** @typedef {import('./people_types.js').MemberPages} State */
+/** @typedef {import('../offline/member_rows.js').Named} Named */
+
+const STORED_MAX = 200; // the server's largest page
+const KEPT_MAX = 50; // the server's limit for the mentions of one message
 
 /** @type {State} */
 export const NO_MEMBERS = {
@@ -16,10 +21,26 @@ export const NO_MEMBERS = {
   loadMore: async () => {},
 };
 
+/** @param {import('../view/names.js').Names} names @param {string} user @returns {Named} */
+function withName(names, user) {
+  if (names.isKnown(user)) return { user, name: names.publicOf(user) };
+  const alias = names.listLabelOf(user);
+  return alias === names.labelOf(user) ? { user } : { user, name: alias, alias: true };
+}
+
 export class MemberList {
+  /** @type {string[]} The users given to keep(), the latest last. They may have left since. */
+  kept = [];
   #client;
   #chat;
   #members;
+  #directory;
+  /** @type {import('../offline/member_rows.js').StoredMembers | undefined} */
+  #storage;
+  /** @type {Pick<State, 'members' | 'hasMore'> | undefined} The stored list, until the server has responded. */
+  #restored;
+  /** @type {Promise<void> | undefined} */
+  #restoring;
   /** @type {Set<() => void>} */
   #subscribers = new Set();
   /** @type {(() => void)[]} */
@@ -39,7 +60,9 @@ export class MemberList {
   constructor(client, chat) {
     this.#client = client;
     this.#chat = chat;
+    this.#storage = /** @type {any} */ (client).storedMembers;
     const directory = directoryOf(client);
+    this.#directory = directory;
     /** Members.load() ignores errors, so they are recorded here. @type {Client['members']} */
     const members = (id, options) =>
       client.members(id, options).catch((error) => {
@@ -62,6 +85,15 @@ export class MemberList {
     };
   };
 
+  /**
+   * Remembers a member and the name, even when a reload or a restart has dropped the member's page.
+   * @param {string} user
+   */
+  keep(user) {
+    this.kept = [...this.kept.filter((one) => one !== user), user].slice(-KEPT_MAX);
+    this.#save();
+  }
+
   #listen() {
     const client = this.#client;
     this.#removers = [
@@ -72,15 +104,67 @@ export class MemberList {
       }),
       client.on('reset', () => this.#reload()),
       client.on('connection', ({ live }) => {
+        this.#followStorage();
         if (live && this.#isStale) this.#reload();
       }),
     ];
+    this.#followStorage();
     this.#reload();
+  }
+
+  /** Reads the stored list once the client has started, and forgets all members after a logout. */
+  #followStorage() {
+    const { state, erased } = this.#client.connection;
+    if (erased) {
+      this.#forget();
+      this.#publish();
+    }
+    if (state === 'closed') return;
+    this.#restoring ??= this.#storage?.load(this.#chat).then(
+      (list) => list && this.#restore(list),
+      () => {
+        this.#restoring = undefined; // the next change of the connection tries again
+      },
+    );
+  }
+
+  /** @param {import('../offline/member_rows.js').StoredList} list */
+  #restore({ members, hasMore, kept, atMs }) {
+    const { names } = this.#directory;
+    for (const { user, name, alias } of [...members, ...kept]) {
+      if (!alias) names.learn(user, name, atMs);
+      else if (!this.#roles) names.learnListed({ user, name, alias });
+    }
+    this.kept = [...new Set([...kept.map(({ user }) => user), ...this.kept])];
+    this.#restored = { members: members.map(({ user, role }) => ({ user, role })), hasMore };
+    this.#directory.publish();
+    this.#publish();
+  }
+
+  #save() {
+    if (!this.#storage) return;
+    const { names } = this.#directory;
+    const { members, hasMore } = this.#state;
+    const list = {
+      members: members.slice(0, STORED_MAX).map(({ user, role }) => ({ ...withName(names, user), role })),
+      hasMore: hasMore || members.length > STORED_MAX,
+      kept: this.kept.map((user) => withName(names, user)),
+    };
+    this.#storage.save(this.#chat, list).catch(() => {}); // the list is still in memory
+  }
+
+  #forget() {
+    this.#members.delete(this.#chat);
+    this.#members.ends.delete(this.#chat);
+    this.#restored = undefined;
+    this.kept = [];
+    this.#isStale = true;
   }
 
   /** @param {import('../index.js').Message} entry */
   #apply(entry) {
     if (entry.chat !== this.#chat || !/^(added|removed|left|role|rules)$/.test(entry.kind)) return;
+    this.#directory.learn([entry]); // a new member is stored with the name
     this.#members.update(entry);
     // A page in flight may be older than the entry. Only a conversion between group and channel lists users in `rules`.
     if (this.#loading || this.#isStale || (entry.kind === 'rules' && entry.users?.length)) this.#reload();
@@ -119,8 +203,8 @@ export class MemberList {
   #fail(error) {
     this.#isStale = true;
     if (!isNoAccess(error)) return; // the old list is better than none
-    this.#members.delete(this.#chat);
-    this.#members.ends.delete(this.#chat);
+    this.#forget();
+    this.#storage?.save(this.#chat).catch(() => {});
   }
 
   #count() {
@@ -131,16 +215,21 @@ export class MemberList {
   #publish() {
     const old = this.#state;
     const roles = this.#members.get(this.#chat);
+    const isChanged = roles !== this.#roles;
+    if (roles || this.#client.chat(this.#chat)?.role === 'none') this.#restored = undefined;
+    let members = this.#restored?.members ?? NO_MEMBERS.members;
+    if (roles) members = isChanged ? [...roles].map(([user, role]) => ({ user, role })) : old.members;
     const changes = {
-      members: roles === this.#roles ? old.members : [...(roles ?? [])].map(([user, role]) => ({ user, role })),
+      members,
       count: this.#count(),
-      hasMore: Boolean(this.#members.ends.get(this.#chat)),
+      hasMore: this.#restored?.hasMore ?? Boolean(this.#members.ends.get(this.#chat)),
       loading: Boolean(this.#loading),
       error: this.#error,
     };
     this.#roles = roles;
     if (Object.entries(changes).every(([field, value]) => Reflect.get(old, field) === value)) return;
     this.#state = { ...old, ...changes };
+    if (roles && isChanged) this.#save();
     for (const changed of this.#subscribers) changed();
   }
 }
