@@ -181,6 +181,38 @@ test('a reply is restored from the draft, and a key press renders only the field
   assert.ok(!(await send(phone, 'At noon')).quote);
 });
 
+test('a mention from any page survives a start offline, and a draft waits for the members', async (t) => {
+  await (await enter(t, 'zora')).setName('Zora Last');
+  const crowd = Array.from({ length: 210 }, (_, i) => `crowd${i}`);
+  const { chat } = await bob.createGroup('Crowd', ['abe', 'zora']);
+  for (let i = 0; i < crowd.length; i += 70) await bob.addMembers(chat, crowd.slice(i, i + 70));
+  const first = await open(t, 'abe', { chat });
+  await first.type(INPUT, 'Hi @zo');
+  await first.tap({ role: 'button', label: 'Zora Last' });
+  await first.until('the draft is saved', async () => (await chatOn(first, chat)).draft === 'Hi @Zora Last ');
+
+  const offline = await first.restart({ isOnline: false });
+  await showsText(offline, 'Hi @Zora Last ');
+  await offline.select(INPUT, 'Hi @Zora Last '.length);
+  await offline.type(INPUT, '@bo');
+  await offline.tap({ role: 'button', label: 'bob' });
+  await offline.tap(SEND);
+  await showsText(offline, '');
+  await offline.setOnline(true);
+  const { mentions } = await offline.until('bob has it', () => textsFrom('abe')[0]);
+  assert.deepEqual(mentions.sort(), ['bob', 'zora']);
+
+  // The last page is not stored, and arrives only after the tap.
+  const online = await offline.restart({ isOnline: true });
+  await online.run((bench) => bench.connected.then(() => bench.client.live()));
+  await online.see(INPUT);
+  const release = online.holdNetwork();
+  await online.fill(INPUT, 'Hi @crowd99');
+  await online.tap(SEND);
+  release();
+  assert.deepEqual((await arrival(online, 'Hi @crowd99')).mentions, ['crowd99']);
+});
+
 test('mentions are suggested at the cursor, and an edit keeps them and the draft', async (t) => {
   const { chat } = await bob.createGroup('Team', ['eve', 'fay']);
   await bob.setRole(chat, 'eve', 'admin');

@@ -5,6 +5,7 @@ import { trimBlankLines } from '../../../view/text/parser.js';
 import { problemOf } from '../overlay/problem.js';
 import { newExtras } from './compositions.js';
 import { addFiles, filesOfRejected } from './files.js';
+import { arrivalOfMembers } from './mentions.js';
 import { sendEdit, sendMessage } from './sending.js';
 
 /**
@@ -126,6 +127,15 @@ async function saveEdit(context, revision, message) {
 
 /** Sends the draft or the revision. It rejects with an error for the user. @param {Context} context */
 export async function submit(context) {
+  const readText = () => (context.composition.state.revision ?? context.draft.read()).text;
+  const text = readText();
+  const arrival = arrivalOfMembers(context, text);
+  if (arrival) await arrival; // the text stays in the draft, so a kill cannot lose it
+  if (readText() === text) await submitNow(context);
+}
+
+/** @param {Context} context */
+async function submitNow(context) {
   const { composition, draft, t } = context;
   const { revision, revisedMs = -Infinity } = composition.state;
   const { text: typed, replyTo } = revision ?? draft.read();

@@ -50,7 +50,7 @@ function useEditor({ chat, thread }, moveCursor) {
     },
   );
   const onSent = () => signals.emit('sent', undefined);
-  const place = { viewer, chat, thread, members };
+  const place = { viewer, chat, thread };
   /** @type {{current: import('./commands.js').Context}} */
   const context = useLatest({ ...place, composition, draft, overlay, t, moveCursor, setTyping, onSent });
 

@@ -15,7 +15,6 @@ import { mentionsAfterChange } from './mentions.js';
  * @property {import('../../../view/types.js').Viewer & {client: Client}} viewer
  * @property {Chat} chat Its `id` is empty if the first message creates it.
  * @property {number} [thread]
- * @property {string[]} members
  */
 
 /**

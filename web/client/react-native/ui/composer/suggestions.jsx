@@ -7,6 +7,7 @@ import { Label } from '../base/label.jsx';
 import { common, GUTTER, TARGET } from '../base/metrics.js';
 import { useParts, useTexts } from '../contexts.js';
 import { useViewer } from '../viewer.js';
+import { keepMentionable } from './mentions.js';
 
 const LOOK_BACK = 200; // characters before the cursor in which a mention can begin
 const SUGGESTIONS_MAX = 8;
@@ -32,15 +33,21 @@ export function Suggestions({ chat, members, threadOnly, text, cursor, onComplet
   const suggestions = suggestMentions(viewer, chat, members, typed, SUGGESTIONS_MAX, threadOnly);
   if (suggestions.length === 0) return null;
 
-  /** @param {string} mention It ends with a space. */
-  const complete = (mention) => {
+  /** @param {string} user @param {string} mention It ends with a space. */
+  const complete = (user, mention) => {
+    keepMentionable(viewer, chat, user);
     const start = before.slice(0, -`@${typed}`.length) + mention;
     onComplete(start + text.slice(cursor).replace(/^ /, ''), start.length);
   };
   return (
     <ScrollView aria-label={t.peopleToMention} keyboardShouldPersistTaps="always" style={styles.list}>
       {suggestions.map(({ user, name, label, text: mention }) => (
-        <Touchable key={user} aria-label={label} onPress={() => complete(mention)} style={[common.row, styles.row]}>
+        <Touchable
+          key={user}
+          aria-label={label}
+          onPress={() => complete(user, mention)}
+          style={[common.row, styles.row]}
+        >
           {user ? (
             <UserAvatar user={user} name={name} size={AVATAR_SIZE} />
           ) : (
