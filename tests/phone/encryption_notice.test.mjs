@@ -1,6 +1,7 @@
 // Tests the notices and dialogs of encrypted chats, with a fake library.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ENCRYPTED_TYPE } from '../../web/client/encrypted.js';
 import { startWorld } from './lib/screens.mjs';
 import { checkTargets } from './lib/targets.mjs';
 
@@ -174,4 +175,15 @@ test('an app without encryption says that it cannot read or write in an encrypte
   await phone.gone({ testID: 'chat-bob' });
   await phone.see(UNSUPPORTED);
   assert.deepEqual([phone.findAll(UNSUPPORTED).length, Boolean(phone.find(button('Send')))], [1, false]);
+});
+
+test('an app without encryption does not ask the user to unlock a message', async (t) => {
+  const chat = await createEncrypted('jan');
+  const { phone } = await open(t, 'jan', { screen: 'ChatList' });
+  await phone.until('the epoch has settled', async () => {
+    const { epoch } = await bob.request('keys.query', { chat });
+    const fields = { client_msg_id: 'secret', chat, epoch, body: 's.cipher', content_type: ENCRYPTED_TYPE };
+    return (await server.call(server.token('bob'), 'send', fields)).status === 200;
+  });
+  await phone.see({ testID: 'chat-bob', label: /This app doesn’t support encrypted chats/ });
 });

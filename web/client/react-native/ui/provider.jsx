@@ -36,13 +36,15 @@ function usePalettes({ theme = {} }) {
 }
 
 /** @param {ParleyUiProps} props */
-function useLanguage({ language = 'en', texts }) {
+function useLanguage({ client, language = 'en', texts }) {
   const given = useStable({ language, overrides: texts });
+  const canUnlock = client.encryption.enabled;
   return useMemo(() => {
     const built = buildLanguage({ ...given, additions: TABLES });
+    if (!canUnlock) built.texts.undecryptable.locked = built.texts.encryptionUnavailable;
     applyLanguage(built); // an effect would be too late, because the children format dates while they render
     return /** @type {AllTexts} */ (built.texts);
-  }, [given]);
+  }, [given, canUnlock]);
 }
 
 /** @param {ParleyUiProps} props */
