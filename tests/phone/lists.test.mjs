@@ -163,3 +163,14 @@ test('followed threads show their root, last reply and unread count', async (t) 
   await phone.tap('Threads, New replies in 1 thread, mentions you in a thread');
   assert.deepEqual(events, [['onOpenThread', { chat, thread: seq }], ['onOpenThreads']]);
 });
+
+test('a deleted group, which has lost its name, is not titled with its ID', async (t) => {
+  const { chat } = await bob.createGroup('Doomed', ['uma']);
+  const { phone } = await open(t, 'uma', LIST);
+  await seeRow(phone, `chat-${chat}`, /^Doomed, /);
+  await bob.request('chat.delete', { chat, clientMsgId: 'doomed' });
+  await seeRow(phone, `chat-${chat}`, /^Group, .*This chat was deleted/);
+  await phone.setProps({ screen: 'Chat', params: { chat } });
+  await phone.see('You’re no longer a member of this group.');
+  assert.ok(!phone.text.includes(chat));
+});

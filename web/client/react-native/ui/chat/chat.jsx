@@ -1,12 +1,12 @@
 import { useName, usePresence, useTyping } from '../../../react/index.js';
 import { presenceText } from '../../../view/format.js';
-import { subtitleOf, titleOf, typingText } from '../../../view/titles.js';
 import { ChatAvatar, UserAvatar } from '../base/avatars.jsx';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { Composer } from '../composer/composer.jsx';
 import { useTexts } from '../contexts.js';
 import { EncryptionNotice } from '../encryption/encryption_notice.jsx';
 import { useOpeners } from '../openers.jsx';
+import { subtitleOf, titleOf, typingText } from '../titles.js';
 import { useChatOf, useViewer } from '../viewer.js';
 import { MessageList } from './message_list.jsx';
 import { keyOfTarget } from './place.js';

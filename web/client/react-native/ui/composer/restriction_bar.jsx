@@ -2,13 +2,13 @@
 import { useState } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { tagsAfterDeletion } from '../../../view/deleted_chats.js';
-import { titleOf } from '../../../view/titles.js';
 import { useSelectActions, withoutGaps } from '../actions.js';
 import { Button } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
 import { common, GUTTER } from '../base/metrics.js';
 import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { titleOf } from '../titles.js';
 import { useViewer } from '../viewer.js';
 
 /**

@@ -1,6 +1,5 @@
 import { memo, useCallback } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
-import { titleOf } from '../../../view/titles.js';
 import { Icon } from '../base/icon.jsx';
 import { List } from '../base/list.jsx';
 import { common, GUTTER } from '../base/metrics.js';
@@ -10,6 +9,7 @@ import { EncryptionNotice } from '../encryption/encryption_notice.jsx';
 import { useOverlay } from '../overlay/contexts.js';
 import { useChatActions } from '../people/chat_actions.js';
 import { useLatest, useStable } from '../stable.js';
+import { titleOf } from '../titles.js';
 import { useChannelCounts } from './channel_counts.js';
 import { Filters, useFilter } from './filters.jsx';
 import { Placeholder } from './placeholder.jsx';

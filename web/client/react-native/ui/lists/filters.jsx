@@ -3,11 +3,11 @@ import { useState } from 'react';
 import { useChats, useThreads } from '../../../react/index.js';
 import { badgeText, belongsInList, isUnread } from '../../../view/chat_list.js';
 import { fold } from '../../../matching.js';
-import { titleOf } from '../../../view/titles.js';
 import { Badge } from '../base/badge.jsx';
 import { Chip, Chips } from '../base/chips.jsx';
 import { SearchField } from '../base/search_field.jsx';
 import { useFeature, useTexts } from '../contexts.js';
+import { titleOf } from '../titles.js';
 import { useViewer } from '../viewer.js';
 
 /** @typedef {import('../../../index.js').Chat} Chat */

@@ -3,9 +3,9 @@ import { useChat, useThreadRoot } from '../../../react/index.js';
 import { badgeText } from '../../../view/chat_list.js';
 import { authorLabel, textOf } from '../../../view/format.js';
 import { hasVanished } from '../../../view/lines.js';
-import { titleOf } from '../../../view/titles.js';
 import { Badge } from '../base/badge.jsx';
 import { useTexts } from '../contexts.js';
+import { titleOf } from '../titles.js';
 import { inOneLine, ListRow, RowText } from './list_row.jsx';
 import { useRowViewer } from './row_viewer.js';
 

@@ -3,11 +3,11 @@ import { muteEndMs } from '../../../view/actions.js';
 import { isMuted, isUnread } from '../../../view/chat_list.js';
 import { tagsAfterDeletion } from '../../../view/deleted_chats.js';
 import { authorLabel } from '../../../view/format.js';
-import { titleOf } from '../../../view/titles.js';
 import { useSelectActions } from '../actions.js';
 import { useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { titleOf } from '../titles.js';
 import { useViewer } from '../viewer.js';
 import { useBlockAction } from './blocking.js';
 

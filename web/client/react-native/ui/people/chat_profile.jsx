@@ -2,7 +2,6 @@
 import { StyleSheet, View } from 'react-native';
 import { usePresence } from '../../../react/index.js';
 import { isMuted } from '../../../view/chat_list.js';
-import { subtitleOf, titleOf } from '../../../view/titles.js';
 import { ChatAvatar } from '../base/avatars.jsx';
 import { Touchable } from '../base/button.jsx';
 import { Icon } from '../base/icon.jsx';
@@ -11,6 +10,7 @@ import { common, GUTTER, LARGE_SCALE } from '../base/metrics.js';
 import { useClock } from '../clock.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { subtitleOf, titleOf } from '../titles.js';
 import { useViewer } from '../viewer.js';
 import { ActionRow } from './action_row.jsx';
 import { useBlocked } from './blocking.js';
