@@ -1,6 +1,8 @@
 // Notifications and logout in @parley/client/offline, for what the tests of all phone SDKs cannot show.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { payloadOf } from '../../sdk/conformance/runner/phone.mjs';
 import { encryption } from '../../web/client/encryption/node.js';
@@ -53,6 +55,31 @@ test('a registration without a secret is never reported as removed, until the st
   await next.registerPush({ platform: 'apns', token: sha256('ann') });
   assert.equal(await next.logout(), 'done');
   await until('the push token has left its previous owner', async () => (await registrations('ann')) === 0);
+});
+
+test("an unfinished logout never gets a token that is meant for another server's address", async (t) => {
+  const storage = newStorage();
+  const plain = await start(t, 'ida', { storage }, PlainClient);
+  await register(plain);
+  await plain.close();
+  assert.equal(await (await start(t, 'ida', { storage, ...NO_TOKEN })).logout(), 'deletePushToken');
+
+  // The second address leads to the same server, so a token that is sent to the first one removes the registration.
+  const proxy = createServer((socket) => {
+    const upstream = connect(real.port, '127.0.0.1').on('error', () => socket.destroy());
+    socket.on('error', () => upstream.destroy());
+    socket.pipe(upstream).pipe(socket);
+  }).listen(0, '127.0.0.1');
+  t.after(() => proxy.close());
+  await once(proxy, 'listening');
+  const elsewhere = await start(t, 'ida', { storage, url: `http://127.0.0.1:${proxy.address().port}` });
+  await elsewhere.live();
+  assert.deepEqual([await elsewhere.finishLogout(), await registrations('ida')], ['deletePushToken', 1]);
+  await elsewhere.close();
+
+  const again = await start(t, 'ida', { storage });
+  await until('the same address gets the token', async () => (await again.finishLogout()) === 'done');
+  assert.equal(await registrations('ida'), 0);
 });
 
 test('a registration without a secret gets one when the app registers again', async (t) => {

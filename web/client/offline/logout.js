@@ -93,6 +93,9 @@ async function unregister(login, open) {
 /** Returns false for a login that has never registered. @param {Login} login */
 const mayBeRegistered = ({ secret, covered }) => Boolean(secret) || !covered;
 
+/** One storage can serve several servers in turn. @param {Login} a @param {{url: string, user: string}} b */
+const isSameUser = (a, b) => a.user === b.user && httpUrlOf(a.url, '') === httpUrlOf(b.url, '');
+
 export class Logouts {
   #openRows;
   #open;
@@ -117,14 +120,15 @@ export class Logouts {
   /**
    * Tries each logout once, and returns the worst result.
    * @param {Rows} [rows] Those of a running engine.
-   * @param {{user: string, token: string}} [current] That engine's login. Its token also serves earlier ones of the user.
+   * @param {{url: string, user: string, token: string}} [current] That engine's login. Its token also serves earlier
+   *   ones of the user on the same server.
    */
   async finish(rows, current) {
     for (const login of await this.#update([], rows)) this.#unfinished.set(login.device, login);
     /** @type {Put[]} */
     const put = [];
     const attempts = [...this.#unfinished.values()].map(async (login) => {
-      const token = login.user === current?.user ? current.token : login.token;
+      const token = current && isSameUser(login, current) ? current.token : login.token;
       const result = await unregister({ ...login, token }, this.#open);
       if (result === 'done' || (result !== 'pending' && !mayBeRegistered(login))) put.push(this.#set(login));
       else if (result !== 'pending' && !login.stuck) put.push(this.#set(login, { ...login, token: '', stuck: true }));

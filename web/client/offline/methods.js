@@ -44,7 +44,8 @@ export class Methods {
     const { rows, user, updateSession } = this.#context;
     let token = '';
     updateSession((session) => (token = session.online ? session.login.token : ''));
-    return this.#options.logouts.finish(rows, token ? { user, token } : undefined);
+    const { url, logouts } = this.#options;
+    return logouts.finish(rows, token ? { url, user, token } : undefined);
   }
 
   /** @param {Record<string, any>} fields */
