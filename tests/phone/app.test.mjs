@@ -115,6 +115,20 @@ test('a login link works once, and the form follows the system’s language', as
   await second.see(alert(/bereits/));
 });
 
+test('the token form sends no link of another server', async (t) => {
+  const phone = await startPhone(t, { app: true });
+  await enterAddress(phone, server.url);
+  await phone.tap(button('Log in with a token'));
+  async function submit(page) {
+    await phone.fill(field('Login link or token'), `${page}#token=${server.token('jo')}`);
+    await phone.tap(button('Log in'));
+  }
+  await submit('https://other.example/');
+  await phone.see(alert(/^This link is for another server/));
+  await submit('http://localhost:8090/');
+  await phone.see(CHAT_LIST);
+});
+
 test('the stack leads through all screens, reads only the top one, and survives a kill', async (t) => {
   const first = await startApp(t, server, 'dan', { height: 1400 });
   const { chat } = await bob.createGroup('Team', ['dan']);

@@ -19,6 +19,19 @@ function parse(address) {
 }
 
 /**
+ * Throws if a login link names another server, whose token this one must not see. A server's own links can name its
+ * loopback address, which a phone cannot use.
+ * @param {string} link
+ * @param {string} url
+ */
+export function checkLinkIsFor(link, url) {
+  const address = link.split('#')[0].replace(/\s/g, '');
+  if (!address) return;
+  const { host, hostname } = parse(address);
+  if (!LOOPBACK.test(hostname) && host !== new URL(url).host) throw new Error(texts.otherServer);
+}
+
+/**
  * Returns the server's URL for what the user has typed or pasted, such as `Chat.example.com/`, `192.168.1.5:8090` or a
  * login link.
  * @param {string} address

@@ -3,7 +3,7 @@
 import { Accounts } from '@parley/client';
 import { useTexts } from '@parley/client/react-native/ui';
 import { useState } from 'react';
-import { serverUrlOf } from './address.js';
+import { checkLinkIsFor, serverUrlOf } from './address.js';
 import { Button, Field, Form, Note, Problem } from './form.jsx';
 import { session } from './session.js';
 import { texts } from './texts.js';
@@ -110,7 +110,11 @@ function TokenForm({ server: { url, accounts } }) {
   const t = useTexts();
   const [text, setText] = useState('');
   const wording = { ...t.loginProblems, ...t.linkProblems };
-  const { submit, isBusy, problem } = useSubmit(() => logInWith(url, text, t), wording);
+  async function logIn() {
+    if (isLoginLink(text)) checkLinkIsFor(text, url);
+    await logInWith(url, text, t);
+  }
+  const { submit, isBusy, problem } = useSubmit(logIn, wording);
   return (
     <>
       {!accounts && <Note text={texts.passwordsOff} />}

@@ -4,6 +4,7 @@ export const texts = {
   linkOrToken: 'Login link or token',
   notAddress: 'Enter an address such as chat.example.com or 192.168.1.5:8090.',
   needsHttps: 'This app connects only over HTTPS.',
+  otherServer: 'This link is for another server. Go back, and paste it as the address.',
   passwordsOff: 'This server has no passwords. Paste a login link, or the output of “parley token”.',
   otherTab: 'The app is open in another tab.',
   insecurePage: 'Open this page on localhost or over HTTPS.',
