@@ -256,6 +256,19 @@ test('a logout deletes the data, ends notifications and revokes the token, also 
   await assertLoggedOut('gus', token);
 });
 
+test('the login of another user completes a logout that had no network', async (t) => {
+  const phone = await startPhone(t, { app: true });
+  const token = server.token('kim', { jti: 'c' });
+  await logIn(phone, server, token);
+  await phone.until('it is registered', () => isRegistered('kim'));
+  await phone.setOnline(false);
+  await logOut(phone);
+  await phone.until('the data is gone', () => savedLogin(phone).stage === 'unregistering');
+  await phone.setOnline(true);
+  await logIn(phone, server, server.token('lee'));
+  await assertLoggedOut('kim', token);
+});
+
 test('a revoked session keeps unsent messages for the same user, and for no other', async (t) => {
   let phone = await startApp(t, server, 'hal');
   await bob.send({ to: 'hal', body: 'Hello' });

@@ -60,7 +60,11 @@ class Session {
     return this.#enqueue(async () => {
       const before = this.#saved;
       if (!before) await deleteDatabase(); // if the secure store has lost the login, the data's owner is unknown
-      if (before?.stage === 'expired' && !isSameAccount(before, login)) await this.#erase(before);
+      // For the same account, a late revocation could include the new token.
+      if (before && !isSameAccount(before, login)) {
+        if (before.stage === 'expired') await this.#erase(before);
+        if (before.stage === 'unregistering') await this.#continueLogout(before);
+      }
       await this.#save(login, 'in');
       await this.#open(login);
     });
@@ -103,7 +107,7 @@ class Session {
     if (stage === 'in') return this.#open(saved);
     this.#show({ previous: stage === 'expired' ? { url, user } : { url }, endReason });
     if (stage === 'erasing') await this.#erase(saved);
-    if (stage === 'unregistering') await this.#finishLogout(saved, await createClient(saved).finishLogout());
+    if (stage === 'unregistering') await this.#continueLogout(saved);
   }
 
   /** @param {Login} login */
@@ -130,6 +134,11 @@ class Session {
     const result = await client.logout();
     await this.#save(login, 'unregistering');
     await this.#finishLogout(login, result);
+  }
+
+  /** @param {Login} login */
+  async #continueLogout(login) {
+    await this.#finishLogout(login, await createClient(login).finishLogout());
   }
 
   /** @param {Login} login @param {import('@parley/client/react-native').LogoutResult} result */
