@@ -338,12 +338,14 @@ test("the guide's task shows a data message, and a reply that is reported twice 
   const { phone, client, shows } = await launch(t, 'quin');
   const { 'expo-notifications': notifications, 'expo-task-manager': tasks } = phone.globals.nativeModules;
   let task, listener, shown;
+  const atDismissal = [];
   tasks.defineTask = (_, given) => (task = given);
   Object.assign(notifications, {
     registerTaskAsync() {},
     getLastNotificationResponse: () => null,
     clearLastNotificationResponse() {},
-    dismissNotificationAsync() {},
+    dismissNotificationAsync: () => atDismissal.push(client.chat(chat)?.last?.body === 'answer'),
+    dismissAllNotificationsAsync: () => (shown = undefined),
     addNotificationResponseReceivedListener: (given) => (listener = given),
     scheduleNotificationAsync: (given) => (shown = given),
   });
@@ -361,6 +363,9 @@ test("the guide's task shows a data message, and a reply that is reported twice 
   await listener(responseWith({ data: shown.content.data }));
   await client.send({ chat, body: 'end' });
   await shows('question', 'answer', 'end');
+  assert.equal(atDismissal[0], false, 'the notification is dismissed before the reply is sent');
+  await task({ data: { data: { read: '1', badge: '0' } } });
+  assert.equal(shown, undefined);
 });
 
 test("the user's activity follows the app's state until the client is closed", async (t) => {
