@@ -327,6 +327,20 @@ test("clang's analyzer follows paths through a function", slow, () => {
   assert.equal(status, 1);
 });
 
+test('tsc-phone reaches every source file of the phone screens and the reference app', slow, (t) => {
+  execFileSync('scripts/phone.sh', ['install'], { cwd: root });
+  const packages = 'examples/phone/node_modules';
+  symlinkSync(join(root, packages), join(copy, packages));
+  const targets = matching(/^(examples\/phone\/(index|src\/.*)|web\/client\/react-native\/(ui|expo)\/.*)\.jsx?$/);
+  t.after(() => {
+    for (const file of targets) cpSync(join(root, file), join(copy, file));
+  });
+  for (const file of targets) appendFileSync(join(copy, file), 'PlantedName();\n');
+  const { status, stdout } = run('env', [`XDG_CACHE_HOME=${join(copy, 'build')}`, 'scripts/lint.sh', 'tsc-phone']);
+  assertReported(stdout, targets, '^FILE\\(.*PlantedName');
+  assert.equal(status, 1);
+});
+
 test('tsc reaches every source and declaration file of the SDK, the web app and the scripts', slow, () => {
   // web/app/lit.js only re-exports files that exist after the build, so tsc reads lit.d.ts in its place.
   // The phone screens have a step of their own, which needs Expo's packages.
