@@ -18,15 +18,12 @@ const { launchChromium } = await import('../../web/chromium.mjs');
 const folder = bundle('web');
 
 const TYPES = { '.css': 'text/css', '.html': 'text/html', '.js': 'text/javascript', '.wasm': 'application/wasm' };
-// The worker of expo-sqlite needs SharedArrayBuffer.
-const ISOLATION = { 'Cross-Origin-Opener-Policy': 'same-origin', 'Cross-Origin-Embedder-Policy': 'credentialless' };
 
 async function serve(request, response) {
   const { pathname } = new URL(request.url, 'http://localhost');
   const file = join(folder, pathname === '/' ? 'index.html' : pathname);
   const body = await readFile(file).catch(() => undefined);
-  if (body)
-    response.writeHead(200, { 'Content-Type': TYPES[extname(file)] ?? 'application/octet-stream', ...ISOLATION });
+  if (body) response.writeHead(200, { 'Content-Type': TYPES[extname(file)] ?? 'application/octet-stream' });
   else response.writeHead(pathname === '/favicon.ico' ? 204 : 404);
   response.end(body);
 }
