@@ -38,7 +38,7 @@ function usePalettes({ theme = {} }) {
 /** @param {ParleyUiProps} props */
 function useLanguage({ client, language = 'en', texts }) {
   const given = useStable({ language, overrides: texts });
-  const canUnlock = client.encryption.enabled;
+  const canUnlock = client?.encryption.enabled;
   return useMemo(() => {
     const built = buildLanguage({ ...given, additions: TABLES });
     if (!canUnlock) built.texts.undecryptable.locked = built.texts.encryptionUnavailable;
