@@ -245,6 +245,7 @@ test('a channel shows its posts, and an encrypted chat what it cannot read or tr
   // The bench has no encryption module, so the client's results are changed to those of an encrypted chat.
   await phone.run(({ client }) => {
     const [chatOf, history] = [client.chat.bind(client), client.history.bind(client)];
+    Object.defineProperty(client.encryption, 'enabled', { value: true });
     const chats = new WeakMap();
     client.chat = (id) => {
       const plain = chatOf(id);
