@@ -287,16 +287,16 @@ static void warn_of_working_dir(const mesh_conf *conf, const char *setting)
     }
 }
 
-static void warn_notes(const mesh_conf *conf)
+static void warn_of_ignored(const mesh_conf *conf)
 {
     const mesh_note *note;
     for (size_t i = 0; (note = mesh_notes_get(conf, MESH_NOTE_IGNORED, i)) != NULL; i++) {
         fprintf(stderr, "parley: warning: %s: ignored: %s\n", note->name, note->text);
     }
-    warn_of_working_dir(conf, NULL);
 }
 
-mesh_conf *cmd_data_conf(const char *path)
+/* Limits the warnings about the working directory to `setting`, unless that is NULL. */
+static mesh_conf *load_conf(const char *path, const char *setting)
 {
     char why[512] = "";
     mesh_conf *conf = mesh_conf_new();
@@ -308,9 +308,20 @@ mesh_conf *cmd_data_conf(const char *path)
         mesh_conf_destroy(&conf);
     } else {
         mesh_conf_check_environment(environ, warn, NULL);
-        warn_notes(conf);
+        warn_of_ignored(conf);
+        warn_of_working_dir(conf, setting);
     }
     return conf;
+}
+
+mesh_conf *cmd_data_conf(const char *path)
+{
+    return load_conf(path, NULL);
+}
+
+mesh_conf *cmd_data_conf_to_restore(const char *path)
+{
+    return load_conf(path, "store.path");
 }
 
 mesh_conf *cmd_data_conf_of(const char *dir)

@@ -48,6 +48,9 @@ MESH_MUST mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t 
  * settings, and about paths that were found in the working directory. Returns NULL after printing an error. */
 mesh_conf *cmd_data_conf(const char *path);
 mesh_conf *cmd_data_conf_of(const char *dir); /* like cmd_data_conf, for dir/cluster.conf */
+/* Like cmd_data_conf, for a config whose files a restore has yet to put beside it. Of the paths that were found in the
+ * working directory, it warns only about store.path. */
+mesh_conf *cmd_data_conf_to_restore(const char *path);
 
 /* Warns on stderr if the file or directory is accessible to all users on this host. Does not change the mode, because
  * the installation may depend on it. */

@@ -552,7 +552,7 @@ static int run(restore_job *r)
         return 1;
     }
     int code = 1;
-    mesh_conf *conf = cmd_data_conf(is_changed(r) ? r->draft : r->path);
+    mesh_conf *conf = cmd_data_conf_to_restore(is_changed(r) ? r->draft : r->path);
     (void)unlink(r->draft);
     if (conf != NULL && cmd_roles_set_store_path(conf, r->data) && cmd_audit(r->data, "restore", r->name, "asked")) {
         code = cmd_audit_end(r->data, "restore", r->name, restore(r, conf) ? 0 : 1);

@@ -1,6 +1,7 @@
 // Tests continuous archiving under `parley serve`: what a restore brings back, who may write to an archive, and what
 // expires. archive_damage.test.mjs and archive_outage.test.mjs cover failures of the archive itself.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
   appendFileSync,
@@ -16,7 +17,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { cli, objectsOf, Site } from '../lib/archive_site.mjs';
-import { tempDir } from '../lib/cluster.mjs';
+import { parley, tempDir } from '../lib/cluster.mjs';
 import { attempt, command, offload } from '../lib/cold.mjs';
 import { fakeTime } from '../lib/fake_time.mjs';
 
@@ -87,6 +88,18 @@ test('a restored cluster writes to the archive only after `adopt`, and both hist
   await site.logged('event=archive_foreign');
   const refused = await attempt(site, 'archive', 'adopt');
   assert.ok(refused.code === 1 && /another archiver has written/.test(refused.text), refused.text);
+});
+
+test('a restore does not mistake the copy of the key in the working directory for the restored one', async (t) => {
+  const site = await Site.archiving(t);
+  await site.kill('SIGTERM');
+  const cwd = tempDir('restore');
+  cpSync(site.key, join(cwd, 'backup.key'));
+  const args = ['restore', ...site.where, '--key', 'backup.key', '--data', 'new'];
+  const { status, stderr } = spawnSync(parley, args, { cwd, encoding: 'utf8' });
+  assert.equal(status, 0, stderr);
+  assert.doesNotMatch(stderr, /working directory/);
+  assert.deepEqual(readFileSync(join(cwd, 'new/backup.key')), readFileSync(site.key));
 });
 
 test('a time outside the archive, a wrong key and a wrong place are explained', async (t) => {
