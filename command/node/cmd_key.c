@@ -99,7 +99,7 @@ static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *k
         return cmd_args_fail("invalid user ID '%s': use " MESH_USER_ID_RULE, cli->user);
     }
     if (!mesh_conf_has_tenant(conf, cli->tenant)) {
-        return cmd_args_fail("unknown tenant '%s'", cli->tenant);
+        return cmd_args_fail("unknown tenant '%s': add it to cluster.tenants, and restart the server", cli->tenant);
     }
     if (edge_api_keys_named(keys, cli->name) != NULL) {
         return cmd_args_fail("key '%s' already exists: revoke it or choose another name", cli->name);

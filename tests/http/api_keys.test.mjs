@@ -301,7 +301,7 @@ test('`parley key` explains invalid arguments', () => {
     [['make', 'x_y', '--rights', 'read'], /invalid key name/],
     [['make', 'bot', '--rights', 'read'], /key 'bot' already exists/],
     [['make', 'x', '--rights', 'read', '--user', 'a b'], /invalid user ID/],
-    [['make', 'x', '--rights', 'read', '--tenant', 'else'], /unknown tenant 'else'/],
+    [['make', 'x', '--rights', 'read', '--tenant', 'else'], /unknown tenant 'else': add it to cluster\.tenants/],
     [['revoke', 'nobody'], /key 'nobody' not found/, 1],
     [['list', 'bot'], /list does not take a key name/],
     [['steal', 'bot'], /make, list or revoke/],
