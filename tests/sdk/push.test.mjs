@@ -132,6 +132,26 @@ async function nextClientFinishesLogout(t, command) {
   await until('the registration is removed', async () => (await phone.devices()).length === 0);
 }
 
+// Both addresses lead to one server, so a token that is sent to the first address removes the registration.
+async function tokenStaysWithItsServer(t, command) {
+  const phone = await Phone.start(t, command, current);
+  const isRemoved = async () => (await phone.devices()).length === 0;
+  await phone.register();
+  await phone.logOutOffline();
+  phone.setNetwork('no_secrets');
+  await phone.launch(current.token(phone.user), phone.otherPort);
+  // The client tries at its start and on each connection, so the third attempt follows one with a live session.
+  await until('the client has tried three times', async () => {
+    await phone.app.shows({ live: true });
+    if (phone.refusedSecrets >= 3 || (await isRemoved())) return true;
+    if (phone.refusedSecrets === 2) phone.setNetwork('no_secrets'); // ends the connection
+    return false;
+  });
+  assert.deepEqual(await phone.devices(), [phone.device]);
+  await phone.launch();
+  await until('a login at the first address removes the registration', isRemoved);
+}
+
 test("with the guide's settings, both platforms get payloads that allow actions", async (t) => {
   const user = newId();
   const clients = {};
@@ -159,6 +179,7 @@ const TESTS = {
   'a notification fetches only the unread messages': fetchReturnsUnread,
   'a logout after an offline start is done only when the registration is removed': logoutNeedsNoToken,
   'the next client finishes a logout without logging in': nextClientFinishesLogout,
+  "an unfinished logout never gets a token that is meant for another server's address": tokenStaysWithItsServer,
 };
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {

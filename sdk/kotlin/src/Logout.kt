@@ -41,13 +41,17 @@ internal class Logouts(
         result
     } ?: LogoutResult.DONE
 
-    /** Tries the logouts on a running client's storage now, and each time that the client becomes live. */
-    suspend fun finishWhileRunning(shell: Shell, connection: Flow<Connection>) {
+    /**
+     * Tries the logouts on a running client's storage now, and each time that the client becomes live. The client's
+     * token also serves its user's earlier logins at [url], which is normalized like the URLs in the rows.
+     */
+    suspend fun finishWhileRunning(shell: Shell, url: String, connection: Flow<Connection>) {
         fun rows() = shell.read { registration.logouts }
         val chances = connection.map { it.live }.distinctUntilChanged().filter { it }.onStart { emit(false) }
         chances.takeWhile { rows().isNotEmpty() }.collect {
             for ((key, row) in rows()) {
-                val result = unregister(row, shell.read { session.token.takeIf { row["user"] == context.user } })
+                val token = shell.read { session.token.takeIf { row["user"] == context.user && row["url"] == url } }
+                val result = unregister(row, token)
                 shell.update { registration.updateLogout(key, row.after(result)) }
             }
         }

@@ -135,7 +135,7 @@ class ParleyClient private constructor(
         if (storageWasRebuilt) shell.log("storage_rebuilt", "the storage was damaged; unsent changes may be lost")
         shell.update { context.save("format") { jsonOf("version" to FORMAT_VERSION) } }
         // `finishLogout` cannot open the storage while this client has it.
-        shell.scope.launch { logouts.finishWhileRunning(shell, connection) }
+        shell.scope.launch { logouts.finishWhileRunning(shell, socketUrl(url), connection) }
         shell.watchSpool()
     }
 

@@ -8,11 +8,16 @@ import { promisify } from 'node:util';
 import { LiveDriver } from './live_driver.mjs';
 
 const PORTAL = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\n{}';
+const NO_ROUTE = 'HTTP/1.1 404 Not Found\r\nContent-Length: 16\r\nConnection: close\r\n\r\n{"type":"error"}';
 export const newId = () => randomBytes(8).toString('hex');
 
-/** A new user's app, behind a network that is `up`, `down` or a captive `portal`. */
+/**
+ * A new user's app, behind a network that is `up`, `down` or a captive `portal`. With `no_secrets`, it refuses removals
+ * by secret, as a server of 1.1.0 does. `otherPort` is a second address of the server, which is always up.
+ */
 export class Phone {
   user = newId();
+  refusedSecrets = 0;
   #network = 'up';
   #sockets = new Set();
 
@@ -21,10 +26,14 @@ export class Phone {
     const proxy = createServer((socket) => phone.#accept(socket));
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     phone.port = proxy.address().port;
+    const other = createServer((socket) => phone.#forward(socket.on('error', () => {})));
+    await once(other.listen(0, '127.0.0.1'), 'listening');
+    phone.otherPort = other.address().port;
     t.after(async () => {
       await phone.app.kill();
       phone.setNetwork('down');
       proxy.close();
+      other.close();
     });
     const startMs = Date.now();
     await phone.launch();
@@ -37,7 +46,17 @@ export class Phone {
     socket.on('error', () => {});
     if (this.#network === 'down') return socket.destroy();
     if (this.#network === 'portal') return socket.once('data', () => socket.end(PORTAL));
+    if (this.#network === 'up') return this.#forward(socket);
+    socket.once('data', (start) => {
+      if (!start.includes('/push.remove ')) return this.#forward(socket, start);
+      this.refusedSecrets++;
+      socket.end(NO_ROUTE);
+    });
+  }
+
+  #forward(socket, start) {
     const upstream = connect(this.server.port, '127.0.0.1').on('error', () => socket.destroy());
+    if (start) upstream.write(start);
     socket.pipe(upstream).pipe(socket);
     this.#sockets.add(socket).add(upstream);
   }
@@ -48,9 +67,9 @@ export class Phone {
   }
 
   /** Kills the app, and starts it on the same storage. */
-  async launch(token = this.server.token(this.user)) {
+  async launch(token = this.server.token(this.user), port = this.port) {
     await this.app?.kill();
-    this.app = new LiveDriver(this.command, { port: this.port, token: () => token }, this.user, this.app?.file);
+    this.app = new LiveDriver(this.command, { port, token: () => token }, this.user, this.app?.file);
     this.app.start();
   }
 

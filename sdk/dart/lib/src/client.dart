@@ -274,15 +274,13 @@ final class ParleyClient {
   /// push notifications, with a timeout of 5 s per request.
   Future<LogoutResult> logout() => _shell.inOrder(_logout);
 
+  Json get _login => {'url': '${_socketUrl(url)}', ..._engine.session.credentials};
+
   Future<LogoutResult> _logout() async {
     if (_shell.stopReason case final reason?) throw reason;
     late final LogoutResult result;
     await _shell.stop((rows) async {
-      _logouts.rows['logout/$device'] = {
-        'url': '${_socketUrl(url)}',
-        ..._engine.session.credentials,
-        ..._engine.registration.removal,
-      };
+      _logouts.rows['logout/$device'] = {..._login, ..._engine.registration.removal};
       try {
         await Future.sync(() => _keeper?.spool.wipe()).whenComplete(() => _keyring?.erase());
       } finally {
@@ -311,7 +309,7 @@ final class ParleyClient {
     await _logouts.finish(save);
     await for (final live in connection.map((connection) => connection.live).distinct()) {
       if (_logouts.rows.isEmpty || _shell.stopReason != null) return;
-      if (live && _engine.session.live) await _logouts.finish(save, current: _engine.session.credentials);
+      if (live && _engine.session.live) await _logouts.finish(save, current: _login);
     }
   }
 

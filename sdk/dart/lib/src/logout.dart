@@ -23,6 +23,9 @@ enum LogoutResult {
   deletePushToken,
 }
 
+/// One storage can serve several servers in turn. Both URLs are already normalized.
+bool _isSameUser(Json a, Json b) => a['user'] == b['user'] && a['url'] == b['url'];
+
 final class Logouts {
   Logouts(Json stored, this._transport, this._clock)
     : rows = {for (final key in stored.keys.where((key) => key.startsWith('logout/'))) key: stored[key] as Json};
@@ -36,12 +39,12 @@ final class Logouts {
   List<String> get stuck => [...rows.keys.where((key) => rows[key]!['stuck'] == true)];
 
   /// Tries each logout once, and returns the worst result. [save] stores or deletes a row. The token of a [current]
-  /// session also serves its user's earlier logins.
+  /// session also serves its user's earlier logins on the same server.
   Future<LogoutResult> finish(FutureOr<void> Function(String key, Json? row) save, {Json? current}) async {
     final old = {...rows};
     final results = await Future.wait([
       for (final row in old.values)
-        _unregister({...row, if (row['user'] == current?['user']) 'token': current?['token']}),
+        _unregister({...row, if (current != null && _isSameUser(row, current)) 'token': current['token']}),
     ]);
     for (final (i, MapEntry(:key, value: row)) in old.entries.indexed) {
       if (results[i] == LogoutResult.pending) continue;

@@ -165,8 +165,7 @@ public final class ParleyClient {
 
   private func wipe() async throws -> LogoutResult {
     let (engine, rows, logouts) = (shell.engine, shell.rows, shell.logouts)
-    logouts.rows["logout/\(device)"] = .object(
-      engine.session.credentials.patched(["url": shell.address.socket.absoluteString]))
+    logouts.rows["logout/\(device)"] = .object(shell.login)
     try? await shell.keyring?.erase()  // the wipe deletes the file too, and reports a failure
     try await rows.wipe(
       folders: [shell.keeper?.spool.folder, shell.files.folder, shell.files.cacheFolder].compactMap { $0 },

@@ -124,10 +124,13 @@ final class Shell {
     return task
   }
 
+  /// The session's credentials and its server, as a logout stores them.
+  var login: JSONObject { engine.session.credentials.patched(["url": address.socket.absoluteString]) }
+
   /// Retries the logouts of earlier logins. `finishLogout` cannot open the storage while this client has it.
   func finishLogouts() {
     guard !logouts.rows.isEmpty else { return }
-    let current = engine.session.live ? engine.session.credentials : [:]
+    let current = engine.session.live ? login : [:]
     finishing = Task { [finishing] in
       await finishing?.value
       if stopReason == nil { await logouts.finish(current: current) { key, row in run { $0.context.save(key, row) } } }

@@ -24,7 +24,7 @@ final class Logouts {
   }
 
   /// Tries each logout once, and returns the worst result. `save` receives the changed rows, and null for a finished
-  /// one. `current` has the credentials of a live session, whose token also serves the earlier logins of its user.
+  /// one. `current` is the login of a live session, whose token also serves its user's earlier logins on that server.
   @discardableResult
   func finish(current: JSONObject = [:], save: @MainActor (String, JSON) async throws -> Void) async rethrows
     -> LogoutResult
@@ -32,7 +32,7 @@ final class Logouts {
     var worst = LogoutResult.done
     for (key, value) in rows {
       let row = JSONObject(jsonValue: value) ?? [:]
-      let result = await unregister(row["user"] == current["user"] ? row.patched(["token": current["token"]]) : row)
+      let result = await unregister(isSameUser(row, current) ? row.patched(["token": current["token"]]) : row)
       worst = max(worst, result)
       guard result != .pending, rows[key] != nil else { continue }
       let mayBeRegistered = result != .done && (row["secret"] != nil || row["covered"] != true)
@@ -50,6 +50,13 @@ final class Logouts {
     let keys = rows.filter { JSONObject(jsonValue: $0.value)?["stuck"] == true }.map { $0.key }
     for key in keys { rows[key] = nil }
     return keys
+  }
+
+  /// One storage can serve several servers in turn. The query of a URL does not identify the server.
+  private func isSameUser(_ row: JSONObject, _ current: JSONObject) -> Bool {
+    func server(_ login: JSONObject) -> URL? { try? ServerAddress(login.get("url", or: "")).resolve("v1/ws") }
+    guard row["user"] == current["user"], let url = server(current) else { return false }
+    return server(row) == url
   }
 
   private func unregister(_ row: JSONObject) async -> LogoutResult {
