@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Names } from '../../web/client/view/names.js';
-import { findUsers } from '../../web/app/people/find_users.js';
+import { findUsers } from '../../web/client/view/find_users.js';
 import { Search } from '../../web/client/search.js';
 import { randomFrom } from '../client/lib/world.mjs';
 import { until } from '../lib/cluster.mjs';
