@@ -9,7 +9,8 @@ import { t } from './texts.js';
 const TYPING_NAMES = 2; // if more users than this are typing, only their number is shown
 
 /** @param {Viewer} viewer @param {Chat} chat */
-export function titleOf({ me, names }, { id, kind, peer, peerAlias, title }) {
+export function titleOf({ me, names }, { id, kind, peer, peerAlias, title, channel, deleted }) {
+  if (kind === 'group' && deleted) return channel ? t.aChannel : t.groupOf(0); // it has lost its name
   if (kind === 'group' || (peerAlias && !names.isKnown(peer))) return sanitizeName(title) || id;
   return peer === me ? t.notes(names.of(peer)) : names.labelOf(peer) || id;
 }
@@ -33,6 +34,7 @@ export function typingText({ names }, users) {
  */
 export function subtitleOf(viewer, chat, presence, memberCount) {
   if (chat.kind === 'direct') return presenceText(presence) || (titleOf(viewer, chat) === chat.peer ? '' : chat.peer);
+  if (chat.deleted) return t.chatWasDeleted;
   if (chat.viewerCount && chat.viewerCount > 1)
     return `${t.subscribers(chat.memberCount)} · ${t.viewers(chat.viewerCount)}`;
   if (chat.channel) return chat.memberCount > 0 ? t.subscribers(chat.memberCount) : t.aChannel;

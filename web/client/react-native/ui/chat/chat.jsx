@@ -6,7 +6,7 @@ import { Composer } from '../composer/composer.jsx';
 import { useTexts } from '../contexts.js';
 import { EncryptionNotice } from '../encryption/encryption_notice.jsx';
 import { useOpeners } from '../openers.jsx';
-import { subtitleOf, titleOf, typingText } from '../titles.js';
+import { subtitleOf, titleOf, typingText } from '../../../view/titles.js';
 import { useChatOf, useViewer } from '../viewer.js';
 import { MessageList } from './message_list.jsx';
 import { keyOfTarget } from './place.js';

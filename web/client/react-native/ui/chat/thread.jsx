@@ -2,7 +2,7 @@ import { useThreadRoot } from '../../../react/index.js';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { Composer } from '../composer/composer.jsx';
 import { useTexts } from '../contexts.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { useChatOf, useViewer } from '../viewer.js';
 import { ChatNotice } from './chat.jsx';
 import { FollowButton } from './following.jsx';

@@ -8,7 +8,7 @@ import { Label } from '../base/label.jsx';
 import { common, GUTTER } from '../base/metrics.js';
 import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { useViewer } from '../viewer.js';
 
 /**

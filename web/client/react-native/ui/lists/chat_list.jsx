@@ -9,7 +9,7 @@ import { EncryptionNotice } from '../encryption/encryption_notice.jsx';
 import { useOverlay } from '../overlay/contexts.js';
 import { useChatActions } from '../people/chat_actions.js';
 import { useLatest, useStable } from '../stable.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { useChannelCounts } from './channel_counts.js';
 import { Filters, useFilter } from './filters.jsx';
 import { Placeholder } from './placeholder.jsx';

@@ -7,7 +7,7 @@ import { Badge } from '../base/badge.jsx';
 import { Chip, Chips } from '../base/chips.jsx';
 import { SearchField } from '../base/search_field.jsx';
 import { useFeature, useTexts } from '../contexts.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { useViewer } from '../viewer.js';
 
 /** @typedef {import('../../../index.js').Chat} Chat */

@@ -5,7 +5,7 @@ import { authorLabel, textOf } from '../../../view/format.js';
 import { hasVanished } from '../../../view/lines.js';
 import { Badge } from '../base/badge.jsx';
 import { useTexts } from '../contexts.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { inOneLine, ListRow, RowText } from './list_row.jsx';
 import { useRowViewer } from './row_viewer.js';
 

@@ -7,7 +7,7 @@ import { useSelectActions } from '../actions.js';
 import { useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { useViewer } from '../viewer.js';
 import { useBlockAction } from './blocking.js';
 

@@ -10,7 +10,7 @@ import { common, GUTTER, LARGE_SCALE } from '../base/metrics.js';
 import { useClock } from '../clock.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { subtitleOf, titleOf } from '../titles.js';
+import { subtitleOf, titleOf } from '../../../view/titles.js';
 import { useViewer } from '../viewer.js';
 import { ActionRow } from './action_row.jsx';
 import { useBlocked } from './blocking.js';

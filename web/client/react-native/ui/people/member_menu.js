@@ -2,7 +2,7 @@ import { memberActions } from '../../../view/member_actions.js';
 import { useSelectActions } from '../actions.js';
 import { useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { titleOf } from '../titles.js';
+import { titleOf } from '../../../view/titles.js';
 import { useViewer } from '../viewer.js';
 import { useBlockAction } from './blocking.js';
 import { canMessage, directTarget } from './direct_chat.js';
