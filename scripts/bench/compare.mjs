@@ -9,19 +9,18 @@ import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { FIGURES, ratios, withRange } from './figures.mjs';
-import { measure, WORKLOADS } from './workloads.mjs';
+import { measure, NAMES } from './workloads.mjs';
 
-const BENCHMARKS = Object.keys(WORKLOADS);
 const USAGE = `usage: compare.mjs [--base COMMIT|DIR] [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
                    [--quick] [--load PROGRAM] [--dir DIR] [--out FILE]
-names: ${BENCHMARKS.join(', ')}`;
+names: ${NAMES.join(', ')}`;
 
 const OPTIONS = /** @type {const} */ ({
   base: { type: 'string' },
   new: { type: 'string', default: 'build/release' },
   rounds: { type: 'string', default: '3' },
   seconds: { type: 'string', default: '4' },
-  only: { type: 'string', default: BENCHMARKS.join(',') },
+  only: { type: 'string', default: NAMES.join(',') },
   quick: { type: 'boolean', default: false },
   load: { type: 'string', default: 'build/release/parley' },
   dir: { type: 'string', default: '/tmp' },
@@ -81,7 +80,7 @@ export async function compare(args, run) {
   const { load: generator, quick, dir } = options;
   const benchmarks = options.only.split(',');
   const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];
-  const known = benchmarks.every((name) => BENCHMARKS.includes(name));
+  const known = benchmarks.every((name) => NAMES.includes(name));
   if (options.base === '' || !known || !Number.isInteger(rounds) || rounds < 1 || !(seconds > 0))
     throw new Error(USAGE);
   const sides = options.base ? ['base', 'new'] : ['new'];

@@ -52,6 +52,7 @@ const README_ROWS = [
   ['Direct and group messages', 'main_mix', 'per second'],
   ['1:1 messages without receipts', 'main_direct', 'per second'],
   ['Deliveries in a group of 100', 'main_group', 'per second'],
+  ['Visits of returning users', 'main_disk', 'per second'],
   ['Latency from send to delivery', 'main_paced_p50', 'ms'],
   ['Memory per idle connection', 'main_idle', 'bytes'],
   ['Failover after the leader', 'leader_kill_p50', 's'],

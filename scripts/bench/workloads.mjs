@@ -1,9 +1,10 @@
-// The workloads of the main figures. Each runs `parley load` against a new cluster, and measures the nodes meanwhile.
+// The workloads of the main figures. All but `disk` run `parley load` against a new cluster, and measure the nodes
+// meanwhile.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { environment, freePort, run, until } from '../../tests/lib/cluster.mjs';
+import { environment, freePort, run, sleep, until } from '../../tests/lib/cluster.mjs';
 import {
   connectedBy,
   cpuSeconds,
@@ -19,6 +20,8 @@ import {
 
 const WARM_UP_S = 2;
 const SAMPLE_MS = 50;
+const LONG_FACTOR = 2.5;
+const VISITS_AT_ONCE = 64;
 const NO_RATE_LIMIT = { EDGE_RATE: 1000000, EDGE_BURST: 1000000 }; // a few users generate the load of many
 const ONE_SHARD = { edges: 1, routers: 1, shards: 1, replicas: 1 };
 const PRODUCTION = { edges: 2, routers: 2, shards: 1, replicas: 3 }; // any one node may fail
@@ -46,7 +49,7 @@ const withStores = (m) => ({ ...throughput(m), _store_cpu: (1e6 * m.storeCores) 
  */
 
 /** @type {Record<string, Workload>} */
-export const WORKLOADS = {
+const WORKLOADS = {
   production: { load: MANY, users: 10000, shape: PRODUCTION, tls: true, long: true, results: throughput },
   tls: {
     load: MANY,
@@ -76,6 +79,8 @@ export const WORKLOADS = {
   },
   idle: { load: 'idle', users: 10000, shape: ONE_SHARD, results: (m) => ({ '': m.bytes }) },
 };
+
+export const NAMES = [...Object.keys(WORKLOADS), 'disk'];
 
 /**
  * @param {string} server
@@ -129,7 +134,7 @@ export async function load(generator, words, nodes, env = process.env) {
  */
 async function runWorkload(workload, { server, generator, seconds, dir }, startAt) {
   const { users, shape } = workload;
-  const end = WARM_UP_S + Math.ceil(workload.long ? 2.5 * seconds : seconds);
+  const end = WARM_UP_S + Math.ceil(workload.long ? LONG_FACTOR * seconds : seconds);
   const parent = mkdtempSync(join(dir, 'parley-bench-'));
   const { settings, scheme, env } = transport(workload.tls);
   const { data, port, nodes } = await (shape ? startCluster : startServe)(server, parent, settings, shape);
@@ -157,11 +162,27 @@ async function runWorkload(workload, { server, generator, seconds, dir }, startA
 }
 
 /**
- * @param {string} name a key of WORKLOADS
+ * Measures the visits per second of users whose data is not in memory, on a simulated disk with reads of 1 ms.
+ * @param {Options} options
+ */
+async function runDisk({ server, seconds, quick }) {
+  // Only this workload needs the npm packages of tests/http.
+  const { SETTLE_MS, USERS, withDiskServer } = await import('../../tests/bench/disk_server.mjs');
+  const plan = { binary: resolve(server), root: resolve('build/disk'), count: quick ? USERS / 10 : USERS };
+  const visits = { atOnce: VISITS_AT_ONCE, warmUpSeconds: WARM_UP_S, seconds: LONG_FACTOR * seconds };
+  return withDiskServer({ ...plan, readUs: 1000 }, async (running, users) => {
+    await sleep(SETTLE_MS);
+    return users.saturate(running, visits);
+  });
+}
+
+/**
+ * @param {string} name one of NAMES
  * @param {Options} options
  * @returns {Promise<Record<string, number>>} the results by name
  */
 export async function measure(name, options) {
+  if (name === 'disk') return { main_disk: await runDisk(options) };
   const workload = { ...WORKLOADS[name] };
   if (options.quick && workload.users > 1000) workload.users /= 10;
   const variants = workload.control ? [workload, { ...workload, tls: false }] : [workload];

@@ -13,10 +13,12 @@ bench: $(B)/parley $(B)/tests/bench/bench
 # Compares the main figures of this tree with those of the commit or build directory BASE. COMPARE_ARGS passes options
 # to the script.
 bench-compare: $(B)/parley
+	scripts/npm-install.sh tests/http
 	+node scripts/bench/compare.mjs --base '$(BASE)' --new $(B) --load $(B)/parley $(COMPARE_ARGS)
 
 # Measures the main figures of this tree alone.
 bench-main: $(B)/parley
+	scripts/npm-install.sh tests/http
 	node scripts/bench/compare.mjs --new $(B) --load $(B)/parley $(COMPARE_ARGS)
 
 # Compares parley with ejabberd (docs/internals/benchmarks.md). PEERS_ARGS passes options to the script.

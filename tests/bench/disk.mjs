@@ -1,14 +1,12 @@
 // Measures a store whose data does not fit in memory. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/disk.mjs [--only NAME,...] [--base BINARY] [--users N] [--seconds N] [--dir DIR]
-import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { RATIO_ROUNDS, withRange } from '../../scripts/bench/figures.mjs';
 import { sum } from '../../scripts/size/cluster.mjs';
-import { now, parley, sleep, tempDir } from '../lib/cluster.mjs';
-import { startServer } from '../lib/server.mjs';
-import { filled, SETTINGS } from './disk_visits.mjs';
+import { now, parley, sleep } from '../lib/cluster.mjs';
+import { SETTLE_MS, USERS, withDiskServer } from './disk_server.mjs';
 
 const SIMULATED = {
   cloud: { readUs: 1000, rate: 80 },
@@ -16,45 +14,17 @@ const SIMULATED = {
   saturated: { readUs: 1000, iops: 1000, rate: 100 },
   replicas: { readUs: 1000, rate: 80, replicas: 3 },
 };
-const CACHED_SHARE = 0.04;
-const SETTLE_MS = 10000;
 const FIRST_VISITS = 20;
 const DELETIONS = 1000;
 
 const text = { type: 'string' };
 const { values: options } = parseArgs({ options: { only: text, base: text, users: text, seconds: text, dir: text } });
-const [count, seconds] = [Number(options.users ?? 20000), Number(options.seconds ?? 20)];
+const [count, seconds] = [Number(options.users ?? USERS), Number(options.seconds ?? 20)];
 const builds = options.base ? { base: resolve(options.base), new: parley } : { new: parley };
 const isWanted = (name) => options.only?.split(',').includes(name) ?? true;
 const root = resolve(options.dir ?? 'build/disk');
-const library = join(tempDir('disk'), 'slow_disk.so');
-execFileSync('gcc', ['-O2', '-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, 'tests/lib/slow_disk.c']);
-
-function tableBytes(data) {
-  const stores = readdirSync(data).filter((name) => /^store\d+$/.test(name));
-  const files = stores.flatMap((store) => readdirSync(join(data, store)).map((name) => join(data, store, name)));
-  return sum(files.filter((file) => file.endsWith('.ldb')).map((file) => statSync(file).size));
-}
-
-// Runs `work` against a server with a copy of the filled data. The older build fills it, so that both can open it.
-async function withServer(binary, { replicas = 1, readUs = 0, iops = 0, settings }, work) {
-  const [[build, filler]] = Object.entries(builds);
-  const { data: source, users } = await filled({ prefix: join(root, build), binary: filler, replicas, count });
-  const data = join(root, 'copy');
-  rmSync(data, { recursive: true, force: true });
-  execFileSync('cp', ['-a', source, data]); // cpSync rejects sockets
-  execFileSync('sync', ['-f', data]);
-  const pages = Math.ceil((tableBytes(data) * CACHED_SHARE) / 4096);
-  const disk = [`SLOW_DISK_READ_US=${readUs}`, `SLOW_DISK_IOPS=${iops}`, `SLOW_DISK_CACHE_PAGES=${pages}`];
-  const wrap = ['env', `LD_PRELOAD=${library}`, ...disk];
-  const server = await startServer({ data, binary, wrap, settings: { ...SETTINGS, ...settings } });
-  try {
-    return await work(server, users);
-  } finally {
-    await server.kill();
-    rmSync(data, { recursive: true, force: true });
-  }
-}
+const [filler] = Object.values(builds); // the older build, so that both can open the data
+const withServer = (binary, plan, work) => withDiskServer({ binary, filler, root, count, ...plan }, work);
 
 // ---- a simulated disk ----
 

@@ -106,6 +106,25 @@ export class Users {
     for (const client of [...online, ...this.devices]) client.stop();
     return { perSecond, completed, sendMs };
   }
+
+  // Keeps `atOnce` visits in progress. Resolves with the visits per second that ended after the warm-up.
+  async saturate(server, { atOnce, warmUpSeconds, seconds }) {
+    let [started, completed, isOver] = [0, 0, false];
+    const visitor = async () => {
+      for (; !isOver; completed++) await this.visit(server, started++);
+    };
+    const visitors = Promise.all(Array.from({ length: atOnce }, visitor));
+    const wait = (duration) => Promise.race([sleep(1000 * duration), visitors]);
+    try {
+      await wait(warmUpSeconds);
+      const [began, before] = [now(), completed];
+      await wait(seconds);
+      return (1000 * (completed - before)) / (now() - began);
+    } finally {
+      isOver = true;
+      for (const device of this.devices) device.stop();
+    }
+  }
 }
 
 // Restarting writes the memtable to a table, which may start a compaction.
