@@ -479,7 +479,7 @@ void cmd_install_assign(const char *dir, mesh_ms since)
 
 /* ---- units ---- */
 
-/* The portable archive has a script that installs the program, its units and its list of users, as a package would. */
+/* The tarball has a script that installs the program, its units and its list of users, as a package would. */
 static bool put_archive(const installation *in)
 {
     char program[PATH_MAX], script[MESH_FILE_PATH];

@@ -1,5 +1,5 @@
-/* bin/parley of the portable archive. This static program starts lib/parley.bin with the archive's own dynamic loader
- * and libraries. The loader is named lib/parley, because it gives the process its name. */
+/* bin/parley of the tarball. This static program starts lib/parley.bin with the tarball's own dynamic loader and
+ * libraries. The loader is named lib/parley, because it gives the process its name. */
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
