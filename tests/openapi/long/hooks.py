@@ -70,7 +70,7 @@ def has_null(value: object) -> bool:
 def filter_failure(
     _context: schemathesis.HookContext, failure: object, case: schemathesis.Case, _response: object
 ) -> bool:
-    """Allows the three kinds of invalid request that the server accepts on purpose."""
+    """Allows the four kinds of invalid request that the server accepts on purpose."""
     if not isinstance(failure, AcceptedNegativeData):
         return True
     # These requests read no credentials, and so ignore the user to act as.
@@ -78,5 +78,7 @@ def filter_failure(
     # With a filter, a missing `query` counts as empty. It stays required, so that generated types keep their form.
     fields = case.body if isinstance(case.body, dict) else case.query
     omits_query = case.path == "/v1/search" and "query" not in fields
+    # A key for a single tenant ignores this field, as it did before the field had a meaning.
+    ignores_tenant = re.search(r"\btenant\b", failure.message)
     # null means that a field is omitted. If the document said so, every generated type would become nullable.
-    return not (ignores_as or omits_query or has_null(case.body))
+    return not (ignores_as or ignores_tenant or omits_query or has_null(case.body))
