@@ -146,11 +146,23 @@ static void advance(source *s)
     }
 }
 
+/* Returns the source whose line has the earliest time, or NULL if all have ended. */
+static source *earliest(source *sources, size_t n)
+{
+    static const size_t time_end = sizeof "{\"at\":\"" - 1 + CMD_POINT_IN_TIME_SIZE - 1;
+    source *first = NULL;
+    for (size_t i = 0; i < n; i++) {
+        if (sources[i].line != NULL && (first == NULL || strncmp(sources[i].line, first->line, time_end) < 0)) {
+            first = &sources[i];
+        }
+    }
+    return first;
+}
+
 bool cmd_extract_files_undone(const cmd_extract_job *j)
 {
     cmd_extract *e = j->e;
     const size_t n_shards = j->n_shards;
-    static const size_t time_end = sizeof "{\"at\":\"" - 1 + CMD_POINT_IN_TIME_SIZE - 1;
     char path[STORE_BACKUP_PATH];
     source *sources = mesh_alloc(n_shards * sizeof *sources);
     for (size_t i = 0; i < n_shards; i++) {
@@ -160,17 +172,10 @@ bool cmd_extract_files_undone(const cmd_extract_job *j)
         }
     }
     FILE *out = fopen(cmd_contents_path(path, "%s/" CMD_UNDONE_FILE, e->dir), "we");
-    for (source *first = sources; first != NULL;) {
-        first = NULL;
-        for (source *s = sources; s < sources + n_shards; s++) {
-            if (s->line != NULL && (first == NULL || strncmp(s->line, first->line, time_end) < 0)) {
-                first = s;
-            }
-        }
-        if (first != NULL) {
-            e->report.n_undone += out != NULL && fputs(first->line, out) != EOF;
-            advance(first);
-        }
+    source *next;
+    while ((next = earliest(sources, n_shards)) != NULL) {
+        e->report.n_undone += out != NULL && fputs(next->line, out) != EOF;
+        advance(next);
     }
     for (size_t i = 0; i < n_shards; i++) {
         if (sources[i].file != NULL) {
