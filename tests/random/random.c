@@ -389,6 +389,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         p.bucket->waits_for_devices = modelled; /* the models need the whole inbox of each connected device */
     }
     p.archives = asked_archive || seed / 3 % ARCHIVE_ONE_IN == 0;
+    const bool is_disk_bound = asked_warm || seed / 5 % WARM_ONE_IN == 0;
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,
                               .shards = p.shards,
@@ -405,6 +406,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .follow_addressees = (mixed >> 16 & 3) != 0,
+                              .retries_busy = is_disk_bound,
                               .has_operator = p.replicas > 1 || upgrades,
                               .archives = p.archives,
                               .old_node = upgrades ? "router1" : NULL,
@@ -413,7 +415,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
-    if (asked_warm || seed / 5 % WARM_ONE_IN == 0) {
+    if (is_disk_bound) {
         const int64_t late_us = mixed >> 20 & 1 ? 200000 : 10000;
         sim_disk_speed_at(p.s, NULL, (sim_disk_speed){ .read_us = 1000, .late_us = late_us, .evict_one_in = 100 });
     }

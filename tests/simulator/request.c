@@ -122,7 +122,7 @@ static void on_fault(sim_op *op, const Client__Error *e)
     bool open = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
     if (!open) {
         op->state = OP_REFUSED;
-    } else if (!op->keep) {
+    } else if (!op->keep && !(s->conf.retries_busy && e->code == FAULT_BUSY)) {
         op->state = OP_LOST;
     } else {
         sim_us wait = (e->after_ms ? e->after_ms : 200) * 1000LL + sim_between(s, 0, 100000);
