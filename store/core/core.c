@@ -43,12 +43,23 @@ void store_core_nodes_added(store_core *core, mesh_time now, mesh_out *out)
     }
 }
 
+static bool has_router(const store_core *core)
+{
+    for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
+        if (core->up[i] != 0 && mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_ROUTER) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out)
 {
     (void)out;
     uint64_t boot = core->up[peer];
     core->up[peer] = 0;
     store_group_down(core->group, peer);
+    store_group_set_routed(core->group, has_router(core));
     store_leader_cancel_peer(core, peer);
     if (mesh_conf_node(core->conf, peer)->role == MESH_ROUTER) {
         store_outbox_down(core->outbox, peer);
@@ -83,6 +94,7 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
     store_generation_up(core, peer);
     core->out = NULL;
     store_group_up(core->group, peer, boot);
+    store_group_set_routed(core->group, has_router(core));
     if (core->fetch != NULL && store_transfer_is_replica(core->conf, core->self, peer)) {
         store_fetch_offer(core->fetch, peer);
     }
@@ -481,6 +493,9 @@ const char *store_core_blocks_rollout(const store_core *core)
     if (!store_core_votes(core) || !store_consensus_follows(core->cons) ||
         store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT) {
         return "not yet a voter that has caught up";
+    }
+    if (store_group_is_cut_off(core->group)) {
+        return "not yet reached by a router";
     }
     mesh_peer peers[MESH_REPLICAS_MAX];
     size_t others = 0;

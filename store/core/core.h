@@ -100,7 +100,7 @@ store_cold_job *store_core_cold_take(store_core *core);
 void store_core_cold_done(store_core *core, store_cold_job **job_p);
 /* Returns true if this replica is the leader or knows which replica is. */
 bool store_core_follows(const store_core *core);
-/* Returns NULL if this replica is a voter that has caught up, and the shard would keep its majority without any one
+/* Returns NULL if this replica could take over as the leader, and the shard would keep its majority without any one
  * store. Otherwise returns the reason. A shard with a single store is exempt from the second condition. */
 const char *store_core_blocks_rollout(const store_core *core);
 store_verdict store_core_verdict(const store_core *core); /* check it after each turn */

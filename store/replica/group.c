@@ -15,6 +15,7 @@ store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
     group->conf = conf;
     group->self = self;
     group->lost = lost;
+    group->no_router = true;
     store_group_nodes_added(group);
     return group;
 }
@@ -56,6 +57,24 @@ void store_group_set_space(store_group *group, bool enough)
         group->low_space = !enough;
         group->sent = false;
     }
+}
+
+void store_group_set_routed(store_group *group, bool has_router)
+{
+    if (group->no_router == has_router) {
+        group->no_router = !has_router;
+        group->sent = false;
+    }
+}
+
+bool store_group_is_cut_off(const store_group *group)
+{
+    for (size_t i = 0; group->no_router && i < group->n; i++) {
+        if (group->replicas[i].known && !group->replicas[i].no_router) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Forgets the peer's status, except for its report of a confirmed duplicate. Otherwise, a broken link between the two
@@ -105,6 +124,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
         r->boots[i] = msg->n_boots == group->n && i < group->n ? msg->boots[i] : 0;
     }
     r->low_space = msg->low_space;
+    r->no_router = msg->no_router;
     r->bootstrap = msg->bootstrap;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
@@ -354,7 +374,8 @@ uint64_t store_group_successor(const store_group *group, const store_consensus *
     store_replica_role list[STORE_MEMBERS_MAX];
     for (size_t i = 0; i < group->n; i++) {
         const replica *r = &group->replicas[i];
-        if (group->peers[i] == peer && r->up && r->known && !r->low_space) {
+        bool is_cut_off = r->no_router && !group->no_router;
+        if (group->peers[i] == peer && r->up && r->known && !r->low_space && !is_cut_off) {
             const store_replica_role *member = member_of(list, members(cons, list), r->raft_id);
             return member != NULL && member->role == STORE_VOTER ? r->raft_id : 0;
         }

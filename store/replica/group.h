@@ -104,6 +104,11 @@ char *store_group_node(const char *address, char out[MESH_NODE_NAME_MAX + 1]);
 
 /* Sets whether the local disk has enough free space. The next status message reports this to the peers. */
 void store_group_set_space(store_group *group, bool enough);
+/* Sets whether any router has a link to this store, and reports it likewise. */
+void store_group_set_routed(store_group *group, bool has_router);
+/* Returns true if no router reaches this store, although one reaches another store of the shard. As the leader, it
+ * would get no requests. A restarted store is in this state while DNS still has its old address. */
+bool store_group_is_cut_off(const store_group *group);
 /* The link to another store of the shard is up. `boot` is the boot ID of its process. */
 void store_group_up(store_group *group, mesh_peer peer, uint64_t boot);
 void store_group_down(store_group *group, mesh_peer peer);
@@ -152,8 +157,8 @@ bool store_group_all_lost(const store_group *group, const store_consensus *cons)
 /* Among the other voters that are up and have enough disk space, returns the Raft ID of the one with the longest log,
  * or 0 if there is none. */
 uint64_t store_group_with_space(const store_group *group, const store_consensus *cons);
-/* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter and has enough disk
- * space. Otherwise returns 0. */
+/* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter, has enough disk
+ * space and is not cut off from the routers. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
 /* Lists the other stores that are up and have reported their status. Returns their number. */
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX]);

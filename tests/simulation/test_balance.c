@@ -89,10 +89,50 @@ TEST(leadership_stays_away_from_a_preferred_store_that_is_low_on_space)
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .balance_leaders_s = WAIT_S, .seed = 2 });
     sim_space_at(s, "store1", false);
     WITHIN(s, 5000, sim_leader(s, 0) != NULL && strcmp(sim_leader(s, 0), "store1") != 0);
-    unsigned long long term = scenario_store_metric(s, "store1", "parley_store_term");
+    unsigned long long term = scenario_store_metric(s, sim_leader(s, 0), "parley_store_term");
     sim_run(s, 3000 * WAIT_S);
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_term"), term);
     sim_space_at(s, "store1", true);
     WITHIN(s, 2000 * WAIT_S, sim_leader(s, 0) != NULL && strcmp(sim_leader(s, 0), "store1") == 0);
+    scenario_end(&s);
+}
+
+static bool leads(sim *s, const char *store)
+{
+    return sim_leader(s, 0) != NULL && strcmp(sim_leader(s, 0), store) == 0;
+}
+
+static const char *blocks_rollout(sim *s, const char *store)
+{
+    const char *reason = store_core_blocks_rollout(sim_store_at(s, store));
+    return reason != NULL ? reason : "";
+}
+
+/* As on Kubernetes, where the store has a new address: it connects to its peers, but the routers cannot find it. */
+TEST(a_restarted_store_that_no_router_reaches_neither_leads_nor_lets_a_rollout_continue)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .replicas = 3, .balance_leaders_s = WAIT_S, .seed = 3 });
+    WITHIN(s, 5000, sim_fully_replicated(s, 0));
+    sim_kill(s, "store1");
+    WITHIN(s, 5000, leads(s, "store2") || leads(s, "store3"));
+    sim_cut(s, "router1", "store1");
+    sim_cut(s, "router2", "store1");
+    sim_start(s, "store1");
+    sim_run(s, 5000 * WAIT_S);
+    assert_false(leads(s, "store1"));
+    assert_string_equal(blocks_rollout(s, "store1"), "not yet reached by a router");
+    assert_string_equal(blocks_rollout(s, "store2"), "needed for the majority");
+
+    sim_heal(s, "router1", "store1");
+    WITHIN(s, 5000 * WAIT_S, leads(s, "store1"));
+    assert_string_equal(blocks_rollout(s, "store1"), "");
+    assert_string_equal(blocks_rollout(s, "store2"), "");
+
+    /* Without any router, no store is worse off than the others. */
+    sim_kill(s, "router1");
+    sim_kill(s, "router2");
+    sim_run(s, 5000);
+    assert_string_equal(blocks_rollout(s, "store1"), "");
+    assert_string_equal(blocks_rollout(s, "store2"), "");
     scenario_end(&s);
 }
