@@ -33,7 +33,7 @@ export const FIGURES = {
   main_paced_p50: ['Delivery latency at 1,000 messages/s, p50', 'ms'],
   main_paced_p99: ['Delivery latency at 1,000 messages/s, p99', 'ms'],
   main_idle: ['Memory of all nodes per idle connection', 'bytes'],
-  main_disk: ['Visits with 4% of the tables cached, and reads of 1 ms', 'visits/s'],
+  main_disk: ['Visits with a tenth of the tables cached, and reads of 1 ms', 'visits/s'],
 };
 
 /** @type {(values: number[]) => number} */
