@@ -227,7 +227,7 @@ static mesh_ms begin(store_core *core)
 }
 
 /* Transfers leadership if there is a reason to:
- *   - The process is stopping: transfer to any voter.
+ *   - The process is stopping: transfer to the best successor, or else to any voter.
  *   - The disk is low on space: transfer to a voter with enough space. If there is none, remain the leader.
  *   - The shard's preferred leader is healthy: transfer to it (store/replica/balance.h). */
 static void hand_over(store_core *core)
@@ -237,12 +237,12 @@ static void hand_over(store_core *core)
     }
     if (core->leaving) {
         core->next_handover = core->now.mono + HANDOVER_EVERY_MS;
-        (void)!store_consensus_transfer(core->cons, 0, core->now);
+        (void)!store_group_transfer(core->group, core->cons, "", core->now);
         return;
     }
     uint64_t to = core->enough_space
                       ? store_balance_turn(&core->balance, core->conf, core->self, core->group, core->cons, core->now)
-                      : store_group_with_space(core->group, core->cons);
+                      : store_group_best_successor(core->group, core->cons);
     if (to != 0) {
         core->next_handover = core->enough_space ? 0 : core->now.mono + STORE_SPACE_HANDOVER_MS;
         mesh_err err = store_consensus_transfer(core->cons, to, core->now);
@@ -494,9 +494,6 @@ const char *store_core_blocks_rollout(const store_core *core)
         store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT) {
         return "not yet a voter that has caught up";
     }
-    if (store_group_is_cut_off(core->group)) {
-        return "not yet reached by a router";
-    }
     mesh_peer peers[MESH_REPLICAS_MAX];
     size_t others = 0;
     for (size_t i = store_group_peers(core->group, peers); i-- > 0;) {
@@ -505,7 +502,10 @@ const char *store_core_blocks_rollout(const store_core *core)
     /* The replica on a lost disk remains a voter until the leader has replaced it. */
     size_t voters = mesh_max(store_consensus_voters(core->cons), store_group_stores(core->group));
     bool spare = voters == 1 || (2 * others > voters && !store_consensus_changing(core->cons));
-    return spare ? NULL : "needed for the majority"; /* the Helm chart's preStop hook looks for this text */
+    if (!spare) {
+        return "needed for the majority"; /* the Helm chart's preStop hook looks for this text */
+    }
+    return store_group_is_cut_off(core->group) ? "not yet reached by a router" : NULL;
 }
 
 mesh_err store_core_error(const store_core *core)

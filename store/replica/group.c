@@ -383,7 +383,7 @@ uint64_t store_group_successor(const store_group *group, const store_consensus *
     return 0;
 }
 
-uint64_t store_group_with_space(const store_group *group, const store_consensus *cons)
+uint64_t store_group_best_successor(const store_group *group, const store_consensus *cons)
 {
     uint64_t found = 0, furthest = 0;
     for (size_t i = 0; i < group->n; i++) {
@@ -450,7 +450,7 @@ mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now)
                               node, now);
 }
 
-mesh_err store_group_transfer(store_consensus *cons, const char *node, mesh_time now)
+mesh_err store_group_transfer(const store_group *group, store_consensus *cons, const char *node, mesh_time now)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
     size_t n = members(cons, list);
@@ -458,5 +458,5 @@ mesh_err store_group_transfer(store_consensus *cons, const char *node, mesh_time
     if (node[0] != '\0' && to == NULL) {
         return MESH_NOT_FOUND;
     }
-    return store_consensus_transfer(cons, to != NULL ? to->raft_id : 0, now);
+    return store_consensus_transfer(cons, to != NULL ? to->raft_id : store_group_best_successor(group, cons), now);
 }

@@ -154,9 +154,8 @@ bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_
 /* Returns true if the shard has lost all of its data: every replica has reported its status, none has data, and at
  * least one had its data quarantined. */
 bool store_group_all_lost(const store_group *group, const store_consensus *cons);
-/* Among the other voters that are up and have enough disk space, returns the Raft ID of the one with the longest log,
- * or 0 if there is none. */
-uint64_t store_group_with_space(const store_group *group, const store_consensus *cons);
+/* Returns the Raft ID of the store_group_successor with the longest log, or 0 if there is none. */
+uint64_t store_group_best_successor(const store_group *group, const store_consensus *cons);
 /* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter, has enough disk
  * space and is not cut off from the routers. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
@@ -174,9 +173,10 @@ MESH_MUST mesh_err store_group_remove(store_consensus *cons, const char *node, m
 /* Allows a node that an operator has removed to rejoin. Does nothing for any other node. Returns MESH_OK if the change
  * was submitted or is not needed. Errors: as store_consensus_change. */
 MESH_MUST mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now);
-/* Transfers leadership to `node` or, if `node` is "", to the voter with the longest log. Errors: MESH_NOT_FOUND if
- * `node` is not a voter; others as store_consensus_transfer. */
-MESH_MUST mesh_err store_group_transfer(store_consensus *cons, const char *node, mesh_time now);
+/* Transfers leadership to `node` or, if `node` is "", to the best successor, or else to any voter. Errors:
+ * MESH_NOT_FOUND if `node` is not a voter; others as store_consensus_transfer. */
+MESH_MUST mesh_err store_group_transfer(const store_group *group, store_consensus *cons, const char *node,
+                                        mesh_time now);
 
 /* ---- status ---- */
 

@@ -123,6 +123,13 @@ TEST(a_restarted_store_that_no_router_reaches_neither_leads_nor_lets_a_rollout_c
     assert_string_equal(blocks_rollout(s, "store1"), "not yet reached by a router");
     assert_string_equal(blocks_rollout(s, "store2"), "needed for the majority");
 
+    /* It still counts for Raft, so it must keep running while another store is down. */
+    const char *follower = leads(s, "store2") ? "store3" : "store2";
+    sim_kill(s, follower);
+    sim_run(s, 5000);
+    assert_string_equal(blocks_rollout(s, "store1"), "needed for the majority");
+    sim_start(s, follower);
+
     sim_heal(s, "router1", "store1");
     WITHIN(s, 5000 * WAIT_S, leads(s, "store1"));
     assert_string_equal(blocks_rollout(s, "store1"), "");
@@ -135,4 +142,20 @@ TEST(a_restarted_store_that_no_router_reaches_neither_leads_nor_lets_a_rollout_c
     assert_string_equal(blocks_rollout(s, "store1"), "");
     assert_string_equal(blocks_rollout(s, "store2"), "");
     scenario_end(&s);
+}
+
+TEST(a_leader_that_stops_hands_over_to_a_store_that_the_routers_reach)
+{
+    static const char *const followers[] = { "store2", "store3" };
+    for (size_t cut = 0; cut < 2; cut++) {
+        sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 4 });
+        WITHIN(s, 5000, sim_fully_replicated(s, 0) && leads(s, "store1"));
+        sim_cut(s, "router1", followers[cut]);
+        sim_run(s, 5000);
+        store_core_leave(sim_store_at(s, "store1"));
+        WITHIN(s, 1000, leads(s, "store2") || leads(s, "store3"));
+        assert_string_equal(sim_leader(s, 0), followers[1 - cut]);
+        sim_kill(s, "store1");
+        scenario_end(&s);
+    }
 }

@@ -99,7 +99,7 @@ TEST(removed_store_stays_out_until_it_is_added)
     assert_false(there);
 
     replica *first = leader(g); /* the next leader also knows of the removal */
-    assert_int_equal(store_group_transfer(first->cons, "", g->now), MESH_OK);
+    assert_int_equal(store_consensus_transfer(first->cons, 0, g->now), MESH_OK);
     run(g, 1000);
     (void)elect(g, 3000);
     assert_ptr_not_equal(leader(g), first);
@@ -133,7 +133,7 @@ TEST(leader_and_last_voter_cannot_be_removed)
     }
     assert_int_equal(store_consensus_voters(leader(g)->cons), 1);
     assert_int_equal(store_group_remove(leader(g)->cons, leader(g)->name, g->now), MESH_DENIED);
-    assert_int_equal(store_group_transfer(leader(g)->cons, "", g->now), MESH_NOT_FOUND);
+    assert_int_equal(store_consensus_transfer(leader(g)->cons, 0, g->now), MESH_NOT_FOUND);
     put(g, 10);
     group_destroy(g);
 }
