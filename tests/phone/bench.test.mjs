@@ -236,7 +236,8 @@ test('a message that is written in flight mode survives a kill, and is sent once
   await phone.settle();
   phone = await phone.restart();
   await phone.see('In a tunnel…');
-  assert.ok(phone.find('Lunch? 🍜') && !bob.told.includes('In a tunnel'));
+  await phone.see('Lunch? 🍜');
+  assert.ok(!bob.told.includes('In a tunnel'));
   await phone.setOnline(true);
   await phone.see('In a tunnel');
   await phone.until('bob has it', () => bob.told.includes('In a tunnel'));
