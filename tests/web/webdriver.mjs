@@ -1,12 +1,12 @@
 // A minimal W3C WebDriver client for Firefox and WebKit (Safari's engine). missing() lists the required programs that
 // are not installed.
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request as ask } from 'node:http';
 import { connect } from 'node:net';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { freePort, until } from '../lib/cluster.mjs';
+import { freePort, LONG_MS, until } from '../lib/cluster.mjs';
 import { defineDeep } from './deep.mjs';
 
 const PLACES = [
@@ -18,7 +18,7 @@ const PLACES = [
 const find = (program) => PLACES.map((place) => join(place, program)).find(existsSync);
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf'; // the key of an element reference, as defined by WebDriver
 const ANSWER_MS = 60000;
-const WEBKIT_START_MS = 20000; // WebKit sometimes hangs at startup, and must then be restarted
+const WEBKIT_START_MS = 20000; // WebKit sometimes crashes at startup, and its driver then never answers
 const STARTS = 4;
 const ENTER = '\ue007';
 
@@ -108,6 +108,9 @@ async function openScreen() {
 }
 
 export class Browser {
+  #log = ''; // the standard error of the driver and the browser
+  #lastError;
+
   /**
    * Starts a browser.
    * @param {number} served The port of the only server that it can reach.
@@ -144,13 +147,12 @@ export class Browser {
       MESA_SHADER_CACHE_DISABLE: 'true',
       ...(locale !== 'en' && { LOCPATH: this.home, LC_ALL: locale }),
     };
-    this.programs = [
-      spawn('setpriv', ['--pdeathsig', 'TERM', program, ...args.map(String)], {
-        env,
-        stdio: ['ignore', 'ignore', process.env.DRIVER_LOG ? 'inherit' : 'ignore'],
-      }),
-      ...(screen ? [screen] : []),
-    ];
+    const driver = spawn('setpriv', ['--pdeathsig', 'TERM', program, ...args.map(String)], {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    driver.stderr.on('data', (data) => (this.#log += data)).unref();
+    this.programs = [driver, ...(screen ? [screen] : [])];
     this.url = `http://127.0.0.1:${port}`;
     await until(`the ${engine} driver is ready`, () =>
       this.ask('GET', '/status').then(
@@ -184,6 +186,22 @@ export class Browser {
     return value;
   }
 
+  // Polls the page. A driver error counts as "not yet", because the page may be loading.
+  #until(what, check) {
+    const attempt = () => {
+      this.#lastError = undefined;
+      return check().catch((error) => void (this.#lastError = error));
+    };
+    return until(what, attempt, LONG_MS, () => this.#diagnostics());
+  }
+  // Tells a wrong page from a page that does not respond, and from a browser process that has crashed.
+  #diagnostics() {
+    const { pid } = this.programs[0];
+    const browsers = String(spawnSync('pgrep', ['-P', pid]).stdout).match(/\d+/g) ?? [];
+    const { stdout } = spawnSync('ps', ['-o', 'pid,stat,time,comm', '--ppid', [pid, ...browsers].join()]);
+    return `last driver error: ${this.#lastError ?? 'none'}\n${stdout}${this.#log.slice(-2000)}`;
+  }
+
   go(url) {
     return this.ask('POST', '/url', { url });
   }
@@ -196,15 +214,10 @@ export class Browser {
   }
   // Performs an action on an element, retrying until the element exists and is interactable.
   #act(selector, action, fields) {
-    return until(`${selector}: ${action}`, async () => {
-      const element = await this.evaluate((one) => deep.one(one), selector).catch(() => null);
-      return (
-        element &&
-        this.ask('POST', `/element/${element[ELEMENT]}/${action}`, fields).then(
-          () => true,
-          () => false,
-        )
-      );
+    return this.#until(`${selector}: ${action}`, async () => {
+      const element = await this.evaluate((one) => deep.one(one), selector);
+      if (element) await this.ask('POST', `/element/${element[ELEMENT]}/${action}`, fields);
+      return Boolean(element);
     });
   }
   click(selector) {
@@ -218,7 +231,7 @@ export class Browser {
   see(selector, text = '') {
     const isThere = (one, words) =>
       deep.all(one).some((element) => element.textContent.includes(words) && element.getClientRects().length > 0);
-    return until(`${selector} says "${text}"`, () => this.evaluate(isThere, selector, text).catch(() => false));
+    return this.#until(`${selector} says "${text}"`, () => this.evaluate(isThere, selector, text));
   }
   texts(selector) {
     return this.evaluate((one) => deep.all(one).map(({ textContent }) => textContent), selector);
