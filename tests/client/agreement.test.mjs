@@ -81,6 +81,7 @@ async function enter(user, options, kind = PLAIN) {
 async function compare(user, options, devices, log, screen) {
   const end = performance.now() + LONG_MS;
   for (let delay = 10; ; delay *= 2) {
+    await screen?.reloadFormerChats();
     const fresh = await enter(user, options);
     await sleep(delay); // `state` frames follow the `live` frame
     const reads = [threadDifferences(fresh), viewOf(fresh), screen && Screen.expected(fresh)];
@@ -247,10 +248,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       if (i === CHECKPOINTS - 1) await workload.erase();
       for (const [user, connected] of clients) {
         const devices = { connected, offline: offline.get(user) };
-        const { client, screen } = screens.get(user);
-        // A former member receives no entries, and sees later changes only after loading the chat again.
-        for (const { id, role } of connected.chats)
-          if (role === 'none') await client.history(id, { limit: 200, main: false });
+        const { screen } = screens.get(user);
         await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload.log, screen));
       }
     }

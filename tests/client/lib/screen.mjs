@@ -60,6 +60,12 @@ export class Screen {
       for (const thread of [...messages.keys()].slice(-6)) await this.#client.history(chat, { thread }).catch(() => {});
   }
 
+  // A former member receives no entries, and sees later changes only after loading the chat again.
+  async reloadFormerChats() {
+    for (const { id, role } of this.#client.chats)
+      if (role === 'none') await this.#client.history(id, { limit: LIMIT, main: false });
+  }
+
   get shown() {
     const shown = {};
     for (const { id } of this.#client.chats) {
