@@ -36,8 +36,8 @@ int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer);
 /* Tells each running node whose config differs from the local config to load the newly added nodes. Then waits until
  * all running nodes report the same config. */
 int cmd_cluster_reload(cmd_cluster *c);
-/* Transfers the shard's leadership to the store named `to`. If `to` is "", the follower with the longest log becomes
- * leader. */
+/* Transfers the shard's leadership to the store named `to`. If `to` is "", the leader chooses its successor
+ * (store_group_transfer). */
 int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */

@@ -265,7 +265,7 @@ int cmd_cluster_run(int argc, char **argv)
         "Inspects and administers a running cluster.\n"
         "status: show all nodes, shards and problems; exits with status 1 if there is a problem\n"
         "drain: make a node hand over its work and exit, as on SIGTERM\n"
-        "transfer-leader: move a shard's leadership to NODE, or to the follower with the longest log\n"
+        "transfer-leader: move a shard's leadership to NODE, or to the healthy follower with the longest log\n"
         "remove-store: remove a store from its shard's Raft group until add-store adds it back\n"
         "add-store: add a removed store back to its group; with --shard and --endpoint, add a new store to the config\n"
         "rebuild-store: quarantine the data of an outdated store, and let it rejoin its shard\n"

@@ -7,6 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/version.h"
 #include "store/replica/group_priv.h"
 
 store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
@@ -67,14 +68,19 @@ void store_group_set_routed(store_group *group, bool has_router)
     }
 }
 
-bool store_group_is_cut_off(const store_group *group)
+static bool any_store_has_router(const store_group *group)
 {
-    for (size_t i = 0; group->no_router && i < group->n; i++) {
-        if (group->replicas[i].known && !group->replicas[i].no_router) {
+    for (size_t i = 0; i < group->n; i++) {
+        if (group->replicas[i].known && group->replicas[i].has_router) {
             return true;
         }
     }
-    return false;
+    return !group->no_router;
+}
+
+bool store_group_is_cut_off(const store_group *group)
+{
+    return group->no_router && any_store_has_router(group);
 }
 
 /* Forgets the peer's status, except for its report of a confirmed duplicate. Otherwise, a broken link between the two
@@ -125,6 +131,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     }
     r->low_space = msg->low_space;
     r->no_router = msg->no_router;
+    r->has_router = !msg->no_router && msg->level >= STORE_GROUP_LEVEL_V1_3;
     r->bootstrap = msg->bootstrap;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
@@ -374,7 +381,7 @@ uint64_t store_group_successor(const store_group *group, const store_consensus *
     store_replica_role list[STORE_MEMBERS_MAX];
     for (size_t i = 0; i < group->n; i++) {
         const replica *r = &group->replicas[i];
-        bool is_cut_off = r->no_router && !group->no_router;
+        bool is_cut_off = r->no_router && any_store_has_router(group);
         if (group->peers[i] == peer && r->up && r->known && !r->low_space && !is_cut_off) {
             const store_replica_role *member = member_of(list, members(cons, list), r->raft_id);
             return member != NULL && member->role == STORE_VOTER ? r->raft_id : 0;

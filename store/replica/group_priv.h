@@ -12,7 +12,8 @@ typedef struct replica { /* the last known status of another store of the shard 
     uint64_t boot;       /* of the process at its other end */
     mesh_ms agreed_at;   /* when the other stores last agreed on that; MESH_NEVER for a confirmed duplicate */
     bool known;          /* a status has arrived on this link; the following fields come from it */
-    bool lost, low_space, no_router, bootstrap;
+    bool lost, low_space, bootstrap;
+    bool no_router, has_router; /* both are false for a release that does not report its routers */
     Mesh__ReplicaState state;
     uint64_t raft_id, term;
     uint64_t boots[MESH_REPLICAS_MAX]; /* see Replica.boots */

@@ -144,18 +144,30 @@ TEST(a_restarted_store_that_no_router_reaches_neither_leads_nor_lets_a_rollout_c
     scenario_end(&s);
 }
 
+static void expect_successor(const char *expected, const char *cut_off, bool leader_is_cut_off)
+{
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 4 });
+    WITHIN(s, 5000, sim_fully_replicated(s, 0) && leads(s, "store1"));
+    sim_cut(s, "router1", cut_off);
+    if (leader_is_cut_off) {
+        sim_cut(s, "router1", "store1");
+    }
+    sim_run(s, 5000);
+    store_core_leave(sim_store_at(s, "store1"));
+    WITHIN(s, 1000, leads(s, "store2") || leads(s, "store3"));
+    assert_string_equal(sim_leader(s, 0), expected);
+    sim_kill(s, "store1");
+    scenario_end(&s);
+}
+
 TEST(a_leader_that_stops_hands_over_to_a_store_that_the_routers_reach)
 {
-    static const char *const followers[] = { "store2", "store3" };
-    for (size_t cut = 0; cut < 2; cut++) {
-        sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 4 });
-        WITHIN(s, 5000, sim_fully_replicated(s, 0) && leads(s, "store1"));
-        sim_cut(s, "router1", followers[cut]);
-        sim_run(s, 5000);
-        store_core_leave(sim_store_at(s, "store1"));
-        WITHIN(s, 1000, leads(s, "store2") || leads(s, "store3"));
-        assert_string_equal(sim_leader(s, 0), followers[1 - cut]);
-        sim_kill(s, "store1");
-        scenario_end(&s);
-    }
+    expect_successor("store3", "store2", false);
+    expect_successor("store2", "store3", false);
+}
+
+TEST(a_leader_without_a_router_hands_over_to_the_only_store_that_has_one)
+{
+    expect_successor("store3", "store2", true);
+    expect_successor("store2", "store3", true);
 }

@@ -133,7 +133,11 @@ TEST(leader_and_last_voter_cannot_be_removed)
     }
     assert_int_equal(store_consensus_voters(leader(g)->cons), 1);
     assert_int_equal(store_group_remove(leader(g)->cons, leader(g)->name, g->now), MESH_DENIED);
-    assert_int_equal(store_consensus_transfer(leader(g)->cons, 0, g->now), MESH_NOT_FOUND);
+    mesh_conf *conf = conf_new();
+    store_group *stores = store_group_new(conf, (mesh_peer)leader(g)->self, false);
+    assert_int_equal(store_group_transfer(stores, leader(g)->cons, "", g->now), MESH_NOT_FOUND);
+    store_group_destroy(&stores);
+    mesh_conf_destroy(&conf);
     put(g, 10);
     group_destroy(g);
 }

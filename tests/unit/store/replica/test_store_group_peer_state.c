@@ -2,6 +2,7 @@
  * indexes: the highest log index that each replica has reported as stored. */
 #include "tests/fixtures/replica/stale.h"
 
+#include "mesh/version.h"
 #include "store.pb-c.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/capture.h"
@@ -235,6 +236,23 @@ static size_t capture_send_log(store_group *told, mesh_ms from, mesh_ms to, mesh
         }
     }
     return capture_stop(&c, text, size);
+}
+
+TEST(peer_of_an_earlier_release_is_no_evidence_of_a_router)
+{
+    stale_group *f = stale_new(1);
+    store_group *stores = f->fit[0];
+    Mesh__Replica status = MESH__REPLICA__INIT;
+    status.state = MESH__REPLICA_STATE__REPLICA_JOINING;
+    status.raft_id = 7;
+    store_group_set_routed(stores, false);
+    store_group_up(stores, 1, 1);
+    store_group_up(stores, 2, 1);
+    for (status.level = STORE_GROUP_LEVEL_V1_2; status.level <= STORE_GROUP_LEVEL_V1_3; status.level++) {
+        assert_int_equal(store_group_receive(stores, 1, &status), MESH_OK);
+        assert_int_equal(store_group_is_cut_off(stores), status.level == STORE_GROUP_LEVEL_V1_3);
+    }
+    stale_destroy(f);
 }
 
 TEST(empty_store_logs_which_peers_it_waits_for)
