@@ -220,7 +220,8 @@ export function withoutErased(message, { sender: user, tsMs = 0 }) {
  */
 export function applyToMessage(message, entry, me) {
   const now = entry.erased ? withoutErased(message, entry) : message;
-  if ((now.asOf ?? now.seq) >= entry.seq) return now;
+  // The quote of an encrypted reply is built on the device, and can be older than the page that brought the reply.
+  if ((now.asOf ?? now.seq) >= entry.seq) return now.encrypted ? changeQuote(now, entry) : now;
   if (entry.thread === now.seq) {
     const { replies = 0, deletedReplies = 0 } = now;
     const time = entry.datesRoot && { lastReplyMs: entry.tsMs };

@@ -71,8 +71,9 @@ internal fun Message.withCounts(counts: List<Reaction>) =
 
 /** Applies a later entry of the same chat. */
 internal fun Message.after(entry: Message, me: String, hasThreads: Boolean = false): Message {
+    // The quote of an encrypted reply is built on the device, and can be older than the page that brought the reply.
+    if (asOf >= entry.seq) return if (endToEnd) requoted(entry) else this
     val result = when {
-        asOf >= entry.seq -> this
         entry.thread == seq -> counted(entry, hasThreads)
         entry.kind == EntryKind.TEXT -> this
         entry.refSeq == seq -> changed(entry, me)

@@ -82,7 +82,8 @@ extension Entries on Message {
 
   /// Applies a later entry of the same chat. As on the server, only a client with threads gets `last_reply_ms`.
   Message apply(Message entry, String me, {bool hasThreads = false}) {
-    if (asOf >= entry.seq) return this;
+    // The quote of an encrypted reply is built on the device, and can be older than the page that brought the reply.
+    if (asOf >= entry.seq) return endToEnd && quote?.seq == entry.refSeq ? _requoted(entry) : this;
     final Message result;
     if (entry.kind == EntryKind.text) {
       result = entry.thread == seq

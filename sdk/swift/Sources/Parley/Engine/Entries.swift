@@ -74,7 +74,8 @@ extension Message {
 
   /// Applies a later entry of the same chat. Returns nil if it has no effect.
   func applying(_ entry: Message, me: String) -> Message? {
-    guard asOf < entry.seq else { return nil }
+    // The quote of an encrypted reply is built on the device, and can be older than the page that brought the reply.
+    guard asOf < entry.seq else { return endToEnd ? requoted(by: entry) : nil }
     let result: Message? =
       if entry.kind == .text {
         entry.thread == seq ? patched(["replies": replies + 1, "last_reply_ms": entry.tsMs]) : nil
