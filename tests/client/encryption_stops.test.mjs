@@ -78,6 +78,24 @@ test('a stop at any write of a send or a resend loses no missed key', async (t) 
   });
 });
 
+test('a stop at any write while a missed key arrives leaves no placeholder', async (t) => {
+  const site = await Site.up(t);
+  const ann = new Tab(site, 'ann', OPTIONS);
+  await eachWrite(sized(4, 1), async (write) => {
+    const late = new Tab(site, `user${write}`, OPTIONS);
+    const chat = await createGroup(await ann.open(), late);
+    await ann.client.send({ chat, body: 'hello' });
+    await ann.close();
+    assert.deepEqual(await readHistory(await late.open(), chat), ['<no_key>']);
+    await late.close();
+    await (await ann.open()).encryption.flushKeys();
+    const wasStopped = await late.stopAt(write, undefined, 'keys.sync');
+    await eventuallyReads(await late.open(), chat, ['hello']);
+    await late.close();
+    return wasStopped;
+  });
+});
+
 test('a device that only reads repairs a broken Olm session, and gets the lost keys again', async (t) => {
   const site = await Site.up(t);
   let [ann, bob] = await site.logins(['ann', 'bob'], OPTIONS);

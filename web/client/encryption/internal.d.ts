@@ -144,6 +144,11 @@ export interface DeviceContext {
   owners: Owners;
   state: DeviceState;
   save(change: Partial<DeviceState>): Promise<void>;
+  /**
+   * Reports sessions that the library has from their first message on. Its own report is lost if the device stops right
+   * after the import, and a second import reports nothing.
+   */
+  imported(sessions: string[]): Promise<void>;
 }
 
 export type UserDirectory = import('../protocol.js').KeyDirectory;

@@ -80,11 +80,12 @@ export async function sendKeys(olm, { chat, user, devices }, keys) {
  * Imports the keys on a mailbox page. The library must have processed the page, which also has the carriers.
  * @param {matrix.OlmMachine} machine
  * @param {import('../internal.js').Received[]} messages
+ * @returns {Promise<string[]>} Their session IDs.
  */
 export async function receiveKeys(machine, messages) {
   const parcels = messages.filter(({ type }) => type === KEYS);
-  if (parcels.length === 0) return;
-  /** @type {object[]} */
+  if (parcels.length === 0) return [];
+  /** @type {{session_id: string}[]} */
   const proven = [];
   for (const { chat = '', sender, content } of parcels) {
     const { keys } = await contentOf(machine, CARRIER, sender, content.body, KEYS);
@@ -94,6 +95,7 @@ export async function receiveKeys(machine, messages) {
     }
   }
   await machine.importExportedRoomKeys(JSON.stringify(proven), () => {});
+  return proven.map((key) => key.session_id);
 }
 
 /** @param {string} chat @param {string} sender @param {Record<string, any>} key @param {unknown} proof */

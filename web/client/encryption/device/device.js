@@ -68,6 +68,7 @@ export class Device {
       identities: new Identities(host),
       owners: new Owners(host),
       save: (change) => host.save('device', { ...Object.assign(this.#state, change) }),
+      imported: (sessions) => this.#wanted.remove(new Set(sessions)),
     };
   }
 
@@ -304,7 +305,7 @@ export class Device {
       await this.#publish(olm, secrets.identity, secrets, []);
     await this.#report();
     if (!this.#needsLookup) return;
-    await restore(olm, this.#wanted.sample());
+    await this.#context.imported(await restore(olm, this.#wanted.sample()));
     this.#needsLookup = false;
   }
 

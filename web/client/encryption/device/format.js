@@ -112,6 +112,12 @@ export function isKeyOf(session, key) {
 }
 
 /**
+ * An exported key starts with a version byte and the 32-bit index of the first message that it opens.
+ * @param {Record<string, any>} key
+ */
+export const startsAtFirstMessage = (key) => atob(key.session_key).startsWith('\0\0\0\0', 1);
+
+/**
  * Encrypts an event with the chat's current Megolm session, in the form of a message's `body`.
  * @param {matrix.OlmMachine} machine @param {matrix.RoomId} room @param {string} type @param {object} content
  */

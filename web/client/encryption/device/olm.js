@@ -159,7 +159,7 @@ export class Olm {
     }));
     const results = await receive(JSON.stringify(await Promise.all(events)));
     await this.context.owners.received(this, received, sharedKeysOf(results));
-    await receiveKeys(this.machine, received);
+    await this.context.imported(await receiveKeys(this.machine, received));
     return { received, results };
   }
 

@@ -2,7 +2,7 @@
 // has no other device.
 import { base64url, matrix } from '../libraries.js';
 import { listBackup } from './backup_list.js';
-import { batches, CARRIER, isKeyOf, roomIdOf, uploadOf } from './format.js';
+import { batches, CARRIER, isKeyOf, roomIdOf, startsAtFirstMessage, uploadOf } from './format.js';
 
 /**
  * @typedef {import('./olm.js').Olm} Olm
@@ -41,10 +41,12 @@ export async function backUp({ machine, context }, secrets) {
  * Fetches keys from the backup.
  * @param {Olm} olm
  * @param {Map<string, string>} wanted Session ID -> chat.
+ * @returns {Promise<string[]>} The sessions that the backup has from their first message on.
  */
 export async function restore({ machine, context }, wanted) {
   const backups = context.state.secrets?.backups;
-  if (!backups) return;
+  if (!backups) return [];
+  const whole = [];
   for (const sessions of batches([...wanted.keys()], KEYS_PER_REQUEST)) {
     const { keys = [] } = await context.host.ask('keys.restore', { sessions });
     for (const { session, data } of keys) {
@@ -53,8 +55,10 @@ export async function restore({ machine, context }, wanted) {
       if (!key || !chat || !isKeyOf(session, key)) continue;
       const rooms = new Map([[await roomIdOf(chat), new Map([[session, key]])]]);
       await machine.importBackedUpRoomKeys(rooms, () => {}, BACKUP_VERSION).catch(() => {}); // skips a malformed key
+      if (startsAtFirstMessage(key)) whole.push(session);
     }
   }
+  return whole;
 }
 
 /**

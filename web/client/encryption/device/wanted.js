@@ -44,7 +44,8 @@ export class Wanted {
     const saves = rows.map(({ chat, sessions }) =>
       this.#save({ chat, sessions: sessions.filter((one) => !arrived.has(one)), isDue: true }),
     );
-    await Promise.all([...saves, this.#announce(rows)]);
+    this.#announce(rows).catch(() => {}); // not awaited: the SDK may be waiting for the caller's sync
+    await Promise.all(saves);
   }
 
   /** Repeats the reports that the SDK has not confirmed, for example because it was stopped. */
