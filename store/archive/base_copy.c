@@ -127,6 +127,7 @@ mesh_ms store_base_copy_turn(store_base_copy *copy, mesh_time now, mesh_out *out
     ask.cluster = (char *)(uintptr_t)copy->conf.cluster;
     ask.shard = copy->conf.run.shard;
     ask.session = copy->session;
+    ask.era = copy->conf.era;
     ask.wanted = copy->conf.wanted;
     ask.chunk = copy->chunks + !is_full(copy);
     ask.archive = true;

@@ -14,6 +14,7 @@ typedef struct store_base_copy_conf {
     store_archive_run_id run;
     mesh_peer store;
     uint64_t corr;
+    uint64_t era;    /* of the archived history */
     uint64_t wanted; /* the lowest acceptable applied index */
     size_t part_bytes;
 } store_base_copy_conf;

@@ -396,6 +396,7 @@ static void begin_base(store_shipper *s, mesh_time now)
                                         .run = current_run(s),
                                         .store = base_source(s, now),
                                         .corr = mesh_rand_next(&s->rand) | 1,
+                                        .era = s->read.era,
                                         .wanted = s->base.wanted,
                                         .part_bytes = s->conf.object_bytes };
     s->base = (base_attempt){ .copy = store_base_copy_new(&conf),

@@ -470,6 +470,7 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_TAIL_ASK) {
         store_archiving_serve(core, from, msg);
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && store_transfer_handles(msg)) {
+        store_transfer_set_era(core->transfer, core->fsm->era);
         store_transfer_message(core->transfer, from, msg, now, out);
     } else {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);

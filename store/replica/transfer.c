@@ -53,6 +53,7 @@ struct store_transfer {
     /* The next two fields track completed transfers whose receivers still need the log entries after their snapshot. */
     uint64_t given; /* the lowest applied index of any such transfer's snapshot; STORE_TRANSFER_NONE if there is none */
     mesh_ms given_until;
+    uint64_t era;                       /* of the rows */
     store_transfer_admission admission; /* of the archiver */
     bool owes_base;                     /* the archiver has requested a snapshot, and has not completed one since */
     mesh_ms base_began_at, base_asked_at;
@@ -300,6 +301,11 @@ static bool admits_archiver(const store_transfer *transfer, const Mesh__StateAsk
            (transfer->admission == STORE_TRANSFER_ADMIT_OPEN && ask->session != 0);
 }
 
+void store_transfer_set_era(store_transfer *transfer, uint64_t era)
+{
+    transfer->era = era;
+}
+
 bool store_transfer_handles(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_ASK || msg->body_case == MESH__MSG__BODY_STATE_DONE;
@@ -329,6 +335,8 @@ void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh
                strcmp(ask->cluster, mesh_conf_str(conf, "cluster.name")) != 0) {
         refuse(transfer, from, msg->corr, FAULT_DENIED, "the sender is neither a replica of this shard nor an operator",
                out);
+    } else if (ask->session == 0 && ask->era != 0 && ask->era != transfer->era) {
+        refuse(transfer, from, msg->corr, FAULT_UNAVAILABLE, "the store has the data of another era", out);
     } else if (ask->archive && !admits_archiver(transfer, ask)) {
         refuse(transfer, from, msg->corr, FAULT_BUSY, "deleted text must be purged first (store.forget_s)", out);
     } else {

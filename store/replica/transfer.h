@@ -62,6 +62,9 @@ void store_transfer_destroy(store_transfer **transfer_p);
 
 /* Returns true if msg is for store_transfer_message: a StateAsk or StateDone. */
 bool store_transfer_handles(const Mesh__Msg *msg);
+/* Sets the era of the store's rows. A store that has missed a restore, and is cut off from the other replicas, does not
+ * know that its rows are outdated. The archiver therefore names the era that it expects. */
+void store_transfer_set_era(store_transfer *transfer, uint64_t era);
 /* Handles a StateAsk or StateDone message. Faults are sent immediately; chunks are sent by store_transfer_turn. msg is
  * not retained. */
 void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh__Msg *msg, mesh_time now,

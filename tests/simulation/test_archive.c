@@ -192,6 +192,28 @@ TEST(restored_cluster_is_foreign_until_it_is_adopted)
     assert_int_equal(world_end(&w).adoptions, 2);
 }
 
+TEST(store_that_missed_a_restore_serves_no_base)
+{
+    static const char *const others[] = { "store1", "store3", "router1" };
+    world w = world_new((sim_conf){ .replicas = 3, .has_operator = true, .seed = 7408 });
+    assert_true(sim_backup_make(w.s));
+    write_texts(&w, 20); /* so that the old history has the longer log */
+    sim_away(w.s, "store2", true);
+    assert_true(sim_restore(w.s));
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        sim_cut(w.s, "store2", others[i]);
+    }
+    sim_away(w.s, "store2", false);
+    WITHIN(w.s, 20000, sim_live(w.ann));
+    write_texts(&w, 2);
+    sim_run(w.s, 70000); /* the next base is due */
+    write_texts(&w, 30); /* a base counts only once the log has reached its index */
+    sim_heal_all(w.s);
+    WITHIN(w.s, 5000, sim_is_outdated(w.s, "store2"));
+    sim_rebuild(w.s, "store2");
+    assert_int_equal(world_end(&w).adoptions, 1);
+}
+
 TEST(replay_notes_slot_moves)
 {
     uint64_t maps[2];
