@@ -153,7 +153,10 @@ test('the SDK needs a confirmation, and never acts on another tenant than the na
     await text(request);
     response.end('{"type":"pong","server_time_ms":1,"ignored_fields":["tenant"]}'); // as release 1.2.0 responds
   }).listen(0, '127.0.0.1');
-  t.after(() => old.close().closeAllConnections());
+  t.after(() => {
+    old.close();
+    old.closeAllConnections();
+  });
   await once(old, 'listening');
   const backend = backendOf(KEPT, { url: `http://127.0.0.1:${old.address().port}/chat/ws` });
   await assert.rejects(backend.eraseTenant(KEPT, { confirm: true }), { name: 'unsupported' });
