@@ -681,11 +681,12 @@ export class Engine {
     return this.context.cipher.call(method, args);
   }
 
-  /** @param {Record<string, any>} fields @returns {Promise<import('./protocol.js').Page>} */
+  /** @param {Record<string, any>} fields @returns {Promise<import('./internal.js').FetchedPage>} */
   #fetchPage(fields, skipsCold = false) {
     const phase = this.#driver?.session.phase;
     const ms = phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS;
-    const fetch = () => this.query('history', fields, ms, skipsCold);
+    const { encrypted, head } = this.#cache.get(fields.chat) ?? {};
+    const fetch = async () => ({ ...(await this.query('history', fields, ms, skipsCold)), head: encrypted && head });
     return this.context.pages?.whileReachable(fields, fetch) ?? fetch();
   }
 

@@ -244,6 +244,10 @@ export type Act = (action: Action) => void;
 export type SessionUpdate = (session: Session, now: number) => void;
 /** Sends a request and resolves with the fields of its response. `ms` is the timeout. */
 export type Ask = (type: string, fields: Record<string, Json>, ms?: number) => Promise<Json>;
+export interface FetchedPage extends Page {
+  /** An encrypted chat's head at the time of the request. The page's quotes may lack the entries after it. */
+  head?: number;
+}
 /** Receives the final response to a request. */
 export type OnResponse = (frame: Frame) => void;
 export type OnError = (error: Error) => void;
@@ -329,7 +333,7 @@ export interface Services extends Omit<EngineOptions, 'threads'> {
   /** Like `ask`, but decrypts the messages in the response. */
   query: Ask;
   /** Queries `history`, or rejects with `offline`. With `skipsCold`, it does not wait for slow cold storage. */
-  fetchPage: (fields: Record<string, Json>, skipsCold?: boolean) => Promise<Page>;
+  fetchPage: (fields: Record<string, Json>, skipsCold?: boolean) => Promise<FetchedPage>;
   /** Returns a message from the device or the server, if the user can read it. Skips slow cold storage. */
   find: (chat: string, seq: number) => Promise<Message | undefined>;
   /** Fetches a message again and emits it as changed. */

@@ -418,7 +418,7 @@ export class Messages {
 
   /**
    * Stores a history page from the server.
-   * @param {Page} page
+   * @param {import('./internal.js').FetchedPage} page
    * @param {number} [before] The seq before which the page was requested, or 0 for the newest page. Omit it for a
    *   page that does not extend the stored range.
    */
@@ -426,7 +426,7 @@ export class Messages {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       const asOf = page.lastSeq ?? 0;
-      const later = await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`);
+      const later = await this.#rows.range(rowOf(page.chat, Math.min(asOf, page.head || asOf) + 1), `m/${page.chat}0`);
       const messages = page.messages ?? [];
       const old = await this.#rows.get(messages.map(({ seq }) => rowOf(page.chat, seq)));
       messages.forEach((message, i) => {

@@ -162,7 +162,9 @@ export class Incoming {
 
   /** @param {string} chat @param {number} seq @returns {Promise<Partial<Message>>} */
   async #quoted(chat, seq) {
-    const [stored] = await this.#context.messages.get([{ chat, seq }]);
+    const store = this.#context.messages;
+    // The message must include every entry up to the chat's head, so wait for the writes in progress.
+    const [stored] = await store.serialize(() => store.get([{ chat, seq }]));
     if (stored && !stored.undecryptable) return stored;
     try {
       const { messages = [] } = await this.#context.ask('history', { chat, before: seq + 1, limit: 1 }, KEY_WAIT_MS);

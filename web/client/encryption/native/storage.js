@@ -33,7 +33,8 @@ export async function decryptSome({ cache }, entries, decrypt) {
  * @returns {Record<string, (fields: any) => Promise<object>>}
  */
 export const storageRequests = ({ messages, fetchPage, show }) => ({
-  stored: async ({ places }) => ({ messages: (await messages.get(places)).map(toLibrary) }),
+  // A quote is built from these, so they must include every entry up to the chat's head.
+  stored: ({ places }) => messages.serialize(async () => ({ messages: (await messages.get(places)).map(toLibrary) })),
   placeholders: async () => ({
     messages: (await messages.unreadable()).map(({ chat, seq, undecryptable, quote }) => ({
       chat,
