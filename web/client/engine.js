@@ -681,8 +681,8 @@ export class Engine {
     return this.context.cipher.call(method, args);
   }
 
-  /** @param {Record<string, any>} fields @returns {Promise<import('./internal.js').FetchedPage>} */
-  #fetchPage(fields, skipsCold = false) {
+  /** @type {import('./internal.js').Services['fetchPage']} */
+  #fetchPage(fields, skipsCold) {
     const phase = this.#driver?.session.phase;
     const ms = phase === 'online' ? QUERY_TIMEOUT_MS : phase === 'waiting' || phase === 'closed' ? 0 : LOCAL_MS;
     const { encrypted, head } = this.#cache.get(fields.chat) ?? {};

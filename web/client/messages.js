@@ -425,23 +425,24 @@ export class Messages {
   storePage(page, before) {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
-      const asOf = page.lastSeq ?? 0;
-      const later = await this.#rows.range(rowOf(page.chat, Math.min(asOf, page.head || asOf) + 1), `m/${page.chat}0`);
-      const messages = page.messages ?? [];
-      const old = await this.#rows.get(messages.map(({ seq }) => rowOf(page.chat, seq)));
+      const { chat: id, lastSeq: asOf = 0, messages = [], head } = page;
+      // If the chat had no stored range at the time of the request, all of its range has arrived since.
+      const first = head === 0 ? this.#cache.get(id)?.from : head && head + 1;
+      const later = await this.#rows.range(rowOf(id, Math.min(first || Infinity, asOf + 1)), `m/${id}0`);
+      const old = await this.#rows.get(messages.map(({ seq }) => rowOf(id, seq)));
       messages.forEach((message, i) => {
-        if ((old[i]?.asOf ?? 0) > asOf) return;
+        if (old[i]?.asOf > asOf) return;
         const now = later.reduce((one, entry) => applyToMessage(one, entry, this.#me), { ...message, asOf });
-        changes.put.set(rowOf(page.chat, message.seq), now);
+        changes.put.set(rowOf(id, message.seq), now);
         if (old[i] && isDisplayed(now) && mutableOf(old[i]) !== mutableOf(now))
-          this.#unreported.set(rowOf(page.chat, now.seq), { chat: page.chat, asOf });
+          this.#unreported.set(rowOf(id, now.seq), { chat: id, asOf });
         if (lacksKey(old[i]) && reasonsOf(old[i]).join() !== reasonsOf(now).join()) changes.replace(old[i], now);
-        const last = this.#cache.get(page.chat)?.last;
-        if (last?.seq === now.seq && (last?.asOf ?? 0) <= now.asOf) this.#cache.edit(page.chat).last = now;
-        if (message.quote) changes.put.set(quoteOf(page.chat, message.quote.seq, message.seq), message.seq);
+        const last = this.#cache.get(id)?.last;
+        if (last?.seq === now.seq && (last?.asOf ?? 0) <= now.asOf) this.#cache.edit(id).last = now;
+        if (message.quote) changes.put.set(quoteOf(id, message.quote.seq, message.seq), message.seq);
       });
       if (before !== undefined) this.#extend(page, before);
-      await this.#dropExpired(page.chat, page.oldestAvailable ?? 1, changes);
+      await this.#dropExpired(id, page.oldestAvailable ?? 1, changes);
       await this.#addUnreported(changes);
       await this.#write(changes);
       if (changes.changed.size > 0) this.onChanged([...changes.changed.values()].map(toPublicMessage));
