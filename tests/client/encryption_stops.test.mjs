@@ -89,8 +89,9 @@ test('a stop at any write while a missed key arrives leaves no placeholder', asy
     assert.deepEqual(await readHistory(await late.open(), chat), ['<no_key>']);
     await late.close();
     await (await ann.open()).encryption.flushKeys();
-    const wasStopped = await late.stopAt(write, undefined, 'keys.sync');
-    await eventuallyReads(await late.open(), chat, ['hello']);
+    const reads = (client) => eventuallyReads(client, chat, ['hello']);
+    const wasStopped = await late.stopAt(write, reads, 'keys.sync');
+    await reads(await late.open());
     await late.close();
     return wasStopped;
   });
