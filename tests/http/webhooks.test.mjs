@@ -451,6 +451,14 @@ test('a secret is rotated without a restart, and requests carry both signatures 
   assert.equal(backend.badSignatures, 0);
 });
 
+// A second report has a new `ts_ms`. A repeated request has the same, and the nodes' logs give its cause.
+const explainRepeat = (chat) =>
+  [
+    JSON.stringify(backend.calls.filter((call) => call.chat === chat)),
+    cluster.log('store1'),
+    cluster.log('push1'),
+  ].join('\n');
+
 test('the backend receives an undelivered event for an offline recipient', async () => {
   const { chat, seq } = undelivered;
   const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
@@ -463,6 +471,7 @@ test('the backend receives an undelivered event for an offline recipient', async
   assert.deepEqual(
     missed().map(({ user, seq }) => [user, seq]),
     [['nob', seq]],
+    explainRepeat(chat),
   );
   assert.equal(
     backend.events(chat).some(({ user }) => user === 'ann'),
@@ -477,6 +486,7 @@ test('with undelivered_threads, an answer in a thread causes an undelivered even
   assert.deepEqual(
     missed().map((event) => [event.user, event.seq, event.thread, event.quote.body]),
     [['customer', seq, thread, 'on its way']],
+    explainRepeat(chat),
   );
 });
 
