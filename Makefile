@@ -220,7 +220,7 @@ QUICK_LINT := clang-format shellcheck layout docs biome
 
 # The goal `all` would build the web app after the binary, which is linked last, and leave the other cores idle.
 check-readme:
-	+$(TEST_MAKE) page build/$(TEST_MODE)/parley build-unit build-simulation
+	+$(TEST_MAKE) page $(TEST_B)/parley build-unit build-simulation
 	SDKS= LINT_STEPS='$(QUICK_LINT)' $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation readme unit
 
 check: check-build

@@ -15,7 +15,7 @@ if ! cmp -s "$lock" "$packages/built.json"; then
     mkdir -p "$packages"
     cp web/app/package.json "$lock" "$packages/"
     npm ci --prefix "$packages" --ignore-scripts --no-audit --no-fund --prefer-offline --loglevel=error >/dev/null || {
-        echo "page.sh: cannot build the web app: npm failed to install its libraries (see above). Everything else is built." >&2
+        echo "page.sh: cannot build the web app: npm failed to install its libraries (see above). Only the web app needs them." >&2
         exit 1
     }
     cp "$lock" "$packages/built.json"
