@@ -15,17 +15,13 @@ die() {
 
 # Debian's installer and container images enable the security updates, but debootstrap does not. Without them, Debian 12
 # has Chromium 150, which can garbage collect the result of `page.evaluate`. Playwright reports that as a navigation.
-add_security_updates() { # SUITE
+create_tree() { # SUITE
     local mirror
     # shellcheck disable=SC2016 # apt's own placeholder
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian-Security' | sed -n 1p)
     [ -n "$mirror" ] || die "apt has no mirror of Debian's security updates; enable them and run apt-get update"
-    echo "deb $mirror $1-security main" >"$tree/etc/apt/sources.list.d/security.list"
-}
-
-create_tree() { # SUITE
     debian_tree_create "$tree" "$1" --include=sudo
-    add_security_updates "$1"
+    echo "deb $mirror $1-security main" >"$tree/etc/apt/sources.list.d/security.list"
     chroot "$tree" useradd --create-home --uid 1000 tester
     printf 'Defaults !fqdn\ntester ALL=(ALL) NOPASSWD: ALL\n' >"$tree/etc/sudoers.d/tester"
     touch "$tree/created"
