@@ -221,14 +221,15 @@ TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
     scenario_end(&s);
 }
 
+#define DEATHS 24
+
 /* After a leader crash, the next leader normally also retains the log entries that the snapshot's receiver needs. If
  * the next leader had not yet started to retain them, a second snapshot is needed. The test allows that in at most one
  * run of six. */
 TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
 {
-    const unsigned crashes = test_sized(6, 24);
     unsigned switches = 0;
-    for (uint64_t seed = 2020; seed < 2020 + crashes; seed++) {
+    for (uint64_t seed = 2020; seed < 2020 + DEATHS; seed++) {
         char behind[32], old[32];
         sim_client *ann;
         sim *s = one_is_behind((sim_conf){ .seed = seed, .replicas = 5 }, behind, &ann);
@@ -241,7 +242,7 @@ TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
         sim_start(s, old);
         scenario_end(&s);
     }
-    assert_in_range(switches, crashes, crashes + crashes / 6);
+    assert_in_range(switches, DEATHS, DEATHS + DEATHS / 6);
 }
 
 TEST(snapshot_completes_after_the_receiver_restarts)
