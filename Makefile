@@ -220,8 +220,8 @@ QUICK_LINT := clang-format shellcheck layout docs biome
 
 # The goal `all` would build the web app after the binary, which is linked last, and leave the other cores idle.
 check-readme:
-	+$(TEST_MAKE) page $(TEST_B)/parley build-unit build-simulation
-	SDKS= LINT_STEPS='$(QUICK_LINT)' $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation readme unit
+	+$(TEST_MAKE) page $(TEST_B)/parley build-unit
+	SDKS= LINT_STEPS='$(QUICK_LINT)' $(RUN) $(TEST_B) $(CHECK_LINT) readme unit
 
 check: check-build
 	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation all unit random corpus
@@ -232,9 +232,9 @@ check-build:
 # What CI runs after check-readme. The encryption library takes minutes to build, so its tests are all optional.
 check-ci: export OPTIONAL_SETUP := scripts/crypto.sh build
 check-ci:
-	+$(TEST_MAKE) $(DRIVERS) all libparley build-random build-corpus build-push build-bench build-phone
+	+$(TEST_MAKE) $(DRIVERS) all libparley build-simulation build-random build-corpus build-push build-bench build-phone
 	LINT_STEPS='dart ktlint swift python recent:crypto $(if $(CHECK_LINT),tsc tsc-phone recent:cppcheck recent:clang-tidy)' \
-	    $(RUN) $(TEST_B) lint phone gate random corpus optional
+	    $(RUN) $(TEST_B) lint background:simulation phone gate random corpus optional
 
 check-server: check-build
 	LINT_STEPS='clang-format shellcheck layout docs cppcheck clang-tidy' \

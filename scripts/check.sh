@@ -23,7 +23,7 @@ case "$*" in
 '')
     scripts/deps.sh test
     [ "${SLOW:-0}" = 0 ] || exec make check MODE=$mode
-    export LEFT_OUT="left out: most Node and browser files, random tests, fuzz corpora, tsc, cppcheck and clang-tidy
+    export LEFT_OUT="left out: most Node and browser files, simulation and random tests, fuzz corpora, tsc, cppcheck and clang-tidy
   run them with \`SLOW=1 scripts/check.sh\`, or by area with \`scripts/check.sh server\` and \`scripts/check.sh web\`
 left out: the phone and Python SDKs (\`scripts/check.sh sdk\`), the phone screens (\`scripts/check.sh phone\`),
   and the long checks (\`scripts/check.sh long\`)"
