@@ -1,28 +1,26 @@
-// The microphone button of a composer, and the bar that replaces the composer during a recording. A finished recording
-// becomes a selected file, so replies, threads, slow mode and encryption work as they do for any file.
-import { offerFocus } from '../focus.js';
+// The microphone button of a composer, and the bar that replaces the composer during a recording.
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../../client/view/texts.js';
-import { addFiles, filesFor, focusComposer, uploadLimit } from './files.js';
-import { audioModule, pauseOthers } from './players.js';
+import { filesFor, focusComposer, uploadLimit } from './files.js';
+import { audioModule } from './players.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {'send' | 'keep' | 'discard'} Outcome */
 
 const FORMATS = ['audio/mp4;codecs=mp4a.40.2', 'audio/webm;codecs=opus', 'audio/ogg;codecs=opus', 'audio/mp4'];
 
-/** @type {OnDemand<typeof import('./recording.js')>} */
-const library = new OnDemand((query) => importModule(() => import('./recording.js'), query));
+/** @type {OnDemand<typeof import('./voice_message.js')>} */
+const library = new OnDemand((query) => importModule(() => import('./voice_message.js'), query));
 
 export class Recorder {
   key = ''; // the composer that is recording, or waiting for the microphone
   /** @type {import('./recording.js').Recording | undefined} */
   recording;
   /** @type {Outcome} */
-  #outcome = 'keep';
+  outcome = 'keep';
   #formats = navigator.mediaDevices ? FORMATS.filter((type) => globalThis.MediaRecorder?.isTypeSupported(type)) : [];
   #model;
 
@@ -45,7 +43,9 @@ export class Recorder {
     let microphone;
     try {
       microphone = await navigator.mediaDevices.getUserMedia({ audio: true });
-      await this.#record(microphone, mimeType);
+      const [loaded, views] = await Promise.all([library.load(), audioModule.load()]);
+      if (loaded && views) await loaded.record(this.#model, this, microphone, mimeType);
+      else showToast(this.#model, this.#model.loadProblem);
     } catch (error) {
       showToast(
         this.#model,
@@ -62,31 +62,8 @@ export class Recorder {
 
   /** @param {Outcome} outcome */
   finish(outcome) {
-    this.#outcome = outcome;
+    this.outcome = outcome;
     this.recording?.stop();
-  }
-
-  get #sendButton() {
-    return this.#model.dom.all('.recording .send').at(0);
-  }
-
-  /** @param {MediaStream} microphone @param {string} mimeType */
-  async #record(microphone, mimeType) {
-    const model = this.#model;
-    const [loaded, views] = await Promise.all([library.load(), audioModule.load()]);
-    if (!loaded || !views) return showToast(model, model.loadProblem);
-    if (model.signal.aborted) return;
-    // The microphone must not stay on without its bar, for example after the user has opened another chat.
-    const onSample = () => (this.#sendButton ? model.changed() : this.recording?.stop());
-    pauseOthers(model);
-    this.finish('keep');
-    this.recording = new loaded.Recording(microphone, { mimeType, bytesMax: uploadLimit(model, mimeType), onSample });
-    model.changed();
-    queueMicrotask(() => offerFocus(model, this.#sendButton));
-    const { file, voice } = await this.recording.result;
-    if (this.#outcome === 'discard') return;
-    await addFiles(model, this.key, [file], voice);
-    if (this.#outcome === 'send') this.#sendButton?.closest('form')?.requestSubmit();
   }
 }
 
