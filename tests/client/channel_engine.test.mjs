@@ -176,6 +176,20 @@ test('a late response to a peek or a join does not undo a removal', async () => 
   }
 });
 
+test('heads resolves with the current summary if a notice has overtaken its response', async () => {
+  const { world, server, device, show, chat } = await subscribe();
+  await show([]);
+  server.post('second');
+  let resolved;
+  const request = () => device.engine.heads([CHANNEL]).then(() => (resolved = chat()));
+  const deliver = await holdResponse({ world, server }, request);
+  await holdResponse({ world, server }, () => server.notify('bob', 'news')); // the notice causes its own request
+  server.post('third');
+  deliver();
+  await world.run(1000);
+  assert.deepEqual([resolved.unread, resolved.last.body], [3, 'third']);
+});
+
 test('a summary does not undo an entry that is being stored', async () => {
   const { world, server, device, chat } = await subscribe();
   const deliver = await holdResponse({ world, server }, () => device.engine.heads([CHANNEL]));

@@ -221,7 +221,7 @@ test('a reply counts once if a summary has included it before its entry arrives'
   const [ann, bob] = [await connect(), await connect({}, PLAIN.Client)];
   const { chat } = await ann.createChannel('News', [bob.user]);
   const { seq: thread } = await ann.send({ chat, body: 'root' });
-  await eventually(() => bob.chat(chat)?.role === 'member');
+  await eventually(() => bob.chat(chat)?.last?.seq === thread);
   const counts = async () => [(await bob.threadRoot(chat, thread)).replies, bob.chat(chat).last.replies];
   const reply = () => ann.replyInThread({ chat, thread, body: 'reply' }).then(() => bob.heads([chat]));
   await bob.history(chat, { limit: 1, before: thread }); // the device's copy of the channel starts after the root

@@ -3,6 +3,7 @@ import { backoff } from '../backoff.js';
 import { isOffline } from '../errors.js';
 
 const HEADS_MAX = 100; // chats per request
+const ATTEMPTS = 4; // limits the wait in a channel whose changes overtake every response
 const DELAY_MS = 20; // a burst of notices within this time causes one request
 const RETRY_MS = 1000;
 const RETRY_CAP_MS = 60000;
@@ -46,7 +47,7 @@ export class Heads {
     this.#timer = clock.set(async () => {
       const ids = cache.outdatedChannels;
       try {
-        await this.fetch(ids);
+        await this.fetch(ids, 1);
         this.#failures = ids.some((id) => cache.get(id)?.unavailable) ? this.#failures + 1 : 0;
       } catch (error) {
         this.#failures++;
@@ -59,13 +60,16 @@ export class Heads {
     }, delay);
   }
 
-  /** @param {string[]} ids */
-  async fetch(ids) {
-    for (let i = 0; i < ids.length; i += HEADS_MAX) await this.#fetchBatch(ids.slice(i, i + HEADS_MAX));
+  /**
+   * Fetches and applies summaries. A summary that a change has overtaken is discarded and requested again.
+   * @param {string[]} ids
+   */
+  async fetch(ids, attempts = ATTEMPTS) {
+    for (let i = 0; i < ids.length; i += HEADS_MAX) await this.#fetchBatch(ids.slice(i, i + HEADS_MAX), attempts);
   }
 
-  /** @param {string[]} ids */
-  async #fetchBatch(ids) {
+  /** @param {string[]} ids @param {number} attempts */
+  async #fetchBatch(ids, attempts) {
     const { cache, query, user } = this.#context;
     const noted = ids.map((id) => cache.get(id)?.noted);
     const isOvertaken = cache.watchRevisions();
@@ -83,5 +87,6 @@ export class Heads {
       }
     }
     await this.#owner.save();
+    if (attempts > 1) await this.fetch(ids.filter(isOvertaken), attempts - 1);
   }
 }
