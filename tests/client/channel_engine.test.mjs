@@ -190,6 +190,23 @@ test('heads resolves with the current summary if a notice has overtaken its resp
   assert.deepEqual([resolved.unread, resolved.last.body], [3, 'third']);
 });
 
+test('heads resolves even if a notice overtakes every response, and the summary follows', async () => {
+  const { world, server, device, show, chat } = await subscribe();
+  await show([]);
+  server.post('second');
+  server.say = (wire, frame) => {
+    const say = () => ChannelServer.prototype.say.call(server, wire, frame);
+    if (!frame.id) return say();
+    server.notify('bob', 'news');
+    world.clock.set(say, 500);
+  };
+  await world.during(device.engine.heads([CHANNEL]));
+  assert.equal(chat().last.body, 'first');
+  delete server.say;
+  await world.run(2000);
+  assert.equal(chat().last.body, 'second');
+});
+
 test('a summary does not undo an entry that is being stored', async () => {
   const { world, server, device, chat } = await subscribe();
   const deliver = await holdResponse({ world, server }, () => device.engine.heads([CHANNEL]));

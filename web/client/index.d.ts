@@ -838,7 +838,10 @@ export declare class Client<M extends Metadata = Metadata> {
   convert(chat: string, to: 'channel' | 'group'): Promise<Sent>;
   /** Selects which posts of a channel notify the user. */
   setNotify(chat: string, notify: Notify): Promise<void>;
-  /** Updates these chats of the chat list from the server, with exact unread counts, and returns them. */
+  /**
+   * Updates these chats of the chat list from the server, with exact unread counts, and returns them. If a chat changes
+   * during each of four requests in a row, it is returned with its cached values, and updated in the background.
+   */
   heads(chats: string[]): Promise<Chat<M>[]>;
   /** Joins a group or channel. Succeeds without a change if the user is already a member. */
   join(target: JoinTarget): Promise<Chat<M>>;

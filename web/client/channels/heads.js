@@ -75,18 +75,21 @@ export class Heads {
     const isOvertaken = cache.watchRevisions();
     /** @type {import('../protocol.js').ChatList} */
     const { chats = [] } = await query('heads', { chats: ids });
+    const discarded = [];
     for (const [i, id] of ids.entries()) {
       const summary = chats.find(({ chat }) => chat === id);
       const chat = cache.get(id);
       if (!chat) continue;
-      if (isOvertaken(id)) cache.edit(id).outdated = true;
-      else if (summary) cache.applySummary(summary, user, chat.noted !== noted[i]);
+      if (isOvertaken(id)) {
+        cache.edit(id).outdated = true;
+        discarded.push(id);
+      } else if (summary) cache.applySummary(summary, user, chat.noted !== noted[i]);
       else if (chat.channel) {
         cache.edit(id).outdated = false;
         await this.#owner.removed(id);
       }
     }
     await this.#owner.save();
-    if (attempts > 1) await this.fetch(ids.filter(isOvertaken), attempts - 1);
+    if (attempts > 1) await this.fetch(discarded, attempts - 1);
   }
 }
