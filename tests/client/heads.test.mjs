@@ -17,7 +17,7 @@ for (const [change, chats, role] of [
         { user: 'bob', cache, clock: { set() {} }, query: async () => ({ chats }) },
         { removed: async (id) => (cache.edit(id).role = 'none'), save() {} },
       );
-      const fetching = heads.fetch(['gone', 'news']);
+      const fetching = heads.fetch(['gone', 'news'], 1); // one attempt, because `query` has only the older response
       for (let i = 0; i < microtasks; i++) await null;
       cache.edit('news').role = role;
       heads.expire('news');
