@@ -1,6 +1,6 @@
 # The parts of `make check-long`. Each is a target of its own, and must end within 30 minutes on two cores; split one
 # that does not. scripts/tiers.mjs has the Node files of each part, under the part's name.
-LONG_UPGRADES := $(addprefix long-upgrade-,42396cbe ffee437c 35c4deb3)
+LONG_UPGRADES := $(addprefix long-upgrade-,5a4a4759 42396cbe ffee437c 35c4deb3)
 LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
 LONG_PARTS := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-bench long-docs \
     long-tests-server long-tests-clients long-random long-recovery long-live long-disasters long-client long-engines \
@@ -95,7 +95,7 @@ $(LONG_NODE):
 	+$(TEST_MAKE) build-live
 	NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
-# The upgrades from 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
+# The upgrades from 1.2.0, 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
 long-upgrade: $(LONG_UPGRADES)
 $(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade
