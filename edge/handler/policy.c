@@ -19,6 +19,20 @@ static bool is_restricted(const edge_session *s, mesh_tenant_limit policy, uint6
     return !is_backend(s) && s->tenant != NULL && edge_rate_tenant_limit(s, policy) == restrictive_value;
 }
 
+Client__Policies *edge_policy_describe(mesh_arena *arena, const edge_session *s)
+{
+    Client__Policies *policies = mesh_arena_alloc(arena, sizeof *policies);
+    client__policies__init(policies);
+    policies->create_chats = is_restricted(s, MESH_TENANT_BACKEND_CREATES, 1) ? "backend" : "anyone";
+    policies->encrypt_chats = is_restricted(s, MESH_TENANT_BACKEND_ENCRYPTS, 1) ? "backend" : "anyone";
+    policies->stream_messages = is_restricted(s, MESH_TENANT_BACKEND_STREAMS, 1) ? "backend" : "anyone";
+    policies->change_name = is_restricted(s, MESH_TENANT_CHANGE_NAME, 0) ? "off" : "on";
+    policies->reactions = is_restricted(s, MESH_TENANT_EMOJI_ONLY, 1) ? "emoji" : "any";
+    policies->custom_events = is_restricted(s, MESH_TENANT_CUSTOM_EVENTS, 0) ? "off" : "on";
+    policies->disappearing_messages = is_restricted(s, MESH_TENANT_DISAPPEARING, 0) ? "off" : "on";
+    return policies;
+}
+
 bool edge_policy_allows_create(const edge_ctx *ctx)
 {
     if (is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {

@@ -9,6 +9,9 @@
 
 #define EDGE_POLICY_CREATE_DENIED "Only the application's backend may create chats."
 
+/* Returns the policies that apply to the session, for `welcome`. The result belongs to `arena`. */
+Client__Policies *edge_policy_describe(mesh_arena *arena, const edge_session *s);
+
 bool edge_policy_allows_create(const edge_ctx *ctx);
 /* Checks a `send` that names a recipient (`to`). Such a request creates the direct chat if there is none yet, but only
  * the store knows whether the chat exists. If the user is a guest, or users may not create chats, this function

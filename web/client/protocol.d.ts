@@ -518,6 +518,27 @@ export interface Limits {
   requests?: number;
 }
 
+/**
+ * The tenant's policies, as they apply to this session. A client should offer no action that they forbid. An
+ * absent or unknown value forbids nothing.
+ */
+export interface Policies {
+  /** who may create chats: "anyone" or "backend" */
+  createChats?: string;
+  /** who may turn on end-to-end encryption: "anyone" or "backend" */
+  encryptChats?: string;
+  /** who may stream messages: "anyone" or "backend" */
+  streamMessages?: string;
+  /** whether users may change their display name: "on" or "off" */
+  changeName?: string;
+  /** what users may react with: "any" or "emoji" */
+  reactions?: string;
+  /** whether users may send custom events: "on" or "off" */
+  customEvents?: string;
+  /** whether users may turn on disappearing messages: "on" or "off" */
+  disappearingMessages?: string;
+}
+
 /** Response to `hello`. */
 export interface Welcome {
   /** ID of this session */
@@ -543,6 +564,8 @@ export interface Welcome {
   tenant?: string;
   /** the token has the right `parley-guest`, so the user reaches only the chats that they were added to */
   guest?: boolean;
+  /** what the user may do, as of this login */
+  policies?: Policies;
 }
 
 /**

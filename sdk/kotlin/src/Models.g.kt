@@ -1229,8 +1229,123 @@ class Limits(json: Json) : Model(json) {
     val requests: Long get() = json.long("requests")
 }
 
+/**
+ * The tenant's policies, as they apply to this session. A client should offer no action that they forbid. An
+ * absent or unknown value forbids nothing.
+ */
+class Policies(json: Json) : Model(json) {
+    constructor(
+        createChats: String? = null,
+        encryptChats: String? = null,
+        streamMessages: String? = null,
+        changeName: String? = null,
+        reactions: String? = null,
+        customEvents: String? = null,
+        disappearingMessages: String? = null,
+    ) : this(jsonOf(
+        Field("create_chats", createChats),
+        Field("encrypt_chats", encryptChats),
+        Field("stream_messages", streamMessages),
+        Field("change_name", changeName),
+        Field("reactions", reactions),
+        Field("custom_events", customEvents),
+        Field("disappearing_messages", disappearingMessages),
+    ))
+    /** who may create chats: "anyone" or "backend" */
+    val createChats: String get() = json.string("create_chats")
+    /** who may turn on end-to-end encryption: "anyone" or "backend" */
+    val encryptChats: String get() = json.string("encrypt_chats")
+    /** who may stream messages: "anyone" or "backend" */
+    val streamMessages: String get() = json.string("stream_messages")
+    /** whether users may change their display name: "on" or "off" */
+    val changeName: String get() = json.string("change_name")
+    /** what users may react with: "any" or "emoji" */
+    val reactions: String get() = json.string("reactions")
+    /** whether users may send custom events: "on" or "off" */
+    val customEvents: String get() = json.string("custom_events")
+    /** whether users may turn on disappearing messages: "on" or "off" */
+    val disappearingMessages: String get() = json.string("disappearing_messages")
+}
+
 /** Response to `hello`. */
 class Welcome(json: Json) : Model(json) {
+    constructor(
+        session: String? = null,
+        user: String? = null,
+        name: String? = null,
+        serverTimeMs: Long? = null,
+        heartbeatMs: Long? = null,
+        limits: Limits? = null,
+        features: List<String>? = null,
+        node: String? = null,
+        pushKey: String? = null,
+        defaultPreviews: Boolean? = null,
+        tenant: String? = null,
+        guest: Boolean? = null,
+        policies: Policies? = null,
+    ) : this(jsonOf(
+        Field("session", session),
+        Field("user", user),
+        Field("name", name),
+        Field("server_time_ms", serverTimeMs),
+        Field("heartbeat_ms", heartbeatMs),
+        Field("limits", limits),
+        Field("features", features),
+        Field("node", node),
+        Field("push_key", pushKey),
+        Field("default_previews", defaultPreviews),
+        Field("tenant", tenant),
+        Field("guest", guest),
+        Field("policies", policies),
+    ))
+    constructor(
+        session: String? = null,
+        user: String? = null,
+        name: String? = null,
+        serverTimeMs: Long? = null,
+        heartbeatMs: Long? = null,
+        limits: Limits? = null,
+        features: List<String>? = null,
+        node: String? = null,
+        pushKey: String? = null,
+        defaultPreviews: Boolean? = null,
+    ) : this(jsonOf(
+        Field("session", session),
+        Field("user", user),
+        Field("name", name),
+        Field("server_time_ms", serverTimeMs),
+        Field("heartbeat_ms", heartbeatMs),
+        Field("limits", limits),
+        Field("features", features),
+        Field("node", node),
+        Field("push_key", pushKey),
+        Field("default_previews", defaultPreviews),
+    ))
+    constructor(
+        session: String? = null,
+        user: String? = null,
+        name: String? = null,
+        serverTimeMs: Long? = null,
+        heartbeatMs: Long? = null,
+        limits: Limits? = null,
+        features: List<String>? = null,
+        node: String? = null,
+        pushKey: String? = null,
+        defaultPreviews: Boolean? = null,
+        tenant: String? = null,
+    ) : this(jsonOf(
+        Field("session", session),
+        Field("user", user),
+        Field("name", name),
+        Field("server_time_ms", serverTimeMs),
+        Field("heartbeat_ms", heartbeatMs),
+        Field("limits", limits),
+        Field("features", features),
+        Field("node", node),
+        Field("push_key", pushKey),
+        Field("default_previews", defaultPreviews),
+        Field("tenant", tenant),
+    ))
     constructor(
         session: String? = null,
         user: String? = null,
@@ -1258,54 +1373,6 @@ class Welcome(json: Json) : Model(json) {
         Field("tenant", tenant),
         Field("guest", guest),
     ))
-    constructor(
-        session: String? = null,
-        user: String? = null,
-        name: String? = null,
-        serverTimeMs: Long? = null,
-        heartbeatMs: Long? = null,
-        limits: Limits? = null,
-        features: List<String>? = null,
-        node: String? = null,
-        pushKey: String? = null,
-        defaultPreviews: Boolean? = null,
-    ) : this(jsonOf(
-        Field("session", session),
-        Field("user", user),
-        Field("name", name),
-        Field("server_time_ms", serverTimeMs),
-        Field("heartbeat_ms", heartbeatMs),
-        Field("limits", limits),
-        Field("features", features),
-        Field("node", node),
-        Field("push_key", pushKey),
-        Field("default_previews", defaultPreviews),
-    ))
-    constructor(
-        session: String? = null,
-        user: String? = null,
-        name: String? = null,
-        serverTimeMs: Long? = null,
-        heartbeatMs: Long? = null,
-        limits: Limits? = null,
-        features: List<String>? = null,
-        node: String? = null,
-        pushKey: String? = null,
-        defaultPreviews: Boolean? = null,
-        tenant: String? = null,
-    ) : this(jsonOf(
-        Field("session", session),
-        Field("user", user),
-        Field("name", name),
-        Field("server_time_ms", serverTimeMs),
-        Field("heartbeat_ms", heartbeatMs),
-        Field("limits", limits),
-        Field("features", features),
-        Field("node", node),
-        Field("push_key", pushKey),
-        Field("default_previews", defaultPreviews),
-        Field("tenant", tenant),
-    ))
     /** ID of this session */
     val session: String get() = json.string("session")
     val user: String get() = json.string("user")
@@ -1329,6 +1396,8 @@ class Welcome(json: Json) : Model(json) {
     val tenant: String get() = json.string("tenant")
     /** the token has the right `parley-guest`, so the user reaches only the chats that they were added to */
     val guest: Boolean get() = json.bool("guest")
+    /** what the user may do, as of this login */
+    val policies: Policies? get() = json.childOrNull("policies")?.let { Policies(it) }
 }
 
 /**

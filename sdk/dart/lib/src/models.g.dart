@@ -956,6 +956,44 @@ final class Limits extends Model {
   int get requests => json['requests'] as int? ?? 0;
 }
 
+/// The tenant's policies, as they apply to this session. A client should offer no action that they forbid. An
+/// absent or unknown value forbids nothing.
+final class Policies extends Model {
+  Policies({
+      String? createChats,
+      String? encryptChats,
+      String? streamMessages,
+      String? changeName,
+      String? reactions,
+      String? customEvents,
+      String? disappearingMessages,
+  })
+    : super(writeFields({
+      'create_chats': createChats,
+      'encrypt_chats': encryptChats,
+      'stream_messages': streamMessages,
+      'change_name': changeName,
+      'reactions': reactions,
+      'custom_events': customEvents,
+      'disappearing_messages': disappearingMessages,
+  }));
+  const Policies.fromJson(super.json);
+  /// who may create chats: "anyone" or "backend"
+  String get createChats => json['create_chats'] as String? ?? '';
+  /// who may turn on end-to-end encryption: "anyone" or "backend"
+  String get encryptChats => json['encrypt_chats'] as String? ?? '';
+  /// who may stream messages: "anyone" or "backend"
+  String get streamMessages => json['stream_messages'] as String? ?? '';
+  /// whether users may change their display name: "on" or "off"
+  String get changeName => json['change_name'] as String? ?? '';
+  /// what users may react with: "any" or "emoji"
+  String get reactions => json['reactions'] as String? ?? '';
+  /// whether users may send custom events: "on" or "off"
+  String get customEvents => json['custom_events'] as String? ?? '';
+  /// whether users may turn on disappearing messages: "on" or "off"
+  String get disappearingMessages => json['disappearing_messages'] as String? ?? '';
+}
+
 /// Response to `hello`.
 final class Welcome extends Model {
   Welcome({
@@ -971,6 +1009,7 @@ final class Welcome extends Model {
       bool? defaultPreviews,
       String? tenant,
       bool? guest,
+      Policies? policies,
   })
     : super(writeFields({
       'session': session,
@@ -985,6 +1024,7 @@ final class Welcome extends Model {
       'default_previews': defaultPreviews,
       'tenant': tenant,
       'guest': guest,
+      'policies': policies,
   }));
   const Welcome.fromJson(super.json);
   /// ID of this session
@@ -1010,6 +1050,8 @@ final class Welcome extends Model {
   String get tenant => json['tenant'] as String? ?? '';
   /// the token has the right `parley-guest`, so the user reaches only the chats that they were added to
   bool get guest => json['guest'] as bool? ?? false;
+  /// what the user may do, as of this login
+  Policies? get policies => readModel(json['policies'], Policies.fromJson);
 }
 
 /// The last frame of a long polling response. To confirm that the response arrived, copy this frame into

@@ -1212,6 +1212,45 @@ public struct Limits: ParleyModel {
   public var requests: Int { json.get("requests", or: 0) }
 }
 
+/// The tenant's policies, as they apply to this session. A client should offer no action that they forbid. An
+/// absent or unknown value forbids nothing.
+public struct Policies: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(
+    createChats: String? = nil,
+    encryptChats: String? = nil,
+    streamMessages: String? = nil,
+    changeName: String? = nil,
+    reactions: String? = nil,
+    customEvents: String? = nil,
+    disappearingMessages: String? = nil
+  ) {
+    json = JSONObject()
+    json.set("create_chats", createChats)
+    json.set("encrypt_chats", encryptChats)
+    json.set("stream_messages", streamMessages)
+    json.set("change_name", changeName)
+    json.set("reactions", reactions)
+    json.set("custom_events", customEvents)
+    json.set("disappearing_messages", disappearingMessages)
+  }
+  /// who may create chats: "anyone" or "backend"
+  public var createChats: String { json.get("create_chats", or: "") }
+  /// who may turn on end-to-end encryption: "anyone" or "backend"
+  public var encryptChats: String { json.get("encrypt_chats", or: "") }
+  /// who may stream messages: "anyone" or "backend"
+  public var streamMessages: String { json.get("stream_messages", or: "") }
+  /// whether users may change their display name: "on" or "off"
+  public var changeName: String { json.get("change_name", or: "") }
+  /// what users may react with: "any" or "emoji"
+  public var reactions: String { json.get("reactions", or: "") }
+  /// whether users may send custom events: "on" or "off"
+  public var customEvents: String { json.get("custom_events", or: "") }
+  /// whether users may turn on disappearing messages: "on" or "off"
+  public var disappearingMessages: String { json.get("disappearing_messages", or: "") }
+}
+
 /// Response to `hello`.
 public struct Welcome: ParleyModel {
   public private(set) var json: JSONObject
@@ -1228,7 +1267,8 @@ public struct Welcome: ParleyModel {
     pushKey: String? = nil,
     defaultPreviews: Bool? = nil,
     tenant: String? = nil,
-    guest: Bool? = nil
+    guest: Bool? = nil,
+    policies: Policies? = nil
   ) {
     json = JSONObject()
     json.set("session", session)
@@ -1243,6 +1283,7 @@ public struct Welcome: ParleyModel {
     json.set("default_previews", defaultPreviews)
     json.set("tenant", tenant)
     json.set("guest", guest)
+    json.set("policies", policies)
   }
   public init(
     session: String?,
@@ -1294,6 +1335,34 @@ public struct Welcome: ParleyModel {
     json.set("default_previews", defaultPreviews)
     json.set("tenant", tenant)
   }
+  public init(
+    session: String?,
+    user: String?,
+    name: String?,
+    serverTimeMs: Int?,
+    heartbeatMs: Int?,
+    limits: Limits?,
+    features: [String]?,
+    node: String?,
+    pushKey: String?,
+    defaultPreviews: Bool?,
+    tenant: String?,
+    guest: Bool?
+  ) {
+    json = JSONObject()
+    json.set("session", session)
+    json.set("user", user)
+    json.set("name", name)
+    json.set("server_time_ms", serverTimeMs)
+    json.set("heartbeat_ms", heartbeatMs)
+    json.set("limits", limits)
+    json.set("features", features)
+    json.set("node", node)
+    json.set("push_key", pushKey)
+    json.set("default_previews", defaultPreviews)
+    json.set("tenant", tenant)
+    json.set("guest", guest)
+  }
   /// ID of this session
   public var session: String { json.get("session", or: "") }
   public var user: String { json.get("user", or: "") }
@@ -1317,6 +1386,8 @@ public struct Welcome: ParleyModel {
   public var tenant: String { json.get("tenant", or: "") }
   /// the token has the right `parley-guest`, so the user reaches only the chats that they were added to
   public var guest: Bool { json.get("guest", or: false) }
+  /// what the user may do, as of this login
+  public var policies: Policies? { json.get("policies") }
 }
 
 /// The last frame of a long polling response. To confirm that the response arrived, copy this frame into
