@@ -82,9 +82,10 @@ export class Steps {
   }
 
   /** @param {Json} options */
-  start({ at_sent, after_ms = 0, now_ms = this.#world.now + after_ms }) {
+  async start({ at_sent, without_tenant, error, after_ms = 0, now_ms = this.#world.now + after_ms }) {
     this.#world.now = now_ms;
-    return this.#world.start(at_sent ? this.#matched.writes : undefined);
+    await this.#world.start(at_sent ? this.#matched.writes : undefined, without_tenant);
+    assert.equal(this.#world.startError, error);
   }
 
   /** @param {Json} pattern */
@@ -111,7 +112,10 @@ export class Steps {
   /** @param {Json} fields */
   welcome(fields) {
     const features = [...WELCOME.features, ...this.#world.settings.features];
-    return this.receive([{ ...WELCOME, id: this.#helloId, features, server_time_ms: this.#world.now, ...fields }]);
+    const frame = { ...WELCOME, id: this.#helloId, features, server_time_ms: this.#world.now };
+    const tenant = this.#world.settings.token_tenant || 'default';
+    const namesTenant = tenant !== 'default' && features.includes('push_secret'); // both date from release 1.2.0
+    return this.receive([{ ...frame, ...(namesTenant && { tenant }), ...fields }]);
   }
 
   /** @param {Json} fields */

@@ -31,6 +31,9 @@ export class World {
     token_fails: false,
     token_ends: false,
     token_user: USER,
+    token_tenant: '',
+    token_issuer: '',
+    tenant: '',
     threads: false,
     features: [],
     unanswered: [],
@@ -50,6 +53,8 @@ export class World {
   needs = [];
   /** @type {Json[]} The `put` and `abort` effects that no step has matched yet. */
   transfers = [];
+  /** @type {string | undefined} The error with which the last client has failed to open its storage. */
+  startError;
   /** @type {string | undefined} */
   #directory;
   #driver;
@@ -62,10 +67,11 @@ export class World {
   }
 
   /** Starts the SDK from the first `writes` storage writes. */
-  start(writes = this.#writes) {
+  start(writes = this.#writes, without_tenant = false) {
     const { clock_ahead_ms, random, in_background, file_cache_bytes, encryption, required, store_key_locked } =
       this.settings;
     this.#writes = writes;
+    this.startError = undefined;
     this.socket = 'closed';
     this.sent = [];
     this.transfers = [];
@@ -85,6 +91,8 @@ export class World {
       keep_sessions: this.settings.keep_sessions,
       asks_for_recovery_key: this.settings.asks_for_recovery_key,
       threads: this.settings.threads,
+      tenant: this.settings.tenant || undefined,
+      without_tenant,
     });
   }
 
@@ -142,6 +150,7 @@ export class World {
     else if (effect.is === 'write') this.#writes++;
     else if (effect.is === 'result') this.results.set(effect.id, effect);
     else if (effect.is === 'put' || effect.is === 'abort') this.transfers.push(effect);
+    else if (effect.is === 'start_failed') this.startError = effect.error;
     else if (effect.is === 'view') this.view = effect.value;
     else throw new Error(`unknown effect: ${JSON.stringify(effect)}`);
     return [];
@@ -177,6 +186,8 @@ export class World {
     if (this.settings.token_fails) return { do: 'token', error: 'the backend is down' };
     const claims = {
       sub: this.settings.token_user,
+      tenant: this.settings.token_tenant || undefined,
+      iss: this.settings.token_issuer || undefined,
       exp: Math.floor(this.now / 1000) + this.settings.token_s,
       jti: `${++this.#tokens}`,
     };
