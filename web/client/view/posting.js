@@ -1,5 +1,6 @@
 // The composer's rules: who may post, how often, and how much. The server enforces all of them.
 import { formatDeadline, formatDuration } from './format.js';
+import { allows } from './policies.js';
 import { canRead, isAdminOrOwner, isPermitted } from './roles.js';
 import { t } from './texts.js';
 import { titleOf } from './titles.js';
@@ -38,7 +39,8 @@ export function restrictionOf(viewer, chat, isInvited) {
   }
   if (isDirect && viewer.client.me.blocked.includes(chat.peer))
     return { words: t.youBlocked(titleOf(viewer, chat)), canUnblock: true };
-  if (isDirect && chat.deleted) return { words: t.chatWasDeleted, canStartAgain: !viewer.isGuest };
+  if (isDirect && chat.deleted)
+    return { words: t.chatWasDeleted, canStartAgain: !viewer.isGuest && allows(viewer.policies, 'createChats') };
   const restricted = restrictionText(chat);
   if (!isDirect && !chat.channel && chat.role === 'none')
     return { words: restricted ?? t.notInGroup, canDeleteChat: true };

@@ -1,6 +1,7 @@
 // Types of the shared view logic, for use in JSDoc comments.
 import type { Client, Message, Pending } from '../index.js';
 import type { Names } from './names.js';
+import type { Policies } from './policies.js';
 
 /** The part of `Names` that views read. */
 export type NameLookup = Pick<Names, 'of' | 'labelOf' | 'listLabelOf' | 'publicOf' | 'isKnown'>;
@@ -11,6 +12,8 @@ export interface Viewer {
   me: string;
   names: NameLookup;
   isGuest: boolean;
+  /** The last known policies of the tenant. */
+  policies?: Policies;
   /** Returns false for a feature that the application has turned off, such as 'reactions'. */
   has(feature: string): boolean;
 }
