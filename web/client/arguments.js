@@ -94,6 +94,7 @@ export const object =
 export const options = (fields, rules) => optional(object(fields, rules));
 
 const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
+export const FALLBACK = { plaintextFallback: flag };
 const MENTIONS = { mentions: list(user), mentionAll: flag };
 const page = options({ after: (value, name) => value && user(value, name), limit: pageSize });
 const FILTERS = { sender: user, since: time, until: time, hasFile: flag, exclude: text };
@@ -133,6 +134,7 @@ const ENVELOPE = {
   ...MENTIONS,
   metadata: record,
   clientMsgId: id,
+  ...FALLBACK,
 };
 const message = object({ ...ENVELOPE, body: text, forward: record, silent: flag }, CHAT_OR_USER);
 const history = options(
@@ -176,8 +178,8 @@ export const ASYNCHRONOUS = {
   stream: { message: object(ENVELOPE, CHAT_OR_USER), pieces: any, options: options({ signal: record, restart: flag }) },
   stopStream: { chat: id, seq },
   cancel: { id },
-  edit: { chat: id, seq, body: text, options: options({ ...MENTIONS, metadata: record, messageId: id }) },
-  editMetadata: { chat: id, seq, metadata: record },
+  edit: { chat: id, seq, body: text, options: options({ ...MENTIONS, metadata: record, messageId: id, ...FALLBACK }) },
+  editMetadata: { chat: id, seq, metadata: record, options: options(FALLBACK) },
   remove: { chat: id, seq, options: options({ forMe: flag }) },
   react: { chat: id, seq, reaction: id, on: flag },
   pin: { chat: id, seq, on: flag },
@@ -192,8 +194,8 @@ export const ASYNCHRONOUS = {
       disappearS: rules.disappearS,
     }),
   },
-  createDirect: { user, options: options({ encrypted: flag, disappearS: rules.disappearS }) },
-  encryptChat: { chat: id },
+  createDirect: { user, options: options({ encrypted: flag, disappearS: rules.disappearS, ...FALLBACK }) },
+  encryptChat: { chat: id, options: options(FALLBACK) },
   rename: { chat: id, name: text },
   patchMetadata: { target: record, patch: record, expected: optional(record) },
   setMetadata: { chat: id, metadata: record },
@@ -229,7 +231,7 @@ export const ASYNCHRONOUS = {
   pinChat: { chat: id, on: flag },
   archiveChat: { chat: id, on: flag },
   tagChat: { chat: id, tags: list(id) },
-  saveDraft: { chat: id, body: text, replyTo: optional(count) },
+  saveDraft: { chat: id, body: text, replyTo: optional(count), options: options(FALLBACK) },
   block: { user, on: flag },
   addContact: { user, name: optional(text) },
   removeContact: { user },
@@ -253,6 +255,7 @@ export const ASYNCHRONOUS = {
       resume: text,
       signal: record,
       encrypt: flag,
+      ...FALLBACK,
     }),
   },
   file: { chat: id, seq, ref: id },

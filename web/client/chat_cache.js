@@ -77,6 +77,11 @@ export class ChatCache {
   #encrypted = new Set();
   /** @type {string[]} The part of #encrypted that is not persisted yet. */
   #newlyEncrypted = [];
+  /**
+   * @type {Map<string, boolean>} The chats whose draft was written behind a conversion, and so exists only on this
+   * device -> whether the draft is protected. conversions.js maintains it.
+   */
+  localDrafts = new Map();
   onEncrypted = () => {};
   /** @type {(id: string) => void} Called if a summary lacks the encryption that this device remembers. */
   onUnencrypted = () => {};
@@ -111,7 +116,9 @@ export class ChatCache {
 
   /** Empties the cache before a resync, except for the drafts that the server does not have. */
   clear() {
-    const drafts = [...this.#chats.values()].filter(({ encrypted, own }) => encrypted && own.draft);
+    const drafts = [...this.#chats.values()].filter(
+      ({ id, encrypted, own }) => (encrypted || this.localDrafts.has(id)) && own.draft,
+    );
     this.#chats.clear();
     this.#dirty.clear();
     this.#changed.clear();
@@ -258,7 +265,8 @@ export class ChatCache {
   applyState(state, now) {
     const chat = this.edit(state.chat);
     if (Boolean(state.left) !== Boolean(chat.own.left)) this.revise(chat.id);
-    applyState(chat, state, now);
+    const { draft, draftReplyTo } = chat.own;
+    applyState(chat, this.localDrafts.has(chat.id) ? { ...state, draft, draftReplyTo } : state, now);
   }
 
   /** @param {import('./internal.js').Frame} frame A frame of type `state`. */
@@ -286,7 +294,7 @@ export class ChatCache {
    */
   confirm(item, now) {
     this.#me = withOwn(this.#me, item);
-    if (item.type === 'draft' && this.#chats.has(item.fields.chat))
+    if (item.type === 'draft' && (item.isLocal || this.#chats.has(item.fields.chat)))
       confirmDraft(this.edit(item.fields.chat), item, now);
     const chats = item.type === 'read.all' ? this.ids : [item.fields.chat];
     for (const id of chats) if (this.#chats.has(id)) applyOwn(this.edit(id), item);
@@ -301,9 +309,12 @@ export class ChatCache {
     /** @type {import('./internal.js').Put[]} */
     const rows = [...this.#dirty].map((id) => [`c/${id}`, this.#chats.get(id)]);
     for (const id of this.#dirty) if (this.#encrypted.has(id)) this.markEncrypted(id); // its peer may be known by now
-    for (const key of this.#newlyEncrypted.splice(0)) rows.push([`e/chat/${key}`, key]);
     this.#dirty.clear();
-    return [...rows, ['k/me', this.#me]];
+    return [...rows, ...this.takeEncryptedRows(), ['k/me', this.#me]];
+  }
+  /** Like takeDirtyRows(), for only the rows that mark chats as encrypted. @returns {import('./internal.js').Put[]} */
+  takeEncryptedRows() {
+    return this.#newlyEncrypted.splice(0).map((key) => [`e/chat/${key}`, key]);
   }
 
   /** @param {string} id @param {OutboxItem[]} items */

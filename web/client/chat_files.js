@@ -15,6 +15,8 @@ import { describeFile, untilOnline } from './files.js';
  */
 export const isExternal = ({ ref, key }) => !key && /^https?:/.test(ref);
 
+const CONVERTED = Symbol(); // ends an upload of plaintext
+
 export class ChatFiles {
   #files;
   #client;
@@ -46,12 +48,24 @@ export class ChatFiles {
    * @param {Where} where
    * @param {Blob | Uint8Array} file
    * @param {import('./index.js').UploadOptions} options
+   * @param {() => Promise<boolean>} [isConverted] Waits for the chat's conversions. The file of a forward does not,
+   *   because a conversion may be waiting for that message.
    * @returns {Promise<Attachment>}
    */
-  async upload(where, file, options) {
+  async upload(where, file, options, isConverted) {
     const { encrypt = true, signal, onProgress } = options;
     const description = describeFile(file, options);
-    if (!encrypt || !(await this.#isEncrypted(where, signal))) return this.#files.upload(where, file, options);
+    if (!encrypt) return this.#files.upload(where, file, options);
+    const checkPlaintext = async () => {
+      if (await isConverted?.()) throw CONVERTED;
+    };
+    try {
+      await checkPlaintext();
+      if (!(await this.#isEncrypted(where, signal)))
+        return await this.#files.upload(where, file, options, checkPlaintext);
+    } catch (error) {
+      if (error !== CONVERTED) throw error;
+    }
     const { bytes, key } = await (await this.#crypto()).encryptFile(file);
     const { ref } = await this.#files.upload(where, bytes, { signal, onProgress });
     return { ref, ...description, key };

@@ -5,6 +5,7 @@ import { activeItem } from './active_threads.js';
 import { addressOf } from './address.js';
 import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
 import { ChatFiles } from './chat_files.js';
+import { isConversion } from './conversions.js';
 import { EncryptionMethods } from './encrypted.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
@@ -12,10 +13,11 @@ import { Files } from './files.js';
 import { newMessageId } from './id.js';
 import { Listeners } from './listeners.js';
 import { RequestMethods } from './request_methods.js';
+import { SeenConversions } from './seen_conversions.js';
 import { MemoryRows } from './storage/memory.js';
 import { writeStream } from './streams/writer.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
-import { checkAborted } from './transfer.js';
+import { checkAborted, unlessAborted } from './transfer.js';
 import { withEdges } from './transport/edges.js';
 
 const EVENT_TIMEOUT_MS = 3000; // sendEvent() fails after this long, because the event would be outdated by then
@@ -27,6 +29,7 @@ const EVENT_TIMEOUT_MS = 3000; // sendEvent() fails after this long, because the
  * @typedef {import('./index.js').Chat} Chat
  * @typedef {import('./index.js').Events} Events
  * @typedef {import('./index.js').Pending} Pending
+ * @typedef {import('./internal.js').Guard} Guard
  * @typedef {import('./internal.js').Platform} Platform
  */
 /** @template {keyof Events} E @typedef {import('./internal.js').Listener<E>} Listener */
@@ -68,6 +71,7 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Thread[]} */
   threads = [];
   threadsAvailable = false;
+  holdsForConversion = true; // it has the option `plaintextFallback`; not public, but the elements and screens read it
   clockSkewMs = 0; // the server's time minus the device's time; not public, but the elements read it
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
@@ -77,6 +81,7 @@ export class BaseClient extends RequestMethods {
   #tab;
   #files;
   #attachments;
+  #conversions = new SeenConversions();
   /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
   /**
@@ -304,6 +309,17 @@ export class BaseClient extends RequestMethods {
   }
 
   /**
+   * Calls a method of the engine that takes content, and a `Guard` as its last argument.
+   * @param {string} method @param {any[]} args @param {Guard} [guard]
+   */
+  #callGuarded(method, args, { plaintextFallback, seen = this.#conversions.current } = {}) {
+    const all = [...args, { plaintextFallback, seen }];
+    // Before its first snapshot, a tab knows no stored conversions.
+    const isNeeded = seen.length > 0 || (plaintextFallback === false && this.connection.state === 'closed');
+    return isNeeded ? this.#call('guarded', method, all) : this.#call(method, ...all);
+  }
+
+  /**
    * Sends a query, and withdraws it if the signal aborts.
    * @param {string} type @param {Record<string, any>} fields @param {AbortSignal} [signal]
    */
@@ -323,6 +339,10 @@ export class BaseClient extends RequestMethods {
   /** For subclasses. @param {BaseClient} client @param {string} method @param {any[]} args */
   static callEngine(client, method, ...args) {
     return client.#call(method, ...args);
+  }
+  /** @param {BaseClient} client @param {string} method @param {any[]} args @param {Guard} [guard] */
+  static callGuarded(client, method, args, guard) {
+    return client.#callGuarded(method, args, guard);
   }
   /** Also for subclasses. @param {BaseClient} client */
   static newMessageId(client) {
@@ -367,7 +387,10 @@ export class BaseClient extends RequestMethods {
       return this.#emit(event, this.threads);
     }
     if (event === 'me') this.me = value;
-    if (event === 'pending') this.pending = value;
+    if (event === 'pending') {
+      this.pending = value;
+      this.#conversions.update(value);
+    }
     if (event === 'presence') for (const person of value) this.presence.set(person.user, person);
     if (event === 'reset') {
       this.#chats.clear();
@@ -473,16 +496,21 @@ export class BaseClient extends RequestMethods {
 
   // ---- mutations: kept in the outbox until the server confirms them ----
 
-  /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
-  #write(type, fields, id = BaseClient.newMessageId(this)) {
+  /**
+   * @param {string} type @param {Record<string, any>} fields @param {string} [id] @param {Guard['seen']} [seen]
+   * @returns {Promise<any>}
+   */
+  #write(type, { plaintextFallback, ...fields }, id = BaseClient.newMessageId(this), seen = undefined) {
     // Calling a mutation before connect() is a programming error. This rejection deliberately skips markHandled(), so
     // that it is reported as an unhandled rejection if the caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
     if (type === 'chat.create' && this.#options.encryption?.required) fields = { ...fields, encrypted: true };
-    return markHandled(
-      this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))),
-    );
+    const converts = isConversion({ fields });
+    if (converts) this.#conversions.started({ id, fields, plaintextFallback });
+    let result = this.#callGuarded('write', [type, fields, id], { plaintextFallback, seen });
+    if (converts) result = result.finally(() => this.#conversions.ended(id));
+    return markHandled(result.catch((error) => Promise.reject(Object.assign(error, { id }))));
   }
   /**
    * Sends a mutation whose response carries no data.
@@ -542,15 +570,15 @@ export class BaseClient extends RequestMethods {
    * @param {import('./index.js').StreamOptions} [options]
    */
   stream({ clientMsgId, ...message }, pieces, options) {
-    /** @type {import('./streams/writer.js').Transport} */
-    const transport = {
+    /** @param {() => Guard['seen']} seen @returns {import('./streams/writer.js').Transport} */
+    const transport = (seen) => ({
       canEncrypt: this.encryption.enabled,
       metadata: message.metadata,
-      send: (content, id) => this.#write('send', { ...message, ...content }, id),
+      send: (content, id) => this.#write('send', { ...message, ...content }, id, seen()),
       remove: (place) => this.#call('ask', 'message.delete', { ...place, clientMsgId: BaseClient.newMessageId(this) }),
       ask: (type, fields) => this.#call('ask', type, fields),
-    };
-    return writeStream(transport, pieces, { ...options, clientMsgId });
+    });
+    return this.#conversions.during((seen) => writeStream(transport(seen), pieces, { ...options, clientMsgId }));
   }
   /** @param {string} chat @param {number} seq */
   async stopStream(chat, seq) {
@@ -565,7 +593,14 @@ export class BaseClient extends RequestMethods {
    * @param {import('./index.js').UploadOptions} [options]
    */
   upload(where, file, options = {}) {
-    return this.#attachments.upload(where, file, options);
+    const { plaintextFallback, signal } = options;
+    return this.#conversions.during((seen) =>
+      this.#attachments.upload(where, file, options, async () => {
+        await this.#started;
+        const guard = { plaintextFallback, seen: seen() };
+        return guard.seen.length > 0 && unlessAborted(this.#callGuarded('awaitConversions', [where], guard), signal);
+      }),
+    );
   }
   /** @param {string} chat @param {number} seq @param {string} ref */
   file(chat, seq, ref) {

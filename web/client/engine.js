@@ -10,6 +10,7 @@ import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
 import { Confirmed } from './confirmed.js';
+import { Conversions } from './conversions.js';
 import { Delivery } from './delivery.js';
 import { decryptResponse, hasPlaintext, NoCipher, removeOwnDevice, WITHHELD } from './encrypted.js';
 import { ParleyError } from './errors.js';
@@ -30,6 +31,7 @@ import { Mutations } from './mutations.js';
 
 /**
  * @typedef {import('./internal.js').Frame} Frame
+ * @typedef {import('./internal.js').Guard} Guard
  * @typedef {import('./protocol.js').Message} Message
  * @typedef {import('./index.js').ErrorData} ErrorData
  */
@@ -104,6 +106,7 @@ export class Engine {
       calls: this.#calls,
       channels: this.#channels,
       confirmed: this.#confirmed,
+      conversions: new Conversions(context),
       hints: this.#hints,
       history: this.#history,
       listing: this.#listing,
@@ -111,7 +114,7 @@ export class Engine {
     };
     const optional = options.parts?.(/** @type {any} */ (context), this) ?? {};
     Object.assign(context, parts, optional);
-    this.#observers = [this.#confirmed, ...Object.values(optional)];
+    this.#observers = [this.#confirmed, parts.conversions, ...Object.values(optional)];
   }
 
   /** @returns {import('./internal.js').Services} */
@@ -626,11 +629,18 @@ export class Engine {
 
   // ---- mutations ----
 
-  /** @param {string} type @param {Record<string, any>} fields @param {string} id */
-  write(type, fields, id) {
+  /** @param {string} type @param {Record<string, any>} fields @param {string} id @param {Guard} [guard] */
+  write(type, fields, id, guard) {
     this.#rejectIfClosed();
-    return this.#mutations.write(type, fields, id);
+    return this.#mutations.write(type, fields, id, [], guard);
   }
+  /** @param {{chat?: string, to?: string}} where @param {Guard} guard */
+  awaitConversions(where, guard) {
+    this.#rejectIfClosed();
+    return this.context.conversions.wait(where, guard);
+  }
+  /** Release 1.3.0 lacks this name, so it fails a call whose `Guard` it would ignore. See tabs.js. */
+  guarded = this.call;
   /** @param {string} id */
   cancel(id) {
     return this.context.changes?.cancel(id) ?? this.context.actions?.cancel(id) ?? this.#mutations.cancel(id);
@@ -646,6 +656,8 @@ export class Engine {
   ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false, id = undefined) {
     const frame = { ...identified(fields, targetsOf(type, fields, this.#cache), [], this.context.era()), type };
     const send = () => this.#calls.ask(frame, ms, skipsCold, id);
+    if (hasPlaintext(frame) && this.context.conversions.of(fields).length > 0)
+      return Promise.reject(new ParleyError(WITHHELD));
     const lookup = hasPlaintext(frame) && this.context.cipher.isSecret?.(type, fields);
     if (!lookup) return send();
     return this.#calls

@@ -84,9 +84,10 @@ export class Files {
    * @param {{chat?: string, to?: string}} where
    * @param {Blob | Uint8Array} file
    * @param {import('./index.js').UploadOptions} options
+   * @param {() => Promise<void>} [check] Runs before each request, and can delay or fail the upload.
    * @returns {Promise<import('./protocol.js').Attachment>}
    */
-  async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {}, onBegin, resume }) {
+  async upload({ chat, to }, file, { name, contentType, signal, onProgress = () => {}, onBegin, resume }, check) {
     const description = describeFile(file, { name, contentType });
     const { size, contentType: type } = description;
     let end = performance.now() + RETRY_FOR_MS;
@@ -101,10 +102,14 @@ export class Files {
       if (stored.growsTo(offset)) [failures, wasDenied, end] = [0, false, performance.now() + RETRY_FOR_MS];
     };
     const upload = { put: this.#put, type, size, fallback: new TusFallback(), signal, onSent, onStored };
-    const request = () => this.#ask('upload', { chat, to, contentType: type, size, resumable: true, ref });
+    const request = async () => {
+      await check?.();
+      return this.#ask('upload', { chat, to, contentType: type, size, resumable: true, ref });
+    };
     for (;;) {
       checkAborted(signal);
       link ??= /** @type {Link} */ (await untilOnline(request, signal, end));
+      await check?.();
       const url = httpUrlOf(this.#server, link.url ?? '');
       const isNew = link.ref !== ref;
       ref = link.ref;

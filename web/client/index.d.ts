@@ -283,7 +283,16 @@ export interface BanOptions {
   deleteMessages?: boolean;
 }
 
-export interface NewMessage<M = Metadata> {
+/** Content waits while a request to encrypt its chat is pending. This decides what follows if that request fails. */
+export interface FallbackOptions {
+  /**
+   * By default, the content is then sent as plaintext. With false, it fails with `encryption_required`, and a draft
+   * stays on the device. On `encryptChat` and `createDirect`, false applies to all content behind that request.
+   */
+  plaintextFallback?: boolean;
+}
+
+export interface NewMessage<M = Metadata> extends FallbackOptions {
   /** Set exactly one of `chat` and `to`. `to` is a user ID; the first message creates the direct chat. */
   chat?: string;
   to?: string;
@@ -349,7 +358,7 @@ export interface StreamOptions {
 export type Streamed = Omit<Sent, 'state'> & { state: 'finished' | 'stopped' | 'interrupted' };
 
 /** A mutation that the server has not confirmed yet. It survives page reloads and restarts. */
-export interface Pending {
+export interface Pending extends FallbackOptions {
   id: string;
   /** The protocol request type, such as `send`, `message.edit` or `read`. */
   type: string;
@@ -370,7 +379,7 @@ export interface Pending {
   files?: (Omit<Attachment, 'ref' | 'key'> & { id: string; sentBytes: number })[];
 }
 
-export interface UploadOptions {
+export interface UploadOptions extends FallbackOptions {
   /** The file name shown to recipients. Default: the name of the `File`. */
   name?: string;
   /** The MIME type, such as `image/png`. Default: the type of the `Blob`. */
@@ -746,10 +755,10 @@ export declare class Client<M extends Metadata = Metadata> {
     chat: string,
     seq: number,
     body: string,
-    options?: { mentions?: string[]; mentionAll?: boolean; metadata?: M; messageId?: string },
+    options?: { mentions?: string[]; mentionAll?: boolean; metadata?: M; messageId?: string } & FallbackOptions,
   ): Promise<Sent>;
   /** Replaces the metadata of the user's own message, and keeps its text and mentions. */
-  editMetadata(chat: string, seq: number, metadata: M): Promise<Sent>;
+  editMetadata(chat: string, seq: number, metadata: M, options?: FallbackOptions): Promise<Sent>;
   /** Deletes a message for everyone, or with `forMe` only for this user. */
   remove(chat: string, seq: number, options?: { forMe?: boolean }): Promise<Sent>;
   /** Adds the user's reaction to a message, or removes it if `on` is false. */
@@ -794,9 +803,9 @@ export declare class Client<M extends Metadata = Metadata> {
    * Creates the direct chat with a user. The result has its ID in `chat`. `disappearS` is the lifetime of messages in
    * seconds. If the chat exists without that timer, the error is `conflict`.
    */
-  createDirect(user: string, options?: { encrypted?: boolean; disappearS?: number }): Promise<Sent>;
+  createDirect(user: string, options?: { encrypted?: boolean; disappearS?: number } & FallbackOptions): Promise<Sent>;
   /** Permanently enables end-to-end encryption in a direct chat, or in a group with `history: 'from_join'`. */
-  encryptChat(chat: string): Promise<Sent>;
+  encryptChat(chat: string, options?: FallbackOptions): Promise<Sent>;
   /** Changes the name of a group or channel. */
   rename(chat: string, name: string): Promise<Sent>;
   /** Replaces the chat's metadata. An empty object removes it. */
@@ -905,7 +914,7 @@ export declare class Client<M extends Metadata = Metadata> {
    */
   filterChats(filter: ChatFilter): Promise<ChatList<M>>;
   /** Saves a draft of at most 4,000 characters and syncs it to the user's other devices. An empty body deletes it. */
-  saveDraft(chat: string, body: string, replyTo?: number): Promise<void>;
+  saveDraft(chat: string, body: string, replyTo?: number, options?: FallbackOptions): Promise<void>;
 
   /** Blocks a user, or unblocks the user if `on` is false. */
   block(user: string, on?: boolean): Promise<void>;

@@ -182,6 +182,18 @@ export interface OutboxItem extends Pending {
   order?: number;
   /** With offline/: stored before the first attempt, so that the next run knows that the server may have the item. */
   tried?: boolean;
+  /** The targets of the conversions whose failure must fail this item too. */
+  behind?: { chat?: string; to?: string }[];
+  /** For `draft`: it was written behind a conversion, and is never sent. */
+  isLocal?: boolean;
+}
+/** A request that encrypts a chat. */
+export type Conversion = Pick<Pending, 'id' | 'fields' | 'plaintextFallback'>;
+/** What the engine needs to know about a call with content, to keep the content from leaving as plaintext. */
+export interface Guard {
+  plaintextFallback?: boolean;
+  /** The conversions of any chat that the caller saw as pending. They may have ended since. */
+  seen?: Conversion[];
 }
 export interface ConfirmedItem extends OutboxItem {
   sent: NonNullable<Pending['sent']>;
@@ -358,6 +370,7 @@ export interface Parts {
   calls: Pick<Calls, 'request' | 'forget'>;
   channels: Pick<Channels, 'confirmed' | 'expire' | 'focusFields' | 'sync'>;
   confirmed: Pick<Confirmed, 'drop' | 'items'>;
+  conversions: import('./conversions.js').Conversions;
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'page' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;

@@ -3,6 +3,7 @@
 //    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { backoff } from './backoff.js';
 import { lengthOf } from './codec.js';
+import { fromStored, isConversion, NOT_CONVERTED, toStored } from './conversions.js';
 import { isChange } from './optimistic.js';
 import { isOffline, ParleyError } from './errors.js';
 import { padded } from './messages.js';
@@ -44,7 +45,7 @@ const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leav
  * @param {OutboxItem} [value] Omit it to delete the row.
  * @returns {import('./internal.js').Put}
  */
-export const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
+export const rowOf = ({ n }, value) => [`o/${padded(n)}`, value && toStored(value)];
 
 /** @param {ErrorData} error @returns {ErrorData} */
 const errorData = ({ name, message = name, code = 0, restriction }) => ({
@@ -93,7 +94,8 @@ export class Mutations {
 
   /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
-    this.outbox.load(items);
+    this.outbox.load(items.map(fromStored));
+    this.#context.conversions.pending = this.items.filter(isConversion);
     this.#lastItem = items.at(-1)?.n ?? 0;
     this.#trimRejected();
   }
@@ -104,7 +106,7 @@ export class Mutations {
   get pending() {
     /** @type {Map<string, ErrorData>} A message that queues behind one without keys waits for the same reason. */
     const missing = new Map();
-    return this.items.map(({ n, count, order, ...item }) => {
+    return this.items.map(({ n, count, order, behind, isLocal, ...item }) => {
       const { chat, to } = item.fields;
       const where = chat ?? this.#context.cache.directWith(to) ?? to;
       const isQueued = item.type === 'send' && !item.error && !item.sent;
@@ -154,6 +156,7 @@ export class Mutations {
   abandon(error) {
     for (const { fail } of this.#results.values()) fail(new ParleyError(error));
     this.#results.clear();
+    this.#context.conversions.abandon(error);
   }
 
   /**
@@ -162,9 +165,10 @@ export class Mutations {
    * @param {Record<string, any>} fields
    * @param {string} id The idempotency key: repeated calls with the same ID and recipient are executed once.
    * @param {import('./internal.js').Put[]} [rows] Stored in the same write.
+   * @param {import('./internal.js').Guard} [guard]
    * @returns {Promise<any>}
    */
-  write(type, fields, id, rows = []) {
+  write(type, fields, id, rows = [], guard = {}) {
     const identity = identityOf({ id, fields });
     const known = this.#results.get(identity);
     if (known) return known.promise;
@@ -177,8 +181,14 @@ export class Mutations {
     const { hints, cache, background, updateSession, clock } = this.#context;
     hints.written(fields.chat ?? cache.directWith(fields.to));
     if (background) updateSession(() => background.shorten());
-    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: clock.wall() }, rows);
+    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: clock.wall() }, rows, guard);
     return result;
+  }
+
+  /** Moves an unsent item to the end of the outbox. @param {OutboxItem} item @param {import('./internal.js').Guard} guard */
+  requeue(item, guard) {
+    this.outbox.remove(item);
+    return this.#put({ ...item, n: ++this.#lastItem }, [rowOf(item)], guard);
   }
 
   /** @param {string} identity @returns {Promise<any>} */
@@ -204,10 +214,11 @@ export class Mutations {
       return { name: 'outbox_full', message: `the outbox is full: ${OUTBOX_MAX} requests are pending`, code: 0 };
   }
 
-  /** @param {OutboxItem} item @param {import('./internal.js').Put[]} given */
-  async #put(item, given) {
-    const { uploads, changes } = this.#context;
+  /** @param {OutboxItem} item @param {import('./internal.js').Put[]} given @param {import('./internal.js').Guard} guard */
+  async #put(item, given, guard) {
+    const { uploads, changes, conversions } = this.#context;
     const rows = [...given, ...(uploads?.added(item) ?? []), ...(changes?.replaceWith(item) ?? [])];
+    rows.push(...conversions.added(item, guard));
     if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
     const identifying = this.#identify(item);
     if (identifying) await identifying;
@@ -278,11 +289,17 @@ export class Mutations {
 
   /** Sends the items that are ready. */
   send() {
-    const mode = this.#context.sendMode();
-    if (this.#isClosed || mode === 'none') return;
-    const { cache, cipher } = this.#context;
+    if (this.#isClosed) return;
+    const { cache, cipher, conversions, sendMode } = this.#context;
+    for (const item of this.items) {
+      const mustFail = conversions.mustFail(item) && !this.outbox.isBusy(item);
+      // A listener of an earlier rejection may have cancelled the item.
+      if (mustFail && this.items.includes(item)) this.#markRejected(item, NOT_CONVERTED);
+    }
+    const mode = sendMode();
+    if (mode === 'none') return;
     const mustWait = (/** @type {OutboxItem} */ item) =>
-      (mode === 'early' && cache.isEncrypted(item.fields)) || cipher.mustWait?.(item);
+      (mode === 'early' && cache.isEncrypted(item.fields)) || conversions.mustWait(item) || cipher.mustWait?.(item);
     const waitsForKeys = (/** @type {OutboxItem} */ item) =>
       this.#stalled.has(item) && ![...this.#sending.values()].includes(item);
     for (const item of this.outbox.next(mustWait, waitsForKeys)) {
@@ -320,11 +337,8 @@ export class Mutations {
    * @param {OutboxItem} item
    */
   async #request(item, attempt = 0) {
-    const { cipher, persist, cache, gate } = this.#context;
-    const preparing = (gate ?? cipher).prepare(item, async (fields) => {
-      item.fields = fields;
-      if (this.#isWanted(item)) await persist({ put: [rowOf(item, item)] });
-    });
+    const { persist, cache } = this.#context;
+    const preparing = this.#prepare(item);
     if (!preparing) return this.#transmit(item, item.fields, attempt);
     const { fields, error } = await preparing.then(
       (fields) => ({ fields, error: undefined }),
@@ -340,6 +354,19 @@ export class Mutations {
     if (fields) return this.#transmit(item, fields, attempt);
     this.#finish(item, { type: 'done' });
     persist({ put: cache.takeDirtyRows() });
+  }
+
+  /** @param {OutboxItem} item @returns {ReturnType<import('./encryption/internal.js').Cipher['prepare']>} */
+  #prepare(item) {
+    const { cipher, conversions, persist, gate } = this.#context;
+    if (item.isLocal) return Promise.resolve(null);
+    // Followers do not pass the checks in send().
+    if (conversions.mustWait(item)) return Promise.reject({ name: 'waiting' });
+    if (conversions.mustFail(item)) return Promise.reject(NOT_CONVERTED);
+    return (gate ?? cipher).prepare(item, async (fields) => {
+      item.fields = fields;
+      if (this.#isWanted(item)) await persist({ put: [rowOf(item, item)] });
+    });
   }
 
   /** @param {OutboxItem} item */
@@ -591,7 +618,7 @@ export class Mutations {
     this.#context.threads?.confirmed(item);
     // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
     const rows = this.#endRows({ ...item, sent: /** @type {any} */ (answer) }, changes?.confirmed(item));
-    persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : [])] });
+    persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : cache.takeEncryptedRows())] });
     this.#context.channels.confirmed(item, answer);
     // A resync may have skipped the entry, and the chat list does not show that for a thread-only reply.
     if (answer.dup && item.fields.threadOnly) this.reset();
@@ -610,6 +637,12 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {ErrorData} error */
   #reject(item, error) {
+    this.#markRejected(item, error);
+    this.send();
+  }
+
+  /** @param {OutboxItem} item @param {ErrorData} error */
+  #markRejected(item, error) {
     this.outbox.stopFollowers(item);
     this.#pauseFollowers();
     const refused = this.outbox.refuse(item, error);
@@ -623,7 +656,6 @@ export class Mutations {
     this.#touch(item);
     this.notify();
     if (!item.fields.stream) this.#context.emit('refused', refused);
-    this.send();
   }
 
   // Drops the oldest rejected messages beyond REFUSED_MAX, so that the outbox stays bounded if the application never
@@ -638,6 +670,7 @@ export class Mutations {
 
   /** @param {OutboxItem} item @param {(result: Promised) => void} how */
   #settle(item, how) {
+    this.#context.conversions.ended(item);
     const result = this.#results.get(identityOf(item));
     this.#results.delete(identityOf(item));
     if (result) how(result);

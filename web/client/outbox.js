@@ -250,7 +250,7 @@ export class Outbox {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane) || taken.has(`${subjectOf(item)} ${lane}`)) continue;
       const topics = stalled.size > 0 ? topicsOf(item).map((topic) => `${topic} ${lane}`) : [];
-      // An edit that passed its chat's conversion would be sent as plaintext.
+      // An edit that waits for its chat's conversion must not block the lane.
       const followsConversion = item.type === 'message.edit' && held.has(`conversion ${lane}`);
       if (stalled.has(item) || followsConversion || topics.some((topic) => held.has(topic))) {
         for (const topic of topics) held.add(topic);

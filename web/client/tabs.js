@@ -112,6 +112,7 @@ export class SharedEngine {
   #leaderSeenAt = 0;
   #lockRequest = new AbortController(); // aborts the pending lock request
   #isStealing = false;
+  #isTakingOver = false; // from the decision to steal the lock until this tab's engine runs
   #release = () => {};
   #leave = () => {};
   /** @type {Resolve} */
@@ -240,6 +241,7 @@ export class SharedEngine {
     if (this.#isClosed) return engine.close();
     if (isStolen) engine.expectRival();
     this.#engine = engine;
+    this.#isTakingOver = false;
     begin(engine.snapshot());
     this.#begun();
     this.#channel.postMessage({ leader: this.#tab });
@@ -262,9 +264,12 @@ export class SharedEngine {
       return;
     }
     this.#channel.postMessage({ tick: this.#tab });
-    if (performance.now() - this.#leaderSeenAt < LEADER_TIMEOUT_MS) return;
+    if (performance.now() - this.#leaderSeenAt >= LEADER_TIMEOUT_MS) this.#takeOver();
+  }
+
+  #takeOver() {
     this.#leaderSeenAt = performance.now();
-    this.#isStealing = true;
+    this.#isStealing = this.#isTakingOver = true;
     this.#lockRequest.abort();
     this.#lockRequest = new AbortController();
   }
@@ -300,6 +305,11 @@ export class SharedEngine {
     if (message.leader) this.#greet();
     if (message.event) this.#owner.take(message.event, message.detail);
     if (message.to !== this.#tab) return;
+    // A leader of release 1.3.0 or earlier could leak content behind a conversion, so this tab runs the call itself.
+    if (message.result?.error?.name === 'TypeError' && this.#calls.get(message.n)?.method === 'guarded') {
+      if (!this.#isTakingOver) this.#takeOver();
+      return;
+    }
     if (message.result) return this.#settle(message.n, message.result);
     this.#owner.begin(message.snapshot);
     this.#begun();

@@ -37,6 +37,17 @@ export function checkAborted(signal) {
   if (signal?.aborted) throw signal.reason ?? new ParleyError({ name: 'cancelled' });
 }
 
+/** Waits for a promise, but throws as soon as the signal aborts. @template T @param {Promise<T>} promise @param {AbortSignal} [signal] */
+export async function unlessAborted(promise, signal) {
+  await new Promise((done) => {
+    signal?.addEventListener('abort', done);
+    promise.then(done, done).then(() => signal?.removeEventListener('abort', done));
+    if (signal?.aborted) done(undefined);
+  });
+  checkAborted(signal);
+  return promise;
+}
+
 /** @param {number} ms @param {AbortSignal} [signal] */
 export const sleep = (ms, signal) =>
   new Promise((done) => {

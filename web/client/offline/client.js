@@ -4,6 +4,7 @@ import {
   checkArguments,
   checkOptions,
   count,
+  FALLBACK,
   flag,
   id,
   invalid,
@@ -21,6 +22,8 @@ import { LocalDrafts } from './local_drafts.js';
 import { Logouts } from './logout.js';
 import { HANDLER_MS, subjectOf } from './notifications.js';
 import { rowsWithPending } from './pending_rows.js';
+
+/** @typedef {import('../index.js').FallbackOptions} FallbackOptions */
 
 const PREFETCH_CHATS = 20;
 const FILE_CACHE_BYTES = 64 * 1024 * 1024;
@@ -177,10 +180,15 @@ export class OfflineClient extends BaseClient {
     const subject = subjectOf(data, this.threadsEnabled);
     return subject ? BaseClient.callEngine(this, 'fetchPush', subject) : null;
   }
-  /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string}} [options] */
-  async reply(data, body, { clientMsgId } = {}) {
+  /** @param {Record<string, unknown>} data @param {string} body @param {{clientMsgId?: string} & FallbackOptions} [options] */
+  async reply(data, body, { clientMsgId, ...options } = {}) {
     const subject = requireSubject(data, this.threadsEnabled, 'reply');
-    return BaseClient.callEngine(this, 'reply', subject, body, clientMsgId || BaseClient.newMessageId(this));
+    return BaseClient.callGuarded(
+      this,
+      'reply',
+      [subject, body, clientMsgId || BaseClient.newMessageId(this)],
+      options,
+    );
   }
   /** @param {Record<string, unknown>} data @param {{receivedMs?: number}} [options] */
   async markRead(data, { receivedMs } = {}) {
@@ -197,13 +205,13 @@ export class OfflineClient extends BaseClient {
       return Promise.reject(error);
     }
   }
-  /** @param {string} id @returns {Promise<boolean>} */
-  retry(id) {
-    return BaseClient.callEngine(this, 'retry', id);
+  /** @param {string} id @param {FallbackOptions} [options] @returns {Promise<boolean>} */
+  retry(id, options) {
+    return BaseClient.callGuarded(this, 'retry', [id], options);
   }
-  /** @param {string} id @param {string} body @returns {Promise<boolean>} */
-  editPending(id, body) {
-    return BaseClient.callEngine(this, 'editPending', id, body);
+  /** @param {string} id @param {string} body @param {FallbackOptions} [options] @returns {Promise<boolean>} */
+  editPending(id, body, options) {
+    return BaseClient.callGuarded(this, 'editPending', [id, body], options);
   }
   /** @param {string} id @returns {Promise<string>} */
   pendingFileUrl(id) {
@@ -245,10 +253,12 @@ checkArguments(
   {
     resolvePush: { payload, options: optionsOf({ timeoutMs: count }) },
     fetchPush: { payload },
-    reply: { payload, body: id, options: optionsOf({ clientMsgId: text }) },
+    reply: { payload, body: id, options: optionsOf({ clientMsgId: text, ...FALLBACK }) },
     markRead: { payload, options: optionsOf({ receivedMs: count }) },
+    retry: { id, options: optionsOf(FALLBACK) },
+    editPending: { id, body: text, options: optionsOf(FALLBACK) },
+    pendingFileUrl: { id },
   },
   'reject',
 );
-checkArguments(OfflineClient, { retry: { id }, editPending: { id, body: text }, pendingFileUrl: { id } }, 'reject');
 checkArguments(OfflineClient, { file: ASYNCHRONOUS.file, fileDataUrl: ASYNCHRONOUS.file }, 'reject');

@@ -3,7 +3,16 @@
  * @module @parley/client/offline
  */
 import { Client as PlainClient } from '../index.js';
-import type { Attachment, Message, Metadata, NewMessage, NewReply, Options as PlainOptions, Sent } from '../index.js';
+import type {
+  Attachment,
+  FallbackOptions,
+  Message,
+  Metadata,
+  NewMessage,
+  NewReply,
+  Options as PlainOptions,
+  Sent,
+} from '../index.js';
 import type { Summary } from '../protocol.js';
 
 export interface Options extends PlainOptions {
@@ -87,16 +96,16 @@ export declare class Client<M extends Metadata = Metadata> extends PlainClient<M
    * Stores a reply to a notification at once, and sends it when its chat is known. Resolves with null if the server has
    * not confirmed it within 10 s; it then stays in `pending`. Calls with the same `clientMsgId` send one message.
    */
-  reply(payload: PushPayload, body: string, options?: { clientMsgId?: string }): Promise<Sent | null>;
+  reply(payload: PushPayload, body: string, options?: { clientMsgId?: string } & FallbackOptions): Promise<Sent | null>;
   /**
    * Marks a notification's chat as read: up to the payload's `seq`, or else up to the time `receivedMs` (default: now).
    * Resolves with false if the server has not confirmed it within 10 s; the request then stays stored.
    */
   markRead(payload: PushPayload, options?: { receivedMs?: number }): Promise<boolean>;
   /** Moves a rejected item of `pending` to the end of the outbox. Resolves with false if there is none. */
-  retry(id: string): Promise<boolean>;
+  retry(id: string, options?: FallbackOptions): Promise<boolean>;
   /** Replaces the text of a pending or rejected message. Resolves with false if the server may already have it. */
-  editPending(id: string, body: string): Promise<boolean>;
+  editPending(id: string, body: string, options?: FallbackOptions): Promise<boolean>;
   /** Returns one of `Pending.files` as a `data:` URL, for a preview. */
   pendingFileUrl(id: string): Promise<string>;
   /**

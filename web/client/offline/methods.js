@@ -4,7 +4,13 @@ import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { areJoinable, filesOf, fromChunks, readChunks } from './copies.js';
 
-/** @typedef {import('./notifications.js').Subject} Subject */
+/**
+ * @typedef {import('../internal.js').Guard} Guard
+ * @typedef {import('./notifications.js').Subject} Subject
+ */
+
+/** An item keeps its option, unless the call has one. @param {import('../index.js').Pending} item @param {Guard} [guard] */
+const guardOf = ({ plaintextFallback }, guard) => ({ plaintextFallback, ...guard });
 
 export class Methods {
   #context;
@@ -63,11 +69,13 @@ export class Methods {
     return this.#context.notifications.fetch(subject);
   }
 
-  /** @param {Subject} subject @param {string} body @param {string} id */
-  reply(subject, body, id) {
-    const { actions, clock } = this.#context;
+  /** @param {Subject} subject @param {string} body @param {string} id @param {Guard} [given] */
+  reply(subject, body, id, given) {
+    const { actions, clock, conversions } = this.#context;
+    // The conversions may end before the reply's chat is known.
+    const guard = { ...given, seen: [...(given?.seen ?? []), ...conversions.pending] };
     const inThread = subject.thread && { replyTo: subject.seq, threadOnly: true };
-    return actions.add({ id, type: 'send', subject, fields: { body, ...inThread }, atMs: clock.wall() });
+    return actions.add({ id, type: 'send', subject, fields: { body, ...inThread }, atMs: clock.wall(), guard });
   }
 
   /** @param {Subject} subject @param {number} atMs @param {string} id */
@@ -121,28 +129,32 @@ export class Methods {
     return this.#context.files.clear();
   }
 
-  /** @param {string} id */
-  async retry(id) {
+  /** @param {string} id @param {Guard} [guard] */
+  async retry(id, guard) {
     const { mutations, changes, persist } = this.#context;
     const item = [...changes.rejected, ...mutations.items].find((one) => one.id === id && one.error);
     if (!item) return this.#context.actions.retry(id) ?? false;
     const problem = mutations.validate(item.type, item.fields);
     if (problem) throw new ParleyError(problem);
     mutations.outbox.remove(item);
-    mutations.write(item.type, item.fields, id, item.type === 'send' ? [rowOf(item)] : changes.remove([item]));
+    const rows = item.type === 'send' ? [rowOf(item)] : changes.remove([item]);
+    mutations.write(item.type, item.fields, id, rows, guardOf(item, guard));
     await persist({});
     return true;
   }
 
-  /** @param {string} id @param {string} body */
-  async editPending(id, body) {
-    const { mutations, persist } = this.#context;
+  /** @param {string} id @param {string} body @param {Guard} [guard] */
+  async editPending(id, body, guard) {
+    const { mutations, conversions, persist } = this.#context;
     const problem = mutations.validate('send', { body });
     if (problem) throw new ParleyError(problem);
     const item = mutations.items.find((one) => one.id === id && one.type === 'send' && (one.error || !one.tried));
     if (!item) return this.#context.actions.edit(id, body) ?? false;
     item.fields = { ...item.fields, body };
-    await persist({ put: [rowOf(item, item)] });
+    // The new text must not precede a conversion that was requested before it was written.
+    const mustMove = !item.error && conversions.of(item.fields).some(({ n }) => n > item.n);
+    if (mustMove) await mutations.requeue(item, guardOf(item, guard));
+    else await persist({ put: [...conversions.added(item, guardOf(item, guard)), rowOf(item, item)] });
     mutations.notify();
     return true;
   }

@@ -88,7 +88,7 @@ export class Overlay {
   }
 
   /** @param {OutboxItem} item */
-  #showItem({ n, tried, order, ...item }) {
+  #showItem({ n, tried, order, behind, ...item }) {
     return this.#context.uploads.show({ ...item, atMs: item.atMs + this.#context.expiry.skewMs });
   }
 }

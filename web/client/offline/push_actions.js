@@ -5,8 +5,9 @@ import { padded } from '../messages.js';
 import { HANDLER_MS } from './notifications.js';
 
 /**
- * @typedef {import('../internal.js').OutboxItem & {subject: import('./notifications.js').Subject}} Action A `send`, a
- *   `read` or a `thread.read`, without `chat`. A `read` without `seq` covers the messages up to `atMs`.
+ * @typedef {import('../internal.js').OutboxItem & {subject: import('./notifications.js').Subject,
+ *   guard?: import('../internal.js').Guard}} Action A `send`, a `read` or a `thread.read`, without `chat`. A `read`
+ *   without `seq` covers the messages up to `atMs`.
  * @typedef {import('../internal.js').Put} Put
  */
 
@@ -47,7 +48,7 @@ export class PushActions {
   /** The replies that are not in the outbox yet. */
   get pending() {
     const replies = this.#actions.filter((action) => action.type === 'send' && !this.#hasMoved(action));
-    return replies.map(({ subject, ...item }) => item);
+    return replies.map(({ subject, guard, ...item }) => item);
   }
 
   /**
@@ -124,7 +125,7 @@ export class PushActions {
     if (mutations.validate(type, fields)) return; // the outbox is full
     this.#moving.add(action);
     const isRepeated = mutations.outbox.find({ id, fields });
-    const result = mutations.write(type, fields, id, [rowOf(action)]);
+    const result = mutations.write(type, fields, id, [rowOf(action)], action.guard);
     if (isRepeated) this.#remove(action);
     try {
       const response = await result;
@@ -176,7 +177,7 @@ export class PushActions {
 
   /** @param {Action} action @param {import('../index.js').ErrorData} error */
   #reject(action, error) {
-    const { subject, ...item } = action;
+    const { subject, guard, ...item } = action;
     if (action.type === 'send') this.#change(action, { error });
     else this.#remove(action);
     this.#settle(action.id, ({ fail }) => fail(new ParleyError(error)));

@@ -5,11 +5,12 @@
 // that of a thread or of a chat that does not exist yet, a long one, and a reply without text. The offline client
 // stores each change of a local draft, because a phone can stop an app before any timer fires. It deletes that copy
 // once its outbox has the draft: a later start would save the copy again, over a newer draft from another device.
+import { isConversion } from '../conversions.js';
 
 /**
  * @typedef {import('../index.js').Client} Client
  * @typedef {{chat?: string, to?: string, thread?: number}} Place
- * @typedef {{text: string, replyTo: number}} Draft
+ * @typedef {{text: string, replyTo: number, plaintextFallback?: boolean}} Draft
  * @typedef {Draft & {place: Place, isSaved?: boolean}} LocalDraft `isSaved`: the client has as much as it can hold.
  */
 
@@ -86,6 +87,8 @@ export class Drafts {
     clearTimeout(this.#timers.get(key));
     const timer = setTimeout(() => this.#save(key), SAVE_MS);
     this.#timers.set(key, timer);
+    // The client must learn that the text was written behind a conversion, which could fail during the pause.
+    if (this.#client.pending.some(isConversion)) this.#save(key);
   }
 
   /** Saves a changed draft without waiting for a pause. @param {Place} place */
@@ -161,7 +164,7 @@ export class Drafts {
     this.#waiting.delete(key);
     const draft = this.#local.get(key);
     if (!draft) return;
-    const { place, text, replyTo } = draft;
+    const { place, text, replyTo, plaintextFallback } = draft;
     const chat = this.#chatOf(place);
     if (!chat) {
       if (text || replyTo) this.#waiting.add(key);
@@ -170,7 +173,9 @@ export class Drafts {
     }
     if (isTooLong(text)) return;
     this.#unqueued.add(draft);
-    const error = await this.#client.saveDraft(chat.id, text, (text && replyTo) || undefined).catch((error) => error);
+    const error = await this.#client
+      .saveDraft(chat.id, text, (text && replyTo) || undefined, { plaintextFallback })
+      .catch((error) => error);
     const isQueued = !this.#unqueued.delete(draft);
     if (this.#local.get(key) !== draft) return;
     const isClosed = error?.name === 'closed';

@@ -106,7 +106,10 @@ export interface Draft {
   clear(): void;
 }
 /** Returns the draft of a chat, or of one of its threads. A chat's draft is synced with the user's other devices. */
-export declare function useDraft(chat: ChatId | { to: string }, options?: { thread?: number | null }): Draft;
+export declare function useDraft(
+  chat: ChatId | { to: string },
+  options?: { thread?: number | null; plaintextFallback?: boolean },
+): Draft;
 
 /** An attachment of a message, or one of the `files` of a pending message. */
 export type FileSource =

@@ -155,7 +155,7 @@ export function useThreadRoot(chat, thread) {
 }
 
 /** @type {typeof import('./index.js').useDraft} */
-export const useDraft = (where, { thread } = {}) => useDraftOf(useClient(), where, thread);
+export const useDraft = (where, options) => useDraftOf(useClient(), where, options);
 
 /** @type {typeof import('./index.js').useFile} */
 export const useFile = (source) => useFileOf(useClient(), source);

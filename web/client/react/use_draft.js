@@ -24,10 +24,10 @@ function placeOf(chat, to, thread) {
 /**
  * @param {Client} client
  * @param {Parameters<typeof import('./index.js').useDraft>[0]} where
- * @param {number | null} [thread]
+ * @param {Parameters<typeof import('./index.js').useDraft>[1]} [options]
  * @returns {import('./index.js').Draft}
  */
-export function useDraftOf(client, where, thread) {
+export function useDraftOf(client, where, { thread, plaintextFallback } = {}) {
   const drafts = draftsOf(client);
   const to = typeof where === 'object' ? where?.to : undefined;
   const chat = typeof where === 'string' ? where : undefined;
@@ -45,7 +45,7 @@ export function useDraftOf(client, where, thread) {
   useEffect(() => () => place && drafts.flush(place), [drafts, place]);
   const actions = useMemo(
     () => ({
-      setText: (/** @type {string} */ text) => place && drafts.write(place, { text }),
+      setText: (/** @type {string} */ text) => place && drafts.write(place, { text, plaintextFallback }),
       setReplyTo: (/** @type {number} */ replyTo) => place && drafts.write(place, { replyTo }),
       clear() {
         if (!place) return;
@@ -53,7 +53,7 @@ export function useDraftOf(client, where, thread) {
         drafts.flush(place);
       },
     }),
-    [drafts, place],
+    [drafts, place, plaintextFallback],
   );
   return useMemo(() => ({ text, replyTo, ...actions }), [text, replyTo, actions]);
 }

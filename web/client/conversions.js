@@ -1,0 +1,153 @@
+// Decides what happens to content behind a conversion: a request in the outbox that encrypts its chat. The content
+// waits for the result. After a failure it is sent as plaintext, unless `plaintextFallback: false` protects it.
+import { ParleyError } from './errors.js';
+
+/**
+ * @typedef {import('./internal.js').Guard} Guard
+ * @typedef {import('./internal.js').OutboxItem} OutboxItem
+ * @typedef {{chat?: string, to?: string}} Where
+ */
+
+const DRAFTS = 'k/drafts';
+export const NOT_CONVERTED = {
+  name: 'encryption_required',
+  message: 'encryption was not turned on, so the content was not sent',
+  code: 305,
+};
+
+/** @param {Pick<OutboxItem, 'fields' | 'error'>} item */
+export const isConversion = ({ fields, error }) =>
+  Boolean(fields.encrypted && !error && (fields.chat || fields.kind === 'direct'));
+
+/** @param {import('./internal.js').Conversion} conversion @returns {Where} */
+const targetOf = ({ fields: { chat, members } }) => (chat ? { chat } : { to: members[0] });
+
+/** @param {OutboxItem} item */
+const isMessage = ({ type }) => type === 'send' || type === 'message.edit';
+
+/**
+ * Release 1.3.0 would send a protected item as plaintext, so the item's row looks rejected to it.
+ * @param {OutboxItem} item
+ */
+export const toStored = (item) => (item.behind && !item.error ? { ...item, error: NOT_CONVERTED, isHeld: true } : item);
+
+/** @param {OutboxItem & {isHeld?: boolean}} row @returns {OutboxItem} */
+export function fromStored(row) {
+  const { isHeld, error: _, ...item } = row;
+  return isHeld ? item : row;
+}
+
+export class Conversions {
+  /** @type {OutboxItem[]} Includes those that the outbox is still storing. */
+  pending = [];
+  #context;
+  /** @type {import('./internal.js').Promised[]} The calls of wait(). */
+  #waiting = [];
+
+  /** @param {import('./internal.js').Context} context */
+  constructor(context) {
+    this.#context = context;
+  }
+
+  async load() {
+    const { rows, cache } = this.#context;
+    const [drafts] = await rows.get([DRAFTS]);
+    cache.localDrafts = new Map(drafts);
+  }
+
+  /** @returns {import('./internal.js').Put[]} */
+  get rows() {
+    return [[DRAFTS, [...this.#context.cache.localDrafts]]];
+  }
+
+  /** A direct chat whose other user is unknown may be that with any new user. @param {Where} a @param {Where} b */
+  #mayBeSame(a, b) {
+    const { cache } = this.#context;
+    const [first, second] = [a, b].map(({ chat, to = '' }) => chat ?? cache.directWith(to));
+    if (first && second) return first === second;
+    const id = first ?? second;
+    return id ? id.startsWith('d:') && !cache.get(id)?.peer : a.to === b.to;
+  }
+
+  /** Returns the conversions that may be of this chat. @param {Where} where */
+  of(where) {
+    return this.pending.filter((one) => this.#mayBeSame(targetOf(one), where));
+  }
+
+  /** Returns the targets of the conversions that protect new content. @param {Where} where @param {Guard} guard */
+  #protecting(where, { plaintextFallback, seen = [] }) {
+    return [...seen, ...this.pending]
+      .filter((one) => plaintextFallback === false || one.plaintextFallback === false)
+      .map(targetOf)
+      .filter((target) => this.#mayBeSame(target, where));
+  }
+
+  /** Marks a new item, and returns the rows to store with it. @param {OutboxItem} item @param {Guard} guard */
+  added(item, guard) {
+    if (guard.plaintextFallback === false) item.plaintextFallback = false;
+    if (isConversion(item)) this.pending.push(item);
+    const behind = this.#protecting(item.fields, guard);
+    if (isMessage(item) && behind.length > 0) item.behind = behind;
+    return item.type === 'draft' ? this.#draftAdded(item, behind.length > 0) : [];
+  }
+
+  /**
+   * Later drafts repeat the text of a protected one, so they stay on the device too, until one is empty.
+   * @param {OutboxItem} item @param {boolean} isProtected
+   */
+  #draftAdded(item, isProtected) {
+    const { localDrafts } = this.#context.cache;
+    const { chat, body } = item.fields;
+    const isLasting = isProtected || Boolean(localDrafts.get(chat));
+    const isLocal = isLasting || this.of({ chat }).length > 0 || this.#awaitsUser(item);
+    if (!body || !isLocal) return localDrafts.delete(chat) ? this.rows : [];
+    item.isLocal = true;
+    localDrafts.set(chat, isLasting);
+    return this.rows;
+  }
+
+  /** The offline client lists a rejected conversion until the user has dealt with it. @param {OutboxItem} draft */
+  #awaitsUser({ fields: { chat }, plaintextFallback }) {
+    const { rejected = [] } = this.#context.changes ?? {};
+    return plaintextFallback === false && rejected.some(({ fields }) => fields.encrypted && fields.chat === chat);
+  }
+
+  /** Call it when an item is confirmed, rejected or cancelled. @param {OutboxItem} item */
+  ended(item) {
+    if (!this.pending.includes(item)) return;
+    this.pending = this.pending.filter((one) => one !== item);
+    for (const { done } of this.#waiting.splice(0)) done(undefined);
+  }
+
+  /** @param {OutboxItem} item */
+  mustWait(item) {
+    return isMessage(item) && this.of(item.fields).some(({ n }) => n < item.n);
+  }
+
+  /** Returns true for a protected item whose conversion has failed. @param {OutboxItem} item */
+  mustFail(item) {
+    const { behind, error, sent, fields } = item;
+    return behind !== undefined && !error && !sent && !this.mustWait(item) && this.#wouldLeak(fields, behind);
+  }
+
+  /** @param {Where} where @param {Where[]} behind */
+  #wouldLeak(where, behind) {
+    return !this.#context.cache.isEncrypted(where) && behind.some((target) => this.#mayBeSame(target, where));
+  }
+
+  /**
+   * Holds content that bypasses the outbox. Resolves with true if the chat is then known to be encrypted.
+   * @param {Where} where @param {Guard} guard
+   */
+  async wait(where, guard) {
+    const behind = this.#protecting(where, guard);
+    while (this.of(where).length > 0) await new Promise((done, fail) => this.#waiting.push({ done, fail }));
+    if (this.#wouldLeak(where, behind)) throw new ParleyError(NOT_CONVERTED);
+    return this.#context.cache.isEncrypted(where);
+  }
+
+  /** Rejects the calls of wait(). @param {import('./index.js').ErrorData} error */
+  abandon(error) {
+    for (const { fail } of this.#waiting.splice(0)) fail(new ParleyError(error));
+  }
+}
