@@ -4,38 +4,14 @@
 #include <stdio.h>
 
 #include "edge/common/unicode.h"
-#include "edge/limit/rate_tenant.h"
+#include "edge/limit/tenant_policy.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
 
-static bool is_backend(const edge_session *s)
-{
-    return s->by_key || s->app_claim;
-}
-
-static bool is_restricted(const edge_session *s, mesh_tenant_limit policy, uint64_t restrictive_value)
-{
-    return !is_backend(s) && s->tenant != NULL && edge_rate_tenant_limit(s, policy) == restrictive_value;
-}
-
-Client__Policies *edge_policy_describe(mesh_arena *arena, const edge_session *s)
-{
-    Client__Policies *policies = mesh_arena_alloc(arena, sizeof *policies);
-    client__policies__init(policies);
-    policies->create_chats = is_restricted(s, MESH_TENANT_BACKEND_CREATES, 1) ? "backend" : "anyone";
-    policies->encrypt_chats = is_restricted(s, MESH_TENANT_BACKEND_ENCRYPTS, 1) ? "backend" : "anyone";
-    policies->stream_messages = is_restricted(s, MESH_TENANT_BACKEND_STREAMS, 1) ? "backend" : "anyone";
-    policies->change_name = is_restricted(s, MESH_TENANT_CHANGE_NAME, 0) ? "off" : "on";
-    policies->reactions = is_restricted(s, MESH_TENANT_EMOJI_ONLY, 1) ? "emoji" : "any";
-    policies->custom_events = is_restricted(s, MESH_TENANT_CUSTOM_EVENTS, 0) ? "off" : "on";
-    policies->disappearing_messages = is_restricted(s, MESH_TENANT_DISAPPEARING, 0) ? "off" : "on";
-    return policies;
-}
-
 bool edge_policy_allows_create(const edge_ctx *ctx)
 {
-    if (is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_BACKEND_CREATES)) {
         edge_ctx_error(ctx, FAULT_DENIED, EDGE_POLICY_CREATE_DENIED);
         return false;
     }
@@ -44,7 +20,7 @@ bool edge_policy_allows_create(const edge_ctx *ctx)
 
 void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg)
 {
-    if (!ctx->session->guest && !is_restricted(ctx->session, MESH_TENANT_BACKEND_CREATES, 1)) {
+    if (!ctx->session->guest && !edge_tenant_policy_restricts(ctx->session, MESH_TENANT_BACKEND_CREATES)) {
         return;
     }
     if (msg->begin == NULL) {
@@ -56,7 +32,7 @@ void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg)
 
 bool edge_policy_allows_rename(const edge_ctx *ctx)
 {
-    if (is_restricted(ctx->session, MESH_TENANT_CHANGE_NAME, 0)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_CHANGE_NAME)) {
         edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may change display names.");
         return false;
     }
@@ -65,7 +41,7 @@ bool edge_policy_allows_rename(const edge_ctx *ctx)
 
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction)
 {
-    if (is_restricted(ctx->session, MESH_TENANT_EMOJI_ONLY, 1) && !edge_unicode_is_emoji(reaction)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_EMOJI_ONLY) && !edge_unicode_is_emoji(reaction)) {
         edge_upstream_invalid(ctx, "reaction: must be exactly one emoji");
         return false;
     }
@@ -74,7 +50,7 @@ bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction)
 
 bool edge_policy_allows_event(const edge_ctx *ctx)
 {
-    if (is_restricted(ctx->session, MESH_TENANT_CUSTOM_EVENTS, 0)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_CUSTOM_EVENTS)) {
         edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may send custom events.");
         return false;
     }
@@ -83,7 +59,7 @@ bool edge_policy_allows_event(const edge_ctx *ctx)
 
 bool edge_policy_allows_stream(const edge_ctx *ctx)
 {
-    if (is_restricted(ctx->session, MESH_TENANT_BACKEND_STREAMS, 1)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_BACKEND_STREAMS)) {
         edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may stream messages.");
         return false;
     }
@@ -92,7 +68,7 @@ bool edge_policy_allows_stream(const edge_ctx *ctx)
 
 bool edge_policy_allows_backend_field(const edge_ctx *ctx, const char *field)
 {
-    if (!is_backend(ctx->session)) {
+    if (!edge_tenant_policy_is_backend(ctx->session)) {
         char message[100];
         (void)snprintf(message, sizeof message, "%s: requires an API key, or a token with the claim `app`", field);
         edge_ctx_error(ctx, FAULT_DENIED, message);
@@ -107,7 +83,7 @@ bool edge_policy_allows_timer(const edge_ctx *ctx, uint32_t disappear_s)
         edge_upstream_invalid(ctx, "disappear_s: must be from 5 to 2,419,200 seconds (4 weeks)");
         return false;
     }
-    if (is_restricted(ctx->session, MESH_TENANT_DISAPPEARING, 0)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_DISAPPEARING)) {
         edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may turn on disappearing messages.");
         return false;
     }
@@ -130,7 +106,7 @@ bool edge_policy_allows_locks(const edge_ctx *ctx, const Client__ChatLocks *lock
 
 bool edge_policy_allows_encryption(const edge_ctx *ctx)
 {
-    if (is_restricted(ctx->session, MESH_TENANT_BACKEND_ENCRYPTS, 1)) {
+    if (edge_tenant_policy_restricts(ctx->session, MESH_TENANT_BACKEND_ENCRYPTS)) {
         edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may turn on end-to-end encryption.");
         return false;
     }

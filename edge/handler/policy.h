@@ -1,5 +1,4 @@
-/* The tenant's policies for what users may do (docs/guides/policies.md). The application's backend is exempt: policies
- * do not apply to an API key, even when it acts as another user, or to a token with the claim `app`.
+/* Enforces the tenant's policies for what users may do (edge/limit/tenant_policy.h).
  *
  * Each `allows` function returns true if the request may proceed. Otherwise it responds with an error. */
 #ifndef EDGE_POLICY_H
@@ -8,9 +7,6 @@
 #include "edge/session/ctx.h"
 
 #define EDGE_POLICY_CREATE_DENIED "Only the application's backend may create chats."
-
-/* Returns the policies that apply to the session, for `welcome`. The result belongs to `arena`. */
-Client__Policies *edge_policy_describe(mesh_arena *arena, const edge_session *s);
 
 bool edge_policy_allows_create(const edge_ctx *ctx);
 /* Checks a `send` that names a recipient (`to`). Such a request creates the direct chat if there is none yet, but only

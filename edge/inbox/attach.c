@@ -10,9 +10,9 @@
 #include "edge/common/features.h"
 #include "edge/common/metrics.h"
 #include "edge/inbox/state_feed.h"
-#include "edge/handler/policy.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
+#include "edge/limit/tenant_policy.h"
 #include "edge/media/media.h"
 #include "edge/presence/activity.h"
 #include "edge/session/chat_page.h"
@@ -206,7 +206,7 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
     if ((s->features & EDGE_FEATURE_NAMED) != 0) {
         edge_features_put(turn->arena, mesh_ring_level(core->ring), &welcome);
         welcome.tenant = named_tenant(turn->arena, s->user);
-        welcome.policies = edge_policy_describe(turn->arena, s);
+        welcome.policies = edge_tenant_policy_describe(turn->arena, s);
         welcome.push_key = (char *)(uintptr_t)mesh_conf_str(core->conf, "push.web_public_key");
         welcome.default_previews = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&
                                    mesh_conf_tenant_of(core->conf, s->user, MESH_TENANT_PUSH_PREVIEWS) == 1;

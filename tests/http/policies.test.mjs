@@ -55,6 +55,8 @@ tenant
         change_name = off
         reactions = emoji
         custom_events = off
+        stream_messages = backend
+        disappearing_messages = off
         group_presence = on
 hook
     moderation
@@ -129,6 +131,32 @@ async function listAll(key, type, limit) {
   while (pages.at(-1).next);
   return pages.map((page) => page.bans ?? page.reports ?? []);
 }
+
+test('welcome has the policies that apply to the session', async () => {
+  const policiesOf = async (...login) =>
+    (await connect(...login)).frames.find(({ type }) => type === 'welcome').policies;
+  const unrestricted = {
+    create_chats: 'anyone',
+    encrypt_chats: 'anyone',
+    stream_messages: 'anyone',
+    change_name: 'on',
+    reactions: 'any',
+    custom_events: 'on',
+    disappearing_messages: 'on',
+  };
+  assert.deepEqual(await policiesOf(token('pia'), ['state']), {
+    create_chats: 'backend',
+    encrypt_chats: 'backend',
+    stream_messages: 'backend',
+    change_name: 'off',
+    reactions: 'emoji',
+    custom_events: 'off',
+    disappearing_messages: 'off',
+  });
+  assert.deepEqual(await policiesOf(cluster.token('pia'), ['state']), { ...unrestricted, encrypt_chats: 'backend' });
+  assert.deepEqual(await policiesOf(token('robot', { app: true }), ['state']), unrestricted);
+  assert.equal(await policiesOf(token('pia')), undefined);
+});
 
 test('with create_chats = backend, users write only in chats that exist', async () => {
   const ann = token('ann');
