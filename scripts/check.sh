@@ -5,12 +5,12 @@ cd "$(dirname "$0")/.."
 
 usage() {
     cat <<'EOF'
-usage: scripts/check.sh [AREA | sdk [NAME] | long]
+usage: scripts/check.sh [AREA | sdk [NAME] | long [LIST]]
   (nothing)    a quick test of the server, the JavaScript SDK and the web app, with Debian and npm packages alone;
                with SLOW=1, all their tests and linters
   AREA         all tests and linters of server, web, phone, encryption, dart, kotlin, swift or python
   sdk [NAME]   those of the phone and Python SDKs and their encryption library, or of dart, kotlin, swift, python or crypto
-  long         the slow checks that have not yet passed on this commit
+  long [LIST]  the long checks that have not yet passed on this commit: all, or the list feature, release or other
 SANITIZE=1 builds the server with sanitizers. That is the default for the area `server`.
 A toolchain that is missing and cannot be installed is an error.
 EOF
@@ -47,9 +47,9 @@ sdk | 'sdk dart' | 'sdk kotlin' | 'sdk swift' | 'sdk python' | 'sdk crypto')
     scripts/deps.sh rust "${sdks[@]/crypto/rust}" # each SDK has an optional package for encryption
     exec make check-sdk MODE=$mode SDKS="${sdks[*]}"
     ;;
-long)
+long | 'long feature' | 'long release' | 'long other')
     scripts/deps.sh long
-    exec make check-long
+    exec make "check-long${2:+-$2}"
     ;;
 -h | --help) usage ;;
 *)

@@ -45,6 +45,6 @@ for part in "$@"; do
     printf '%-26s %s on %s in %d min\n' "$part" "$result" "$version" $(((seconds + 59) / 60))
     if [ "$result" = passed ]; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
 done
-[ "$failed" -eq 0 ] || echo "The logs are in $results. \`make check-long\` repeats only the failed parts."
+[ "$failed" -eq 0 ] || echo "The logs are in $results. The same command repeats only the failed parts."
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -1,16 +1,29 @@
-# The parts of `make check-long`. Each is a target of its own, and must end within 30 minutes on two cores; split one
-# that does not. scripts/tiers.mjs has the Node files of each part, under the part's name.
+# The parts of `make check-long`. Each is a target of its own. Split one that takes more than 30 minutes on two cores,
+# unless it is an area. scripts/tiers.mjs has the Node files of each part, under the part's name.
 LONG_UPGRADES := $(addprefix long-upgrade-,5a4a4759 42396cbe ffee437c 35c4deb3)
 LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
-LONG_PARTS := long-clang long-analyzer long-tsan long-valgrind long-fuzz long-bench long-docs \
-    long-tests-server long-tests-clients long-random long-recovery long-live long-disasters long-client long-engines \
-    long-mixed-versions $(LONG_UPGRADES) long-sdk long-mutants long-releases \
-    long-crypto long-crypto-native long-crypto-mixed $(LONG_AGREEMENT) \
-    long-phone long-dist long-helm long-openapi \
-    long-debian12 long-debian12-server long-debian12-clients long-debian13 long-debian13-server long-debian13-clients
-LONG := $(LONG_PARTS)
-check-long:
+LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swift python)
+
+# The three lists of docs/internals/testing.md.
+LONG_FEATURE := long-helm long-recovery $(LONG_AGREEMENT) long-random
+LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
+    long-fuzz long-debian12 long-debian13
+LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
+    long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
+    long-crypto long-crypto-native long-crypto-mixed long-phone long-openapi \
+    long-debian12-server long-debian12-clients long-debian13-server long-debian13-clients
+LONG_PARTS := $(LONG_RELEASE) $(LONG_OTHER)
+
+LONG_LISTS := check-long check-long-feature check-long-release check-long-other
+check-long: LONG := $(LONG_PARTS)
+check-long-feature: LONG := $(LONG_FEATURE)
+check-long-release: LONG := $(LONG_RELEASE)
+check-long-other: LONG := $(LONG_OTHER)
+$(LONG_LISTS):
 	@scripts/long.sh $(LONG)
+
+$(LONG_AREAS): long-area-%:
+	scripts/check.sh $*
 
 # $(call run_each,BINARY) runs the part's files one by one, without the test runner.
 run_each = set -e; files=$$(node scripts/tiers.mjs $@); for file in $$files; do PARLEY=$(1) node $$file; done
@@ -81,6 +94,7 @@ long-crypto-native long-crypto-mixed: long-crypto-%:
 	FULL_SIZE=1 FILE_SECONDS=3600 NODE_JOBS=2 CRYPTO_DEVICES=$* $(RUN) $(TEST_B) crypto
 
 # 25 seeds of the agreement test from this one on, with native and with mixed devices.
+long-agreement: $(LONG_AGREEMENT)
 $(LONG_AGREEMENT): long-agreement-%:
 	+$(TEST_MAKE) build-sdk build-crypto
 	FULL_SIZE=1 FIRST_SEED=$* SEEDS=25 FILE_SECONDS=3600 CRYPTO_DEVICES='native mixed' \
@@ -136,4 +150,4 @@ long-debian12-server long-debian13-server: long-debian%-server:
 long-debian12-clients long-debian13-clients: long-debian%-clients:
 	scripts/debian.sh $* scripts/check.sh web
 
-.PHONY: check-long $(LONG_PARTS) long-tests long-upgrade build-valgrind
+.PHONY: $(LONG_LISTS) $(LONG_PARTS) long-agreement long-tests long-upgrade build-valgrind
