@@ -30,22 +30,6 @@ unit_folders() { # FILE: prints the folders of tests/unit that cover it
     esac
 }
 
-areas() { # FILE: prints the areas of check.sh that cover it
-    [[ $1 != *crypt* || $1 == *.md ]] || echo encryption
-    case "$1" in
-    *.md | sdk/crypto/* | tests/sdk/crypto/*) ;;
-    sdk/dart* | tests/sdk/flutter/*) echo dart ;;
-    sdk/kotlin*) echo kotlin ;;
-    sdk/swift* | tests/sdk/apple/* | Package.swift) echo swift ;;
-    sdk/python/* | tests/sdk/python*) echo python ;;
-    sdk/* | tests/sdk/*) echo web dart kotlin swift ;;
-    examples/phone/* | tests/phone/* | web/client/react-native/ui/* | web/client/react-native/expo/*) echo phone ;;
-    web/client/react*/* | web/client/view/*) echo web phone ;;
-    web/* | tests/web/* | tests/client/* | scripts/web/*) echo web ;;
-    *) echo server ;;
-    esac
-}
-
 if [ -z "$base" ]; then
     base=$(exists main && echo main || echo origin/main)
     # On main itself, a commit leaves no difference, so the last commit is checked.
@@ -63,10 +47,9 @@ fi
 echo "quick: files that differ from $base: $(wc -l <<<"$changed")"
 
 existing=()
-declare -A folders=() selected=() omitted=() affected=()
+declare -A folders=() selected=() omitted=()
 while IFS= read -r file; do
     [ ! -f "$file" ] || existing+=("$file")
-    for area in $(areas "$file"); do affected[$area]=1; done
     case "$file" in
     tests/unit/*/test_*.c) [ ! -f "$file" ] || selected[$file]=1 ;;
     tests/simulation/test_*.c | *.test.mjs) [ ! -f "$file" ] || omitted[$file]=1 ;;
@@ -93,8 +76,7 @@ else
 fi
 [ ${#omitted[@]} -eq 0 ] ||
     echo "quick: to run the slower tests: make test T='$(printf '%s\n' "${!omitted[@]}" | sort | paste -s -d ' ')'"
-[ ${#affected[@]} -eq 0 ] ||
-    printf 'quick: before you submit, run scripts/check.sh %s\n' "${!affected[@]}" | sort
+scripts/areas.sh <<<"$changed" | sed 's|^|quick: before you submit, run scripts/check.sh |'
 if [ ${#failed[@]} -gt 0 ]; then
     printf 'quick: %s failed\n' "${failed[@]}" >&2
     exit 1

@@ -6,7 +6,7 @@
 # usage: run-tests.sh BUILD_DIR STAGE…
 # stages: lint unit simulation random corpus crypto fuzz valgrind files optional, and the selections of tiers.mjs
 #         A selection of Node files is a folder such as `live`, a tier, an area or a long check.
-#         `optional` waits for the background stages, and starts the files of that tier until DEADLINE.
+#         `optional` waits for the background stages, and then starts the files of that tier for OPTIONAL_SECONDS.
 #         `crypto` runs the JavaScript SDK's encryption tests with native devices, and with mixed ones.
 #         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
 #         tests that do not depend on real time.
@@ -21,7 +21,7 @@
 # SDKS (all)            the SDKs that the sdk stages test besides JavaScript; may be empty
 # CRYPTO_FILES (all)    paths of the Node files for the `crypto` stage
 # CRYPTO_DEVICES        the values of DEVICES for that stage
-# DEADLINE (none)       Unix time after which the stage `optional` starts no file
+# OPTIONAL_SECONDS      how long the stage `optional` starts files after its setup; 900 by default, and 0 skips both
 # OPTIONAL_SETUP        a command that builds what only that stage needs
 # LEFT_OUT              text for the summary about what this run omits
 # LINT_STEPS            arguments of lint.sh
@@ -47,8 +47,8 @@ TEST_JOBS=${TEST_JOBS:-3}
 NODE_JOBS=${NODE_JOBS:-5}
 TEST_NAME=${TEST_NAME:-}
 export SDKS=${SDKS-dart kotlin swift python crypto}
-LEFT_OUT=${LEFT_OUT:-} DEADLINE=${DEADLINE:-}
-export -n LEFT_OUT DEADLINE # nested runs must not inherit them
+LEFT_OUT=${LEFT_OUT:-} OPTIONAL_SECONDS=${OPTIONAL_SECONDS:-900}
+export -n LEFT_OUT OPTIONAL_SECONDS # nested runs must not inherit them
 FILE_SECONDS=${FILE_SECONDS:-480}
 KILL_SECONDS=${KILL_SECONDS:-10}
 # The default quarantine of 256 MB makes each process spend much of its time on page faults.
@@ -267,7 +267,7 @@ is_past() { # DEADLINE: it may be empty
     [ -n "$1" ] && ((EPOCHSECONDS >= $1))
 }
 
-run_selection() { # NAME [DEADLINE]
+run_selection() { # NAME [SECONDS]
     local files
     files=$(node scripts/tiers.mjs "$1") || {
         echo "run-tests.sh: unknown stage: $1" >&2
@@ -277,14 +277,15 @@ run_selection() { # NAME [DEADLINE]
     run_node_files "${2:-}" $files
 }
 
-run_node_files() { # DEADLINE FILE…: the deadline may be empty
-    local deadline=$1 file folders
+run_node_files() { # SECONDS FILE…: starts files only for that long, unless SECONDS is empty
+    local seconds=$1 deadline file folders
     shift
     [ $# -gt 0 ] || return 0
     mapfile -t folders < <(printf '%s\n' "$@" | sed -E 'h; s|/[^/]*$||p; g; s|^([^/]*/[^/]*).*|\1|' | sort -u)
     scripts/npm-install.sh web tests/http "${folders[@]}" # tests/lib uses the packages of tests/http
     rm -rf "$logs/traffic"
     mkdir "$logs/traffic"
+    deadline=${seconds:+$((EPOCHSECONDS + seconds))}
     for file in "$@"; do
         wait_for_jobs $((NODE_JOBS - 1))
         if is_past "$deadline"; then
@@ -373,13 +374,13 @@ for stage in "$@"; do
     crypto) run_crypto ;;
     optional)
         wait_for_background # at their low priority, they would otherwise end long after the deadline
-        if [ -n "${OPTIONAL_SETUP:-}" ] && ! is_past "$DEADLINE"; then
+        if [ -n "${OPTIONAL_SETUP:-}" ] && ((OPTIONAL_SECONDS > 0)); then
             sh -c "$OPTIONAL_SETUP" >"$(log_of optional-setup)" 2>&1 || {
                 record_failure optional-setup 0 1
                 continue
             }
         fi
-        run_selection optional "$DEADLINE"
+        run_selection optional "$OPTIONAL_SECONDS"
         ;;
     corpus) # replays the corpus of each fuzz target without fuzzing
         for t in tests/fuzz/fuzz_*.c; do

@@ -47,19 +47,10 @@ const REGULAR = inFolders(...FOLDERS);
 /** Puts the slow files first, so that a run does not end with one of them running alone. @param {string[]} names */
 const slowFirst = (names) => [...SLOW.filter((name) => names.includes(name)), ...without(names, ...SLOW)];
 
-/** Puts recently changed files first. Each commit shuffles the files differently. @param {string[]} names */
-function recentFirst(names) {
-  const recent = execFileSync('scripts/recent-files.sh', { encoding: 'utf8' }).split('\n');
-  const commit = execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' });
-  const rank = (/** @type {string} */ name) =>
-    `${recent.includes(pathOf(name)) ? 0 : 1}${createHash('sha256').update(`${commit}${name}`).digest('hex')}`;
-  return [...names].sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
-}
-
 // These need the packages of examples/phone, and Node 20.19 or later to bundle it, so they are not part of `all`.
 const PHONE = inFolders('phone');
 
-// CI runs these in this order, and the last one only while it has time.
+// CI runs these in this order, and the last one for a limited time.
 const TIERS = {
   readme: README,
   phone: PHONE,
@@ -113,11 +104,41 @@ function suitsSdks(name, sdks) {
   return !['python', 'crypto'].includes(sdks.join()); // the shared files test client SDKs
 }
 
+/** @param {string} area An area of check.sh. @returns {string[]} */
+function filesOfArea(area) {
+  if (area === 'phone') return PHONE;
+  if (NATIVE_SDKS.includes(area)) return SELECTIONS.sdk.filter((name) => suitsSdks(name, [area]));
+  return SELECTIONS[`area-${area}`].filter((name) => area !== 'web' || suitsSdks(name, []));
+}
+
+const NOT_SOURCE = /^(docs|\.ci)\/|(^|\/)[Tt]ests?\/|-tests\.txt$/;
+
+/** Returns the test files of the areas whose source the last commits have changed. @param {number} commits */
+function filesOfChangedAreas(commits) {
+  const changed = execFileSync('scripts/recent-files.sh', [String(commits)], { encoding: 'utf8' }).split('\n');
+  const input = `${changed.filter((path) => !NOT_SOURCE.test(path)).join('\n')}\n`;
+  const areas = execFileSync('scripts/areas.sh', { input, encoding: 'utf8' }).split('\n');
+  return areas.filter(Boolean).flatMap(filesOfArea);
+}
+
+/**
+ * Puts the areas of the latest changes first. Each commit shuffles the files of equal rank differently, so that
+ * successive runs reach different ones.
+ * @param {string[]} names
+ */
+function changedAreasFirst(names) {
+  const ranks = [filesOfChangedAreas(20), filesOfChangedAreas(100), names];
+  const commit = execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' });
+  const hashOf = (/** @type {string} */ name) => createHash('sha256').update(`${commit}${name}`).digest('hex');
+  const shuffled = [...names].sort((a, b) => (hashOf(a) < hashOf(b) ? -1 : 1));
+  return [...new Set(ranks.flatMap((files) => shuffled.filter((name) => files.includes(name))))];
+}
+
 /** @param {string[]} selections @returns {string[]} */
 function select(selections) {
   const sdks = process.env.SDKS?.split(' ').filter(Boolean) ?? NATIVE_SDKS;
   const names = [...new Set(selections.flatMap((key) => SELECTIONS[key]))].filter((name) => suitsSdks(name, sdks));
-  return (selections.includes('optional') ? recentFirst(names) : slowFirst(names)).map(pathOf);
+  return (selections.includes('optional') ? changedAreasFirst(names) : slowFirst(names)).map(pathOf);
 }
 
 // Where the Makefile and pytest look for their tests.
@@ -137,13 +158,14 @@ function orphans() {
 function problems() {
   const listed = [...README, ...SLOW];
   const inAreas = Object.values(AREAS).flat();
-  const parts = readFileSync('tests/long.mk', 'utf8').match(/^LONG_PARTS :=(.*\\\n)*.*/m)?.[0] ?? '';
+  const lists = readFileSync('tests/long.mk', 'utf8').match(/^LONG_(FEATURE|RELEASE|OTHER) :=(.*\\\n)*.*/gm) ?? [];
+  const parts = lists.join(' ').split(/\s+/);
   return [
     ...orphans().map((path) => `${path} belongs to no tier`),
     ...without(REGULAR, ...inAreas).map((name) => `${pathOf(name)} belongs to no area`),
     ...without(listed, ...REGULAR).map((name) => `${name} is listed, but is no file of a regular test folder`),
     ...listed.filter((name, i) => listed.indexOf(name) < i).map((name) => `${name} is listed twice`),
-    ...without(Object.keys(LONG), ...parts.split(/\s+/)).map((part) => `LONG_PARTS in tests/long.mk lacks ${part}`),
+    ...without(Object.keys(LONG), ...parts).map((part) => `no list in tests/long.mk has ${part}`),
   ];
 }
 

@@ -16,6 +16,7 @@ class Tree {
     for (const file of [
       'scripts/run-tests.sh',
       'scripts/tiers.mjs',
+      'scripts/areas.sh',
       'scripts/recent-files.sh',
       'scripts/toolchains.sh',
       'scripts/npm-install.sh',
@@ -196,16 +197,30 @@ test('optional files start only before the deadline, and the summary has the com
   tree.nodeFile('web', 'page', 1);
   tree.list('slow', 'web/page');
   tree.commit();
-  tree.env = { DEADLINE: '1', OPTIONAL_SETUP: 'touch built' };
+  tree.env = { OPTIONAL_SECONDS: '0', OPTIONAL_SETUP: 'touch built' };
   const late = tree.run('gate', 'optional');
   assert.deepEqual([late.status, late.summary], [0, '2 passed, 0 failed']);
   assert.match(late.stdout, /^left out for lack of time: make test T='web\/page.test.mjs'$/m);
   assert.ok(!existsSync(tree.path('built')));
-  tree.env.DEADLINE = String(2 ** 40);
+  tree.env.OPTIONAL_SECONDS = '900';
   const early = tree.run('gate', 'optional');
   assert.deepEqual([early.status, early.summary], [1, '3 passed, 1 failed']);
   assert.ok(existsSync(tree.path('built')));
   assert.doesNotMatch(early.stdout, /left out/);
+});
+
+test('the time for optional files starts after the gate and the setup, and then ends', (t) => {
+  const tree = new Tree(t);
+  for (const name of ['a', 'b']) {
+    tree.nodeFile('web', name);
+    writeFileSync(tree.path(`tests/web/${name}.test.mjs`), '\nsetTimeout(() => {}, 4000);', { flag: 'a' });
+  }
+  tree.list('slow', 'web/a', 'web/b');
+  tree.commit();
+  tree.env = { OPTIONAL_SECONDS: '4', OPTIONAL_SETUP: 'sleep 4', NODE_JOBS: '1' };
+  const { summary, stdout } = tree.run('gate', 'optional');
+  assert.equal(summary, '2 passed, 0 failed');
+  assert.match(stdout, /^left out for lack of time: make test T='web\/[ab].test.mjs'$/m);
 });
 
 test('a failed build for the optional files is a failure in the summary', (t) => {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 
-const SCRIPTS = ['tiers.mjs', 'recent-files.sh', 'long.sh', 'lint.sh', 'toolchains.sh'];
+const SCRIPTS = ['tiers.mjs', 'areas.sh', 'recent-files.sh', 'long.sh', 'lint.sh', 'toolchains.sh'];
 
 class Repository {
   dir = tempDir('tiers');
@@ -100,22 +100,43 @@ test('the check names test files that nothing runs, and errors in the lists', ()
   ]);
 });
 
-test('recently changed files are linted, and come first among the optional ones', () => {
-  const names = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => `live/${name}`);
-  const sources = ['old.c', 'header.c', 'header.h', 'edited.c', 'gone.c'];
-  const repository = new Repository(...names.map((name) => `tests/${name}.test.mjs`), ...sources);
-  repository.append('scripts/slow-node-tests.txt', names.join('\n'));
-  repository.commit();
+test('recently changed files are linted', () => {
+  const repository = new Repository('old.c', 'header.c', 'header.h', 'edited.c', 'gone.c');
   repository.addCommits(99);
-  repository.commit('tests/live/e.test.mjs', 'header.h', 'gone.c');
+  repository.commit('header.h', 'gone.c');
   repository.append('edited.c');
   rmSync(repository.path('gone.c'));
 
   repository.append('build/bin/clang-format', '#!/bin/sh\necho "$*"\n');
   const lint = repository.run('scripts/lint.sh', 'recent:clang-format');
   assert.equal(lint.lines[0], '--dry-run --Werror edited.c header.c header.h');
-  const { lines } = repository.run('scripts/tiers.mjs', 'optional');
-  assert.deepEqual([lines[0], lines.length], ['tests/live/e.test.mjs', names.length]);
+});
+
+test('the slow files of areas with changed source come first, in another order for each commit', () => {
+  const names = ['sdk/dart', ...[...'abcdefghijkl'].flatMap((name) => [`live/${name}`, `web/${name}`])];
+  const repository = new Repository(...names.map((name) => `tests/${name}.test.mjs`));
+  repository.append('scripts/slow-node-tests.txt', names.join('\n'));
+  repository.addCommits(80);
+  repository.commit('sdk/dart/lib/client.dart');
+  repository.addCommits(20);
+  const orders = [1, 2].map(() => {
+    repository.commit('web/app/main.js', 'tests/live/a.test.mjs', 'sdk/dart/test/checks.dart', 'README.md');
+    const { lines } = repository.run('scripts/tiers.mjs', 'optional');
+    const folders = lines.map((path) => path.split('/')[1]);
+    assert.deepEqual(folders, [...Array(12).fill('web'), 'sdk', ...Array(12).fill('live')]);
+    return lines.slice(0, 12);
+  });
+  assert.notDeepEqual(...orders);
+});
+
+test("the release's list has the features' checks, and with the other checks it has each part once", () => {
+  const partsOf = (target) => {
+    const options = { encoding: 'utf8', env: { PATH: process.env.PATH } };
+    return execFileSync('make', ['-nf', 'tests/long.mk', target], options).match(/\blong-\S+/g);
+  };
+  const [feature, release, other] = ['feature', 'release', 'other'].map((list) => partsOf(`check-long-${list}`));
+  for (const part of feature) assert.ok(release.includes(part), part);
+  assert.deepEqual([...release, ...other], [...new Set(partsOf('check-long'))]);
 });
 
 test('a list of recent files that exceeds the size of an environment variable is linted', () => {

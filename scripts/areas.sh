@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Reads paths from standard input, and prints the areas of check.sh that cover them.
+set -euo pipefail
+
+areas() { # FILE
+    [[ $1 != *crypt* || $1 == *.md ]] || echo encryption
+    case "$1" in
+    *.md | sdk/crypto/* | tests/sdk/crypto/*) ;;
+    sdk/dart* | tests/sdk/flutter/*) echo dart ;;
+    sdk/kotlin*) echo kotlin ;;
+    sdk/swift* | tests/sdk/apple/* | Package.swift) echo swift ;;
+    sdk/python/* | tests/sdk/python*) echo python ;;
+    sdk/* | tests/sdk/*) echo web dart kotlin swift ;;
+    examples/phone/* | tests/phone/* | web/client/react-native/ui/* | web/client/react-native/expo/*) echo phone ;;
+    web/client/react*/* | web/client/view/*) echo web phone ;;
+    web/* | tests/web/* | tests/client/* | scripts/web/*) echo web ;;
+    *) echo server ;;
+    esac
+}
+
+while IFS= read -r file; do
+    [ -z "$file" ] || areas "$file"
+done | tr ' ' '\n' | sort -u
