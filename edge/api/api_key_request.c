@@ -89,6 +89,7 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->features = EDGE_FEATURES_ALL;
     s->rights = admin ? key->rights : key->rights & ~(unsigned)EDGE_RIGHT_ADMIN;
     s->by_key = true;
+    s->moderated = as->moderated;
     mesh_qid own;
     s->key_user = mesh_qid_make(tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;
     s->web->as_name = as->name != NULL;

@@ -74,14 +74,14 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
                                edge_on_response *on_response)
 {
     const edge_token_cache_entry *cached = edge_token_cache_find(core, s, turn->now.mono);
-    if (cached != NULL) {
+    if (cached != NULL && !s->moderated) { /* the cached result for an API key says nothing about a ban */
         take_name(s, cached->name);
         return true;
     }
     Mesh__Token about = MESH__TOKEN__INIT;
     about.issued_ms = (uint64_t)s->issued_ms;
     about.account = s->account;
-    about.api_key = s->by_key;
+    about.api_key = !edge_session_is_moderated(s);
     about.jti = s->jti != NULL ? s->jti : (char *)"";
     about.device = s->token_device != NULL ? s->token_device : (char *)"";
     Mesh__Blocks blocks = MESH__BLOCKS__INIT;

@@ -26,6 +26,7 @@ typedef struct edge_json_error {
 /* The user that an API key request acts as, from the fields `as`, `as_name` and `tenant`. Each is NULL if absent. */
 typedef struct edge_json_as {
     const char *user, *name, *tenant;
+    bool moderated; /* the field `moderated` */
     /* The caller sets this for the key of a tenant family. Otherwise `tenant` is not read, and is an unknown field. */
     bool of_family;
 } edge_json_as;

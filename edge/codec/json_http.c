@@ -98,10 +98,25 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
     return MESH_OK;
 }
 
-/* Returns true if `name` is a field of edge_json_as. */
+/* Returns true if `name` is a text field of edge_json_as. */
 static bool is_identity(const char *name, bool of_family)
 {
     return strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0 || (of_family && strcmp(name, "tenant") == 0);
+}
+
+/* Returns a field of the request `desc`, a flag that any request may have, or NULL. */
+static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescriptor *desc, const char *name)
+{
+    static const ProtobufCFieldDescriptor flags[] = {
+        { .name = "strict", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
+        { .name = "moderated", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
+    };
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+        if (strcmp(name, flags[i].name) == 0) {
+            return &flags[i];
+        }
+    }
+    return protobuf_c_message_descriptor_get_field_by_name(desc, name);
 }
 
 /* Appends "name=value" to `out` as a JSON member. An item of an array goes to lists[the index of its field] instead. */
@@ -109,9 +124,6 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
                              mesh_arena *arena, mesh_buf *lists, mesh_buf *out, edge_json_ignored *ignored,
                              edge_json_error *error)
 {
-    static const ProtobufCFieldDescriptor strict = { .name = "strict",
-                                                     .label = PROTOBUF_C_LABEL_NONE,
-                                                     .type = PROTOBUF_C_TYPE_BOOL };
     const uint8_t *equal = memchr(argument.data, '=', argument.size);
     size_t n = equal != NULL ? (size_t)(equal - argument.data) : argument.size;
     const char *name = unescape((mesh_slice){ argument.data, n }, arena);
@@ -120,8 +132,7 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     if (name == NULL || text == NULL) {
         return refuse(error, FAULT_MALFORMED, "the query has an invalid percent escape");
     }
-    const ProtobufCFieldDescriptor *field =
-        strcmp(name, strict.name) == 0 ? &strict : protobuf_c_message_descriptor_get_field_by_name(desc, name);
+    const ProtobufCFieldDescriptor *field = find_field(desc, name);
     bool as = is_identity(name, of_family);
     if (field == NULL && !as) {
         edge_json_ignored_add(ignored, "?", name);

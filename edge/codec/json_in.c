@@ -400,6 +400,11 @@ static json_t *load(mesh_slice line, edge_json_error *error)
 
 static bool read_identity(reader *r, const json_t *root, edge_json_as *as)
 {
+    const json_t *moderated = json_object_get(root, "moderated");
+    if (moderated != NULL && !json_is_null(moderated) && !json_is_boolean(moderated)) {
+        return refuse(r->error, FAULT_MALFORMED, "moderated must be true or false");
+    }
+    as->moderated = json_is_true(moderated);
     return read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name) &&
            (!as->of_family || read_as(r, root, "tenant", &as->tenant));
 }

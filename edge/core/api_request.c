@@ -201,6 +201,12 @@ static bool needs_display_name(const edge_session *s, const Client__Request *req
     return s->name == NULL && ((unsigned)right & (EDGE_RIGHT_SEND | EDGE_RIGHT_MANAGE)) != 0;
 }
 
+/* Returns true if a request with an API key must wait for the store of the user that it acts as. */
+static bool needs_user_lookup(const edge_core *core, const edge_session *s, const Client__Request *request)
+{
+    return s->moderated || edge_revocation_check_registers_users(core) || needs_display_name(s, request);
+}
+
 static bool is_of_family(const edge_api_key *key)
 {
     return key != NULL && mesh_tenant_is_family(key->tenant);
@@ -222,7 +228,7 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (request != NULL) {
         edge_api_audit_begin(s, key, &as, call->name, request);
         if (edge_api_key_request_enter(turn, core, s, key, &as) &&
-            ((!edge_revocation_check_registers_users(core) && !needs_display_name(s, request)) ||
+            (!needs_user_lookup(core, s, request) ||
              edge_revocation_check_ask(turn, core, s, call, on_token_checked))) {
             take_request(turn, core, s, call, request);
         }

@@ -60,6 +60,8 @@ void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, cons
         edge_ctx_error(&ctx, FAULT_INVALID, "id: must be greater than 0 for a request that has a response");
     } else if (s->guest && !edge_request_types_allows_guest(request)) {
         edge_ctx_error(&ctx, FAULT_DENIED, "A guest cannot find users, start chats or let other users into a chat.");
+    } else if (s->moderated && ((unsigned)edge_request_types_permissions(request) & ~(unsigned)EDGE_RIGHTS_USER) != 0) {
+        edge_ctx_error(&ctx, FAULT_INVALID, "moderated: applies only to a request that a user could send; remove it");
     } else if (authorize(&ctx, request)) {
         edge_dispatch_to_handler(&ctx, request);
     }

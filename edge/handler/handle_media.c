@@ -56,10 +56,10 @@ static void put_link(const edge_ctx *ctx, Client__Link *link, mesh_buf *url, mes
 }
 
 /* Returns the user ID to put in a signed URL for this request. Banning that user invalidates the URL. Returns "" for a
- * request with an API key. */
+ * request to which bans do not apply. */
 static const char *url_user(const edge_ctx *ctx)
 {
-    return ctx->session->by_key ? "" : ctx->session->user;
+    return edge_session_is_moderated(ctx->session) ? ctx->session->user : "";
 }
 
 /* Returns the ID of the request's chat, with the tenant prefix. The request names either a chat (`chat`) or a recipient

@@ -332,7 +332,8 @@ static bool writes_something(const edge_core *core, const Mesh__Msg *msg)
 bool edge_moderation_applies(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
     const edge_session *s = ctx->session;
-    return ctx->core->moderation->hook != NULL && !s->by_key && writes_something(ctx->core, msg) && !is_probe(s, msg);
+    return ctx->core->moderation->hook != NULL && edge_session_is_moderated(s) && writes_something(ctx->core, msg) &&
+           !is_probe(s, msg);
 }
 
 static bool has_session(const void *data)
@@ -408,7 +409,7 @@ void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on
     /* Hold the update if it has text to check, or if the session has other held messages. An update without text, such
      * as a cleared status, could otherwise overtake an earlier status that is still held. The earlier status would then
      * overwrite the newer one. */
-    if (hook != NULL && hook->before_profiles != 0 && !ctx->session->by_key &&
+    if (hook != NULL && hook->before_profiles != 0 && edge_session_is_moderated(ctx->session) &&
         (checked || !TAILQ_EMPTY(&ctx->session->held))) {
         moderate(ctx, msg, on_response, checked);
     } else {

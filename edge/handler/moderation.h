@@ -5,7 +5,8 @@
  * - `before_chats`: the names and avatars of groups
  * - `before_profiles`: display names and status texts
  * - `before_custom_events`: custom events
- * Requests with an API key are exempt. The held messages of a session are sent to the routers in their original order.
+ * Requests with an API key are exempt, unless they have the field `moderated`.
+ * The held messages of a session are sent to the routers in their original order.
  * Other requests and other sessions do not wait for them.
  *
  * Tenants and users share the calls and the room for held messages (mesh/fair_queue.h). The timeout starts with a

@@ -187,12 +187,13 @@ static const char HEAD[] =
 #define USER_ID "\"type\":\"string\",\"pattern\":\"^[!-~]{1,255}$\""
 #define ABOUT_TENANT                                                                                                   \
     "\"description\":\"The tenant to act in, with the key of a tenant family or without a credential.\""
-/* JSON Schema of the fields `as`, `as_name` and `tenant`, with which an API key acts as another user. */
+/* JSON Schema of the fields `as`, `as_name`, `tenant` and `moderated`, with which an API key acts as another user. */
 static const char AS[] =
     "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
     "\"as\":{" USER_ID ",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
     "\"as_name\":{\"type\":\"string\",\"minLength\":1,\"description\":\"The sender name to show on the message.\"},"
-    "\"tenant\":{\"type\":\"string\"," ABOUT_TENANT "}}}";
+    "\"tenant\":{\"type\":\"string\"," ABOUT_TENANT "},"
+    "\"moderated\":{\"type\":\"boolean\",\"description\":\"Applies the moderation webhook and the user's ban.\"}}}";
 #define ABOUT_STRICT                                                                                                   \
     "\"description\":\"Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields.\""
 /* JSON Schema of the request and response fields that concern unknown fields (edge/codec/json_ignored.h). */

@@ -160,6 +160,7 @@ struct edge_session {
     /* The user that the session's API key belongs to, with the tenant prefix. NULL for a user token. */
     char *key_user;
     bool by_key;    /* authenticated with an API key */
+    bool moderated; /* with an API key: the request has the field `moderated` */
     bool guest;     /* the token has the right `parley-guest`; never changes during a session */
     bool app_claim; /* the token has the claim `app`, and the application itself signed it */
     /* True if the store may not have received the current token yet. The session must then attach again, so that the
@@ -301,5 +302,11 @@ void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, 
 void edge_session_ready(edge_core *core, edge_session *s); /* tells the I/O layer that s has output or must be closed */
 void edge_session_unready(edge_core *core, edge_session *s);
 void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s, edge_close code);
+
+/* Returns true if the moderation webhook and the user's ban from the tenant apply to the session's requests. */
+static inline bool edge_session_is_moderated(const edge_session *s)
+{
+    return !s->by_key || s->moderated;
+}
 
 #endif

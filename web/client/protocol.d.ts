@@ -1235,6 +1235,8 @@ export interface Pong {
   keyTenant?: string;
   /** with an API key: the key's own user */
   keyUser?: string;
+  /** with an API key: the optional features that this edge has, such as "moderated" */
+  keyFeatures?: string[];
 }
 
 /**

@@ -3050,11 +3050,13 @@ class Pong(json: Json) : Model(json) {
         serverTimeMs: Long? = null,
         keyTenant: String? = null,
         keyUser: String? = null,
+        keyFeatures: List<String>? = null,
     ) : this(jsonOf(
         Field("inbox_head", inboxHead),
         Field("server_time_ms", serverTimeMs),
         Field("key_tenant", keyTenant),
         Field("key_user", keyUser),
+        Field("key_features", keyFeatures),
     ))
     constructor(
         inboxHead: Long? = null,
@@ -3062,6 +3064,17 @@ class Pong(json: Json) : Model(json) {
     ) : this(jsonOf(
         Field("inbox_head", inboxHead),
         Field("server_time_ms", serverTimeMs),
+    ))
+    constructor(
+        inboxHead: Long? = null,
+        serverTimeMs: Long? = null,
+        keyTenant: String? = null,
+        keyUser: String? = null,
+    ) : this(jsonOf(
+        Field("inbox_head", inboxHead),
+        Field("server_time_ms", serverTimeMs),
+        Field("key_tenant", keyTenant),
+        Field("key_user", keyUser),
     ))
     /** inbox_seq of the newest inbox entry that the edge knows of */
     val inboxHead: Long get() = json.long("inbox_head")
@@ -3071,6 +3084,8 @@ class Pong(json: Json) : Model(json) {
     val keyTenant: String get() = json.string("key_tenant")
     /** with an API key: the key's own user */
     val keyUser: String get() = json.string("key_user")
+    /** with an API key: the optional features that this edge has, such as "moderated" */
+    val keyFeatures: List<String> get() = json.list("key_features")
 }
 
 /**

@@ -48,6 +48,9 @@ function frameOf({ ok, status, url, headers }, text) {
   };
 }
 
+/** @param {Fields} [pong] */
+const canModerate = (pong) => pong?.keyFeatures?.includes('moderated');
+
 export class Backend {
   #url;
   #key;
@@ -97,11 +100,28 @@ export class Backend {
     this.#checkActor(type, fields);
     const request = requestOf(type, fields);
     warnOfOptions(type, unknown, request);
+    if (request.moderated) {
+      await this.#requireModeration(request, signal);
+      request.strict = true; // during an upgrade or after a downgrade, the request can still reach an older edge
+    }
     if (!this.#tenant) return this.#send(type, request, signal);
     // An ordinary key or an older server would ignore the tenant, and act on the key's own.
-    const pong = this.#known.pong ?? (await this.#send('ping', { tenant: this.#tenant }, signal));
+    const { keyTenant } = this.#known.pong ?? (await this.#ping(this.#tenant, signal));
+    return this.#send(type, withTenant(type, request, this.#tenant, keyTenant), signal);
+  }
+
+  /** Throws if the server would ignore the field `moderated`. @param {Fields} request @param {AbortSignal} [signal] */
+  async #requireModeration(request, signal) {
+    if (canModerate(this.#known.pong) || canModerate(await this.#ping(this.#tenant || request.tenant, signal))) return;
+    const message = 'moderated: needs an API key, and a server later than release 1.3.0';
+    throw new ParleyError({ name: 'unsupported', message });
+  }
+
+  /** Asks the server about the key. @param {string} [tenant] @param {AbortSignal} [signal] */
+  async #ping(tenant, signal) {
+    const pong = await this.#send('ping', { tenant }, signal);
     if (pong.keyTenant) this.#known.pong = pong;
-    return this.#send(type, withTenant(type, request, this.#tenant, pong.keyTenant), signal);
+    return pong;
   }
 
   /** Sends a request, with retries. @param {string} type @param {Fields} request @param {AbortSignal} [signal] */
@@ -156,7 +176,7 @@ export class Backend {
   async stream(message, pieces, { restart, ...options } = {}) {
     for (const field of ['body', 'stream'])
       if (message[field] !== undefined) throw new TypeError(`${field}: not allowed in a streamed message`);
-    const actor = message.as ? { as: message.as } : {};
+    const actor = { ...(message.as && { as: message.as }), ...(message.moderated && { moderated: true }) };
     /** @type {(type: string, fields: Fields, options: CallOptions) => Promise<any>} */
     const call = (type, fields, options) =>
       this.call(type, { ...fields, ...actor }, options).catch((error) => {

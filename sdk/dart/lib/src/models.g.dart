@@ -2102,12 +2102,13 @@ final class Reconnect extends Model {
 }
 
 final class Pong extends Model {
-  Pong({int? inboxHead, int? serverTimeMs, String? keyTenant, String? keyUser})
+  Pong({int? inboxHead, int? serverTimeMs, String? keyTenant, String? keyUser, List<String>? keyFeatures})
     : super(writeFields({
       'inbox_head': inboxHead,
       'server_time_ms': serverTimeMs,
       'key_tenant': keyTenant,
       'key_user': keyUser,
+      'key_features': keyFeatures,
   }));
   const Pong.fromJson(super.json);
   /// inbox_seq of the newest inbox entry that the edge knows of
@@ -2118,6 +2119,8 @@ final class Pong extends Model {
   String get keyTenant => json['key_tenant'] as String? ?? '';
   /// with an API key: the key's own user
   String get keyUser => json['key_user'] as String? ?? '';
+  /// with an API key: the optional features that this edge has, such as "moderated"
+  List<String> get keyFeatures => readList(json['key_features']);
 }
 
 /// Success response without data. It is sent for requests such as `read`, `profile` and `refresh`, and for `ack`

@@ -22,6 +22,8 @@ class UploadOptions(TypedDict, total=False):
     to: UserId | None
     as_: UserId | None
     """The user who will send the message."""
+    moderated: bool | None
+    """Rejects the upload if that user is banned."""
     name: str | None
     """By default, the last part of the file's path."""
     content_type: str | None

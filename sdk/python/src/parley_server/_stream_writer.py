@@ -59,7 +59,8 @@ class Writer:
         return cast(Streamed, self._sent | {"state": state})
 
     async def _ask(self, type: str, **fields: Any) -> Fields:
-        place = fields_of({"chat": self._sent["chat"], "seq": self._sent["seq"], "as": self._message.get("as")})
+        actor = {name: self._message.get(name) for name in ("as", "moderated")}
+        place = fields_of({"chat": self._sent["chat"], "seq": self._sent["seq"], **actor})
         identity = {"message_id": self._sent.get("message_id")}
         try:
             return await self._transport.request(type, place | identity | fields, may_ignore="message_id")

@@ -70,7 +70,7 @@ class Transport:
         self.strict = strict
         self._retry_for = retry_for
         self._timeout = timeout
-        self._known: dict[str, str] = {}  # what the server has said about the key; all tenants share it
+        self._known: Fields = {}  # what the server has said about the key; all tenants share it
 
     def for_tenant(self, name: str) -> "Transport":
         transport = copy.copy(self)
@@ -82,15 +82,28 @@ class Transport:
         if not self.tenant:
             return request
         # An ordinary key or an older server would ignore the tenant, and act on the key's own.
-        if not (key_tenant := self._known.get("key_tenant", "")):
-            ping = encode("ping", {"tenant": self.tenant}, strict=False)
-            key_tenant = (await self.retry(lambda: self._post("ping", ping))).get("key_tenant", "")
-            self._known["key_tenant"] = key_tenant
-        return with_tenant(type, request, self.tenant, key_tenant)
+        if not self._known.get("key_tenant"):
+            await self._ping(self.tenant)
+        return with_tenant(type, request, self.tenant, self._known.get("key_tenant", ""))
+
+    async def _require_moderation(self, request: Fields) -> None:
+        """Raises an error if the server would ignore the field `moderated`."""
+        if "moderated" not in self._known.get("key_features", ()):
+            await self._ping(request.get("tenant"))
+        if "moderated" not in self._known.get("key_features", ()):
+            raise ParleyError("unsupported", "moderated: needs an API key, and a server later than release 1.3.0")
+
+    async def _ping(self, tenant: str | None) -> None:
+        """Asks the server about the key."""
+        ping = encode("ping", {"tenant": tenant} if tenant else {}, strict=False)
+        self._known.update(await self.retry(lambda: self._post("ping", ping)))
 
     async def request(self, type: str, arguments: Mapping[str, Any], *, may_ignore: str = "") -> Fields:
         check_actor(type, arguments, strict=self.strict)
         request = await self.address(type, request_of(type, arguments))
+        if request.get("moderated"):
+            await self._require_moderation(request)
+            request["strict"] = True  # during an upgrade or after a downgrade, it can still reach an older edge
         body = encode(type, request, strict=bool(arguments.get("strict")))
         try:
             frame = await self.retry(lambda: self._post(type, body))

@@ -19,6 +19,8 @@ class AboutArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -45,6 +47,8 @@ class AccountCodeArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -75,6 +79,8 @@ class AccountCreateArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -89,6 +95,8 @@ class AccountDeleteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -113,6 +121,8 @@ class AccountLoginArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -129,6 +139,8 @@ class AccountLogoutArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -145,6 +157,8 @@ class AccountPasswordArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -169,6 +183,8 @@ class AudienceArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -185,6 +201,8 @@ class BlockArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -201,6 +219,8 @@ class BlocksArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -224,6 +244,8 @@ class CardArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -261,6 +283,8 @@ class CardSetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -275,6 +299,8 @@ class CardsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -298,6 +324,8 @@ class ChatAddArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -336,6 +364,8 @@ class ChatAnswerArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -352,6 +382,8 @@ class ChatArchiveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -378,6 +410,8 @@ class ChatBanArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -396,6 +430,8 @@ class ChatBansArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -434,6 +470,8 @@ class ChatConvertArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -480,6 +518,8 @@ class ChatCreateArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -496,6 +536,8 @@ class ChatDeleteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -514,6 +556,8 @@ class ChatEventArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -528,6 +572,8 @@ class ChatGetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -900,6 +946,8 @@ class ChatImportArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -927,6 +975,8 @@ class ChatInviteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -958,6 +1008,8 @@ class ChatInvitesArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -983,6 +1035,8 @@ class ChatJoinArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -999,6 +1053,8 @@ class ChatLeaveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1017,6 +1073,8 @@ class ChatListArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1059,6 +1117,8 @@ class ChatMuteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1075,6 +1135,8 @@ class ChatNotifyArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1091,6 +1153,8 @@ class ChatPeekArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1107,6 +1171,8 @@ class ChatPinArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1121,6 +1187,8 @@ class ChatPreviewArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1139,6 +1207,8 @@ class ChatRemoveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1159,6 +1229,8 @@ class ChatRoleArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1209,6 +1281,8 @@ class ChatRulesArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1225,6 +1299,8 @@ class ChatTagArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1241,6 +1317,8 @@ class ChatThreadsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1275,6 +1353,8 @@ class ChatUninviteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1297,6 +1377,8 @@ class ChatUnreadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1327,6 +1409,8 @@ class ChatUpdateArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1359,6 +1443,8 @@ class ChatsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1386,6 +1472,8 @@ class ConnectArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1416,6 +1504,8 @@ class ContactAddArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1430,6 +1520,8 @@ class ContactRemoveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1446,6 +1538,8 @@ class ContactsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1483,6 +1577,8 @@ class DownloadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1525,6 +1621,8 @@ class DraftArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1539,6 +1637,8 @@ class HeadsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1575,6 +1675,8 @@ class HistoryArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1619,6 +1721,8 @@ class KeysBackupArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1643,6 +1747,8 @@ class KeysClaimArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1687,6 +1793,8 @@ class KeysQueryArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1753,6 +1861,8 @@ class KeysRestoreArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1811,6 +1921,8 @@ class KeysSendArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1861,6 +1973,8 @@ class KeysSetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1891,6 +2005,8 @@ class KeysSyncArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1933,6 +2049,8 @@ class MembersArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -1987,6 +2105,8 @@ class MessageDeleteArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2027,6 +2147,8 @@ class MessageEditArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2053,6 +2175,8 @@ class MessagePinArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2081,6 +2205,8 @@ class MessageReactArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2093,6 +2219,8 @@ class PingArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2106,6 +2234,8 @@ class Pong(TypedDict, total=False):
     """With an API key: the key's tenant, or its family of tenants, such as \"org-*\"."""
     key_user: str
     """With an API key: the key's own user."""
+    key_features: list[str]
+    """With an API key: the optional features that this edge has, such as \"moderated\"."""
 
 
 class ProfileArguments(TypedDict, total=False):
@@ -2118,6 +2248,8 @@ class ProfileArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2136,6 +2268,8 @@ class PushRemoveArguments(TypedDict, total=False):
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
     """The sender name to show on the message."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2152,6 +2286,8 @@ class PushesArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2222,6 +2358,8 @@ class ReadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2234,6 +2372,8 @@ class ReadAllArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2258,6 +2398,8 @@ class ReportArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2276,6 +2418,8 @@ class ReportResolveArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2292,6 +2436,8 @@ class ReportsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2358,6 +2504,8 @@ class SearchArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2429,6 +2577,8 @@ class SendArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2469,6 +2619,8 @@ class SettingsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2487,6 +2639,8 @@ class StatusArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2511,6 +2665,8 @@ class StreamAppendArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2543,6 +2699,8 @@ class StreamFinishArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2563,6 +2721,8 @@ class StreamStopArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2585,6 +2745,8 @@ class ThreadFollowArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2607,6 +2769,8 @@ class ThreadReadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2627,6 +2791,8 @@ class ThreadsArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2653,6 +2819,8 @@ class TypingArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2665,6 +2833,8 @@ class UnreadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2704,6 +2874,8 @@ class UploadArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2724,6 +2896,8 @@ class UserBanArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2740,6 +2914,8 @@ class UserBansArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2774,6 +2950,8 @@ class UserEraseArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2802,6 +2980,8 @@ class UserErasedArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2818,6 +2998,8 @@ class UserExportArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2950,6 +3132,8 @@ class UserListArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -2971,6 +3155,8 @@ class UserPresenceArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -3011,6 +3197,8 @@ class UserRevokeArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -3029,6 +3217,8 @@ class UserSearchArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -3053,6 +3243,8 @@ class UserSetArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -3075,6 +3267,8 @@ class WhoArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
@@ -3140,6 +3334,8 @@ class StreamArguments(TypedDict, total=False):
     """The sender name to show on the message."""
     tenant: str | None
     """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
     strict: bool | None
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 

@@ -2988,17 +2988,31 @@ public struct Reconnect: ParleyModel {
 public struct Pong: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(inboxHead: Int? = nil, serverTimeMs: Int? = nil, keyTenant: String? = nil, keyUser: String? = nil) {
+  public init(
+    inboxHead: Int? = nil,
+    serverTimeMs: Int? = nil,
+    keyTenant: String? = nil,
+    keyUser: String? = nil,
+    keyFeatures: [String]? = nil
+  ) {
     json = JSONObject()
     json.set("inbox_head", inboxHead)
     json.set("server_time_ms", serverTimeMs)
     json.set("key_tenant", keyTenant)
     json.set("key_user", keyUser)
+    json.set("key_features", keyFeatures)
   }
   public init(inboxHead: Int?, serverTimeMs: Int?) {
     json = JSONObject()
     json.set("inbox_head", inboxHead)
     json.set("server_time_ms", serverTimeMs)
+  }
+  public init(inboxHead: Int?, serverTimeMs: Int?, keyTenant: String?, keyUser: String?) {
+    json = JSONObject()
+    json.set("inbox_head", inboxHead)
+    json.set("server_time_ms", serverTimeMs)
+    json.set("key_tenant", keyTenant)
+    json.set("key_user", keyUser)
   }
   /// inbox_seq of the newest inbox entry that the edge knows of
   public var inboxHead: Int { json.get("inbox_head", or: 0) }
@@ -3008,6 +3022,8 @@ public struct Pong: ParleyModel {
   public var keyTenant: String { json.get("key_tenant", or: "") }
   /// with an API key: the key's own user
   public var keyUser: String { json.get("key_user", or: "") }
+  /// with an API key: the optional features that this edge has, such as "moderated"
+  public var keyFeatures: [String] { json.get("key_features", or: []) }
 }
 
 /// Success response without data. It is sent for requests such as `read`, `profile` and `refresh`, and for `ack`
