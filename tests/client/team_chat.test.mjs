@@ -13,7 +13,7 @@ import { startServer } from '../lib/server.mjs';
 
 const SECRET = randomBytes(32).toString('base64');
 const SDK = new URL('../../web/client/server/index.js', import.meta.url);
-let server, receiver, backend, guide;
+let server, receiver, backend, moderator, guide;
 
 // The tenant `default` is set up as the guide recommends. `open` has the default policies and user search.
 const config = (hookPort) => `
@@ -28,6 +28,11 @@ hook
         secret_file = hook.key
         events = "message changed"
         tenant = default
+    moderation
+        url = "http://127.0.0.1:${hookPort}"
+        secret_file = hook.key
+        before_default = refuse
+        before_ms = 5000
 `;
 
 async function importGuide() {
@@ -38,12 +43,16 @@ async function importGuide() {
 
 before(async () => {
   receiver = createServer(async (request, response) => {
-    guide.indexMentions(verifyWebhook(SECRET, Buffer.concat(await request.toArray()), request.headers));
+    const payload = verifyWebhook(SECRET, Buffer.concat(await request.toArray()), request.headers);
+    if (payload.before?.body === 'forbidden') return response.end('{"refuse":"Be kind."}');
+    if (payload.events) guide.indexMentions(payload);
     response.writeHead(204).end();
   }).listen(0, '127.0.0.1');
   await once(receiver, 'listening');
   server = await startServer({ settings: { CLUSTER_TENANTS: 'default open', PUSH_ALLOW: '127.0.0.0/8' } });
   const key = server.command('key', 'make', 'team', '--rights', 'read,send,manage,as,admin', '--tenant', 'default');
+  const banKey = server.command('key', 'make', 'bans', '--rights', 'users', '--tenant', 'default');
+  moderator = new Backend({ url: server.url, key: banKey });
   writeFileSync(`${server.data}/hook.key`, SECRET, { mode: 0o600 });
   writeFileSync(`${server.data}/cluster.conf`, config(receiver.address().port), { flag: 'a' });
   await server.restart();
@@ -178,6 +187,18 @@ test('a scheduled message is sent once, and leaves an unread room flagged', asyn
   await becomes(() => [client.chat(chat).unread, client.chat(chat).markedUnread], [0, true]);
   await ann.call('chat.leave', { chat });
   await fails(guide.sendScheduled({ ...job, id: 18 }), 'denied');
+});
+
+test("@here and a scheduled message post neither forbidden text nor a banned user's", async () => {
+  const [chat, ann, bob] = await room(2);
+  async function bothFail(body, error) {
+    await fails(guide.sendHere(ann.id, chat, body, randomUUID()), error);
+    await fails(guide.sendScheduled({ id: randomUUID(), user: ann.id, chat, body }), error);
+  }
+  await bothFail('forbidden', 'refused');
+  await moderator.call('user.ban', { user: ann.id });
+  await bothFail('hello', 'banned');
+  assert.deepEqual(await read(bob, chat), []);
 });
 
 test('create_chats and user_search expose users within a tenant, but not across tenants', async () => {
