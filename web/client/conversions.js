@@ -109,7 +109,8 @@ export class Conversions {
   /** The offline client lists a rejected conversion until the user has dealt with it. @param {OutboxItem} draft */
   #awaitsUser({ fields: { chat }, plaintextFallback }) {
     const { rejected = [] } = this.#context.changes ?? {};
-    return plaintextFallback === false && rejected.some(({ fields }) => fields.encrypted && fields.chat === chat);
+    const failed = rejected.filter(({ fields }) => isConversion({ fields }));
+    return plaintextFallback === false && failed.some((one) => this.#mayBeSame(targetOf(one), { chat }));
   }
 
   /** Call it when an item is confirmed, rejected or cancelled. @param {OutboxItem} item */

@@ -10,7 +10,8 @@ import { isConversion } from '../conversions.js';
 /**
  * @typedef {import('../index.js').Client} Client
  * @typedef {{chat?: string, to?: string, thread?: number}} Place
- * @typedef {{text: string, replyTo: number, plaintextFallback?: boolean}} Draft
+ * @typedef {{text: string, replyTo: number, plaintextFallback?: boolean, isSecret?: boolean}} Draft `isSecret`: it was
+ *   typed for an encrypted chat that did not exist yet.
  * @typedef {Draft & {place: Place, isSaved?: boolean}} LocalDraft `isSaved`: the client has as much as it can hold.
  */
 
@@ -73,6 +74,7 @@ export class Drafts {
 
   /** @param {Place} place @returns {Draft} */
   get(place) {
+    if (this.#isRefused) return { text: '', replyTo: 0 };
     const resolved = this.#resolve(place);
     const chat = this.#chatOf(resolved);
     return this.#local.get(keyOf(resolved)) ?? { text: chat?.draft ?? '', replyTo: chat?.draftReplyTo ?? 0 };
@@ -80,10 +82,14 @@ export class Drafts {
 
   /** @param {Place} given @param {Partial<Draft>} change */
   write(given, change) {
+    if (this.#isRefused) return;
     const place = { ...this.#resolve(given) };
     const key = keyOf(place);
     if (this.#isOutside(place)) this.#typedOutside.add(place);
-    this.#set(key, { ...this.get(place), ...change, place, isSaved: false });
+    const draft = { ...this.get(place), ...change, place, isSaved: false };
+    if (this.#awaitsEncryptedChat(draft)) draft.isSecret = true;
+    if (!draft.text) delete draft.isSecret;
+    this.#set(key, draft);
     clearTimeout(this.#timers.get(key));
     const timer = setTimeout(() => this.#save(key), SAVE_MS);
     this.#timers.set(key, timer);
@@ -91,10 +97,23 @@ export class Drafts {
     if (this.#client.pending.some(isConversion)) this.#save(key);
   }
 
+  /** The client protects only the drafts of existing chats. @param {LocalDraft} draft */
+  #awaitsEncryptedChat({ place: { to }, plaintextFallback }) {
+    const conversions = this.#client.pending.filter(
+      (item) => to && isConversion(item) && item.fields.members?.[0] === to,
+    );
+    return conversions.some((item) => plaintextFallback === false || item.plaintextFallback === false);
+  }
+
   /** Saves a changed draft without waiting for a pause. @param {Place} place */
   flush(place) {
     const key = keyOf(this.#resolve(place));
     if (this.#timers.has(key)) this.#save(key);
+  }
+
+  /** True while the drafts belong to another tenant than the client's token. */
+  get #isRefused() {
+    return Boolean(/** @type {any} */ (this.#client).tenantRefusal);
   }
 
   #start() {
@@ -151,9 +170,9 @@ export class Drafts {
   }
 
   /** The new chat may already have a draft from another device. @param {string} key @param {LocalDraft} draft */
-  #moveToChat(key, { place, text }) {
+  #moveToChat(key, { place, text, plaintextFallback, isSecret }) {
     const texts = new Set([text, this.get(place).text].filter(Boolean));
-    if (text) this.write(place, { text: [...texts].join('\n') });
+    if (text) this.write(place, { text: [...texts].join('\n'), plaintextFallback, isSecret });
     this.#set(key, undefined);
   }
 
@@ -171,7 +190,7 @@ export class Drafts {
       else this.#set(key, undefined);
       return;
     }
-    if (isTooLong(text)) return;
+    if (isTooLong(text) || (draft.isSecret && !chat.encrypted)) return;
     this.#unqueued.add(draft);
     const error = await this.#client
       .saveDraft(chat.id, text, (text && replyTo) || undefined, { plaintextFallback })
