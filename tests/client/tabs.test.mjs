@@ -144,6 +144,70 @@ tabTest('the same user ID in two tenants has two connections and two databases',
   assert.equal(names.filter((name) => name.includes(` ${ann} `)).length, 2);
 });
 
+// Replaces the page's client with one that has this token, and returns the error of live(), if any.
+const logIn = (page, token, tenant) =>
+  page.evaluate(
+    async ([token, tenant]) => {
+      await client.close();
+      const { url, user } = client;
+      globalThis.client = new client.constructor({ url, user, tenant, token: () => token, storage: openStorage });
+      try {
+        await client.connect();
+        await client.live();
+      } catch (error) {
+        return error.name;
+      }
+    },
+    [token, tenant],
+  );
+
+both("a tab of another tenant neither uses nor blocks the storage's engine", async ({ real, ann, bob, openTab }) => {
+  const [one, two] = [await openTab(), await openTab()];
+  const foreign = real.token(ann, { tenant: 'other' });
+  await send(one, 'private');
+  const assertRefused = async () => {
+    await assert.rejects(send(two, 'for other'), /tenant default, not to other/);
+    assert.deepEqual(await two.evaluate(() => client.chats), []);
+  };
+  assert.equal(await logIn(two, foreign), 'wrong_user');
+  await assertRefused();
+
+  await one.close();
+  assert.equal(await logIn(two, foreign), 'wrong_user'); // now as the leader
+  await send(await openTab(), 'again');
+  await assertRefused();
+  await until('bob has both messages', () => bob.told.length === 2);
+  assert.deepEqual(bob.told, ['private', 'again']);
+});
+
+tabTest('the option tenant refuses the custom storage of another tenant', async ({ real, ann, openTab }) => {
+  const page = await openTab({ storage: String(openOwn) });
+  assert.equal(await logIn(page, real.token(ann, { tenant: 'other' }), 'other'), 'wrong_user');
+  assert.equal(await logIn(page, real.token(ann)), undefined);
+});
+
+both('a tab with a conversion takes over from a leader that ignores plaintextFallback', async ({ bob, openTab }) => {
+  const old = await openTab();
+  await old.evaluate(async () => {
+    const { prototype } = (await import('/client/engine.js')).Engine;
+    const { call } = prototype;
+    // Release 1.3.0 lacks one method, and the last argument of another.
+    prototype.call = function (method, args) {
+      return call.call(this, method === 'guarded' ? 'missing' : method, method === 'write' ? args.slice(0, 3) : args);
+    };
+  });
+  const page = await openTab();
+  const { chat } = await bob.createGroup('Team', [await page.evaluate(() => client.user)]); // only bob may convert it
+  const error = await page.evaluate((chat) => {
+    client.encryptChat(chat);
+    return client.send({ chat, body: 'secret', plaintextFallback: false }).catch(({ name }) => name);
+  }, chat);
+  assert.equal(error, 'encryption_required');
+  await old.evaluate((chat) => client.send({ chat, body: 'public' }), chat);
+  await until('bob has the later message', () => bob.told.includes('public'));
+  assert.ok(!bob.told.includes('secret'));
+});
+
 both('two tabs share one connection, and closing the leader hands it over', async ({ ann, bob, openTab }) => {
   const one = await openTab();
   const two = await openTab();

@@ -14,6 +14,7 @@ import { newMessageId } from './id.js';
 import { Listeners } from './listeners.js';
 import { RequestMethods } from './request_methods.js';
 import { SeenConversions } from './seen_conversions.js';
+import { emitState, emptyState } from './state.js';
 import { MemoryRows } from './storage/memory.js';
 import { writeStream } from './streams/writer.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
@@ -72,6 +73,10 @@ export class BaseClient extends RequestMethods {
   threads = [];
   threadsAvailable = false;
   holdsForConversion = true; // it has the option `plaintextFallback`; not public, but the elements and screens read it
+  /** @type {string | undefined} The tenant that the storage has recorded. Not public, but the elements read it. */
+  storageTenant;
+  /** @type {import('./index.js').ErrorData | undefined} Set while that is not this client's. useDraft() reads it. */
+  tenantRefusal;
   clockSkewMs = 0; // the server's time minus the device's time; not public, but the elements read it
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
@@ -179,7 +184,13 @@ export class BaseClient extends RequestMethods {
   }
 
   async #open() {
-    const owner = { start: this.#start.bind(this), begin: this.#onSnapshot.bind(this), take: this.#onEvent.bind(this) };
+    const owner = {
+      start: this.#start.bind(this),
+      begin: this.#onSnapshot.bind(this),
+      take: this.#onEvent.bind(this),
+      refuse: this.#refuse.bind(this),
+      token: this.tenant === 'default' ? this.#options.token : undefined,
+    };
     const name = this.#storageName;
     const link =
       hasTabs() && this.#options.file !== null ? new SharedEngine(owner, name, this.#tab) : new LocalEngine(owner);
@@ -190,6 +201,7 @@ export class BaseClient extends RequestMethods {
     try {
       await link.start();
     } catch (error) {
+      if (error instanceof ParleyError && error.name === 'wrong_user') this.#refuse(error);
       this.#link = null;
       throw error;
     }
@@ -197,8 +209,22 @@ export class BaseClient extends RequestMethods {
       this.#platform.sendLegacyOutbox?.(name, ({ type, fields, id }) => this.#write(type, fields, id));
   }
 
+  /** Leaves a storage of another tenant that this tab has no engine for. @param {import('./index.js').ErrorData} error */
+  #refuse({ name, message, code }) {
+    this.tenantRefusal = { name, message, code };
+    if (isPage()) this.#followPage(false);
+    this.#stopped = this.#link?.stop(true) ?? this.#stopped;
+    this.#link = null;
+    this.#onEvent('connection', { state: 'closed', live: false, error: this.tenantRefusal });
+    emitState(this.#onEvent.bind(this), emptyState());
+  }
+
+  #notConnected() {
+    return new ParleyError(this.tenantRefusal ?? { name: 'closed', message: 'call connect() first' });
+  }
+
   async live() {
-    if (!this.#link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
+    if (!this.#link) throw this.#notConnected();
     await this.#started;
     await new Promise((/** @type {import('./internal.js').Resolve} */ done, fail) => {
       const check = (
@@ -280,6 +306,8 @@ export class BaseClient extends RequestMethods {
         broken(error);
       },
       isProgram: !isPage(),
+      tenantOption: this.#options.tenant,
+      refusal: this.tenantRefusal,
       encryption: this.#options.encryption,
       threads: /** @type {any} */ (this.#options.threads),
       copyFile: (from, file, where) => this.#attachments.copy(from, file, where),
@@ -304,8 +332,11 @@ export class BaseClient extends RequestMethods {
     const call = new Error();
     const plain = args.map((one) => (typeof one === 'object' && one ? JSON.parse(JSON.stringify(one)) : one));
     const link = this.#link ?? this.#stoppingLink;
-    if (!link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
-    return link.call(method, plain).catch((error) => Promise.reject(withStackOf(error, call)));
+    if (!link) throw this.#notConnected();
+    return link.call(method, plain).catch((error) => {
+      const isRefused = error?.name === 'closed' && this.tenantRefusal;
+      throw withStackOf(isRefused ? this.#notConnected() : error, call);
+    });
   }
 
   /**
@@ -353,7 +384,8 @@ export class BaseClient extends RequestMethods {
    * Replaces the local state with a snapshot of the engine.
    * @param {import('./internal.js').Snapshot} snapshot
    */
-  #onSnapshot({ connection, chats, pending, me, presence, encryption, threads, skewMs }) {
+  #onSnapshot({ connection, chats, pending, me, presence, encryption, threads, skewMs, tenant = {} }) {
+    this.#onEvent('tenant', tenant);
     this.clockSkewMs = skewMs ?? this.clockSkewMs;
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
@@ -369,7 +401,12 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./internal.js').Emit} */
   #onEvent(event, detail) {
     const value = /** @type {any} */ (detail);
-    if (event === 'erased') return void this.#stop(true);
+    if (event === 'tenant' || event === 'erased') {
+      this.storageTenant = value?.tenant;
+      this.tenantRefusal = value?.refusal;
+      if (event === 'erased') this.#stop(true);
+      return;
+    }
     if (event === 'skew') {
       this.clockSkewMs = value;
       return;
@@ -608,6 +645,7 @@ export class BaseClient extends RequestMethods {
   }
   /** @param {string} chat @param {number} seq @param {string} ref */
   fileUrl(chat, seq, ref) {
+    if (this.tenantRefusal) return Promise.reject(this.#notConnected());
     return this.#files.url(chat, seq, ref);
   }
 }

@@ -24,8 +24,10 @@ import { ConnectionDriver } from './connection.js';
 import { Listing } from './listing.js';
 import { Messages } from './messages.js';
 import { Session } from './session.js';
+import { emitState, emptyState } from './state.js';
 import { StreamReader, withFinalText } from './streams/reader.js';
 import { identified, targetsOf } from './targets.js';
+import { Tenant } from './tenant.js';
 import { ALL_TRANSPORTS_TRIED } from './transport/fallback.js';
 import { Mutations } from './mutations.js';
 
@@ -47,6 +49,9 @@ const LISTENER_MS = 500;
 const TRANSPORT_ERRORS = new Set(['closed', 'no_answer']);
 const INBOX_BATCH = 256; // inbox entries persisted per write
 const SKEW_MS = 1000; // a smaller change of the difference to the server's clock may be network delay, and is ignored
+// While the storage refuses the token's tenant, only these calls work, and these events are withheld.
+const CALLS_WITHOUT_DATA = /^(reconnect|screen|network|withdraw|erase|logout|finishLogout)$/;
+const EVENTS_WITH_DATA = /^(chats|reset|changed|pending|me|threads)$/;
 
 export class Engine {
   /** @type {import('./index.js').Connection} The state last reported to the application. */
@@ -64,6 +69,8 @@ export class Engine {
   #mutations;
   #channels;
   #streams;
+  #tenant;
+  #isHidden; // the Clients have been given an empty state, because of a refused tenant
   /** @type {ConnectionDriver | null} */
   #driver = null;
   /** @type {Frame[]} */
@@ -92,6 +99,8 @@ export class Engine {
     const context = /** @type {import('./internal.js').Context} */ (this.#services());
     this.context = context;
     this.#messages.onChanged = context.emitChanged;
+    this.#tenant = new Tenant(context, () => this.#tenantChanged());
+    this.#isHidden = Boolean(options.refusal);
     this.#calls = new Calls(context);
     this.#channels = new Channels(context);
     this.#delivery = new Delivery(context);
@@ -111,10 +120,11 @@ export class Engine {
       history: this.#history,
       listing: this.#listing,
       mutations: this.#mutations,
+      tenant: this.#tenant,
     };
     const optional = options.parts?.(/** @type {any} */ (context), this) ?? {};
     Object.assign(context, parts, optional);
-    this.#observers = [this.#confirmed, parts.conversions, ...Object.values(optional)];
+    this.#observers = [this.#tenant, this.#confirmed, parts.conversions, ...Object.values(optional)];
   }
 
   /** @returns {import('./internal.js').Services} */
@@ -168,20 +178,40 @@ export class Engine {
       this.context.threads = await threads(this.context);
       this.#observers.push(this.context.threads);
     }
-    const session = new Session({ ...this.#options, device, wall: clock.wall, attempt, cursor });
-    this.#driver = new ConnectionDriver(session, { ...this.#options, act: (action) => this.#act(action) });
+    const session = new Session({ ...this.#options, device, wall: clock.wall, attempt, cursor, tenant: this.#tenant });
+    const token = () => this.#tenant.fetchToken();
+    this.#driver = new ConnectionDriver(session, { ...this.#options, token, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
     this.#buildIndex();
   }
 
   /** Runs a method for a Client. @param {string} method @param {any[]} args */
   async call(method, args) {
+    this.#checkTenant(method);
     try {
       return await /** @type {any} */ (method in this ? this : this.context.methods)[method](...args);
     } catch (error) {
       this.context.pages?.readFailed(error);
       throw error;
+    } finally {
+      this.#checkTenant(method); // the token may have arrived meanwhile
     }
+  }
+
+  /** @param {string} method */
+  #checkTenant(method) {
+    const { refusal } = this.#tenant;
+    if (refusal && !CALLS_WITHOUT_DATA.test(method)) throw new ParleyError(refusal);
+  }
+
+  // Hides the stored data from the Clients, or shows it again.
+  #tenantChanged() {
+    const { emit } = this.#options;
+    if (this.#isClosed) return;
+    emit('tenant', this.#tenant.state);
+    if (this.#isHidden === Boolean(this.#tenant.refusal)) return;
+    this.#isHidden = !this.#isHidden;
+    emitState(emit, this.snapshot());
   }
 
   #isOnline() {
@@ -241,6 +271,8 @@ export class Engine {
       encryption: this.context.cipher.status,
       threads: this.context.threads?.list,
       skewMs: this.#expiry.skewMs,
+      tenant: this.#tenant.state,
+      ...(this.#tenant.refusal && emptyState()),
     };
   }
 
@@ -620,6 +652,7 @@ export class Engine {
 
   /** @type {import('./internal.js').Emit} */
   #emit(event, detail) {
+    if (this.#tenant.refusal && EVENTS_WITH_DATA.test(event)) return;
     return this.#options.emit(event, this.#show(event, detail));
   }
   /** @template T @param {string} event @param {T} detail @returns {T} */

@@ -47,7 +47,10 @@ export interface Options {
   url: string;
   /** The user ID that the tokens are issued for. Local data is stored per user. */
   user: string;
-  /** The tenant of the tokens. In a browser, it separates the local data of users with the same ID. */
+  /**
+   * The tenant of the tokens. In a browser, it separates the local data of users with the same ID. `connect()` rejects
+   * with `wrong_user` if `file` or `storage` belongs to another tenant.
+   */
   tenant?: string;
   /** Returns a token from your backend. Called whenever a new token is needed, and retried after a rejection. */
   token: () => string | Promise<string>;

@@ -27,6 +27,7 @@ import type { Messages } from './messages.js';
 import type { Mutations } from './mutations.js';
 import type { Background } from './offline/background.js';
 import type { Session } from './session.js';
+import type { Tenant } from './tenant.js';
 import type { Threads } from './threads/threads.js';
 
 /** A JSON value that the client does not type further. */
@@ -217,6 +218,19 @@ export interface Snapshot {
   threads?: Events['threads'];
   /** Absent if the leader tab runs release 1.2.0 or earlier. */
   skewMs?: number;
+  /** Absent if the leader tab runs release 1.3.0 or earlier. */
+  tenant?: TenantState;
+}
+/** The row `k/tenant`. */
+export interface TenantRow {
+  tenant?: string;
+  /** The claim `iss`, or "", of the last accepted token that had no claim `tenant`. */
+  issuer?: string;
+  /** The client option `tenant`. */
+  option?: string;
+}
+export interface TenantState extends TenantRow {
+  refusal?: ErrorData;
 }
 /** What one tab displays. */
 export interface Screen {
@@ -233,6 +247,7 @@ export interface InnerEvents extends Omit<Events, 'reset' | 'threads'> {
   held: ErrorData;
   /** The server's time minus the device's time has changed to this value. */
   skew: number;
+  tenant: TenantState;
   reset: Chat[] | undefined;
 }
 export type Emit = <E extends keyof InnerEvents>(event: E, detail: InnerEvents[E]) => unknown;
@@ -296,6 +311,10 @@ export interface EngineOwner {
   begin: (snapshot: Snapshot) => void;
   /** Receives each event. */
   take: Emit;
+  /** Called if the leader tab's storage belongs to another tenant than this tab's token. */
+  refuse: (error: ErrorData) => void;
+  /** Absent if the engine's name already has the tenant. */
+  token?: GetToken;
 }
 /** The functions that differ between browsers and Node. */
 export interface Platform {
@@ -374,7 +393,8 @@ export interface Parts {
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'page' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
-  mutations: Pick<Mutations, 'items' | 'reset' | 'resume' | 'rulesChanged' | 'stall'>;
+  mutations: Pick<Mutations, 'items' | 'rejectNew' | 'reset' | 'resume' | 'rulesChanged' | 'stall'>;
+  tenant: Tenant;
 }
 
 /** The parts that only the offline client has. The plain client must not import them. Each can be an `Observer`. */
@@ -477,6 +497,10 @@ export interface EngineOptions {
   idle?: () => Promise<void>;
   /** True outside browsers, where no user sees the connection state. */
   isProgram?: boolean;
+  /** The client option `tenant`. */
+  tenantOption?: string;
+  /** The Client's tenant was refused earlier, so the storage stays hidden until a token is accepted. */
+  refusal?: ErrorData;
   encryption?: Provider;
   threads?: (context: Context) => Promise<Threads>;
   /** Uploads a message's attachment again, for another chat. */
@@ -497,6 +521,8 @@ export type SendMode = 'none' | 'early' | 'sequential' | 'pipelined';
 export interface SessionOptions {
   /** If omitted, a token for any user is accepted. */
   user?: string;
+  /** If omitted, a token for any tenant is accepted. */
+  tenant?: Pick<Tenant, 'trusts' | 'confirm'>;
   device: string;
   name?: string;
   random: () => number;

@@ -78,6 +78,9 @@ export class Mutations {
   #identifying;
   #areFollowersPaused = false;
   #lastItem = 0;
+  #lastLoaded = 0;
+  /** @type {{upTo: number, error: ErrorData} | undefined} Set by rejectNew(). */
+  #foreign;
   #isSendScheduled = false;
   /** @type {unknown} The timer of a throttled `pending` event. */
   #throttleTimer;
@@ -96,7 +99,7 @@ export class Mutations {
   load(items) {
     this.outbox.load(items.map(fromStored));
     this.#context.conversions.pending = this.items.filter(isConversion);
-    this.#lastItem = items.at(-1)?.n ?? 0;
+    this.#lastItem = this.#lastLoaded = items.at(-1)?.n ?? 0;
     this.#trimRejected();
   }
   get items() {
@@ -287,14 +290,27 @@ export class Mutations {
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
   }
 
+  /** Rejects the items written since load(), also those that are still being stored. @param {ErrorData} error */
+  rejectNew(error) {
+    this.#foreign = { upTo: this.#lastItem, error };
+    this.send();
+  }
+
+  /** Returns the error of an item that must not be sent. @param {OutboxItem} item */
+  #objectionTo(item) {
+    const { upTo = 0, error } = this.#foreign ?? {};
+    if (!item.error && item.n > this.#lastLoaded && item.n <= upTo) return error;
+    return this.#context.conversions.mustFail(item) ? NOT_CONVERTED : undefined;
+  }
+
   /** Sends the items that are ready. */
   send() {
     if (this.#isClosed) return;
     const { cache, cipher, conversions, sendMode } = this.#context;
     for (const item of this.items) {
-      const mustFail = conversions.mustFail(item) && !this.outbox.isBusy(item);
+      const error = this.#objectionTo(item);
       // A listener of an earlier rejection may have cancelled the item.
-      if (mustFail && this.items.includes(item)) this.#markRejected(item, NOT_CONVERTED);
+      if (error && !this.outbox.isBusy(item) && this.items.includes(item)) this.#markRejected(item, error);
     }
     const mode = sendMode();
     if (mode === 'none') return;

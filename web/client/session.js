@@ -62,6 +62,7 @@ export class Session {
   #random;
   #wall;
   #background;
+  #tenant;
   #token = '';
   #tokenExpiresAt = Infinity; // token expiry time, on the server's clock
   #skewMs = 0; // the server's time minus this device's time
@@ -117,6 +118,7 @@ export class Session {
     attempt = 0,
     cursor = null,
     background,
+    tenant,
     threads,
     features = ['state', 'edits', 'requests', 'channels', 'streams', 'events', 'previews', 'backlog'],
   }) {
@@ -127,6 +129,7 @@ export class Session {
     this.#random = random;
     this.#wall = wall;
     this.#background = background;
+    this.#tenant = tenant;
     this.#attempt = attempt;
     this.#stored = cursor;
     this.#received = cursor && { ...cursor };
@@ -145,7 +148,10 @@ export class Session {
   }
   /** What another session needs to log in as this device. */
   get login() {
-    return { device: this.#device, attempt: this.#attempt, token: this.#token };
+    return { device: this.#device, attempt: this.#attempt, token: this.#isTokenTrusted ? this.#token : '' };
+  }
+  get #isTokenTrusted() {
+    return this.#tenant?.trusts(this.#token) ?? true;
   }
   /** Returns the actions queued since the last call. */
   take() {
@@ -176,6 +182,12 @@ export class Session {
     this.#leave();
     this.#move('closed');
     this.#reportState(error);
+  }
+
+  /** Also discards the token, so that the next connect() fetches a new one. @param {import('./index.js').ErrorData} error */
+  refuse(error) {
+    this.#token = '';
+    this.disconnect(error);
   }
 
   /**
@@ -280,6 +292,7 @@ export class Session {
     this.#tokenExpiresAt = expiryOf(token);
     if (this.#phase === 'token') return this.#open(now);
     if (!this.online) return;
+    if (!this.#isTokenTrusted) return this.#retry(now, undefined, true); // only `welcome` names its tenant
     this.#planRefresh(now);
     this.request({ type: 'refresh', token }, now);
   }
@@ -325,7 +338,7 @@ export class Session {
     this.#actions.push({ do: 'write', frame });
     // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
     const isSameUser = this.#stored !== null && claimsOf(this.#token).sub === this.#user;
-    this.#sendsEarly = isSocket && (isSameUser || this.#token === this.#welcomedToken);
+    this.#sendsEarly = isSocket && this.#isTokenTrusted && (isSameUser || this.#token === this.#welcomedToken);
     this.#helloToken = this.#token;
     this.#sendRequests(now);
   }
@@ -530,13 +543,13 @@ export class Session {
   /** @param {Frame} frame @param {number} now */
   #welcome(frame, now) {
     if (this.#user && frame.user !== this.#user) {
-      this.#token = ''; // Discard the token, so that the next connect() fetches a new one.
-      return this.disconnect({
+      return this.refuse({
         name: 'wrong_user',
         message: `the token is for ${frame.user}, not for ${this.#user}`,
         code: 0,
       });
     }
+    if (this.#tenant && !this.#tenant.confirm(frame, this.#helloToken)) return;
     this.#move('online');
     this.#welcomedUser = frame.user;
     this.#welcomedToken = this.#helloToken;

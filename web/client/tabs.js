@@ -3,6 +3,7 @@
 // another tab takes over. Unanswered calls are repeated on the new leader, which is safe because they are idempotent.
 import { ParleyError } from './errors.js';
 import { locks } from './storage/locks.js';
+import { mismatch, peekToken, tenantOf } from './tenant.js';
 
 /**
  * @typedef {import('./engine.js').Engine} Engine
@@ -21,6 +22,10 @@ const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for 
 // may still emit these events. It has already persisted their data, so the new engine will not emit them again. All
 // other events of the previous engine are dropped, because the new engine's snapshot includes their effect.
 const FORWARDED = new Set(['message', 'changed']);
+
+/** A leader of release 1.3.0 has only its `welcome`. @param {import('./internal.js').Snapshot} snapshot */
+const tenantIn = ({ tenant, connection: { server } }) =>
+  tenant ?? { tenant: server?.tenant ?? (server?.features?.includes('push_secret') ? 'default' : undefined) };
 
 /** Runs an engine that is not shared, as in Node. */
 export class LocalEngine {
@@ -134,6 +139,12 @@ export class SharedEngine {
   #hasOwnLock = new Promise((done) => (this.#arrive = done));
   /** @type {Set<string>} The other tabs that this leader monitors. */
   #others = new Set();
+  #isAdmitted; // this tab may use another tab's engine
+  #token = ''; // this tab's own, which tells its tenant
+  /** @type {import('./internal.js').TenantState} */
+  #leaderTenant = {};
+  /** @type {import('./internal.js').OnError} */
+  #notBegun = () => {};
 
   /**
    * @param {Owner} owner
@@ -142,6 +153,7 @@ export class SharedEngine {
    */
   constructor(owner, name, tab) {
     this.#owner = owner;
+    this.#isAdmitted = !owner.token;
     this.#name = name;
     this.#tab = tab;
     this.#channel = new BroadcastChannel(name);
@@ -163,7 +175,7 @@ export class SharedEngine {
     this.#ticker = setInterval(() => this.#tick(), TICK_MS);
     this.#compete();
     this.#greet();
-    return begun;
+    return Promise.race([begun, new Promise((_, fail) => (this.#notBegun = fail))]);
   }
 
   // Announces this tab. The leader responds with a snapshot and starts monitoring the tab.
@@ -185,6 +197,7 @@ export class SharedEngine {
   /**
    * Sends pending mutations, then stops. While the mutations are being sent, the engine keeps serving the other tabs.
    * @param {boolean} isErased True if the storage is being erased. All tabs are then stopping, and none may take over.
+   *   A tab of another tenant passes it too, because it must not send anything.
    */
   async stop(isErased) {
     if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, sleep(LEADER_TIMEOUT_MS)]);
@@ -216,7 +229,8 @@ export class SharedEngine {
       try {
         const lead = () => this.#lead('steal' in options);
         await (this.#isAlone ? lead() : locks.request(this.#name, options, lead));
-      } catch {
+      } catch (error) {
+        if (error instanceof ParleyError && error.name === 'wrong_user') return this.#notBegun(error);
         await this.#stepDown(); // another tab stole the lock, or this tab is about to steal it
         await sleep();
       }
@@ -242,6 +256,7 @@ export class SharedEngine {
     if (isStolen) engine.expectRival();
     this.#engine = engine;
     this.#isTakingOver = false;
+    this.#token = '';
     begin(engine.snapshot());
     this.#begun();
     this.#channel.postMessage({ leader: this.#tab });
@@ -251,6 +266,7 @@ export class SharedEngine {
 
   async #stepDown() {
     const engine = this.#engine;
+    if (engine) this.#isAdmitted = !engine.context.tenant.refusal;
     this.#engine = null;
     await engine?.close().catch(() => {});
     this.#release();
@@ -274,12 +290,36 @@ export class SharedEngine {
     this.#lockRequest = new AbortController();
   }
 
+  // ---- the tenant of a tab that is not the leader ----
+
+  /** @param {import('./internal.js').Snapshot} snapshot */
+  async #admit(snapshot) {
+    this.#leaderTenant = tenantIn(snapshot);
+    await peekToken(this.#owner.token ?? (() => ''), (token) => {
+      this.#token = token;
+      this.#checkTenant();
+    });
+    this.#isAdmitted = !this.#isClosed;
+    this.#greet(); // for a current snapshot
+  }
+
+  #checkTenant(state = this.#leaderTenant) {
+    this.#leaderTenant = state;
+    const own = tenantOf(this.#token, state);
+    if (!own || this.#engine || this.#isClosed) return;
+    const refusal = mismatch(state.tenant, own);
+    if (refusal) {
+      this.#isAdmitted = false;
+      this.#owner.refuse(refusal);
+    } else if (state.refusal && !this.#isTakingOver) this.#takeOver(); // the leader is the tab of another tenant
+  }
+
   // ---- messages between tabs ----
 
   /** @param {number} n */
   async #send(n) {
     const call = this.#calls.get(n);
-    if (!call) return;
+    if (!call || !(this.#engine || this.#isAdmitted)) return;
     const { method, args } = call;
     if (!this.#engine) return this.#channel.postMessage({ call: n, tab: this.#tab, method, args });
     const engine = this.#engine;
@@ -297,13 +337,15 @@ export class SharedEngine {
 
   /** @param {any} message */
   #receive(message) {
-    if (this.#isAlone) return;
+    if (this.#isAlone || (this.#isClosed && !this.#isAdmitted)) return;
     if (this.#engine && FORWARDED.has(message.event)) this.#owner.take(message.event, message.detail);
     if (this.#engine) return void this.#serve(this.#engine, message);
     if (message.leader || message.tock || message.event || message.to === this.#tab)
       this.#leaderSeenAt = performance.now();
     if (message.leader) this.#greet();
-    if (message.event) this.#owner.take(message.event, message.detail);
+    if (message.event && (this.#isAdmitted || message.event === 'erased'))
+      this.#owner.take(message.event, message.detail);
+    if (message.event === 'tenant') this.#checkTenant(message.detail);
     if (message.to !== this.#tab) return;
     // A leader of release 1.3.0 or earlier could leak content behind a conversion, so this tab runs the call itself.
     if (message.result?.error?.name === 'TypeError' && this.#calls.get(message.n)?.method === 'guarded') {
@@ -311,6 +353,9 @@ export class SharedEngine {
       return;
     }
     if (message.result) return this.#settle(message.n, message.result);
+    if (!this.#isAdmitted) return void this.#admit(message.snapshot);
+    this.#checkTenant(tenantIn(message.snapshot));
+    if (this.#isClosed || (this.#isTakingOver && this.#leaderTenant.refusal)) return;
     this.#owner.begin(message.snapshot);
     this.#begun();
     for (const n of this.#calls.keys()) this.#send(n);

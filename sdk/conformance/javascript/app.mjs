@@ -80,6 +80,7 @@ export class App {
     const value = {
       capabilities: [...CAPABILITIES, ...LIFECYCLE, ...THREADS, ...FILES, ...SERVER_FEATURES],
       connection: connection.state,
+      connectionError: connection.error?.name,
       live: connection.live,
       chats: this.#chats.map(({ id, pendingMessage, ...chat }) => ({
         chat: id,

@@ -81,7 +81,7 @@ export class Simulation {
       newId: randomUUID,
       randomBytes,
       open: (_, events) => this.#openSocket(events),
-      rows: () => OwnRows.open(() => this.#openStorage(), user),
+      rows: () => OwnRows.open(() => this.#openStorage(command.without_tenant), user),
       put: (url, bytes, options) => this.#put(url, bytes, options),
     };
     this.#http = new FakeHttp((effect) => this.#effects.push(effect));
@@ -92,6 +92,7 @@ export class Simulation {
       url: 'ws://parley.invalid/v1/ws',
       user,
       token,
+      tenant: command.tenant,
       threads: hasThreads ? threads : undefined,
       encryption: this.#crypto.optionFor(command),
     };
@@ -102,6 +103,7 @@ export class Simulation {
         ? new OfflineClient({ ...options, prefetchChats, pendingInList, fileCacheBytes: file_cache_bytes }, platform)
         : new BaseClient(options, platform);
     this.#app = new App(client, (effect) => this.#effects.push(effect), in_background);
+    this.#app.started.catch(({ name }) => this.#effects.push({ is: 'start_failed', error: name }));
   }
 
   /** @param {Json} command */
@@ -214,10 +216,11 @@ export class Simulation {
     });
   }
 
-  #openStorage() {
+  #openStorage(lacksTenant = false) {
     const rows = new MemoryRows();
     this.#rows = rows;
     for (const text of this.#log) rows.apply(JSON.parse(text));
+    if (lacksTenant) rows.apply({ put: [['k/tenant', undefined]] });
     rows.write = async (batch) => {
       const text = JSON.stringify(batch);
       await new Promise((done) => this.#writing.push(() => done(undefined)));

@@ -4,12 +4,15 @@ import { backoff } from '../backoff.js';
 import { CLOCK } from '../client.js';
 import { ConnectionDriver } from '../connection.js';
 import { Session } from '../session.js';
+import { mismatch, tenantOf } from '../tenant.js';
 import { ALL_TRANSPORTS_TRIED } from '../transport/fallback.js';
 import { retryIfDamaged } from './damage.js';
 
 /**
- * @typedef {{url: string, user: string, device: string, attempt: number, token: string, stuck?: boolean}
- *   & import('./registration.js').Removal} Login `stuck` is true once neither the secret nor the token has sufficed.
+ * @typedef {{url: string, user: string, device: string, attempt: number, token: string, stuck?: boolean,
+ *   storageTenant?: string} & import('./registration.js').Removal} Login `stuck` is true once neither the secret nor
+ *   the token has sufficed.
+ * @typedef {{url: string, user: string, token: string, tenant?: string}} CurrentLogin
  * @typedef {import('./index.js').LogoutResult} Result
  * @typedef {import('../internal.js').Put} Put
  * @typedef {import('../internal.js').Rows} Rows
@@ -93,8 +96,11 @@ async function unregister(login, open) {
 /** Returns false for a login that has never registered. @param {Login} login */
 const mayBeRegistered = ({ secret, covered }) => Boolean(secret) || !covered;
 
-/** One storage can serve several servers in turn. @param {Login} a @param {{url: string, user: string}} b */
-const isSameUser = (a, b) => a.user === b.user && httpUrlOf(a.url, '') === httpUrlOf(b.url, '');
+/** One storage can serve several servers and tenants in turn. @param {Login} a @param {CurrentLogin} b */
+const isSameUser = (a, b) =>
+  a.user === b.user &&
+  httpUrlOf(a.url, '') === httpUrlOf(b.url, '') &&
+  !mismatch(a.storageTenant ?? a.tenant ?? tenantOf(a.token), b.tenant);
 
 export class Logouts {
   #openRows;
@@ -120,7 +126,7 @@ export class Logouts {
   /**
    * Tries each logout once, and returns the worst result.
    * @param {Rows} [rows] Those of a running engine.
-   * @param {{url: string, user: string, token: string}} [current] That engine's login. Its token also serves earlier
+   * @param {CurrentLogin} [current] That engine's login. Its token also serves earlier
    *   ones of the user on the same server.
    */
   async finish(rows, current) {

@@ -1,7 +1,7 @@
 // The engine's side of the methods that only the offline client has.
-import { newMe } from '../chat_cache.js';
 import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
+import { emitState, emptyState } from '../state.js';
 import { areJoinable, filesOf, fromChunks, readChunks } from './copies.js';
 
 /**
@@ -39,19 +39,18 @@ export class Methods {
   logout() {
     const { url, user, logouts, emit } = this.#options;
     return this.#engine.erase(async ({ login }) => {
-      await logouts.begin({ url, user, ...login, ...this.#context.registration.removal });
-      for (const event of /** @type {const} */ (['reset', 'chats', 'pending'])) emit(event, []);
-      emit('me', newMe());
-      emit('threads', undefined);
+      const { registration, tenant } = this.#context;
+      await logouts.begin({ url, user, storageTenant: tenant.name, ...login, ...registration.removal });
+      emitState(emit, emptyState());
     });
   }
 
   finishLogout() {
-    const { rows, user, updateSession } = this.#context;
+    const { rows, user, tenant, updateSession } = this.#context;
     let token = '';
     updateSession((session) => (token = session.online ? session.login.token : ''));
     const { url, logouts } = this.#options;
-    return logouts.finish(rows, token ? { url, user, token } : undefined);
+    return logouts.finish(rows, token ? { url, user, token, tenant: tenant.name } : undefined);
   }
 
   /** @param {Record<string, any>} fields */

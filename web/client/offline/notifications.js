@@ -1,11 +1,12 @@
 // Finds and loads the chat of a push notification.
 import { addsUser } from '../chats.js';
 import { ParleyError } from '../errors.js';
+import { mismatch } from '../tenant.js';
 import { sha256 } from './sha256.js';
 
 /**
- * @typedef {{hash: string, chat: string, seq?: number, thread?: number}} Subject What a payload names. `hash` or `chat`
- *   can be empty.
+ * @typedef {{hash: string, chat: string, seq?: number, thread?: number, tenant?: string}} Subject What a payload names.
+ *   `hash` or `chat` can be empty.
  * @typedef {import('../protocol.js').Message} Message
  * @typedef {import('../protocol.js').Summary} Summary
  */
@@ -20,11 +21,14 @@ const FETCH_THREADS = 5;
  * @returns {Subject | undefined}
  */
 export function subjectOf(payload, hasThreads) {
-  const [hash, chat] = [payload.chat, payload.chat_id].map((value) => (typeof value === 'string' ? value : ''));
+  const [hash, chat, tenant] = [payload.chat, payload.chat_id, payload.tenant].map((value) =>
+    typeof value === 'string' ? value : '',
+  );
   const [seq, thread] = [payload.seq, payload.thread]
     .map(Number)
     .map((n) => (Number.isSafeInteger(n) && n > 0 ? n : 0));
-  if (hash || chat) return { hash, chat, ...(seq && { seq }), ...(hasThreads && seq && thread ? { thread } : {}) };
+  if (hash || chat)
+    return { hash, chat, tenant, ...(seq && { seq }), ...(hasThreads && seq && thread ? { thread } : {}) };
 }
 
 /** An imported message has no `count`. @param {Message} message @param {number} position */
@@ -63,6 +67,11 @@ export class Notifications {
     return this.#hashes.get(id) === hash;
   }
 
+  /** Returns the error for a notification of another tenant. @param {Subject} subject */
+  refusalOf({ tenant }) {
+    return mismatch(this.#context.tenant.name, tenant);
+  }
+
   /** Returns the ID of the chat, if it is in the chat list. @param {Subject} subject */
   find(subject) {
     const { cache } = this.#context;
@@ -71,6 +80,8 @@ export class Notifications {
 
   /** @param {Subject} subject @param {number} timeoutMs @returns {Promise<import('./index.js').PushTarget | null>} */
   async resolve(subject, timeoutMs) {
+    const refusal = this.refusalOf(subject);
+    if (refusal) throw new ParleyError(refusal);
     this.#context.liveness.check();
     const chat = subject.chat || this.find(subject) || (await this.#waitFor(subject, timeoutMs));
     const { seq, thread } = subject;

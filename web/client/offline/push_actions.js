@@ -56,7 +56,9 @@ export class PushActions {
    * @param {Omit<Action, 'n'>} given
    */
   async add(given) {
-    const { mutations, persist, liveness } = this.#context;
+    const { mutations, notifications, persist, liveness } = this.#context;
+    const refusal = notifications.refusalOf(given.subject);
+    if (refusal) throw new ParleyError(refusal);
     const known = this.#actions.find(({ id }) => id === given.id);
     const problem = known ? known.error : (mutations.validate(given.type, given.fields) ?? this.#checkLimit());
     if (problem) throw new ParleyError(problem);
@@ -93,12 +95,16 @@ export class PushActions {
   }
 
   update() {
-    const { notifications, listing } = this.#context;
+    const { notifications, listing, tenant } = this.#context;
+    if (tenant.refusal) return;
     this.#actions = this.#actions.filter((action) => !this.#hasMoved(action));
     const unknown = [];
-    for (const action of this.#actions.filter((one) => !one.error && !this.#moving.has(one))) {
+    for (const action of this.#actions) {
+      if (action.error || this.#moving.has(action) || (action.subject.tenant && !tenant.name)) continue;
+      const refusal = notifications.refusalOf(action.subject);
       const chat = notifications.find(action.subject);
-      if (!chat) unknown.push(action);
+      if (refusal) this.#reject(action, refusal);
+      else if (!chat) unknown.push(action);
       else if (action.type === 'send' || action.fields.seq) this.#move(action, { ...action.fields, chat });
       else if (this.#mayAsk(action, 'history')) this.#readUntil(action, chat);
     }

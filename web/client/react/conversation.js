@@ -245,7 +245,8 @@ export class Conversation {
       const { error } = result;
       const isRejected = error.code > 0 && !isOffline(error);
       if (isFirst && !isRejected) this.#isCurrent = false;
-      this.#set({ loading: false, error, ...(isNoAccess(error) && { messages: [], hasMore: false, hasNewer: false }) });
+      const isHidden = isNoAccess(error) || error.name === 'wrong_user';
+      this.#set({ loading: false, error, ...(isHidden && { messages: [], hasMore: false, hasNewer: false }) });
       if (this.#isOutdated) this.#load();
       return;
     }

@@ -1,0 +1,183 @@
+// Binds a storage to one tenant, because two tenants can have the same user and chat IDs.
+//
+// A token names its tenant in a claim. Without the claim it is normally for `default`, but an identity provider's token
+// can belong to any tenant. Such a token is trusted if its issuer is known, and otherwise `welcome` must confirm it.
+import { claimsOf } from './codec.js';
+import { ParleyError } from './errors.js';
+
+/**
+ * @typedef {import('./internal.js').TenantState} State
+ * @typedef {import('./index.js').ErrorData} ErrorData
+ */
+
+const KEY = 'k/tenant';
+const PEEK_MS = 3000; // how long connect() waits for a token that only identifies the tenant
+const REPEAT_MS = 200; // delays a repeated refusal, because an application may answer each with connect()
+
+/** Returns the refusal if both tenants are known and differ. @param {string} [own] @param {string} [other] */
+export function mismatch(own, other) {
+  if (!own || !other || own === other) return undefined;
+  const message = `the storage belongs to the tenant ${own}, not to ${other}; use a separate storage for each tenant`;
+  return { name: 'wrong_user', message, code: 0 };
+}
+
+/** Returns a token's tenant as far as it can be told without a server. @param {string} token @param {State} [state] */
+export function tenantOf(token, state = {}) {
+  const { tenant, iss = '' } = claimsOf(token);
+  if (tenant || !token) return tenant;
+  if (iss === state.issuer) return state.tenant;
+  return iss ? undefined : 'default';
+}
+
+/**
+ * Passes a token to `take`. Resolves after that, after a failure, or after PEEK_MS.
+ * @param {import('./internal.js').GetToken} getToken @param {(token: string) => void} take
+ */
+export async function peekToken(getToken, take) {
+  let timer;
+  await new Promise((done) => {
+    timer = setTimeout(done, PEEK_MS);
+    Promise.resolve().then(getToken).then(take).then(done, done);
+  });
+  clearTimeout(timer);
+}
+
+/** Only a server that names tenants leaves a secret `covered`. @param {import('./offline/registration.js').Removal} row */
+const tenantOfRegistration = ({ tenant, secret, covered } = {}) =>
+  tenant ?? (secret && covered ? 'default' : undefined);
+
+export class Tenant {
+  /** @type {ErrorData | undefined} Set from a refusal until a token of the storage's tenant is accepted. */
+  refusal;
+  #context;
+  #onChange;
+  /** @type {import('./internal.js').TenantRow} */
+  #row = {};
+  #isAdopted = false; // the tenant comes only from the push registration of an earlier release
+  #isFirstToken = true;
+  #isClosed = false;
+
+  /** @param {import('./internal.js').Context} context @param {() => void} onChange */
+  constructor(context, onChange) {
+    this.#context = context;
+    this.#onChange = onChange;
+    this.refusal = context.refusal;
+  }
+
+  get name() {
+    return this.#row.tenant;
+  }
+  /** @returns {State} */
+  get state() {
+    return { ...this.#row, refusal: this.refusal };
+  }
+  /** @returns {import('./internal.js').Put[]} */
+  get rows() {
+    return [[KEY, this.#row]];
+  }
+
+  /** The tenant that a token must have, unless it is of the recorded issuer. */
+  get #expected() {
+    const { tenant, issuer, option } = this.#row;
+    if (tenant) return tenant;
+    if (issuer !== undefined) return 'default';
+    return this.#context.tenantOption ? undefined : option;
+  }
+
+  /** Throws if the option `tenant` names another tenant. */
+  async load() {
+    const { rows, tenantOption: option } = this.#context;
+    const [row, registration] = await rows.get([KEY, 'k/push']);
+    this.#row = row ?? { tenant: tenantOfRegistration(registration) };
+    this.#isAdopted = !row && Boolean(this.name);
+    if (!option || option === this.#row.option) return;
+    const refusal = mismatch(this.name ?? this.#row.option, option);
+    if (refusal && !(this.#isAdopted && (await this.#isOptionAlias()))) throw new ParleyError(refusal);
+    this.#row = { option, ...this.#row };
+    await rows.write({ put: this.rows });
+  }
+
+  /** Earlier releases did not record the option, and a program may always have passed one that its tokens lack. */
+  async #isOptionAlias() {
+    const { rows, token } = this.#context;
+    let isAlias = Boolean(rows.database); // whose name has the option
+    if (!isAlias) await peekToken(token, (given) => (isAlias = tenantOf(given) === this.name));
+    return isAlias;
+  }
+
+  close() {
+    this.#isClosed = true;
+  }
+
+  /** Returns false if only `hello` may carry the token. @param {string} token */
+  trusts(token) {
+    const { tenant, iss = '' } = claimsOf(token);
+    const expected = this.#expected;
+    if (!expected) return true;
+    if (tenant) return tenant === expected;
+    return iss === this.#row.issuer || (iss ? this.#isAdopted : expected === 'default');
+  }
+
+  /** Calls the application's token callback. Ends the session and throws if the claim names another tenant. */
+  async fetchToken() {
+    const { token: getToken, clock } = this.#context;
+    let token;
+    try {
+      token = await getToken();
+    } finally {
+      if (!token) this.#isFirstToken = false;
+    }
+    if (this.#isClosed || typeof token !== 'string' || !token) return token;
+    const { tenant, iss = '' } = claimsOf(token);
+    const refusal = mismatch(this.#expected, tenant);
+    if (refusal) {
+      if (this.refusal) await new Promise((done) => clock.set(() => done(undefined), REPEAT_MS));
+      this.#refuse(refusal);
+      throw new ParleyError(refusal);
+    }
+    if (!this.trusts(token)) return token;
+    if (tenant) await this.#accept({ tenant });
+    else await this.#accept(this.#expected ? {} : { issuer: iss });
+    return token;
+  }
+
+  /**
+   * Ends the session and returns false if `welcome` is from another tenant.
+   * @param {import('./internal.js').Frame} welcome @param {string} token That of `hello`.
+   */
+  confirm(welcome, token) {
+    const { tenant: claim, iss = '' } = claimsOf(token);
+    // A server before release 1.2.0 does not name the tenant of an identity provider's token.
+    const isUnnamed = iss && !welcome.features?.includes('push_secret');
+    const tenant = welcome.tenant || claim || (isUnnamed ? undefined : 'default');
+    const refusal = this.trusts(token) ? mismatch(this.name, tenant) : mismatch(this.#expected, tenant ?? 'default');
+    if (refusal) this.#refuse(refusal);
+    else this.#accept({ ...(tenant && { tenant }), ...(!claim && { issuer: iss }) });
+    return !refusal;
+  }
+
+  /** @param {import('./internal.js').TenantRow} change */
+  async #accept(change) {
+    const before = this.#isAdopted ? {} : this.#row;
+    const isNew = Object.entries(change).some(([key, value]) => Reflect.get(before, key) !== value);
+    this.#isFirstToken = false;
+    if (!isNew && !this.refusal) return;
+    if (isNew) this.#isAdopted = false;
+    this.#row = { ...this.#row, ...change };
+    this.refusal = undefined;
+    const stored = isNew && this.#context.persist({ put: this.rows });
+    this.#onChange();
+    await stored;
+  }
+
+  /** @param {ErrorData} refusal */
+  #refuse(refusal) {
+    const { mutations, updateSession } = this.#context;
+    this.refusal = refusal;
+    // The writes since connect() came from a login of the other tenant, and must not be sent to this one later.
+    if (this.#isFirstToken) mutations.rejectNew(refusal);
+    this.#isFirstToken = false;
+    updateSession((session) => session.refuse(refusal));
+    this.#onChange();
+  }
+}
