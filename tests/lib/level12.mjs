@@ -17,7 +17,7 @@ import { caller } from './level10.mjs';
  * @property {{ref: string, pieces: number, seq?: number}} upload `seq` is the message with the complete file.
  */
 
-const BLOCK = 128; // entries per search filter
+export const BLOCK = 128; // entries per search filter
 const PAST_MS = Date.UTC(2019, 0, 1);
 const PIECES = ['one ', 'two ', 'three ', 'four'];
 const FILE = { content_type: 'application/octet-stream', size: PIECES.join('').length };
@@ -77,7 +77,7 @@ export async function finishUpload(site, features) {
 }
 
 /** @param {Function} backend @param {string} chat @param {string[]} bodies */
-async function importTexts(backend, chat, bodies) {
+export async function importTexts(backend, chat, bodies) {
   const messages = bodies.map((body) => ({ as: 'former', client_msg_id: body, ts_ms: PAST_MS, body }));
   for (let at = 0; at < messages.length; at += 100)
     await backend('chat.import', { chat, messages: messages.slice(at, at + 100) });

@@ -12,6 +12,7 @@ import { Connection } from './connection.mjs';
 import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory } from './level10.mjs';
 import * as v11 from './level11.mjs';
 import * as v12 from './level12.mjs';
+import * as v13 from './level13.mjs';
 import { decode } from './protobuf.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 import { numbers } from './versions.mjs';
@@ -136,19 +137,34 @@ async function checkLevel12(t, site, { key, features }, when) {
   });
 }
 
+// A retry recalls its block, so each call uses a history of its own.
+async function checkLevel13(t, site, { key, histories, features }, when) {
+  await t.test(`the family's tenants, filter packs and timed IDs are intact ${when} finalize`, async () => {
+    for (const written of features) await v13.assertFeatures(site, written);
+    for (const history of histories) await v13.assertHistory(site, history);
+    const unused = histories.find(({ tag }) => tag === when);
+    await v13.assertDeduplicated(site, unused);
+  });
+  await t.test(`the features of level 13 accept writes ${when} finalize`, async () => {
+    await v13.assertFeatures(site, await v13.writeFeatures(site, key, `new${when}`));
+  });
+}
+
 // The releases that can open data of each level.
 const DOWNGRADES = {
-  9: '0.1.0, 1.0.0, 1.1.0 or 1.2.0',
-  10: '1.0.0, 1.1.0 or 1.2.0',
-  11: '1.1.0 or 1.2.0',
-  12: '1.2.0',
+  9: '0.1.0, 1.0.0, 1.1.0, 1.2.0 or 1.3.0',
+  10: '1.0.0, 1.1.0, 1.2.0 or 1.3.0',
+  11: '1.1.0, 1.2.0 or 1.3.0',
+  12: '1.2.0 or 1.3.0',
+  13: '1.3.0',
 };
 
-// Checks a set's level, and its records of level10.mjs to level12.mjs if it has any, before and after finalize. Data
+// Checks a set's level, and its records of level10.mjs to level13.mjs if it has any, before and after finalize. Data
 // from before level 9 rises to that level when it is opened.
-export async function checkFinalize(t, site, { level10, level11, level12 }) {
-  const level = 9 + [level10, level11, level12].filter(Boolean).length;
+export async function checkFinalize(t, site, { level10, level11, level12, level13 }) {
+  const level = 9 + [level10, level11, level12, level13].filter(Boolean).length;
   async function checkFeatures(when) {
+    if (level13) await checkLevel13(t, site, level13, when);
     if (level12) await checkLevel12(t, site, level12, when);
     if (level11) await checkLevel11(t, site, level11, when);
     await t.test(`cold history, streams, timers and keys are intact ${when} finalize`, async () => {
@@ -209,8 +225,8 @@ export function filterFormat(directory, chat) {
   return row && decode(row)[2];
 }
 
-// Asserts that the last writes to each feature of levels 10 to 12 are unapplied, if the set has these features.
-export function assertFeaturesUnapplied(data, { level10, level11, level12 }) {
+// Asserts that the last writes to each feature of levels 10 to 13 are unapplied, if the set has these features.
+export function assertFeaturesUnapplied(data, { level10, level11, level12, level13 }) {
   for (const features of level10?.features ?? []) {
     const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
     const texts = [...Object.values(laterTexts(features)), recalled[1].body];
@@ -226,6 +242,12 @@ export function assertFeaturesUnapplied(data, { level10, level11, level12 }) {
     assertUnapplied(directory, Object.values(v12.laterTexts(features)));
     assert.ok(filterFormat(directory, indexed), 'the rows have no search filter');
     assert.ok(hasLoggedFilter(directory, filled) && !filterFormat(directory, filled), 'the filter is not unapplied');
+  }
+  for (const features of level13?.features ?? []) {
+    const directory = join(data, features.killed);
+    const histories = level13.histories.filter(({ tag }) => ['before', 'after', features.tag].includes(tag));
+    assertUnapplied(directory, [...v13.laterTexts(features), histories.at(-1).editable.body]);
+    v13.assertOffloaded(directory, histories); // the edit's recalls are unapplied too
   }
 }
 

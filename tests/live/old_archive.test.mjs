@@ -9,9 +9,10 @@ import { command, UNLIMITED } from '../lib/cold.mjs';
 import { assertHistory } from '../lib/level10.mjs';
 import * as v11 from '../lib/level11.mjs';
 import * as v12 from '../lib/level12.mjs';
+import * as v13 from '../lib/level13.mjs';
 import { unpack } from '../lib/old_data.mjs';
 
-const LEVELS = { '5a4a4759': 12 };
+const LEVELS = { '5a4a4759': 12, '3441083f': 13 };
 const TEXTS = ['in the base', 'in the log', 'last'];
 
 /** Unpacks a set, and returns it with its server, which is not running. @param {string} commit */
@@ -33,6 +34,11 @@ async function assertRestored(site, set, level) {
   for (const history of set.histories) await assertHistory(site, history);
   for (const features of set.level11) await v11.assertFeatures(site, features);
   for (const features of set.level12) await v12.assertFeatures(site, features, { hasUpload: false });
+  for (const features of set.level13?.features ?? []) await v13.assertFeatures(site, features);
+  for (const history of set.level13?.histories ?? []) {
+    await v13.assertHistory(site, history);
+    await v13.assertDeduplicated(site, history);
+  }
   assert.equal(JSON.parse(await command(site, 'cluster', 'status', '--json')).level, level);
 }
 

@@ -7,12 +7,14 @@ import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
 import * as v12 from '../lib/level12.mjs';
+import * as v13 from '../lib/level13.mjs';
 import { ACCOUNT, checkFinalize, filterFormat, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const WITHOUT_CLAIMS = 'format-3-ffee437c'; // has cold segments, but no owner objects
 const WITH_INDEX = 'format-3-5a4a4759';
-const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', WITHOUT_CLAIMS, 'format-3-42396cbe', WITH_INDEX];
+const WITH_PACKS = 'format-3-3441083f';
+const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', WITHOUT_CLAIMS, 'format-3-42396cbe', WITH_INDEX, WITH_PACKS];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -137,6 +139,23 @@ test('searches use the stored filters, which are rebuilt only for another format
   await server.stop();
   // The format includes the host's Unicode version.
   assert.equal(rebuilt, formats().filter((format, i) => format !== stored[i]).length);
+});
+
+test('searches use the stored filter packs, which are dropped only for another format', async (t) => {
+  const data = tempDir('old-data');
+  const { settings, level12, level13 } = unpack(WITH_PACKS, data);
+  const store = join(data, 'store1');
+  const localFormat = () => filterFormat(store, level12.features[0].search.indexed);
+  const stored = localFormat();
+  v13.assertOffloaded(store, level13.histories);
+  const server = await startServer({ data, settings });
+  t.after(() => server.stop());
+  for (const history of level13.histories) await v13.assertHistory(server, history);
+  await server.until('the index is current', async () => (await v12.searchMetric(server, 'index_backlog')) === 0);
+  const rebuilt = await v12.searchMetric(server, 'blocks_indexed_total');
+  await server.stop();
+  assert.equal(rebuilt === 0, localFormat() === stored);
+  if (rebuilt === 0) v13.assertOffloaded(store, level13.histories);
 });
 
 test('an upgraded server claims its cold store only after it has found its segments there', async (t) => {

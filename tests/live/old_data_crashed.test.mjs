@@ -8,7 +8,7 @@ import { Cluster } from '../lib/cluster.mjs';
 import { assertCrashed, assertFeaturesUnapplied, checkFinalize, Session, unpack } from '../lib/old_data.mjs';
 import { assertSameRows, stopAndCompareReplicas, storeMetric } from '../lib/rows.mjs';
 
-const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe', '5a4a4759'];
+const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe', '5a4a4759', '3441083f'];
 
 // Replaces the files of a new cluster with those of the data set, and moves the old config to the new cluster's ports.
 function install(cluster, name) {

@@ -6,11 +6,12 @@ import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
 import { parley, tempDir } from '../../lib/cluster.mjs';
 
-// Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and 1.2.0 those of level12.mjs.
+// Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and so on.
 const version = execFileSync(parley, ['version'], { encoding: 'utf8' });
 export const hasLevel10 = !version.startsWith('parley 0.');
 export const hasLevel11 = hasLevel10 && !version.startsWith('parley 1.0.');
 export const hasLevel12 = hasLevel11 && !version.startsWith('parley 1.1.');
+export const hasLevel13 = hasLevel12 && !version.startsWith('parley 1.2.');
 
 // The nodes' logs, the audit log, LevelDB's diagnostics, and the file that only reserves disk space.
 const OMITTED = /^(log|audit\.log|LOG|LOG\.old|reserve)$/i;

@@ -3,15 +3,17 @@
 //   PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { sleep, tempDir } from '../../lib/cluster.mjs';
 import { offload } from '../../lib/cold.mjs';
 import { writeFeatures, writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
+import * as v13 from '../../lib/level13.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { startServer } from '../../lib/server.mjs';
-import { archive, hasLevel10, hasLevel11, hasLevel12 } from './archive.mjs';
+import { archive, hasLevel10, hasLevel11, hasLevel12, hasLevel13 } from './archive.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
@@ -102,6 +104,11 @@ async function writeAccount() {
   assert.equal((await post(server, 'account.logout', { device: 'lost' }, token)).type, 'done');
 }
 
+const level13 = hasLevel13 ? { key: v13.addFamily(server.data), histories: [], features: [] } : undefined;
+if (level13) {
+  await server.restart();
+  for (const tag of ['before', 'after']) level13.histories.push(await v13.writeHistory(server, level13.key, tag));
+}
 // Offload first, because a device that has not received an offloaded message resyncs.
 const level10 = hasLevel10 ? { histories: [], features: [] } : undefined;
 if (level10) {
@@ -138,9 +145,14 @@ if (level12) {
   level12.features.push(await v12.writeFeatures(server, level12.key, 'old'));
   await v12.assertFeatures(server, level12.features[0]);
 }
+if (level13) {
+  level13.features.push(await v13.writeFeatures(server, level13.key, 'old'));
+  await v13.assertFeatures(server, level13.features[0]);
+}
 level10?.features.push(await writeFeatures(server, 'old')); // last, so that its stream is still open
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
+if (level13) v13.assertOffloaded(join(server.data, 'store1'), level13.histories);
 archive(server.data, `${output}.tar.gz`);
 
 // Record the responses after archiving, so that the old and the current version both start from the archived files.
@@ -151,6 +163,10 @@ const phone = await Session.open(server, 'bob', 'phone', { cursor });
 assert.deepEqual(phone.ofType('resync'), []);
 const offline = { user: 'bob', device: 'phone', cursor, entries: phone.ofType('message') };
 phone.close();
+for (const history of level13?.histories ?? []) {
+  await v13.assertHistory(server, history);
+  await v13.assertDeduplicated(server, history);
+}
 await server.stop();
-const set = { extended, settings, chats, sent, offline, users, level10, level11, level12 };
+const set = { extended, settings, chats, sent, offline, users, level10, level11, level12, level13 };
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

@@ -13,7 +13,8 @@ import { offload, UNLIMITED } from '../../lib/cold.mjs';
 import { writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
-import { archive, removeHostPaths } from './archive.mjs';
+import * as v13 from '../../lib/level13.mjs';
+import { archive, hasLevel13, removeHostPaths } from './archive.mjs';
 
 assert.ok(process.argv[2], 'usage: PARLEY=OLD_BINARY node tests/data/formats/create_archive.mjs COMMIT');
 const output = fileURLToPath(new URL(`archive-${process.argv[2]}`, import.meta.url));
@@ -26,19 +27,22 @@ const site = new Site({ cwd, data: 'data', settings, port: await freePort(0) });
 Object.assign(site, { where: ['--archive', join(cwd, 'archive')], key: join(cwd, 'backup.key') });
 await site.start();
 const key = v11.makeKey(site.data);
+const level13 = hasLevel13 ? { key: v13.addFamily(site.data), histories: [], features: [] } : undefined;
 await site.kill('SIGTERM');
 const config = join(site.data, 'cluster.conf');
 appendFileSync(config, 'backup\n    interval_s = 1\n');
 removeHostPaths(site.data);
 await site.start();
 
-const set = { histories: [], level11: [], level12: [] };
+const set = { histories: [], level11: [], level12: [], level13 };
 async function write(tag) {
   set.histories.push(await writeHistory(site, tag));
+  level13?.histories.push(await v13.writeHistory(site, level13.key, tag));
   assert.ok((await offload(site)) > 0);
   set.level11.push(await v11.writeFeatures(site, key, tag));
   set.level12.push(await v12.writeFeatures(site, key, tag));
   await v12.assertFeatures(site, set.level12.at(-1));
+  level13?.features.push(await v13.writeFeatures(site, level13.key, tag));
 }
 
 await write('base');
@@ -56,5 +60,6 @@ await site.say('last');
 exec('backup', '--to', 'backup');
 await site.archived();
 assert.equal((await site.kill('SIGTERM')).code, 0);
+if (level13) v13.assertOffloaded(join(site.data, 'store1'), level13.histories);
 archive(cwd, `${output}.tar.gz`);
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

@@ -11,8 +11,9 @@ import { command, offload } from '../../lib/cold.mjs';
 import { beginFeatures, continueFeatures, editHistory, writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
+import * as v13 from '../../lib/level13.mjs';
 import { assertCrashed, assertFeaturesUnapplied, hasLoggedFilter, Session } from '../../lib/old_data.mjs';
-import { archive, hasLevel10, hasLevel11, hasLevel12 } from './archive.mjs';
+import { archive, hasLevel10, hasLevel11, hasLevel12, hasLevel13 } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
@@ -23,6 +24,7 @@ if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    di
 if (hasLevel11) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
 const level11 = hasLevel11 ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
 const level12 = hasLevel12 ? { key: level11.key, features: [] } : undefined;
+const level13 = hasLevel13 ? { key: v13.addFamily(cluster.data), histories: [], features: [] } : undefined;
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
@@ -60,6 +62,8 @@ async function slowDown(store) {
 const level10 = hasLevel10 ? { histories: [], features: [] } : undefined;
 if (level10) {
   for (const tag of ['before', 'after', 'colddan', 'coldeve']) level10.histories.push(await writeHistory(cluster, tag));
+  for (const tag of ['before', 'after', 'dan', ...(replicas > 1 ? ['eve'] : [])])
+    level13?.histories.push(await v13.writeHistory(cluster, level13.key, tag));
   assert.ok((await offload(cluster)) > 0);
 }
 if (level11) await v11.assertOwnsStores(cluster);
@@ -94,6 +98,7 @@ async function writeAndKill(store, newcomer) {
     await v12.assertIndexed(cluster, features, features.search.indexed);
     level12.features.push({ ...features, killed: store });
   }
+  level13?.features.push({ ...(await v13.beginFeatures(cluster, level13.key, newcomer)), killed: store });
   level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
   level11?.features.push({ ...(await v11.beginFeatures(cluster, level11.key, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
@@ -116,6 +121,10 @@ async function writeAndKill(store, newcomer) {
   }
   if (level11) burst.push(v11.continueFeatures(cluster, level11.features.at(-1)), renewClaim(level11.features.at(-1)));
   if (level12) burst.push(continueLevel12(store, level12.features.at(-1)));
+  if (level13) {
+    const history = level13.histories.find(({ tag }) => tag === newcomer);
+    burst.push(v13.continueFeatures(cluster, level13.features.at(-1)), v13.editHistory(cluster, history));
+  }
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
   await Promise.all(burst);
@@ -137,12 +146,12 @@ if (replicas === 1) {
   ann.connection.send(JSON.stringify({ type: 'send', id: 999, chat, client_msg_id: 'unacknowledged', body: 'Late' }));
   await rowsWritten();
 }
-await cluster.stop({ quiet: true, keep: true });
+for (const name of cluster.names()) if (cluster.nodes[name].child) await cluster.kill(name);
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
-assertFeaturesUnapplied(cluster.data, { level10, level11, level12 });
+assertFeaturesUnapplied(cluster.data, { level10, level11, level12, level13 });
 archive(cluster.data, `${output}.tar.gz`);
 const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
-writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10, level11, level12 }, null, 1)}\n`);
+writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10, level11, level12, level13 }, null, 1)}\n`);
 console.log(positions);
