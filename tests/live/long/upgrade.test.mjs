@@ -4,7 +4,7 @@
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
 // other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. Each phase
-// also uses the features of level10.mjs to level12.mjs, if the previous version has them.
+// also uses the features of level10.mjs to level13.mjs, if the previous version has them.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,6 +17,7 @@ import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
 import * as level12 from '../../lib/level12.mjs';
+import * as level13 from '../../lib/level13.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -25,6 +26,7 @@ const { binary: previous, skip } = version('previous');
 const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
 const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
+const hasLevel13 = !skip && numbers(previousCommit()).level >= 13;
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
@@ -34,9 +36,12 @@ const histories = []; // one cold chat for each phase to recall, and one that st
 const features = [];
 const features11 = [];
 const features12 = [];
+const histories13 = []; // like `histories`, with timed IDs and filter packs
+const features13 = [];
 const begin = now();
 let cluster,
   key,
+  familyKey,
   load,
   changes,
   replay,
@@ -240,6 +245,8 @@ async function assertFeaturesIntact() {
   for (const written of features) await level10.assertFeatures(cluster, written);
   for (const written of features11) await level11.assertFeatures(cluster, written);
   for (const written of features12) await level12.assertFeatures(cluster, written);
+  for (const history of histories13) await level13.assertHistory(cluster, history);
+  for (const written of features13) await level13.assertFeatures(cluster, written);
   if (hasLevel11) await level11.assertOwnsStores(cluster);
 }
 
@@ -254,16 +261,21 @@ async function useFeatures(phase) {
     for (const written of features12) await level12.finishUpload(cluster, written);
     features12.push(await level12.writeFeatures(cluster, key, phase));
   }
+  if (hasLevel13) {
+    await level13.assertDeduplicated(cluster, histories13[PHASES.indexOf(phase)]);
+    features13.push(await level13.writeFeatures(cluster, familyKey, phase));
+  }
   await assertFeaturesIntact();
 }
 
-// Writes to the features of levels 11 and 12 again and again while action() runs. Returns the result of action().
+// Writes to the features of levels 11 to 13 again and again while action() runs. Returns the result of action().
 async function writeDuring(tag, action) {
   let running = true;
   async function write() {
     for (let round = 0; running; round++) {
       features11.push(await level11.writeFeatures(cluster, key, `${tag}${round}`));
       if (hasLevel12) features12.push(await level12.writeFeatures(cluster, key, `${tag}${round}`));
+      if (hasLevel13) features13.push(await level13.writeFeatures(cluster, familyKey, `${tag}${round}`));
       await sleep(2000);
     }
   }
@@ -307,6 +319,7 @@ before(async () => {
     appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
     key = level11.makeKey(cluster.data, previous);
   }
+  if (hasLevel13) familyKey = level13.addFamily(cluster.data, previous);
   for (const name of cluster.names()) {
     cluster.start(name);
     supervise(name);
@@ -314,7 +327,10 @@ before(async () => {
   await cluster.wait();
   if (hasLevel10) {
     // Offload before the load starts, because a device that has not received an offloaded message resyncs.
-    for (const tag of [...PHASES, 'never']) histories.push(await level10.writeHistory(cluster, `cold-${tag}`));
+    for (const tag of [...PHASES, 'never']) {
+      histories.push(await level10.writeHistory(cluster, `cold-${tag}`));
+      if (hasLevel13) histories13.push(await level13.writeHistory(cluster, familyKey, tag));
+    }
     assert.match(await done(previous, 'cold', 'offload', '--older-than', '0'), /^offloaded [1-9]/);
   }
   load = await Load.start(cluster, { users: 6, devices: [2, 2], seed: 17, pause: 100, patient: true });

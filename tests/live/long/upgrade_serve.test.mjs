@@ -14,6 +14,7 @@ import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
 import * as level12 from '../../lib/level12.mjs';
+import * as level13 from '../../lib/level13.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -22,6 +23,7 @@ const { binary: previous, skip } = version('previous');
 const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
 const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
+const hasLevel13 = !skip && numbers(previousCommit()).level >= 13;
 const options = { ready: (server) => server.output.includes('parley is up') };
 const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
 const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
@@ -130,6 +132,28 @@ test('each version continues the threads, search index and uploads of the other'
     await level12.continueFeatures(server, features[i]);
     await level12.finishUpload(server, features[i]);
     for (const written of features) await level12.assertFeatures(server, written);
+  }
+});
+
+const needsLevel13 = { skip: skip ?? (!hasLevel13 && 'the previous version lacks these features') };
+
+test('each version continues the tenants, timed IDs and filter packs of the other', needsLevel13, async (t) => {
+  const server = await startServer({ ...options, binary: previous });
+  t.after(() => server.stop());
+  const key = level13.addFamily(server.data, previous);
+  await server.restart();
+  const [histories, features] = [[], []];
+  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
+  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+    histories.push(await level13.writeHistory(server, key, `round${i}`));
+    features.push(await level13.beginFeatures(server, key, `round${i}`));
+    assert.ok((await offload(server)) > 0);
+    await change();
+    for (const history of histories) await level13.assertHistory(server, history);
+    await level13.assertDeduplicated(server, histories[i]);
+    await level13.editHistory(server, histories[i]);
+    await level13.continueFeatures(server, features[i]);
+    for (const written of features) await level13.assertFeatures(server, written);
   }
 });
 
