@@ -20,6 +20,7 @@ import { keyOfTarget, usePlace } from './place.js';
 import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
 import { messageIn, useRows } from './rows.js';
 import { Scroller } from './scroller.jsx';
+import { WithheldEdit } from './withheld_edit.jsx';
 
 /**
  * @typedef {import('../../../index.js').Chat} Chat
@@ -122,6 +123,7 @@ function Conversation(props) {
   return (
     <>
       <Timeline key={place.key} list={props} chat={chat} place={place} moveTo={moveTo} />
+      {chat && <WithheldEdit chat={chat.id} />}
       <View style={styles.status}>
         <Status />
       </View>

@@ -5,6 +5,7 @@ import { directoryOf } from '../../../react/directory.js';
 import { useClient, useConnection } from '../../../react/index.js';
 import { authorLabel, describe, errorMessage } from '../../../view/format.js';
 import { useTexts } from '../contexts.js';
+import { isWithheld } from '../encryption/conversion.js';
 import { useIsCovered, useOverlay } from '../overlay/contexts.js';
 import { useLatest } from '../stable.js';
 import { isEntry, messageIn } from './rows.js';
@@ -146,6 +147,7 @@ export function useRejections(chat, isWatched) {
     /** @param {import('../../../index.js').Pending} item */
     const report = ({ id, type, fields, error }) => {
       if (!error || fields.chat !== chat || !texts[type]) return;
+      if (type === 'message.edit' && isWithheld(error)) return; // `WithheldEdit` asks the user
       notify(`${texts[type]}: ${errorMessage(error)}`);
       client.cancel(id).catch(() => {}); // it is then reported again
     };

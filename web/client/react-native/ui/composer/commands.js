@@ -2,6 +2,7 @@
 // tap of a double tap finds nothing to send.
 import { isTooLong } from '../../../view/posting.js';
 import { trimBlankLines } from '../../../view/text/parser.js';
+import { conversionOf, dismissFailure, isWithheld, plaintextQuestion, whereOf } from '../encryption/conversion.js';
 import { problemOf } from '../overlay/problem.js';
 import { newExtras } from './compositions.js';
 import { addFiles, filesOfRejected } from './files.js';
@@ -118,11 +119,26 @@ async function saveEdit(context, revision, message) {
   } catch (error) {
     const { name, id } = /** @type {ParleyError} */ (error);
     if (name === 'cancelled' || name === 'closed') return; // the outbox sends it after the next start
+    if (isWithheld({ name }) && id) return; // the list keeps it, and asks the user
     overlay.notify(`${t.notEdited}: ${problemOf(error)}`);
     if (composition.state.revision) return; // the outbox keeps the rejected text
     composition.set({ revision });
     if (id) await viewer.client.cancel(id);
   }
+}
+
+/** Returns true if the user may wrongly expect this content to be encrypted. @param {Context} context */
+function mustAsk({ viewer, chat, composition }) {
+  const conversion = conversionOf(viewer.client, whereOf(chat));
+  return conversion === 'failed' || (conversion === 'none' && composition.state.expectsEncryption);
+}
+
+/** @param {Context} context */
+async function agreesToPlaintext({ viewer, chat, composition, overlay, t }) {
+  if (!(await overlay.confirm(plaintextQuestion(t)))) return false;
+  composition.set({ expectsEncryption: false });
+  await dismissFailure(viewer.client, whereOf(chat));
+  return true;
 }
 
 /** Sends the draft or the revision. It rejects with an error for the user. @param {Context} context */
@@ -131,6 +147,7 @@ export async function submit(context) {
   const text = readText();
   const arrival = arrivalOfMembers(context, text);
   if (arrival) await arrival; // the text stays in the draft, so a kill cannot lose it
+  if (mustAsk(context) && !(await agreesToPlaintext(context))) return;
   if (readText() === text) await submitNow(context);
 }
 

@@ -1,8 +1,9 @@
 // The text field with everything around it. It renders on each key press, so its larger children are memoized.
-import { useMemo, useRef } from 'react';
+import { useEffect, useMemo, useRef } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { isTooLong } from '../../../view/posting.js';
 import { useParts, useTexts } from '../contexts.js';
+import { useConversion, whereOf } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { useSignals } from '../signals.js';
 import { useLatest } from '../stable.js';
@@ -40,6 +41,10 @@ function useEditor({ chat, thread }, moveCursor) {
   const { text, replyTo } = revision ?? draftWords;
   const members = useMentionable(chat, text);
   const setTyping = useSetTyping(chat);
+  const conversion = useConversion(whereOf(chat));
+  useEffect(() => {
+    if (conversion === 'pending') composition.set({ expectsEncryption: true });
+  }, [composition, conversion]);
 
   const signals = useSignals(
     { chat: chat.id || { to: chat.peer }, thread },
@@ -66,7 +71,7 @@ function useEditor({ chat, thread }, moveCursor) {
     }),
     [context, overlay, signals],
   );
-  return { text, replyTo, revision, extras: revision?.extras ?? extras, members, handlers };
+  return { text, replyTo, revision, extras: revision?.extras ?? extras, members, conversion, handlers };
 }
 
 /** @param {EditorProps} props */
@@ -76,7 +81,8 @@ export function Editor({ chat, thread }) {
   const { client } = useViewer();
   const input = useRef(/** @type {import('react-native').TextInput | null} */ (null));
   const cursor = useCursor(input);
-  const { text, replyTo, revision, extras, members, handlers } = useEditor({ chat, thread }, cursor.moveTo);
+  const editor = useEditor({ chat, thread }, cursor.moveTo);
+  const { text, replyTo, revision, extras, members, conversion, handlers } = editor;
   const chosen = useStore(extras);
   const hasThreads = useClientValue('threads', ({ threadsAvailable }) => threadsAvailable);
   const secondsLeft = useSlowSecondsLeft(chat, thread);
@@ -104,14 +110,14 @@ export function Editor({ chat, thread }) {
           onComplete={completeMention}
         />
       )}
-      <Notes chat={chat} secondsLeft={secondsLeft} isTooLong={isTooLong(text)} />
+      <Notes chat={chat} conversion={conversion} secondsLeft={secondsLeft} isTooLong={isTooLong(text)} />
       {revision && (
         <RevisionStrip message={edited} rejected={rejected} onShow={handlers.show} onCancel={handlers.endRevision} />
       )}
       {replyTo > 0 && <ReplyStrip chat={chat.id} seq={replyTo} onShow={handlers.show} onCancel={handlers.endReply} />}
       <Tray extras={extras} />
       <View style={styles.row}>
-        {!edited && <AttachButton extras={extras} isEncrypted={Boolean(chat.encrypted)} />}
+        {!edited && <AttachButton extras={extras} isEncrypted={conversion === 'done' || conversion === 'pending'} />}
         <View style={styles.input}>
           <Input
             ref={input}

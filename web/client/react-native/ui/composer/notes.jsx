@@ -8,13 +8,24 @@ import { useTexts } from '../contexts.js';
 
 /**
  * The rules that apply to the next message.
- * @param {{chat: import('../../../index.js').Chat, secondsLeft: number, isTooLong: boolean}} props
+ * @param {{chat: import('../../../index.js').Chat, secondsLeft: number, isTooLong: boolean,
+ *   conversion: ReturnType<typeof import('../encryption/conversion.js').conversionOf>}} props
  */
-function RuleNotes({ chat, secondsLeft, isTooLong }) {
+function RuleNotes({ chat, conversion, secondsLeft, isTooLong }) {
   const t = useTexts();
   const { disappearS = 0 } = chat.rules;
   return (
     <>
+      {conversion === 'pending' && (
+        <Label role="status" kind="caption" color="muted" style={styles.note}>
+          {t.encryptionPending}
+        </Label>
+      )}
+      {conversion === 'failed' && (
+        <Label role="alert" kind="caption" color="danger" style={styles.note}>
+          {t.encryptionNotOn}
+        </Label>
+      )}
       {disappearS > 0 && (
         <Label kind="caption" color="muted" style={styles.note}>
           {t.timerNote(formatDuration(disappearS))}

@@ -1,5 +1,6 @@
 // Hands the composer's content to the client.
 import { BaseClient } from '../../../client.js';
+import { noFallback, whereOf } from '../encryption/conversion.js';
 import { outgoingFiles } from './files.js';
 import { mentionsAfterChange } from './mentions.js';
 
@@ -79,11 +80,12 @@ export function sendMessage(place, { text, replyTo }, extras, rejected) {
     ...(target && { replyTo: target }),
     ...(mentions.length > 0 && { mentions }),
     ...(mentionAll && { mentionAll }),
+    ...noFallback(client),
   };
   return enqueue(client, (clientMsgId) => {
     if (thread && client.threadsAvailable)
       return client.replyInThread({ ...message, clientMsgId, chat: chat.id, thread, alsoToChat: extras.alsoToChat });
-    return client.send({ ...message, clientMsgId, ...(chat.id ? { chat: chat.id } : { to: chat.peer }) });
+    return client.send({ ...message, clientMsgId, ...whereOf(chat) });
   });
 }
 
@@ -91,5 +93,6 @@ export function sendMessage(place, { text, replyTo }, extras, rejected) {
 export function sendEdit(place, message, text) {
   const { chat, seq, messageId, threadOnly = false } = message;
   const mentions = mentionsAfterChange(place, message, text, threadOnly);
-  return place.viewer.client.edit(chat, seq, text, { ...mentions, messageId });
+  const { client } = place.viewer;
+  return client.edit(chat, seq, text, { ...mentions, messageId, ...noFallback(client) });
 }

@@ -49,4 +49,6 @@ export interface Composition {
   revision?: Revision;
   /** When the user last submitted a revision, on the clock of `performance.now()`. */
   revisedMs?: number;
+  /** The composer has shown a pending conversion. One that the app cancels leaves no trace in the outbox. */
+  expectsEncryption?: boolean;
 }

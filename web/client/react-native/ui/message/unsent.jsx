@@ -2,14 +2,16 @@
 import { useSyncExternalStore } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { errorMessage, formatSize } from '../../../view/format.js';
-import { Button, IconButton } from '../base/button.jsx';
+import { IconButton } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
 import { common } from '../base/metrics.js';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
+import { isWithheld } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { observeParties } from '../signals.js';
 import { usePhoneClient } from '../viewer.js';
+import { Remedies } from './remedies.jsx';
 
 /** @typedef {{pending: import('../../../index.js').Pending}} Props */
 
@@ -45,26 +47,21 @@ export function Upload({ pending: { id, files = [] } }) {
   );
 }
 
-/** @param {Props} props */
-function Remedies({ pending }) {
+/** @param {Props & {error: import('../../../index.js').ErrorData}} props */
+function Rejection({ pending, error }) {
   const t = useTexts();
-  const client = usePhoneClient();
-  const { attempt } = useOverlay();
-  const { rewrite, canRewrite } = useList();
+  const { rewrite, canRewrite, traits } = useList();
   const hasComposer = useSyncExternalStore(observeParties, canRewrite, canRewrite);
+  const reason = isWithheld(error) && !traits.encrypted ? t.encryptionNotOn : errorMessage(error);
+  const problem = `${t.notSent}: ${reason}`;
+  const onRewrite = hasComposer && !pending.fields.forward ? () => rewrite(pending) : undefined;
   return (
-    <View style={styles.remedies}>
-      <Button label={t.retry} onPress={() => attempt(() => client.retry(pending.id))} style={styles.remedy} />
-      {hasComposer && !pending.fields.forward && (
-        <Button label={t.writeAgain} onPress={() => rewrite(pending)} style={styles.remedy} />
-      )}
-      <Button
-        label={t.discard}
-        isDanger
-        onPress={() => attempt(() => client.cancel(pending.id))}
-        style={styles.remedy}
-      />
-    </View>
+    <>
+      <Label kind="small" color="danger" style={styles.problem}>
+        {problem}
+      </Label>
+      <Remedies pending={pending} onRewrite={onRewrite} />
+    </>
   );
 }
 
@@ -73,17 +70,14 @@ function Remedies({ pending }) {
  * @param {Props} props
  */
 export function Problem({ pending }) {
-  const t = useTexts();
+  useTexts(); // the shared formatters follow the language
   const { error, delay } = pending;
-  const problem = error ?? delay;
-  if (!problem) return null;
+  if (error) return <Rejection pending={pending} error={error} />;
+  if (!delay) return null;
   return (
-    <>
-      <Label kind="small" color={error ? 'danger' : 'muted'} style={styles.problem}>
-        {error ? `${t.notSent}: ${errorMessage(problem)}` : errorMessage(problem)}
-      </Label>
-      {error && <Remedies pending={pending} />}
-    </>
+    <Label kind="small" color="muted" style={styles.problem}>
+      {errorMessage(delay)}
+    </Label>
   );
 }
 
@@ -92,6 +86,4 @@ const styles = StyleSheet.create({
   progress: { flexGrow: 1, flexShrink: 1, gap: 4 },
   track: { height: 4, borderRadius: 2 },
   problem: { paddingHorizontal: 8, paddingTop: 4 },
-  remedies: { flexDirection: 'row', flexWrap: 'wrap', justifyContent: 'flex-end' },
-  remedy: { paddingHorizontal: 8 },
 });
