@@ -88,8 +88,15 @@ test('the reminder to save a new key stays until the user has, even after a rest
   await phone.until('it is stored', () => items.size > 0);
   assert.deepEqual([...items], [['parley.recovery.default.cat', 'identityofcat']]);
 
+  // The same user ID in another tenant has another key.
+  const keys = { state: 'ready', identities: { cat: { identity: 'other' } } };
+  const other = await phone.restart({ props: { ...phone.options.props, keys } });
+  await other.tap('Show key');
+  await other.tap('I’ve saved it');
+  await other.until('it is stored', () => [...items.values()].join().includes('other'));
+
   reads = 0;
-  const again = await phone.restart();
+  const again = await other.restart({ props: phone.options.props });
   await again.until('the storage is read', () => reads > 0);
   await again.settle();
   assert.equal(again.find(REMINDER), undefined);
@@ -155,6 +162,23 @@ test('NewChat encrypts an existing chat after asking, and creates encrypted chat
   await phone.tap('Next');
   await phone.tap('Create');
   await assertOpensEncrypted();
+});
+
+test('NewChat queues the conversion of a chat that the user has left, also offline', async (t) => {
+  const { chat } = await bob.send({ to: 'kim', body: 'Hi' });
+  const { phone } = await openWithKeys(t, 'kim', { state: 'ready' }, { screen: 'NewChat', callbacks: ['onOpenChat'] });
+  const chatNow = () => phone.run(({ client }, id) => client.chat(id), chat);
+  await phone.see({ testID: 'member-bob', label: /Bob Miller/ });
+  await phone.run(({ client }, id) => client.leave(id), chat);
+  await phone.until('she has left', async () => (await chatNow()).role === 'none');
+  await phone.setOnline(false);
+  await phone.tap('New encrypted chat');
+  await phone.see({ role: 'heading', text: 'New encrypted chat' });
+  await phone.tap({ testID: 'member-bob' });
+  await phone.tap('Turn on');
+  const isQueued = ({ client }) =>
+    client.pending.some((one) => one.fields.encrypted && one.plaintextFallback === false);
+  await phone.until('it is queued', () => phone.run(isQueued));
 });
 
 test('the composer leaves out a file that is too large to encrypt', async (t) => {

@@ -2,6 +2,7 @@
 import { useCallback, useContext, useMemo, useSyncExternalStore } from 'react';
 import { useClient, useNames } from '../../react/index.js';
 import { WithoutContext } from './contexts.js';
+import { useStable } from './stable.js';
 
 /**
  * @typedef {import('../../index.js').Chat} Chat
@@ -40,6 +41,9 @@ export function lastServerOf(client) {
 /** @param {Client} client */
 const isGuestOf = (client) => Boolean(lastServerOf(client)?.guest);
 
+/** @param {Client} client */
+const policiesOf = (client) => lastServerOf(client)?.policies;
+
 /**
  * Returns the first argument of functions such as `titleOf` and `messageActions`. It changes with any user's name or
  * photo, so a message's row uses `useName` instead.
@@ -49,6 +53,7 @@ export function useViewer() {
   const client = usePhoneClient();
   const names = useNames();
   const isGuest = useClientValue('connection', isGuestOf);
+  const policies = useStable(useClientValue('connection', policiesOf));
   const without = useContext(WithoutContext);
   return useMemo(
     () => ({
@@ -56,9 +61,10 @@ export function useViewer() {
       me: client.user,
       names,
       isGuest,
+      policies,
       has: (feature) => !without.includes(/** @type {Feature} */ (feature)),
     }),
-    [client, names, isGuest, without],
+    [client, names, isGuest, policies, without],
   );
 }
 

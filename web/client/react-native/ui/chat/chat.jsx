@@ -57,7 +57,7 @@ export function ChatNotice({ chat: target }) {
 export function Chat(props) {
   const { chat, around, isFocused, onOpenPhoto, onOpenThread, onOpenUser, style } = props;
   return (
-    <Screen key={keyOfTarget(chat)} style={style}>
+    <Screen key={keyOfTarget(chat)} name="Chat" onBack={props.onBack} headerActions={props.headerActions} style={style}>
       <ChatHeader {...props} />
       <MessageList {...{ chat, around, isFocused, onOpenPhoto, onOpenThread, onOpenUser }} />
       <ChatNotice chat={chat} />

@@ -1,6 +1,7 @@
 // The menu of a message, and the other actions that rows ask their list for.
 import { useMemo } from 'react';
 import { hasReacted, messageActions } from '../../../view/actions.js';
+import { allowsReaction } from '../../../view/policies.js';
 import { useSelectActions } from '../actions.js';
 import { useServices, useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
@@ -128,6 +129,7 @@ export function useListActions(surroundings) {
       },
       toggleReaction(message, reaction) {
         const tools = latest.current;
+        if (!hasReacted(message, reaction) && !allowsReaction(tools.viewer.policies, reaction)) return;
         if (actionsOf(tools, message).some(isReact)) tools.overlay.attempt(() => react(tools, message, reaction));
       },
       jump: (seq) => latest.current.jump(seq),

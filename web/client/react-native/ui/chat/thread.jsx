@@ -37,7 +37,13 @@ function ThreadHeader({ chat: id, thread, onBack, headerActions }) {
 export function Thread(props) {
   const { chat, thread, around, isFocused, onOpenPhoto, onOpenUser, style } = props;
   return (
-    <Screen key={`${thread} ${chat}`} style={style}>
+    <Screen
+      key={`${thread} ${chat}`}
+      name="Thread"
+      onBack={props.onBack}
+      headerActions={props.headerActions}
+      style={style}
+    >
       <ThreadHeader {...props} />
       <MessageList {...{ chat, thread, around, isFocused, onOpenPhoto, onOpenUser }} />
       <ChatNotice chat={chat} />

@@ -2,6 +2,7 @@
 import { useEffect, useMemo } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { openChat } from '../../../open_chats.js';
+import { allows } from '../../../view/policies.js';
 import { restrictionOf } from '../../../view/posting.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { Frame } from '../base/screen.jsx';
@@ -30,7 +31,9 @@ function Content({ chat: target, thread }) {
 
   if (!chat) return null;
   const lacksEncryption = chat.encrypted && !viewer.client.encryption.enabled;
-  const restriction = restrictionOf(viewer, chat) ?? (lacksEncryption && { words: t.encryptionUnavailable });
+  const cannotStart = !chat.id && !allows(viewer.policies, 'createChats');
+  const obstacle = (lacksEncryption && t.encryptionUnavailable) || (cannotStart && t.cannotStartChats);
+  const restriction = restrictionOf(viewer, chat) ?? (obstacle && { words: obstacle });
   return (
     <View style={[styles.bar, { backgroundColor: fill, borderColor: border }]}>
       {restriction ? (

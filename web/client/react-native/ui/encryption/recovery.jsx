@@ -9,8 +9,18 @@ import { CopyButton, KeyBanner, KeyText } from './pieces.jsx';
 
 /** @typedef {import('../../../index.js').Client} Client */
 
-/** The item of `services.storage` with the identity whose key the user has saved. @param {Client} client */
+/** The item of `services.storage` with the identities whose keys the user has saved. @param {Client} client */
 const itemOf = ({ tenant, user }) => `parley.recovery.${tenant}.${user}`;
+
+/**
+ * Without the option `tenant`, the clients of several tenants share one item.
+ * @param {import('../index.js').Services['storage']} storage
+ * @param {Client} client
+ */
+async function savedIdentities(storage, client) {
+  const item = await storage?.getItem(itemOf(client)).catch(() => null);
+  return item?.split(' ') ?? [];
+}
 
 /** Returns the recovery key and its identity, if this device has generated the key. @param {Client} client */
 async function ownKeyOf({ encryption, user }) {
@@ -31,8 +41,8 @@ function useIsUnsaved() {
     let isCurrent = true;
     async function check() {
       const own = await ownKeyOf(client);
-      const saved = await storage?.getItem(itemOf(client)).catch(() => null);
-      if (isCurrent) setUnsaved(own && own.identity !== saved ? own.identity : '');
+      const saved = await savedIdentities(storage, client);
+      if (isCurrent) setUnsaved(own && !saved.includes(own.identity) ? own.identity : '');
     }
     check().catch(() => {});
     return () => {
@@ -61,7 +71,8 @@ function useDialogs() {
     );
     if (!(await overlay.confirm({ title: t.recoveryKey, text: t.saveKeyHelp, content, action: t.savedKey }))) return;
     store.update({ savedIdentity: own.identity });
-    await storage?.setItem(itemOf(client), own.identity);
+    const saved = await savedIdentities(storage, client);
+    await storage?.setItem(itemOf(client), [...saved, own.identity].join(' '));
   }
 
   async function reset() {

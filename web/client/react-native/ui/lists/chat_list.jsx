@@ -1,5 +1,6 @@
 import { memo, useCallback } from 'react';
 import { Pressable, StyleSheet, View } from 'react-native';
+import { allows } from '../../../view/policies.js';
 import { Icon } from '../base/icon.jsx';
 import { List } from '../base/list.jsx';
 import { common, GUTTER } from '../base/metrics.js';
@@ -7,9 +8,12 @@ import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { useParts, useTexts, useTheme } from '../contexts.js';
 import { EncryptionNotice } from '../encryption/encryption_notice.jsx';
 import { useOverlay } from '../overlay/contexts.js';
+import { useBlocked } from '../people/blocking.js';
 import { useChatActions } from '../people/chat_actions.js';
+import { canEncrypt } from '../people/direct_chat.js';
 import { useLatest, useStable } from '../stable.js';
 import { titleOf } from '../../../view/titles.js';
+import { useViewer } from '../viewer.js';
 import { useChannelCounts } from './channel_counts.js';
 import { Filters, useFilter } from './filters.jsx';
 import { Placeholder } from './placeholder.jsx';
@@ -96,20 +100,28 @@ function NewChatButton({ onPress }) {
   );
 }
 
+/** Where the policy forbids new chats, `NewChat` still encrypts existing ones and lists the blocked users. */
+function useOffersNewChat() {
+  const viewer = useViewer();
+  const hasBlocked = useBlocked().length > 0;
+  return allows(viewer.policies, 'createChats') || canEncrypt(viewer) || hasBlocked;
+}
+
 /** @param {ChatListProps} props */
 function Content({ onOpenChat, onNewChat, onOpenThreads }) {
   const filter = useFilter();
   useChannelCounts(filter.listed);
+  const startChat = useOffersNewChat() && onNewChat;
   return (
     <View style={common.fill}>
       {filter.listed.length > 0 && <Filters filter={filter} onOpenThreads={onOpenThreads} />}
       {filter.chats.length > 0 ? (
         // The key starts each folder at its top.
-        <Rows key={filter.folder} chats={filter.chats} hasButton={Boolean(onNewChat)} onOpenChat={onOpenChat} />
+        <Rows key={filter.folder} chats={filter.chats} hasButton={Boolean(startChat)} onOpenChat={onOpenChat} />
       ) : (
         <NoRows filter={filter} />
       )}
-      {onNewChat && <NewChatButton onPress={onNewChat} />}
+      {startChat && <NewChatButton onPress={startChat} />}
     </View>
   );
 }
@@ -119,7 +131,7 @@ export function ChatList(props) {
   const t = useTexts();
   const { Status } = useParts();
   return (
-    <Screen style={props.style}>
+    <Screen name="ChatList" onBack={props.onBack} headerActions={props.headerActions} style={props.style}>
       <ScreenHeader screen="ChatList" title={t.chats} actions={props.headerActions} onBack={props.onBack} />
       <Status />
       <EncryptionNotice />

@@ -23,7 +23,7 @@ export function ThreadList({ onOpenThread, onBack, headerActions, style }) {
     [onOpen],
   );
   return (
-    <Screen style={style}>
+    <Screen name="ThreadList" onBack={onBack} headerActions={headerActions} style={style}>
       <ScreenHeader screen="ThreadList" title={t.threads} actions={headerActions} onBack={onBack} />
       <Status />
       {threads.length > 0 ? (

@@ -124,7 +124,7 @@ export function ChatInfo({ chat: target, onBack, onLeave = onBack, onOpenChat, h
   const groupTitle = chat?.channel ? t.aboutChannel : t.aboutGroup;
   const title = chat?.kind === 'group' ? groupTitle : t.aboutChat;
   return (
-    <Screen key={keyOfTarget(target)} style={style}>
+    <Screen key={keyOfTarget(target)} name="ChatInfo" onBack={onBack} headerActions={headerActions} style={style}>
       <ScreenHeader screen="ChatInfo" title={title} actions={headerActions} onBack={onBack} />
       <Status />
       {chat ? (

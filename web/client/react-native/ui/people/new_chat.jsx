@@ -1,12 +1,13 @@
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { useParts, useTexts } from '../contexts.js';
+import { noFallback } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { useLatest } from '../stable.js';
 import { useViewer } from '../viewer.js';
 import { ActionRow } from './action_row.jsx';
 import { BlockedUsers } from './blocked_users.jsx';
 import { useBlocked } from './blocking.js';
-import { canMessage, directTarget } from './direct_chat.js';
+import { canCreate, canEncrypt, canEncryptWith, canMessage, directTarget } from './direct_chat.js';
 import { NewGroup } from './new_group.jsx';
 import { PeopleSearch } from './people_search.jsx';
 import { useSubscreen } from './subscreen.jsx';
@@ -15,15 +16,15 @@ import { useSubscreen } from './subscreen.jsx';
 
 /**
  * Finds the other user of a direct chat. Users get their own notes by typing their own ID.
- * @param {Pick<Parameters<typeof PeopleSearch>[0], 'onPick' | 'shortcuts'>} props
+ * @param {Pick<Parameters<typeof PeopleSearch>[0], 'onPick' | 'shortcuts'> & {canPick: typeof canMessage}} props
  */
-function PeerSearch(props) {
+function PeerSearch({ canPick, ...props }) {
   const t = useTexts();
   const viewer = useViewer();
   return (
     <PeopleSearch
       {...props}
-      isOffered={(user, query) => (user !== viewer.me || user === query) && canMessage(viewer, user)}
+      isOffered={(user, query) => (user !== viewer.me || user === query) && canPick(viewer, user)}
       askUnknown={(user) => ({ title: t.startAsk(user), text: `${t.neverSeen([user])} ${t.checkId}`, action: t.start })}
     />
   );
@@ -46,22 +47,26 @@ function NewEncryptedChat({ onCreated }) {
     const question = { title: t.encryptWith(names.labelOf(user)), text: t.encryptEffect, action: t.turnOn };
     if (isPlain && !(await overlay.confirm(question))) return;
     if (!client.connection.live) overlay.notify(t.beginsLater);
-    if (isPlain && old.role === 'none') await client.createDirect(user); // rejoins the chat
-    const { chat } = await (isPlain ? client.encryptChat(old.id) : client.createDirect(user, { encrypted: true }));
+    // Both requests are queued at once, so that no message can get between them.
+    const [, { chat }] = await Promise.all([
+      isPlain && old.role === 'none' && client.createDirect(user), // starts a deleted chat again
+      isPlain
+        ? client.encryptChat(old.id, noFallback(client))
+        : client.createDirect(user, { encrypted: true, ...noFallback(client) }),
+    ]);
     onCreated(chat);
   }
 
-  return <PeerSearch onPick={start} />;
+  return <PeerSearch canPick={canEncryptWith} onPick={start} />;
 }
 
 /** @param {Pick<NewChatProps, 'onOpenChat'>} props */
 function Shortcuts({ onOpenChat }) {
   const t = useTexts();
-  const { client, isGuest } = useViewer();
+  const viewer = useViewer();
   const hasBlocked = useBlocked().length > 0;
   const show = useSubscreen('NewChat');
   const open = useLatest(onOpenChat);
-  const canEncrypt = client.encryption.enabled && !isGuest;
 
   /** @param {import('../internal.js').Dismiss} dismiss */
   const opening = (dismiss) => (/** @type {string} */ chat) => dismiss(() => open.current({ chat }));
@@ -72,9 +77,9 @@ function Shortcuts({ onOpenChat }) {
   const showBlocked = () => show(t.blockedPeople, () => <BlockedUsers />);
   return (
     <>
-      {!isGuest && <ActionRow icon="people" label={t.newGroup} run={() => showGroup(t.newGroup, false)} />}
-      {canEncrypt && <ActionRow icon="lock" label={t.newEncrypted} run={showEncrypted} />}
-      {canEncrypt && (
+      {canCreate(viewer) && <ActionRow icon="people" label={t.newGroup} run={() => showGroup(t.newGroup, false)} />}
+      {canEncrypt(viewer) && <ActionRow icon="lock" label={t.newEncrypted} run={showEncrypted} />}
+      {canCreate(viewer) && canEncrypt(viewer) && (
         <ActionRow icon="lock" label={t.newEncryptedGroup} run={() => showGroup(t.newEncryptedGroup, true)} />
       )}
       {hasBlocked && <ActionRow icon="block" label={t.blockedPeople} run={showBlocked} />}
@@ -88,10 +93,11 @@ export function NewChat({ onOpenChat, onBack, headerActions, style }) {
   const { Status } = useParts();
   const { client } = useViewer();
   return (
-    <Screen style={style}>
+    <Screen name="NewChat" onBack={onBack} headerActions={headerActions} style={style}>
       <ScreenHeader screen="NewChat" title={t.newDirect} actions={headerActions} onBack={onBack} />
       <Status />
       <PeerSearch
+        canPick={canMessage}
         shortcuts={<Shortcuts onOpenChat={onOpenChat} />}
         onPick={(user) => onOpenChat({ chat: directTarget(client, user) })}
       />

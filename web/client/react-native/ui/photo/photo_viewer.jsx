@@ -114,7 +114,7 @@ function Content({ chat, seq, file, onBack, headerActions }) {
 export function PhotoViewer(props) {
   return (
     <Backdrop name="photo">
-      <Screen style={props.style}>
+      <Screen name="PhotoViewer" onBack={props.onBack} headerActions={props.headerActions} style={props.style}>
         <Content key={`${props.chat} ${props.seq} ${props.file}`} {...props} />
       </Screen>
     </Backdrop>

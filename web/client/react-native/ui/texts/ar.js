@@ -9,6 +9,7 @@ export default {
   lockedNotice: 'المحادثات المشفّرة مقفلة على هذا الجهاز.',
   encryptionUnavailable: 'هذا التطبيق لا يدعم المحادثات المشفّرة.',
   goBack: 'رجوع',
+  otherAccountData: 'المحادثات على هذا الجهاز تخص حسابًا آخر.',
   noMessages: 'لا توجد رسائل بعد.',
   notSent: 'لم تُرسل',
   filesTooBig: (max) => `لا يمكن أن يتجاوز الحجم الإجمالي لملفات الرسالة الواحدة ${max}.`,

@@ -9,6 +9,7 @@ export default {
   lockedNotice: 'Verschlüsselte Chats sind auf diesem Gerät gesperrt.',
   encryptionUnavailable: 'Diese App unterstützt keine verschlüsselten Chats.',
   goBack: 'Zurück',
+  otherAccountData: 'Die Chats auf diesem Gerät gehören zu einem anderen Konto.',
   noMessages: 'Noch keine Nachrichten.',
   notSent: 'Nicht gesendet',
   filesTooBig: (max) => `Die Dateien einer Nachricht dürfen zusammen höchstens ${max} groß sein.`,

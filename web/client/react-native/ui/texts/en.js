@@ -11,6 +11,7 @@ export default {
 
   // ---- all screens ----
   goBack: 'Back',
+  otherAccountData: 'The chats on this device belong to another account.',
 
   // ---- Chat, MessageList and Thread ----
   noMessages: 'No messages yet.',

@@ -9,6 +9,7 @@ export default {
   lockedNotice: 'Los chats cifrados están bloqueados en este dispositivo.',
   encryptionUnavailable: 'Esta aplicación no admite chats cifrados.',
   goBack: 'Atrás',
+  otherAccountData: 'Los chats de este dispositivo pertenecen a otra cuenta.',
   noMessages: 'Aún no hay mensajes.',
   notSent: 'No enviado',
   filesTooBig: (max) => `Los archivos de un mensaje no pueden superar ${max} en total.`,

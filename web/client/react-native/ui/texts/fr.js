@@ -9,6 +9,7 @@ export default {
   lockedNotice: 'Les discussions chiffrées sont verrouillées sur cet appareil.',
   encryptionUnavailable: 'Cette application ne prend pas en charge les discussions chiffrées.',
   goBack: 'Retour',
+  otherAccountData: 'Les discussions de cet appareil appartiennent à un autre compte.',
   noMessages: 'Aucun message pour le moment.',
   notSent: 'Non envoyé',
   filesTooBig: (max) => `Les fichiers d’un message ne peuvent pas dépasser ${max} au total.`,

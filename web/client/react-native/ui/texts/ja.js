@@ -9,6 +9,7 @@ export default {
   lockedNotice: 'このデバイスでは暗号化チャットがロックされています。',
   encryptionUnavailable: 'このアプリは暗号化チャットに対応していません。',
   goBack: '戻る',
+  otherAccountData: 'このデバイスのチャットは別のアカウントのものです。',
   noMessages: 'メッセージはまだありません。',
   notSent: '未送信',
   filesTooBig: (max) => `1件のメッセージに添付できるファイルは合計${max}までです。`,

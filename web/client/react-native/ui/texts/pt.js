@@ -9,6 +9,7 @@ export default {
   lockedNotice: 'As conversas criptografadas estão bloqueadas neste dispositivo.',
   encryptionUnavailable: 'Este app não é compatível com conversas criptografadas.',
   goBack: 'Voltar',
+  otherAccountData: 'As conversas deste dispositivo pertencem a outra conta.',
   noMessages: 'Ainda não há mensagens.',
   notSent: 'Não enviada',
   filesTooBig: (max) => `Os arquivos de uma mensagem não podem passar de ${max} no total.`,

@@ -9,6 +9,7 @@ export default {
   lockedNotice: '加密聊天在此设备上已锁定。',
   encryptionUnavailable: '此应用不支持加密聊天。',
   goBack: '返回',
+  otherAccountData: '此设备上的聊天属于另一个账号。',
   noMessages: '还没有消息。',
   notSent: '未发送',
   filesTooBig: (max) => `一条消息的文件总大小不能超过 ${max}。`,
