@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { threads } from '../../web/client/threads/index.js';
 import { environment, fcm, Gateway } from '../push/lib.mjs';
-import { ADDRESS, CHAT_LIST, enterAddress, field, logIn, say, startApp, tapSettled } from './lib/app.mjs';
+import { ADDRESS, CHAT_LIST, enterAddress, field, logIn, logOut, say, startApp, tapSettled } from './lib/app.mjs';
 import { button, message, PNG, startServer } from './lib/conversations.mjs';
 import { startPhone } from './lib/phone.mjs';
 import { checkTargets } from './lib/targets.mjs';
@@ -15,6 +15,7 @@ const push = Object.entries(environment({ ...fcm(gateway), fcm_data_only: 1 }));
 const server = await startServer({
   ...Object.fromEntries(push.filter(([name]) => name.startsWith('PARLEY_PUSH_'))),
   CLUSTER_ACCOUNTS: 'on',
+  CLUSTER_TENANTS: 'default org-*',
 });
 const bob = await server.enter('bob', { threads });
 after(async () => {
@@ -46,13 +47,6 @@ async function assertLoggedOut(user, token) {
   await client.connect();
   const isRejected = () => client.connection.error?.name === 'unauthorized';
   await server.until('the token is rejected', isRejected).finally(() => client.close());
-}
-
-async function logOut(phone, label = 'Log out') {
-  await phone.tap(button('Log out'));
-  await phone.see('Log out this device?');
-  await phone.tap(button(label));
-  await phone.see(ADDRESS);
 }
 
 test('the login form explains each mistake, signs up and logs in', async (t) => {
@@ -295,4 +289,23 @@ test('a revoked session keeps unsent messages for the same user, and for no othe
   await logIn(phone, server, server.token('ida'));
   await phone.see('No chats yet.');
   assert.ok(!hasOnDisk(phone, 'Kept for later'));
+});
+
+test('another tenant gets neither the notifications nor the opened files of an expired login', async (t) => {
+  const phone = await startPhone(t, { app: true });
+  await enterAddress(phone, `${server.url}/#token=${server.token('max', { tenant: 'org-1', seconds: -3600 })}`);
+  await phone.see(/^You’ve been logged out/);
+  phone.writeFile('cache/parley-files/a/opened.txt', Buffer.from('Private words'));
+  const { pushToken } = phone;
+  await logIn(phone, server, server.token('max', { tenant: 'org-2' }));
+  assert.ok(!hasOnDisk(phone, 'Private words'));
+  assert.notEqual(phone.pushToken, pushToken);
+
+  await phone.setAppState('background');
+  for (const tenant of ['org-1', 'org-2'])
+    await phone.receivePush({ tag: tenant, title: 'Bob', body: tenant, chat: '0', tenant });
+  assert.deepEqual(
+    phone.notifications.map(({ body }) => body),
+    ['org-2'],
+  );
 });

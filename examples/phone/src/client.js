@@ -5,11 +5,10 @@ import { Paths } from 'expo-file-system';
 import * as SQLite from 'expo-sqlite';
 import { AppState, Platform } from 'react-native';
 import { createEncryption, offerToStartOver } from './encryption.js';
+import { nameIn } from './slots.js';
 import { texts } from './texts.js';
 
-/** @typedef {{url: string, user: string, token: string}} Login */
-
-// The app has one user at a time, and a logout empties the database for the next one.
+// A slot has one user at a time, and a logout empties the database for the next one.
 const DATABASE = 'parley.db';
 const RELOAD_MS = 2000; // how long a reloaded page waits for its predecessor's lock
 
@@ -22,21 +21,21 @@ function folder() {
 // The client tests its own connection, so NetInfo need not poll a third party's server.
 NetInfo.configure({ reachabilityShouldRun: () => false });
 
-/** @param {Login} login */
-export function createClient({ url, user, token }) {
+/** @param {import('./slots.js').PlacedLogin} login */
+export function createClient({ slot, url, user, token }) {
   const directory = folder();
   const client = new Client({
     url,
     user,
     token: () => token, // with your own backend, fetch a new token here
-    storage: sqliteStorage(SQLite, DATABASE, { directory }),
+    storage: sqliteStorage(SQLite, nameIn(slot, DATABASE), { directory }),
     appState: AppState,
     netInfo: NetInfo,
     pendingInList: true,
     threads,
-    encryption: directory ? createEncryption(directory) : undefined,
+    encryption: directory ? createEncryption(directory, slot) : undefined,
   });
-  offerToStartOver(client);
+  offerToStartOver(client, slot);
   return client;
 }
 
@@ -51,5 +50,5 @@ export async function claimDatabase() {
   });
 }
 
-/** Ignores the error for a database that does not exist. */
-export const deleteDatabase = () => SQLite.deleteDatabaseAsync(DATABASE, folder()).catch(() => {});
+/** Ignores the error for a database that does not exist. @param {number} slot */
+export const deleteDatabase = (slot) => SQLite.deleteDatabaseAsync(nameIn(slot, DATABASE), folder()).catch(() => {});

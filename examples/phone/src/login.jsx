@@ -157,6 +157,7 @@ export function Login({ previous, endReason }) {
   return (
     <Form>
       {endReason && <Note text={t.sessionEnded(endReason)} />}
+      {previous?.user && <Note text={texts.keptFor(previous.user)} />}
       {server ? (
         <Credentials server={server} user={previous?.user} onBack={goBack} />
       ) : (

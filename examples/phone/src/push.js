@@ -116,7 +116,7 @@ export function handleNotifications(getState, open) {
       await client.markRead(payload);
     } else if (action === 'reply') {
       // Android can report one action to both the task and the listener. With this ID, the reply is sent once.
-      await client.reply(payload, userText, { clientMsgId: `reply-${date}` });
+      await client.reply(payload, userText, { clientMsgId: `reply-${date}`, plaintextFallback: false });
       if (client.encryption.enabled) await client.encryption.flushKeys();
     } else {
       const target = await client.resolvePush(payload);
@@ -126,9 +126,10 @@ export function handleNotifications(getState, open) {
 
   /** expo-notifications looks for a data message's text in `message`. @param {Record<string, string>} data */
   async function show(data) {
+    const { client, tenant, endReason } = await getState();
+    if (tenant && data.tenant && data.tenant !== tenant) return Notifications.dismissNotificationAsync(data.tag ?? '');
     if (data.read) return Notifications.dismissAllNotificationsAsync(); // the user has read all on another device
     if (!data.tag || AppState.currentState === 'active') return;
-    const { client, endReason } = await getState();
     // After a logout without a network, the server can still send some.
     if (!client && !endReason) return Notifications.dismissNotificationAsync(data.tag);
     const content = { title: data.title, body: data.body, data, ...(client && { categoryIdentifier: CATEGORY }) };

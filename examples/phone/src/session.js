@@ -2,38 +2,34 @@
 import { Accounts } from '@parley/client';
 import { deleteTemporaryFiles } from '@parley/client/react-native/expo';
 import { claimDatabase, createClient, deleteDatabase } from './client.js';
+import { replaceStoreKey } from './encryption.js';
 import { clearNotifications, deletePushToken } from './push';
-import { readSecret, writeSecret } from './secrets';
+import { hasData, isSameAccount, readCurrentSlot, readLogins, saveCurrentSlot, saveLogin, slotFor } from './slots.js';
 import { tenantOf } from './tokens.js';
 
 /**
- * @typedef {import('./client.js').Login} Login
- *
- * @typedef {'in' | 'expired' | 'erasing' | 'unregistering' | 'out'} Stage It is saved with the login, so that the next
- *   start continues a logout that a kill or the network has interrupted.
- * - `expired`: the server rejects the token. The messages stay, and unsent ones are sent after the next login.
- * - `erasing`: the user has logged out, and the database may still have messages.
- * - `unregistering`: the messages are gone, but the server does not know of the logout yet.
+ * @typedef {import('./slots.js').PlacedLogin} Login
  *
  * @typedef {object} State
  * @property {boolean} [isLoading]
  * @property {import('@parley/client/react-native').Client} [client] Set while the user is logged in.
+ * @property {string} [tenant] The client's tenant, if its token tells it.
  * @property {Error} [failure] Why the secure store or the database could not be opened.
  * @property {{url: string, user?: string}} [previous] Fills in the login form.
  * @property {string} [endReason] Why the server has ended the session.
  */
 
-const TOKEN_ERRORS = ['unauthorized', 'token_expired'];
+const TOKEN_ERRORS = ['unauthorized', 'token_expired', 'wrong_user'];
 const TEMPORARY_ERRORS = ['offline', 'unavailable', 'busy', 'rate_limited'];
 
-/** @param {Login} a @param {Login} b */
-const isSameAccount = (a, b) => a.url === b.url && a.user === b.user && tenantOf(a.token) === tenantOf(b.token);
+/** Deletes what a login has left outside its slot. */
+const deleteTraces = () => Promise.all([deleteTemporaryFiles(), clearNotifications()]).catch(console.warn);
 
 class Session {
   /** @type {State} */
   state = { isLoading: true };
-  /** @type {(Login & {stage: Stage, endReason?: string}) | null} */
-  #saved = null;
+  /** @type {Login | undefined} The login of `state.client`. */
+  #login;
   /** @type {Set<() => void>} */
   #listeners = new Set();
   /** @type {Promise<unknown>} */
@@ -55,27 +51,27 @@ class Session {
     return this.state;
   }
 
-  /** @param {Login} login */
-  logIn(login) {
+  /** @param {import('./slots.js').Login} given */
+  logIn(given) {
     return this.#enqueue(async () => {
-      const before = this.#saved;
-      if (!before) await deleteDatabase(); // if the secure store has lost the login, the data's owner is unknown
+      const logins = await readLogins();
+      const login = { ...given, slot: slotFor(given, logins) };
+      // If the secure store has lost the login, the data's owner is unknown.
+      if (!logins[login.slot]) await Promise.all([deleteDatabase(login.slot), replaceStoreKey(login.slot)]);
       // For the same account, a late revocation could include the new token.
-      if (before && !isSameAccount(before, login)) {
-        if (before.stage === 'expired') await this.#erase(before);
-        if (before.stage === 'unregistering') await this.#continueLogout(before);
-      }
-      await this.#save(login, 'in');
+      for (const other of logins.filter((one) => !isSameAccount(one, login))) await this.#leave(other, login.slot);
+      await saveLogin(login, 'in');
+      await saveCurrentSlot(login.slot);
       await this.#open(login);
     });
   }
 
   logOut() {
     return this.#enqueue(async () => {
-      if (!this.#saved) return;
+      if (!this.#login) return;
       const { client } = this.state;
-      this.#show({ previous: { url: this.#saved.url } });
-      await this.#erase(this.#saved, client);
+      this.#show({ previous: { url: this.#login.url } });
+      await this.#erase(this.#login, client);
     });
   }
 
@@ -91,17 +87,20 @@ class Session {
     for (const listener of this.#listeners) listener();
   }
 
-  /** @param {Login} login @param {Stage} stage @param {string} [endReason] */
-  #save({ url, user, token }, stage, endReason) {
-    this.#saved = { url, user, token, stage, endReason };
-    return writeSecret('login', JSON.stringify(this.#saved));
+  /** Prepares for another account's login. @param {import('./slots.js').SavedLogin} old @param {number} nextSlot */
+  async #leave(old, nextSlot) {
+    if (old.stage === 'unregistering') return this.#continueLogout(old);
+    if (!hasData(old)) return;
+    if (old.slot === nextSlot) return this.#erase(old);
+    // The old tenant keeps its slot. Its push registration can end only with the push token.
+    await deletePushToken().catch(console.warn);
+    await deleteTraces();
   }
 
   async #restore() {
     await claimDatabase();
     await deleteTemporaryFiles().catch(console.warn);
-    this.#saved = JSON.parse((await readSecret('login')) ?? 'null');
-    const saved = this.#saved;
+    const saved = (await readLogins())[await readCurrentSlot()];
     if (!saved) return this.#show({});
     const { url, user, stage, endReason } = saved;
     if (stage === 'in') return this.#open(saved);
@@ -120,19 +119,20 @@ class Session {
         if (this.state.client !== client) return; // the user has logged out meanwhile
         this.#show({ previous: { url: login.url, user: login.user }, endReason: error.message });
         await client.close();
-        await this.#save(login, 'expired', error.message);
+        await saveLogin(login, 'expired', error.message);
       });
     });
     await client.connect(); // does not wait for the network
-    this.#show({ client });
+    this.#login = login;
+    this.#show({ client, tenant: tenantOf(login.token) });
   }
 
   /** @param {Login} login @param {State['client']} client */
   async #erase(login, client = createClient(login)) {
-    await this.#save(login, 'erasing');
-    await Promise.all([deleteTemporaryFiles(), clearNotifications()]).catch(console.warn);
+    await saveLogin(login, 'erasing');
+    await deleteTraces();
     const result = await client.logout();
-    await this.#save(login, 'unregistering');
+    await saveLogin(login, 'unregistering');
     await this.#finishLogout(login, result);
   }
 
@@ -142,7 +142,7 @@ class Session {
   }
 
   /** @param {Login} login @param {import('@parley/client/react-native').LogoutResult} result */
-  async #finishLogout({ url, token }, result) {
+  async #finishLogout({ slot, url, token }, result) {
     if (result === 'pending') return;
     try {
       if (result === 'deletePushToken') await deletePushToken();
@@ -152,7 +152,7 @@ class Session {
     } catch (error) {
       return console.warn('The logout continues at the next start:', error);
     }
-    await this.#save({ url, user: '', token: '' }, 'out');
+    await saveLogin({ slot, url, user: '', token: '' }, 'out');
   }
 }
 

@@ -6,6 +6,8 @@ export const texts = {
   needsHttps: 'This app connects only over HTTPS.',
   otherServer: 'This link is for another server. Go back, and paste it as the address.',
   passwordsOff: 'This server has no passwords. Paste a login link, or the output of “parley token”.',
+  keptFor: (/** @type {string} */ user) =>
+    `This phone keeps the unsent messages and keys of ${user}. If another user of the same organization logs in, they are deleted.`,
   otherTab: 'The app is open in another tab.',
   insecurePage: 'Open this page on localhost or over HTTPS.',
   keysLost: 'This device’s encryption keys can’t be read. Start over as a new device?',

@@ -7,7 +7,7 @@ export const isLoginLink = (text) => /#(code|token)=/.test(text);
  * Decodes a part of a JWT, or returns an empty object. Only the server verifies it.
  * @param {string} jwt
  * @param {0 | 1} part The header, or the claims.
- * @returns {{once?: boolean, sub?: string, tenant?: string}}
+ * @returns {{once?: boolean, sub?: string, iss?: string, tenant?: string}}
  */
 function decode(jwt, part) {
   try {
@@ -17,8 +17,17 @@ function decode(jwt, part) {
   }
 }
 
-/** @param {string} token */
-export const tenantOf = (token) => decode(token, 1).tenant ?? 'default';
+/** Returns undefined for an identity provider's token whose tenant only the server knows. @param {string} token */
+export function tenantOf(token) {
+  const { tenant, iss } = decode(token, 1);
+  return tenant ?? (iss ? undefined : 'default');
+}
+
+/** Tokens with an unknown tenant are compared by their issuer. @param {string} a @param {string} b */
+export function isSameTenant(a, b) {
+  if (tenantOf(a) || tenantOf(b)) return tenantOf(a) === tenantOf(b);
+  return decode(a, 1).iss === decode(b, 1).iss;
+}
 
 /**
  * Returns the user and the token for a login link, a one-time code or a token, or undefined for any other text.

@@ -16,6 +16,13 @@ export async function logIn(phone, server, token) {
   await phone.see(CHAT_LIST);
 }
 
+export async function logOut(phone, label = 'Log out') {
+  await phone.tap(button('Log out'));
+  await phone.see('Log out this device?');
+  await phone.tap(button(label));
+  await phone.see(ADDRESS);
+}
+
 /** Starts the app, and logs in with a link. */
 export async function startApp(t, server, user, options) {
   const phone = await startPhone(t, { app: true, ...options });
