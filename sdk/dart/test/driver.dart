@@ -40,17 +40,12 @@ Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
   await simulate(commands);
 }
 
-Future<void> simulate(Stream<Json> commands) async {
-  var world = World();
-  late App app;
-  await for (final command in commands) {
-    switch (command) {
-      case {'do': 'start', 'user': final String user, 'now_ms': final int now, 'random': final num random}:
-        world = World(wallMs: now, writes: world.writes.take(command['writes'] as int));
+Future<App> start(World world, Json command) async {
         final (needs, directory) = (command['needs'] as List<Object?>, command['directory'] as String?);
         final client = await world.start(
-          user,
-          random: random.toDouble(),
+          command['user'] as String,
+tenant: command['tenant'] as String?,
+          random: (command['random'] as num).toDouble(),
           inBackground: command['in_background'] == true,
           prefetchChats: needs.contains('prefetch') ? 20 : 0,
           directory: directory,
@@ -62,9 +57,28 @@ Future<void> simulate(Stream<Json> commands) async {
               ? world.crypto.optionsFor(command)
               : null,
         );
-        app = App(client, world.effects.add)
+        return App(client, world.effects.add)
           ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world)
           ..hasKeyFile = () => ParleyClient.hasKeyFile(MemoryStorage(), keyFile: '$directory/keys');
+}
+
+Future<void> simulate(Stream<Json> commands) async {
+  var world = World();
+  late App app;
+  await for (final command in commands) {
+    switch (command) {
+      case {'do': 'start', 'now_ms': final int now}:
+        world = World(wallMs: now, writes: world.writes.take(command['writes'] as int));
+        if (command['without_tenant'] == true) {
+          for (final rows in world.writes) {
+            rows.remove('tenant');
+          }
+        }
+        try {
+          app = await start(world, command);
+        } on ParleyException catch (error) {
+          world.effects.add({'is': 'start_failed', 'error': error.name});
+        }
       case {'do': 'token', 'ended': true}:
         world.token.completeError(const SessionEnded());
       case {'do': 'token', 'token': final String token}:
@@ -111,7 +125,7 @@ class App {
   App(this.client, this.report) {
     observeEncryption(client.encryption, view);
     client.connection.listen(
-      (connection) => view.addAll({'connection': connection.status.name, 'live': connection.live}),
+      (connection) => view.addAll({'connection': connection.status.name, 'live': connection.live, 'connection_error': connection.error?.name}),
     );
     client.chats.listen((chats) => view['chats'] = chats.map(describeChat).toList());
     client.pending.listen((all) {

@@ -41,6 +41,7 @@ class World implements ParleyClock, ParleySocket {
     bool inBackground = false,
     int prefetchChats = 0,
     String? directory,
+    String? tenant,
     bool pendingInList = false,
     bool threads = false,
     bool resumes = false,
@@ -50,6 +51,7 @@ class World implements ParleyClock, ParleySocket {
   }) => ParleyClient.start(
     url: 'http://parley.test',
     user: user,
+    tenant: tenant,
     storage: _LoggingStorage(this),
     cacheLimits: limits,
     encryption: encryption,

@@ -6,16 +6,16 @@ import parley.engine.*
 /** Everything that a chat's screen shows. */
 class ConversationView internal constructor(engine: Engine, screen: Screen) {
     private val id = screen.chat
-    private val cached = screen.timeline?.all.orEmpty().map(engine.outbox.overlay(id)::message)
+    private val cached = engine.shown(screen.timeline)?.all.orEmpty().map(engine.outbox.overlay(id)::message)
 
     /** Null until the chat's summary is known. */
-    val chat: Chat? = engine.chats[id]
+    val chat: Chat? = engine.shown(engine.chats[id])
 
     /** The loaded messages, oldest first and without gaps. Offline, a chat without any shows its last message. */
-    val messages: List<Message> = screen.messages().map(engine.outbox.overlay(id)::message)
+    val messages: List<Message> = engine.shown(screen.messages()).orEmpty().map(engine.outbox.overlay(id)::message)
 
     /** The first message of an open thread, which is not in [messages]. Null if it is gone, or unavailable offline. */
-    val root: Message? = screen.root?.let(engine.outbox.overlay(id)::message)
+    val root: Message? = engine.shown(screen.root)?.let(engine.outbox.overlay(id)::message)
 
     /** Older messages may exist. */
     val hasMore: Boolean = screen.hasOlder
@@ -27,7 +27,8 @@ class ConversationView internal constructor(engine: Engine, screen: Screen) {
     val loading: Boolean = screen.loading
 
     /** The user's messages that follow [messages]. Empty while [hasNewer] is true. */
-    val pending: List<PendingMessage> = if (hasNewer) emptyList() else engine.outbox.pending.filter(screen::shows)
+    val pending: List<PendingMessage> =
+        if (hasNewer) emptyList() else engine.shown(engine.outbox.pending).orEmpty().filter(screen::shows)
 
     /** The IDs of the users who are typing. */
     val typing: List<String> = engine.hints.focused[id]?.typing.orEmpty()
@@ -39,7 +40,7 @@ class ConversationView internal constructor(engine: Engine, screen: Screen) {
     val viewerCount: Long = engine.hints.focused[id]?.viewers ?: 0
 
     /** Why the newest messages could not be loaded. */
-    val error: ParleyException? = screen.error
+    val error: ParleyException? = engine.session.tenant.refusal ?: screen.error
 
     /** The message [seq] and its replies, as far as they are loaded. [ParleyClient.history] loads more of a thread. */
     fun thread(seq: Long) = cached.filter { it.seq == seq || it.thread == seq }

@@ -85,7 +85,7 @@ suspend fun ParleyClient.fileUrl(chat: String, seq: Long, ref: String): String =
  * file is written once it is complete.
  */
 suspend fun ParleyClient.download(chat: String, seq: Long, ref: String, output: OutputStream) {
-    shell.ensureRunning()
+    shell.ensureUsable()
     val holder = Holder(chat, seq)
     val key = keyOf(holder, ref)
     if (key == "") return shell.downloads.download(holder, ref, output)

@@ -4,6 +4,7 @@ import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.ensureActive
 import kotlinx.coroutines.withTimeout
 import okhttp3.OkHttpClient
+import parley.engine.*
 
 private const val HTTP_TIMEOUT_MS = 10_000L
 
@@ -12,6 +13,7 @@ internal open class HttpApi(
     private val http: OkHttpClient,
     private val url: String,
     private val user: String,
+    private val tenant: TenantRecord,
     private val token: suspend () -> String,
 ) {
     @Volatile private var bearer: String? = null
@@ -19,15 +21,21 @@ internal open class HttpApi(
     suspend fun <R> request(request: Request<R>): R = request.readResponse(send(request.type, request.json))
 
     suspend fun send(type: String, fields: Json): Json {
-        val frame = try {
-            if (bearer == null) bearer = withTimeout(HTTP_TIMEOUT_MS) { token() }
-            // With `as`, the server rejects the token of another user.
-            withTimeout(HTTP_TIMEOUT_MS) { http.post("${url}v1/$type", fields.patch("as" to user), bearer).second }
-        } catch (error: Exception) {
-            currentCoroutineContext().ensureActive()
-            throw ClientException(if (bearer == null) ErrorKind.NO_TOKEN else ErrorKind.OFFLINE, "$error", error)
+        if (bearer == null) bearer = failingAs(ErrorKind.NO_TOKEN, token)
+        if (!tenant.trusts(bearer)) {
+            throw tenant.refusalOfToken(bearer)
+                ?: ClientException(ErrorKind.NO_TOKEN, "the client must first confirm the tenant of this token")
         }
+        // With `as`, the server rejects the token of another user.
+        val (_, frame) = failingAs(ErrorKind.OFFLINE) { http.post("${url}v1/$type", fields + ("as" to user), bearer) }
         if (frame["type"] == "error") throw ServerException(ErrorFrame(frame))
         return frame
+    }
+
+    private suspend fun <T> failingAs(kind: ErrorKind, work: suspend () -> T): T = try {
+        withTimeout(HTTP_TIMEOUT_MS) { work() }
+    } catch (error: Exception) {
+        currentCoroutineContext().ensureActive()
+        throw ClientException(kind, "$error", error)
     }
 }

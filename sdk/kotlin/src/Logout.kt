@@ -13,6 +13,7 @@ import kotlinx.coroutines.flow.onStart
 import kotlinx.coroutines.flow.takeWhile
 import kotlinx.coroutines.launch
 import okhttp3.OkHttpClient
+import parley.engine.*
 
 private const val LOGOUT_TIMEOUT_MS = 5000L
 private val REFUSALS = setOf(400, 401, 404) // a server before 1.2 has no `push.remove`
@@ -27,6 +28,8 @@ enum class LogoutResult {
     /** The device has no valid secret or token. Delete the app's push token at the push service instead. */
     DELETE_PUSH_TOKEN,
 }
+
+private fun tenantOf(row: Json) = row.childOrNull("owner")?.let(::TenantRecord) ?: tenantOfRegistration(row)
 
 internal class Logouts(
     private val http: OkHttpClient,
@@ -51,7 +54,7 @@ internal class Logouts(
         chances.takeWhile { rows().isNotEmpty() }.collect {
             for ((key, row) in rows()) {
                 val token = shell.read { session.token.takeIf { row["user"] == context.user && row["url"] == url } }
-                val result = unregister(row, token)
+                val result = unregister(row, token?.takeIf(tenantOf(row)::trusts))
                 shell.update { registration.updateLogout(key, row.after(result)) }
             }
         }
@@ -127,11 +130,14 @@ internal class Logouts(
             val isWelcome = frame["type"] == "welcome"
             val isDone = frame["type"] == "done" || frame["name"] == "unsupported"
             when {
-                isWelcome && frame["user"] != row["user"] -> result.complete(LogoutResult.DELETE_PUSH_TOKEN)
+                isWelcome && !isOwn(frame) -> result.complete(LogoutResult.DELETE_PUSH_TOKEN)
                 isWelcome -> outgoing.trySend(DevicePushRequest().frame.patch("id" to 2))
                 isDone && frame.long("id") == 2L -> result.complete(LogoutResult.DONE)
             }
         }
+
+        private fun isOwn(welcome: Json) =
+            welcome["user"] == row["user"] && tenantOf(row).refusalOfWelcome(welcome, row.string("token")) == null
 
         override fun closed(code: Int, reason: String) {
             result.complete(if (code / 100 == 43) LogoutResult.DELETE_PUSH_TOKEN else LogoutResult.PENDING)

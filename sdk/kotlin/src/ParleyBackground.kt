@@ -8,6 +8,7 @@ import java.io.File
 
 private const val FETCH_MAX = 20L
 private const val FETCH_THREADS = 5L
+private val REFUSALS = setOf(ErrorKind.ENCRYPTION_REQUIRED, ErrorKind.WRONG_USER)
 
 /**
  * A notification's chat, without `last`, and its newest unread messages in ascending order. With the client's option
@@ -43,7 +44,7 @@ internal constructor(
 
     /** Loads what a notification is about, given FCM's `data`. Returns null if it names no chat. */
     suspend fun fetch(payload: Json): PushContent? {
-        val api = api()
+        val api = api(payload)
         val subject = Subject(payload, api.account.hasThreads)
         val chat = when {
             subject.chat != "" -> api.request(ChatGetRequest(chat = subject.chat))
@@ -67,7 +68,7 @@ internal constructor(
      * With the client's option `threads`, the answer to a reply in a followed thread stays in that thread.
      */
     suspend fun reply(payload: Json, body: String, clientMsgId: String? = null): Sent? {
-        val api = api()
+        val api = api(payload)
         val id = clientMsgId.orEmpty().ifEmpty { newMessageId(api) }
         val action = actionOn(api, payload, "send", clock.wallMs, "body" to body, "client_msg_id" to id)
         return deliver(api, action, keepsRejected = true) { file ->
@@ -82,7 +83,7 @@ internal constructor(
      * With the client's option `threads`, a notification about a reply in a followed thread marks only that thread.
      */
     suspend fun markRead(payload: Json, receivedMs: Long? = null): Boolean {
-        val api = api()
+        val api = api(payload)
         val action = actionOn(api, payload, "read", receivedMs ?: clock.wallMs)
         return deliver(api, action) {
             val chat = chatOf(api, action.subject)
@@ -114,8 +115,12 @@ internal constructor(
         return deliver(api, request) { api.request(request) } != null
     }
 
-    private suspend fun api() =
-        Api(usingFiles(io) { spool.readAccount() } ?: throw ClientException(ErrorKind.CLOSED, "no user is logged in"))
+    private suspend fun api(payload: Json = emptyMap()): Api {
+        val account = usingFiles(io) { spool.readAccount() }
+            ?: throw ClientException(ErrorKind.CLOSED, "no user is logged in")
+        account.tenant.refusalOfName(tenantIn(payload))?.let { throw it }
+        return Api(account.copy(tenant = account.tenant.adopting(tenantIn(payload))))
+    }
 
     private fun newMessageId(api: Api): String = newMessageId(clock.wallMs + api.account.skewMs)
 
@@ -174,7 +179,7 @@ internal constructor(
                 // Only the client can encrypt, because it has the key file.
                 val needsClient = error.kind == ErrorKind.ENCRYPTION_REQUIRED && api.account.encrypts
                 if (error.isTemporary || needsClient) return null
-                if (!keepsRejected) usingFiles(io) { file.delete() }
+                if (!keepsRejected || error.kind == ErrorKind.WRONG_USER) usingFiles(io) { file.delete() }
                 throw error
             }
         } finally {
@@ -207,7 +212,8 @@ internal constructor(
         }
     }
 
-    private inner class Api(val account: SpoolAccount) : HttpApi(http, account.url, account.user, token) {
+    private inner class Api(val account: SpoolAccount) :
+        HttpApi(http, account.url, account.user, account.tenant, token) {
         fun hashOf(chat: String) = pushHash(account.device, chat)
     }
 }
@@ -228,4 +234,4 @@ private fun Message.isUnreadAfter(position: Long) =
     kind == EntryKind.TEXT && seq > position && !deleted && !silent && (count > 0 || threadOnly)
 
 private val ParleyException.isTemporary
-    get() = if (this is ServerException) frame.retry != Retry.NO else kind != ErrorKind.ENCRYPTION_REQUIRED
+    get() = if (this is ServerException) frame.retry != Retry.NO else kind !in REFUSALS

@@ -35,18 +35,18 @@ class ParleyClient private constructor(
     val user: String = shell.read { context.user }
     val device: String = shell.read { session.device }
 
-    /** The server's limits and features. Null before the first session. */
+    /** The server's limits, features and policies. Null before the first session. */
     val server: Welcome? get() = shell.read { session.welcome }
     val connection: StateFlow<Connection> = shell.Observer { session.connection }.flow
 
     /** The chat list, in display order. An unchanged row stays the same object. */
-    val chats: StateFlow<List<Chat>> = shell.Observer { this.chats.sorted }.flow
+    val chats: StateFlow<List<Chat>> = shell.Observer { shown(this.chats.sorted).orEmpty() }.flow
 
     /** The unsent and rejected messages of all chats, oldest first. */
-    val pending: StateFlow<List<PendingMessage>> = shell.Observer { outbox.pending + actions.pending }.flow
+    val pending: StateFlow<List<PendingMessage>> = shell.Observer { shown(outbox.pending + actions.pending).orEmpty() }.flow
 
     /** The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first. */
-    val changes: StateFlow<List<PendingChange>> = shell.Observer { outbox.changes }.flow
+    val changes: StateFlow<List<PendingChange>> = shell.Observer { shown(outbox.changes).orEmpty() }.flow
 
     /** The presence of the users passed to [watch], by user ID. */
     val presence: StateFlow<Map<String, PersonNow>> = shell.Observer { hints.presence }.flow
@@ -56,10 +56,10 @@ class ParleyClient private constructor(
     val threadsAvailable: StateFlow<Boolean> = shell.Observer { followed.isAvailable }.flow
 
     /** The threads that the user follows, the one with the latest reply first. */
-    val threads: StateFlow<List<ThreadState>> = shell.Observer { followed.view.list }.flow
+    val threads: StateFlow<List<ThreadState>> = shell.Observer { shown(followed.view.list).orEmpty() }.flow
 
     /** The totals of [threads]. The chats' unread counts exclude them. */
-    val threadUnread: StateFlow<ThreadUnread> = shell.Observer { followed.view.unread }.flow
+    val threadUnread: StateFlow<ThreadUnread> = shell.Observer { shown(followed.view.unread) ?: ThreadUnread(0, 0) }.flow
 
     /** New messages, after they are stored. A channel's subscriber gets its posts only while the channel is open. */
     val messages: Flow<Message> = shell.events.filterIsInstance()
@@ -70,7 +70,7 @@ class ParleyClient private constructor(
     /** The user's keys and devices. */
     val encryption = ClientEncryption(shell)
 
-    fun chat(id: String): Chat? = shell.read { this.chats[id] }
+    fun chat(id: String): Chat? = shell.read { shown(this.chats[id]) }
 
     // ---- the connection ----
 
@@ -126,7 +126,8 @@ class ParleyClient private constructor(
         }
         shell.publish(changed)
         return coroutineScope {
-            if ("token" in own) launch { shell.keyring?.logOut(HttpApi(http, "$url", user) { own.string("token") }) }
+            val api = HttpApi(http, "$url", user, shell.read { session.tenant.record }) { own.string("token") }
+            if ("token" in own) launch { shell.keyring?.logOut(api) }
             logouts.finish(unfinished, rows)
         }
     }
@@ -401,7 +402,7 @@ class ParleyClient private constructor(
     ): R {
         var copies = emptyList<StoredFile>()
         val copy = suspend {
-            shell.ensureRunning() // no copy may appear after a logout
+            shell.ensureUsable() // no copy may appear after a logout
             copies = shell.files.copy(files)
         }
         return shell.order.inTurn(copy.takeIf { files.isNotEmpty() }) {
@@ -444,7 +445,8 @@ class ParleyClient private constructor(
          * directory and the files. With [pendingInList], the rows of [chats] include the unsent messages.
          * [fileCacheBytes] limits the downloaded and sent files that stay on the device. With [encryption], the client
          * reads and writes end-to-end encrypted chats. With [threads], a chat omits its thread-only replies, which
-         * [openThread] shows.
+         * [openThread] shows. With [tenant], the storage of another tenant fails with `wrong_user` here, instead of at
+         * the first token.
          */
         suspend fun start(
             url: String,
@@ -467,11 +469,13 @@ class ParleyClient private constructor(
             fileCacheBytes: Long = 256L shl 20,
             encryption: EncryptionOptions? = null,
             threads: Boolean = false,
+            tenant: String? = null,
         ): ParleyClient {
             require(prefetchChats >= 0) { "prefetchChats is $prefetchChats; it must not be negative" }
             require(fileCacheBytes >= 0) { "fileCacheBytes is $fileCacheBytes; it must not be negative" }
             val base = baseUrl(url)
-            val context = Context(user, random, ::newId, encryption != null, encryption?.required == true, threads)
+            val isRequired = encryption?.required == true
+            val context = Context(user, random, ::newId, encryption != null, isRequired, threads, tenant)
             context.wallMs = clock.wallMs
             val rows = Rows(storage)
             var shell: Shell? = null
@@ -503,6 +507,34 @@ class ParleyClient private constructor(
                 throw error
             }
         }
+
+        @Deprecated("For programs that were compiled against 1.2.0 or 1.3.0.", level = DeprecationLevel.HIDDEN)
+        suspend fun start(
+            url: String,
+            user: String,
+            token: suspend () -> String,
+            storage: ParleyStorage,
+            cacheLimits: CacheLimits = CacheLimits(),
+            http: OkHttpClient = defaultHttp,
+            transport: Transport = Transport { address, listener -> OkHttpSocket(http, address, listener) },
+            dispatcher: CoroutineDispatcher = Dispatchers.Default,
+            clock: ParleyClock = ParleyClock(),
+            random: () -> Double = Random::nextDouble,
+            directory: File? = null,
+            log: (event: String, detail: String) -> Unit = { _, _ -> },
+            inBackground: Boolean = false,
+            prefetchChats: Int = 20,
+            uploader: Uploader = OkHttpUploader(http),
+            ioDispatcher: CoroutineDispatcher = Dispatchers.IO,
+            pendingInList: Boolean = false,
+            fileCacheBytes: Long = 256L shl 20,
+            encryption: EncryptionOptions? = null,
+            threads: Boolean = false,
+        ): ParleyClient = start(
+            url, user, token, storage, cacheLimits, http, transport, dispatcher, clock, random,
+            directory, log, inBackground, prefetchChats, uploader, ioDispatcher, pendingInList, fileCacheBytes,
+            encryption, threads, tenant = null,
+        )
 
         @Deprecated("For programs that were compiled against 1.1.0.", level = DeprecationLevel.HIDDEN)
         suspend fun start(

@@ -31,6 +31,7 @@ suspend fun ParleyClient.unregisterPush() {
 suspend fun ParleyClient.resolvePush(payload: Json, timeoutMs: Long = 10_000): PushTarget? {
     shell.update { session.wake() } // a push shows that the network is back
     val subject = Subject(payload, shell.read { context.hasThreads })
+    if (shell.read { session.tenant.run { refusal ?: record.refusalOfName(subject.tenant) } } != null) return null
     fun find() = shell.read { actions.find(subject) }
     val chat = subject.chat.ifEmpty {
         if (subject.hash.isEmpty()) return null

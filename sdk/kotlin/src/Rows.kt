@@ -7,7 +7,7 @@ import java.io.File
 internal const val FORMAT_VERSION = 1L
 
 /** The rows that the server cannot restore. */
-private val IRREPLACEABLE = Regex("format|session|push|encrypted|drafts|(outbox|action)/\\d+|logout/.+")
+private val IRREPLACEABLE = Regex("format|session|tenant|push|encrypted|drafts|(outbox|action)/\\d+|logout/.+")
 
 /** A storage while a client uses it: checks the format, repairs damage, and knows the keys that a logout deletes. */
 internal class Rows(private val storage: ParleyStorage) {

@@ -55,6 +55,7 @@ internal class Shell(
     private var socket: ParleySocket? = null
     private var timer: Job? = null
     private var stopReason: ParleyException? = null
+    private var wasRefused = false
     private var logged: Connection? = null
     private var last: (suspend (Rows) -> Unit)? = null
     private val loop = scope.launch { serve() }
@@ -89,6 +90,9 @@ internal class Shell(
 
     fun ensureRunning(): Unit = throw read { stopReason } ?: return
 
+    /** Like [ensureRunning], but also throws after a token of another tenant. */
+    fun ensureUsable(): Unit = throw read { stopReason ?: session.tenant.refusal } ?: return
+
     /** A scope for work that must end before the storage closes. */
     fun childScope() = CoroutineScope(dispatcher + SupervisorJob(scope.coroutineContext[Job]))
 
@@ -121,10 +125,14 @@ internal class Shell(
             log("call_failed", error.name)
             result.completeExceptionally(error)
         }
+        fun done(value: T) {
+            engine.session.tenant.refusal?.let { return fail(it) } // the value may come from the cache
+            later { result.complete(value) }
+        }
         read {
-            ensureRunning()
+            ensureUsable()
             if (hurries) session.shortenBackoff()
-            work(Reply(::fail) { later { result.complete(it) } })
+            work(Reply(::fail, ::done))
             calls.add(result)
         }
         wakeups.trySend(Unit)
@@ -220,7 +228,9 @@ internal class Shell(
             log("connection", status + connection.error?.let { ", $it" }.orEmpty())
         }
         logged = connection
-        read { observers.filter { it.isAffected(changed) } }.forEach { it.publish() }
+        val isRefused = read { session.tenant.refusal != null }
+        read { observers.filter { isRefused != wasRefused || it.isAffected(changed) } }.forEach { it.publish() }
+        wasRefused = isRefused
     }
 
     private suspend fun execute(action: Action) {

@@ -23,6 +23,7 @@ internal data class SpoolAccount(
     val requiresEncryption: Boolean,
     val hasThreads: Boolean,
     val converting: Set<String>,
+    val tenant: TenantRecord,
 ) {
     /** The encrypted chats, and those whose conversion is in the client's outbox. */
     val secretChats get() = encrypted + converting
@@ -41,12 +42,13 @@ internal class Spool(directory: File) {
         val (url, user, device) = listOf("url", "user", "device").map(it::string)
         val (encrypted, converting) = listOf("encrypted", "converting").map { key -> it.list<String>(key).toSet() }
         val (encrypts, required, hasThreads) = listOf("encrypts", "required", "threads").map(it::bool)
-        SpoolAccount(url, user, device, encrypted, it.long("skew_ms"), encrypts, required, hasThreads, converting)
+        val (skewMs, tenant) = it.long("skew_ms") to TenantRecord(it.child("owner"))
+        SpoolAccount(url, user, device, encrypted, skewMs, encrypts, required, hasThreads, converting, tenant)
     }
 
     fun writeAccount(account: SpoolAccount) = with(account) {
         folder.mkdirs()
-        val login = jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs)
+        val login = jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs, "owner" to tenant.json)
         val options = jsonOf("encrypts" to encrypts, "required" to requiresEncryption, "threads" to hasThreads)
         write(
             accountFile,

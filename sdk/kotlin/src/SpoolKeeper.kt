@@ -19,24 +19,30 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
             val message = "the directory belongs to ${old.user}; give each user a separate one"
             throw ClientException(ErrorKind.WRONG_USER, message)
         }
+        if (old != null) engine.session.tenant.share(old.tenant)
         val cached = engine.cache.all.filter { it.summary.encrypted }.map { it.id }
         val encrypted = old?.encrypted.orEmpty() + engine.cache.encrypted.chats + cached
         val (device, converting) = engine.session.device to engine.outbox.conversions.chats
         account = with(engine.context) {
-            SpoolAccount(url, user, device, encrypted, skewMs, encrypts, requiresEncryption, hasThreads, converting)
+            SpoolAccount(
+                url, user, device, encrypted, skewMs, encrypts, requiresEncryption, hasThreads, converting,
+                engine.session.tenant.record,
+            )
         }
         spool.writeAccount(account)
     }
 
-    /** Records the clock's skew, the conversions, and which [changed] chats are encrypted. A failure is retried. */
+    /** Records the tenant, skew and conversions, and which [changed] chats are encrypted. A failure is retried. */
     suspend fun update(shell: Shell, changed: Set<String>) = logFailure(shell) {
         val converting = shell.read { outbox.conversions.chats }
         // A conversion may have ended since the step.
         val found = shell.read { (changed + account.converting).filter { cache.isEncrypted(it) } } - account.encrypted
         val skewMs = shell.read { context.skewMs }
-        if (found.isEmpty() && skewMs == account.skewMs && converting == account.converting) return@logFailure
+        val tenant = shell.read { session.tenant.record }
+        val hasNews = found.isNotEmpty() || converting != account.converting || tenant != account.tenant
+        if (!hasNews && skewMs == account.skewMs) return@logFailure
         account = account.copy(skewMs = skewMs) // not worth a retry in each step
-        account = account.copy(encrypted = account.encrypted + found, converting = converting)
+        account = account.copy(encrypted = account.encrypted + found, converting = converting, tenant = tenant)
             .also { usingFiles(shell.files.io) { spool.writeAccount(it) } }
     }
 
@@ -56,8 +62,10 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
 
     /** A file is deleted only after the client has stored its content. */
     private suspend fun importAll(shell: Shell) {
+        if (shell.read { session.tenant.refusal } != null) return
         for ((file, work) in usingFiles(shell.files.io) { spool.list() }) {
             shell.call<Unit>(hurries = false) { reply ->
+                session.tenant.save() // it may be known only from the directory
                 if (work is PushAction) return@call actions.add(work, reply)
                 outbox.add(work as Request<*>, Reply(reply.fail) {}, shared = work is SendRequest)
                 reply.done(Unit) // has no effect if a full outbox has failed the call

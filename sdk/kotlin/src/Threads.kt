@@ -10,7 +10,8 @@ import parley.engine.*
 data class ThreadUnread(val threads: Int, val mentions: Long)
 
 /** Returns null unless the user follows the thread. */
-fun ParleyClient.thread(chat: String, thread: Long): ThreadState? = shell.read { followed.view.items[chat to thread] }
+fun ParleyClient.thread(chat: String, thread: Long): ThreadState? =
+    shell.read { shown(followed.view.items[chat to thread]) }
 
 /**
  * Shows the thread that starts with the message [thread], by default its newest replies. Close the result.
@@ -39,7 +40,7 @@ fun ParleyClient.watchThreadRoot(chat: String, thread: Long): Flow<Message?> {
     require(thread > 0) { "thread is $thread; it must be the seq of a message" }
     return flow {
         val watch = RootWatch(chat, thread)
-        val observer = shell.Observer({ chat in it }) { roots[watch]?.let(outbox.overlay(chat)::message) }
+        val observer = shell.Observer({ chat in it }) { shown(roots[watch])?.let(outbox.overlay(chat)::message) }
         try {
             shell.update { roots.add(watch) }
             emitAll(observer.flow)

@@ -55,9 +55,16 @@ private fun simulate(commands: Sequence<Json>) {
     var world = World(0, emptyList())
     lateinit var app: App
     fun start(command: Json) {
-        world = World(command.long("now_ms"), world.writes.take(command.long("writes").toInt()))
+        val writes = world.writes.take(command.long("writes").toInt())
+        world = World(command.long("now_ms"), writes.map { if (command.bool("without_tenant")) it - "tenant" else it })
         val handler = (command["directory"] as String?)?.let { world.handler(File(it)) }
-        world.scope.launch { app = App(world.start(command), world.scope, handler, world, world.effects::add) }
+        world.scope.launch {
+            try {
+                app = App(world.start(command), world.scope, handler, world, world.effects::add)
+            } catch (error: ParleyException) {
+                world.effects.add(jsonOf("is" to "start_failed", "error" to error.name))
+            }
+        }
     }
     for (command in commands) {
         when (command["do"]) {
@@ -242,6 +249,7 @@ private class App(
         "preview_keys" to world?.crypto?.previewKeys,
         "search_pages" to searchPages,
         "connection" to client.connection.value.status,
+        "connection_error" to client.connection.value.error?.name,
         "chats" to client.chats.value.map { it.describe() },
         "pending" to client.pending.value.map { it.describe() },
         "changes" to client.changes.value.map { jsonOf("type" to it.type, "error" to it.error?.name) },

@@ -68,6 +68,7 @@ class World(override var wallMs: Long, earlier: List<Map<String, String?>>) : Pa
         fileCacheBytes = command["file_cache_bytes"] as Long? ?: 1_000_000,
         encryption = crypto.optionsFor(command),
         threads = command.bool("threads"),
+        tenant = command["tenant"] as String?,
     )
 
     /** A push handler that is always offline. */

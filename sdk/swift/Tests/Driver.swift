@@ -9,15 +9,7 @@ private let capabilities = [
 ]
 
 @MainActor
-func runDriver() async throws {
-  Scheduler.install()
-  var world = World()
-  var app: App?
-  while let line = readLine(), let command = JSONObject(parsing: line) {
-    let number = { command.get($0, or: 0) }
-    switch command.get("do", or: "") {
-    case "start":
-      world = World(wallMs: number("now_ms"), writes: Array(world.writes.prefix(number("writes"))))
+private func startApp(in world: World, _ command: JSONObject) async throws -> App {
       let (needs, directory) = (command.get("needs", or: [""]), command.get("directory").map(file))
       world.hasUploader = !needs.contains("resume")
       world.crypto.isLocked = command.get("store_key_locked", or: false)
@@ -27,6 +19,7 @@ func runDriver() async throws {
         $0.prefetchChats = needs.contains("prefetch") ? 20 : 0
         $0.pendingInList = needs.contains("pending_list")
         $0.threads = command.get("threads", or: false)
+        $0.tenant = command.get("tenant")
         $0.directory = directory
         $0.fileCacheBytes = command.get("file_cache_bytes", or: $0.fileCacheBytes)
         if needs.contains("encryption"), command["encryption"] != false {
@@ -38,10 +31,29 @@ func runDriver() async throws {
           }
         }
       }
-      app = App(client) { [world] in world.effects.append($0) }
-      app?.world = world
-      app?.handler = directory.map { ParleyBackground(directory: $0) { throw POSIXError(.ENETDOWN) } }
-      app?.handler?.wallMs = { [wall = world.wall] in wall.withLock { $0 } }
+      let app = App(client) { world.effects.append($0) }
+      app.world = world
+      app.handler = directory.map { ParleyBackground(directory: $0) { throw POSIXError(.ENETDOWN) } }
+      app.handler?.wallMs = { [wall = world.wall] in wall.withLock { $0 } }
+  return app
+}
+
+@MainActor
+func runDriver() async throws {
+  Scheduler.install()
+  var world = World()
+  var app: App?
+  while let line = readLine(), let command = JSONObject(parsing: line) {
+    let number = { command.get($0, or: 0) }
+    switch command.get("do", or: "") {
+    case "start":
+      world = World(wallMs: number("now_ms"), writes: Array(world.writes.prefix(number("writes"))))
+      if command["without_tenant"] == true { world.writes = world.writes.map { $0.filter { $0.key != "tenant" } } }
+      do {
+        app = try await startApp(in: world, command)
+      } catch let error as ParleyError {
+        world.effects.append(["is": "start_failed", "error": .string(error.name)])
+      }
     case "token" where command["token"] != nil: world.token.succeed(command.get("token", or: ""))
     case "token": world.token.fail(command["ended"] == true ? SessionEnded() : POSIXError(.EIO))
     case "opened": world.socket(.opened)
@@ -106,7 +118,7 @@ private final class App {
   init(_ client: ParleyClient, report: @escaping (JSONObject) -> Void) {
     self.client = client
     self.report = report
-    observe(client.connection) { ["connection": $0.status.rawValue, "live": $0.live] }
+    observe(client.connection) { ["connection": $0.status.rawValue, "live": $0.live, "connection_error": $0.error?.name] }
     observe(client.chats) { ["chats": $0.map(describe)] }
     observe(client.pending) { ["pending": $0.map(describe)] }
     observe(client.changes) { ["changes": $0.map { $0.frame.patched(["error": $0.error?.name]) }] }

@@ -8,6 +8,7 @@ import 'engine/chat_list.dart';
 import 'engine/decryption.dart';
 import 'engine/entries.dart';
 import 'engine/push_action.dart';
+import 'engine/tenant.dart';
 import 'errors.dart';
 import 'http_api.dart';
 import 'model.dart';
@@ -38,7 +39,7 @@ final class ParleyBackground {
   final PreviewOptions? _previews;
 
   /// Loads what a notification is about, given FCM's `data` or APNs' `userInfo`. Returns null if it names no chat.
-  Future<PushContent?> fetch(Map<Object?, Object?> payload) => _use((api) async {
+  Future<PushContent?> fetch(Map<Object?, Object?> payload) => _use(payload: payload, (api) async {
     final subject = PushSubject(payload, hasThreads: false);
     final chat = await _find(api, subject, subject.chat);
     if (chat == null) return null;
@@ -59,7 +60,7 @@ final class ParleyBackground {
   ///
   /// A rejected reply throws, and the client also shows it in `pending`. Calls with one [clientMsgId] are one message.
   /// With the client's option `threads`, the answer to a reply in a followed thread stays in that thread.
-  Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) => _use((api) {
+  Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) => _use(payload: payload, (api) {
     final id = clientMsgId == null || clientMsgId.isEmpty ? _newMessageId(api) : clientMsgId;
     final action = PushAction.reply(_subjectOf(api, payload), body, id, _clock.wallMs);
     return _deliver(action, keepsRejected: true, (file) async {
@@ -73,7 +74,7 @@ final class ParleyBackground {
   /// Like [markRead], for the chat of a notification. Unless the payload has a `seq`, it covers the messages up to
   /// [receivedMs], which is a Unix time on the device's clock and by default the current one. With the client's
   /// option `threads`, a notification about a reply in a followed thread marks only that thread.
-  Future<bool> markPushRead(Map<Object?, Object?> payload, {int? receivedMs}) => _use((api) async {
+  Future<bool> markPushRead(Map<Object?, Object?> payload, {int? receivedMs}) => _use(payload: payload, (api) async {
     final action = PushAction.read(_subjectOf(api, payload), receivedMs ?? _clock.wallMs);
     final isDone = await _deliver(action, (_) async {
       final (chat, skewMs) = ((await _chatOf(api, action)).chat, api.account.skewMs);
@@ -113,11 +114,12 @@ final class ParleyBackground {
 
   String _newMessageId(_Api api) => newMessageId(_clock.wallMs + api.account.skewMs);
 
-  Future<T> _use<T>(Future<T> Function(_Api) work) async {
+  Future<T> _use<T>(Future<T> Function(_Api) work, {Map<Object?, Object?> payload = const {}}) async {
     final http = HttpClient();
     try {
       final account = _spool.readAccount() ?? (throw const ClientException(ErrorKind.closed, 'no user is logged in'));
-      return await work(_Api(http, account, _token));
+      if (account.tenant.refusalOfName(payload['tenant']) case final error?) throw error;
+      return await work(_Api(http, account, account.tenant.adopting(payload['tenant']), _token));
     } on FileSystemException catch (error) {
       throw storageError(error);
     } finally {
@@ -170,7 +172,8 @@ final class ParleyBackground {
       _spool.remove(file);
       return response;
     } on ParleyException catch (error) {
-      _isTemporary(error) || keepsRejected ? _spool.notify() : _spool.remove(file);
+      final isKept = _isTemporary(error) || (keepsRejected && error.kind != ErrorKind.wrongUser);
+      isKept ? _spool.notify() : _spool.remove(file);
       if (_isTemporary(error)) return null;
       rethrow;
     }
@@ -210,11 +213,11 @@ PushSubject _subjectOf(_Api api, Map<Object?, Object?> payload) {
 }
 
 bool _isTemporary(ParleyException error) =>
-    error is ServerException ? error.frame.retry != Retry.no : error != cannotEncrypt && error != unknownPushChat;
+    error is ServerException ? error.frame.retry != Retry.no : error != cannotEncrypt && error != unknownPushChat && error.kind != ErrorKind.wrongUser;
 
 final class _Api extends HttpApi {
-  _Api(HttpClient http, this.account, FutureOr<String> Function() token)
-    : super(http, account.url, account.user, token);
+  _Api(HttpClient http, this.account, TenantRecord tenant, FutureOr<String> Function() token)
+    : super(http, account.url, account.user, tenant, token);
 
   final SpoolAccount account;
 

@@ -86,6 +86,7 @@ final class ParleyClient {
   /// With [pendingInList], [chats] shows the unsent messages, and has rows with an empty ID for new direct chats.
   /// With [encryption], the client reads and writes end-to-end encrypted chats.
   /// With [threads], a chat omits its thread-only replies, which [Threads.openThread] shows.
+  /// With [tenant], the storage of another tenant fails with `wrong_user` here, instead of at the first token.
   static Future<ParleyClient> start({
     required String url,
     required String user,
@@ -105,6 +106,7 @@ final class ParleyClient {
     bool pendingInList = false,
     EncryptionOptions? encryption,
     bool threads = false,
+    String? tenant,
   }) async {
     final base = _baseUrl(url);
     if (min(cacheLimits.chats, cacheLimits.messages) < 1) throw ArgumentError('cacheLimits must be at least 1');
@@ -120,6 +122,7 @@ final class ParleyClient {
       encrypts: encryption != null,
       requiresEncryption: encryption?.isRequired ?? false,
       hasThreads: threads,
+      tenant: tenant,
     )..wallMs = clock.wallMs;
     final rows = Rows(storage);
     try {
@@ -130,8 +133,8 @@ final class ParleyClient {
       context.save('format', {'version': formatVersion});
       if (inBackground) engine.session.setActivity(UserActivity.inactive);
       final shell = Shell(engine, rows, files, clock, (listener) => transport(_socketUrl(base), listener), token, log);
-      files.keepOnly({...engine.outbox.fileIds, ...engine.files.fileIds});
       final keeper = directory == null ? null : SpoolKeeper(Spool(directory), shell, base);
+      files.keepOnly({...engine.outbox.fileIds, ...engine.files.fileIds});
       final (downloads, logouts) = (Downloads(shell, base, fileTransport), Logouts(stored, transport, clock));
       if (encryption != null) {
         shell.keyring = Keyring(shell, encryption, keyFile!);
@@ -180,29 +183,32 @@ final class ParleyClient {
   final _conversations = <Conversation>{};
   final _roots = <Computed<Message?>>{};
   late final _connection = Computed(() => _engine.session.connection);
-  late final _chats = Computed(() => _list.sorted);
+  late final _chats = Computed(() => _shown(_list.sorted));
   late final _pending = Computed(
-    () => [..._engine.outbox.pending(_shell.files.pathOf), ..._engine.pushActions.pending],
+    () => _shown([..._engine.outbox.pending(_shell.files.pathOf), ..._engine.pushActions.pending]),
   );
-  late final _changes = Computed(() => _engine.outbox.changes);
+  late final _changes = Computed(() => _shown(_engine.outbox.changes));
   late final _presence = Computed(() => _engine.hints.presence);
   late final _settings = Computed(() => _engine.cache.settings);
-  late final _threads = Computed(() => _engine.threads.list);
+  late final _threads = Computed(() => _shown(_engine.threads.list));
   late final _threadsAvailable = Computed(() => _engine.threads.isAvailable);
-  late final _threadUnread = Computed(() => _engine.threads.unread);
+  late final _threadUnread = Computed(() => _refusal == null ? _engine.threads.unread : (threads: 0, mentions: 0));
 
   /// The user's keys and devices.
   late final encryption = ClientEncryption._(this);
 
   Engine get _engine => _shell.engine;
   Keyring? get _keyring => _shell.keyring;
+  ParleyException? get _refusal => _engine.session.tenant.refusal;
+
+  List<T> _shown<T>(List<T> stored) => _refusal == null ? stored : const [];
 
   // ---- state ----
 
   String get user => _engine.context.user;
   String get device => _engine.session.device;
 
-  /// The server's limits and features. Null before the first session.
+  /// The server's limits, features and policies. Null before the first session.
   Welcome? get server => _engine.session.welcome;
   ValueStream<Connection> get connection => _connection;
 
@@ -226,7 +232,7 @@ final class ParleyClient {
   /// The custom events of the open chats.
   Stream<ChatEventSent> get chatEvents => _events();
 
-  Chat? chat(String id) => _list[id];
+  Chat? chat(String id) => _refusal == null ? _list[id] : null;
 
   // ---- the connection ----
 
@@ -356,7 +362,7 @@ final class ParleyClient {
   /// Searches the texts and file names of the cached messages, and returns the newest matches. The query matches
   /// as on the server (docs/guides/search.md).
   List<Message> searchLocal(String query, {String? chat, int limit = pageSize, SearchFilters? filters}) =>
-      searchCache(_engine.cache, _engine.outbox, _searchRequest(query, filters, chat, null, null), limit);
+      _shown(searchCache(_engine.cache, _engine.outbox, _searchRequest(query, filters, chat, null, null), limit));
 
   /// Subscribes to the [presence] of at most 200 users, and replaces the previous list.
   void watch(Iterable<String> users) => _shell.run(() => _engine.hints.watch(users.toSet()));
@@ -526,15 +532,15 @@ final class ParleyClient {
   void _publish(Set<String> changed) {
     _keeper?.update(changed);
     _downloads.update();
-    _chats.publishIfNew(_list.version);
+    _chats.publishIfNew((_list.version, _refusal));
     for (final conversation in _conversations) {
       conversation._publish(changed);
     }
     for (final root in _roots) {
       root.publishIfNew((root.value,));
     }
-    _pending.publishIfNew((_engine.outbox.version, _engine.pushActions.version));
-    _changes.publishIfNew(_engine.outbox.version);
+    _pending.publishIfNew((_engine.outbox.version, _engine.pushActions.version, _refusal));
+    _changes.publishIfNew((_engine.outbox.version, _refusal));
     for (final stream in <Computed<Object>>[
       _connection,
       _presence,

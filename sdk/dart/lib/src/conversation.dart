@@ -4,17 +4,17 @@ part of 'client.dart';
 final class ConversationView {
   ConversationView._(Conversation of, Engine engine, String id)
     : chat = of._client.chat(id),
-      _cached = [...?of._timeline?.all.map(engine.outbox.overlay(id).message)],
-      messages = of._messages.map(engine.outbox.overlay(id).message).toList(),
+      _cached = of._client._shown([...?of._timeline?.all.map(engine.outbox.overlay(id).message)]),
+      messages = of._client._shown(of._messages.map(engine.outbox.overlay(id).message).toList()),
       hasMore = of._hasOlder,
-      root = of._root == null ? null : engine.outbox.overlay(id).message(of._root!),
+      root = of._root == null || of._client._refusal != null ? null : engine.outbox.overlay(id).message(of._root!),
       hasNewer = of._hasNewer,
       loading = of._isLoading,
       pending = of._hasNewer ? [] : of._client.pending.value.where(of._owns).toList(),
       typing = engine.hints.typing[id] ?? const [],
       readBy = engine.hints.readBy[id],
       viewerCount = engine.hints.viewers[id] ?? 0,
-      error = of._error;
+      error = of._client._refusal ?? of._error;
 
   final List<Message> _cached;
 
@@ -128,6 +128,7 @@ final class Conversation {
     }
     if (changed.contains(chat)) _changes++;
     _wasOffline |= _engine.session.isDown;
-    _view.publishIfNew((chat, _changes, _isLoading, _wasOffline, _awaitsChat ? _engine.outbox.version : 0));
+    final outboxVersion = _awaitsChat ? _engine.outbox.version : 0;
+    _view.publishIfNew((chat, _changes, _isLoading, _wasOffline, outboxVersion, _client._refusal));
   }
 }

@@ -65,7 +65,7 @@ final class Downloads {
   }
 
   ParleyException? _problemOf(DownloadRequest source) =>
-      _shell.stopReason ?? (_engine.files.messageOf(source.chat, source.seq)?.deleted == true ? _gone : null);
+      _shell.obstacle ?? (_engine.files.messageOf(source.chat, source.seq)?.deleted == true ? _gone : null);
 
   void _check(DownloadRequest source) {
     if (_problemOf(source) case final problem?) throw problem;

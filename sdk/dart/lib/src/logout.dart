@@ -5,6 +5,7 @@ import 'dart:io';
 import 'dart:math';
 
 import 'clock.dart';
+import 'engine/tenant.dart';
 import 'http_api.dart';
 import 'model.dart';
 import 'models.g.dart';
@@ -23,8 +24,10 @@ enum LogoutResult {
   deletePushToken,
 }
 
-/// One storage can serve several servers in turn. Both URLs are already normalized.
-bool _isSameUser(Json a, Json b) => a['user'] == b['user'] && a['url'] == b['url'];
+/// One storage can serve several servers and tenants in turn. Both URLs are already normalized.
+bool _isSameUser(Json row, Json current) => row['user'] == current['user'] && row['url'] == current['url'] && _tenantOf(row).trusts(current['token'] as String?);
+
+TenantRecord _tenantOf(Json row) => readModel(row['owner'], TenantRecord.new) ?? TenantRecord.ofRegistration(row);
 
 final class Logouts {
   Logouts(Json stored, this._transport, this._clock)
@@ -97,8 +100,9 @@ final class Logouts {
     late final ParleySocket socket;
     void send(Request<Object?> request, int id) =>
         scheduleMicrotask(() => socket.send(jsonEncode({...request.frame, 'id': id})));
+    bool isOwn(Json welcome) => welcome['user'] == row['user'] && _tenantOf(row).refusalOfWelcome(welcome, token) == null;
     void handle(String line) => switch (tryDecode(line)) {
-      {'type': 'welcome', 'user': final user} when user == row['user'] => send(DevicePushRequest(), 2),
+      {'type': 'welcome'} && final Json frame when isOwn(frame) => send(DevicePushRequest(), 2),
       {'type': 'done', 'id': 2} || {'name': 'unsupported', 'id': 2} => end(LogoutResult.done),
       {'type': 'welcome'} => end(LogoutResult.deletePushToken),
       _ => null,

@@ -26,6 +26,7 @@ extension Push on ParleyClient {
     _keeper?.poll();
     final subject = PushSubject(payload, hasThreads: false);
     final PushSubject(:hash, :seq) = subject;
+    if (_refusal != null || _engine.session.tenant.record.refusalOfName(subject.tenant) != null) return null;
     if (subject.chat case final chat?) return (chat: chat, seq: seq);
     if (hash == null) return null;
     final checked = <String>{};

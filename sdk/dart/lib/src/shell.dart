@@ -47,6 +47,9 @@ final class Shell {
   ParleyException? stopReason;
   Connection? _logged;
 
+  /// Why the client accepts no call.
+  ParleyException? get obstacle => stopReason ?? engine.session.tenant.refusal;
+
   /// A failure of the application's hook must not stop the client.
   void log(String event, String detail) => Future.sync(() => _log?.call(event, detail)).ignore();
 
@@ -62,18 +65,20 @@ final class Shell {
   /// Like [run], for work with a result. The result is delivered after its effects are stored.
   /// With [hurries], the work does not wait for the long backoff of the background.
   Future<T> call<T>(void Function(Reply<T>) work, {bool hurries = true}) {
-    if (stopReason case final reason?) return Future.error(reason);
+    if (obstacle case final reason?) return Future.error(reason);
     final call = Completer<T>();
     void later(void Function() complete) => _results.add(() => _calls.remove(call) ? complete() : null);
-    final Reply<T> reply = (
-      done: (value) => later(() => call.complete(value)),
-      fail: (error) => later(() {
-        log('call_failed', error.name);
-        call.completeError(error);
-      }),
-    );
+    void fail(ParleyException error) => later(() {
+      log('call_failed', error.name);
+      call.completeError(error);
+    });
+    void done(T value) {
+      if (engine.session.tenant.refusal case final error?) return fail(error); // the value may come from the cache
+      later(() => call.complete(value));
+    }
+
     if (hurries) run(engine.session.shortenBackoff);
-    run(() => work(reply));
+    run(() => work((done: done, fail: fail)));
     _calls.add(call);
     return call.future;
   }
@@ -84,7 +89,8 @@ final class Shell {
     if (_queue == null && prepare == null) return work();
     late final Future<T> result;
     final started = Future<void>.value(_queue).then((_) async {
-      if (stopReason == null) await prepare?.call();
+      if (prepare != null && obstacle != null) throw obstacle!;
+      await prepare?.call();
       result = work()..ignore();
     });
     final queue = _queue = started.then<void>((_) {}, onError: (_) {});

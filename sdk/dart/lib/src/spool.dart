@@ -3,6 +3,7 @@ import 'dart:io';
 
 import 'engine/push_action.dart';
 import 'engine/row_shapes.dart';
+import 'engine/tenant.dart';
 import 'errors.dart';
 import 'file_system.dart';
 import 'model.dart';
@@ -15,6 +16,7 @@ typedef SpoolAccount = ({
   Uri url,
   String user,
   String device,
+  TenantRecord tenant,
   int skewMs,
   Set<String> encrypted,
   Set<String> converting,
@@ -42,6 +44,7 @@ final class Spool {
       url: Uri.parse(url),
       user: user,
       device: device,
+      tenant: TenantRecord({...?row['owner'] as Json?}),
       skewMs: row['skew_ms'] as int? ?? 0,
       encrypted: readList<String>(row['encrypted']).toSet(),
       converting: readList<String>(row['converting']).toSet(),
@@ -53,19 +56,18 @@ final class Spool {
   };
 
   void writeAccount(SpoolAccount account) {
-    final (:url, :user, :device, :skewMs, :encrypted, :converting, :encrypts, :requiresEncryption, :hasThreads) =
-        account;
     _folder.createSync(recursive: true);
     _write(_account, {
-      'url': '$url',
-      'user': user,
-      'device': device,
-      'skew_ms': skewMs,
-      'encrypted': encrypted.toList(),
-      'converting': converting.toList(),
-      'encrypts': encrypts,
-      'required': requiresEncryption,
-      'threads': hasThreads,
+      'url': '${account.url}',
+      'user': account.user,
+      'device': account.device,
+'owner': account.tenant,
+      'skew_ms': account.skewMs,
+      'encrypted': account.encrypted.toList(),
+      'converting': account.converting.toList(),
+      'encrypts': account.encrypts,
+      'required': account.requiresEncryption,
+      'threads': account.hasThreads,
     });
   }
 

@@ -1,3 +1,5 @@
+import 'dart:convert';
+
 import 'engine/push_action.dart';
 import 'errors.dart';
 import 'model.dart';
@@ -17,6 +19,7 @@ final class SpoolKeeper {
     if (old != null && old.user != engine.context.user) {
       throw ClientException(ErrorKind.wrongUser, 'the directory belongs to ${old.user}; give each user a separate one');
     }
+    if (old != null) engine.session.tenant.share(old.tenant);
     _write({
       ...?old?.encrypted,
       ...engine.cache.encrypted.chats,
@@ -41,7 +44,8 @@ final class SpoolKeeper {
     final found = changed.followedBy(_account!.converting).where(_isNew).toList();
     final isSkewed = session.online && (_shell.engine.context.skewMs - _account!.skewMs).abs() >= _skewMs;
     final (converting, written) = (_shell.engine.outbox.conversions.chats, _account!.converting);
-    if (found.isEmpty && !isSkewed && converting.length == written.length && converting.containsAll(written)) return;
+    final hasNews = found.isNotEmpty || isSkewed || jsonEncode(session.tenant.record) != jsonEncode(_account!.tenant);
+    if (!hasNews && converting.length == written.length && converting.containsAll(written)) return;
     try {
       _write({..._account!.encrypted, ...found});
     } on Exception catch (error) {
@@ -54,6 +58,7 @@ final class SpoolKeeper {
     _cancelPoll?.call();
     if (_shell.stopReason != null) return;
     _cancelPoll = _shell.engine.session.isActive ? _shell.clock.schedule(_pollMs, poll) : null;
+    if (_shell.obstacle != null) return;
     try {
       await Future.wait(spool.list().where((one) => _importing.add(one.file.path)).map(_import));
     } on Exception catch (error) {
@@ -75,6 +80,7 @@ final class SpoolKeeper {
       url: _url,
       user: context.user,
       device: device,
+      tenant: _shell.engine.session.tenant.record,
       skewMs: context.skewMs,
       encrypted: encrypted,
       converting: _shell.engine.outbox.conversions.chats,
@@ -90,6 +96,7 @@ final class SpoolKeeper {
     final engine = _shell.engine;
     try {
       await _shell.call<void>(hurries: false, (reply) {
+        engine.session.tenant.save(); // it may be known only from the directory
         switch (spooled.content) {
           case final Request<Object?> request:
             engine.outbox.add(request, (done: (_) {}, fail: reply.fail), shared: request is SendRequest);

@@ -12,7 +12,7 @@ extension Threads on ParleyClient {
   ValueStream<ThreadUnread> get threadUnread => _threadUnread;
 
   /// Null unless the user follows the thread.
-  ThreadState? thread(String chat, int thread) => _engine.threads[(chat, thread)];
+  ThreadState? thread(String chat, int thread) => _refusal == null ? _engine.threads[(chat, thread)] : null;
 
   /// Shows the thread that starts with the message [thread], by default its newest replies. Close the result.
   ///
@@ -39,7 +39,7 @@ extension Threads on ParleyClient {
       final watch = RootWatch(chat, thread);
       final root = Computed(() {
         final cached = _engine.roots[watch];
-        return cached == null ? null : _engine.outbox.overlay(chat).message(cached);
+        return cached == null || _refusal != null ? null : _engine.outbox.overlay(chat).message(cached);
       });
       if (_shell.stopReason != null) root.close();
       _roots.add(root);

@@ -68,8 +68,11 @@ class ClientEncryption internal constructor(private val shell: Shell) {
     /** Starts as a new device, after the store key was lost. Fails with `conflict` if the key file is readable. */
     suspend fun discardKeyFile(): Unit = keyring.discardKeyFile()
 
-    private val keyring
-        get() = shell.keyring ?: throw ClientException(ErrorKind.UNSUPPORTED, "start needs the option encryption")
+    private val keyring: Keyring
+        get() {
+            shell.read { session.tenant.refusal }?.let { throw it }
+            return shell.keyring ?: throw ClientException(ErrorKind.UNSUPPORTED, "start needs the option encryption")
+        }
 
     private suspend fun call(name: String, vararg args: Field): Json {
         shell.update { session.shortenBackoff() }

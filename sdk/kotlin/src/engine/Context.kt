@@ -72,6 +72,8 @@ internal class Context(
     val requiresEncryption: Boolean,
     /** The client has the option `threads`. */
     val hasThreads: Boolean,
+    /** The client's option `tenant`. */
+    val tenant: String?,
 ) {
     /** Monotonic time in milliseconds, for timers. */
     var now = 0L

@@ -83,6 +83,9 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         return context.take()
     }
 
+    /** Hides stored data from a user of another tenant. */
+    fun <T> shown(value: T): T? = value.takeIf { session.tenant.refusal == null }
+
     /** Sends a request of the application. */
     fun submit(frame: Json, reply: Reply<Json>, timeoutMs: Long, origin: Origin): Call = when (frame["type"]) {
         "device.push" -> registration.submit(frame, reply, timeoutMs)

@@ -15,12 +15,13 @@ internal fun noSuchChat() = ServerException(
 internal class Subject(payload: Json, hasThreads: Boolean) {
     val hash = payload.string("chat")
     val chat = payload.string("chat_id")
+    val tenant = tenantIn(payload)
     val seq = "${payload["seq"]}".toLongOrNull()?.takeIf { it > 0 }
     val thread = "${payload["thread"]}".toLongOrNull()?.takeIf { it > 0 && seq != null && hasThreads }
 
     fun toJson(): Json {
         if (hash == "" && chat == "") throw ClientException(ErrorKind.INVALID, "the payload has no chat or chat_id")
-        return jsonOf("chat" to hash, "chat_id" to chat, "seq" to seq, "thread" to thread)
+        return jsonOf("chat" to hash, "chat_id" to chat, "seq" to seq, "thread" to thread, "tenant" to tenant)
     }
 
     /** A hash that differs from that of [chat] belongs to another login. */

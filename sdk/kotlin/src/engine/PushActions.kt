@@ -57,7 +57,9 @@ internal class PushActions(
         for (one in open) {
             val chat = find(one.action.subject)
             val mark = chat?.let(one.action::readMark)
+            val refusal = session.tenant.record.refusalOfName(one.action.subject.tenant)
             when {
+                refusal != null -> reject(one, ErrorFrame(name = refusal.name, message = refusal.message))
                 chat == null -> if (one.askedOn != session.socket) unknown += one
                 one.action.isReply -> move(one, one.action.message(chat))
                 mark != null -> move(one, mark)
@@ -101,9 +103,9 @@ internal class PushActions(
         }
     }
 
-    private fun reject(one: Waiting) {
+    private fun reject(one: Waiting, error: ErrorFrame = noSuchChat().frame) {
         one.askedOn = null
-        if (one.action.isReply) return change(one, "error" to noSuchChat().frame)
+        if (one.action.isReply) return change(one, "error" to error)
         context.act(Action.Log("push_unresolved", "a read mark names none of the user's chats"))
         remove(one)
     }

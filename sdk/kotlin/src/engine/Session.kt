@@ -1,7 +1,6 @@
 package parley.engine
 
 import parley.*
-import java.util.Base64
 
 private val FEATURES = listOf("state", "edits", "requests", "channels", "events", "streams", "previews", "backlog")
 private const val TOKEN_MS = 30_000L // timeout of the token callback
@@ -58,6 +57,7 @@ internal class Session(
     private val hasSocket get() = phase in Phase.OPENING..Phase.ONLINE
 
     val device = rows.child("session").string("device").ifEmpty(context.newId)
+    val tenant = Tenant(context, rows)
     val requests = Requests(context, gate, ::writeRequest) { refresh.setWithin(context.backoff(5)) }
 
     /** Identifies the last `hello`. */
@@ -86,7 +86,9 @@ internal class Session(
         }
 
     /** What a later session needs to delete this device's push registration. */
-    val credentials get() = jsonOf("user" to context.user, "device" to device, "token" to token, "attempt" to attempt)
+    val credentials
+        get() = jsonOf("user" to context.user, "device" to device, "attempt" to attempt)
+            .patch("token" to token.takeIf(tenant::trusts), "owner" to tenant.record.json)
 
     init {
         val owner = rows.child("session")["user"] ?: context.user
@@ -152,9 +154,11 @@ internal class Session(
     // ---- events ----
 
     fun tokenGiven(next: String) {
+        tenant.checkToken(next)?.let { return refuse(it) }
         token = next
         if (phase == Phase.TOKEN) open()
         if (!online) return
+        if (!tenant.trusts(next)) return reconnect() // only `welcome` can confirm its tenant
         planRefresh()
         requests.ask(RefreshRequest(token = next), fail = ::tokenFailed) {}
     }
@@ -181,8 +185,9 @@ internal class Session(
         write(encode(hello.frame.patch("id" to requests.newId())))
         helloAt = context.now
         helloToken = token
+        if (!tenant.trusts(token)) return
         // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
-        val isSameUser = inbox.cursor != null && claims()?.get("sub") == context.user
+        val isSameUser = inbox.cursor != null && claimsOf(token)["sub"] == context.user
         if (isSameUser || token == welcomedToken) requests.startEarly()
     }
 
@@ -260,10 +265,10 @@ internal class Session(
 
     private fun welcomed(frame: Welcome) {
         if (frame.user != context.user) {
-            token = null
             val message = "the token is for ${frame.user}, not ${context.user}"
-            return disconnect(ClientException(ErrorKind.WRONG_USER, message))
+            return refuse(ClientException(ErrorKind.WRONG_USER, message))
         }
+        tenant.checkWelcome(frame, helloToken)?.let { return refuse(it) }
         welcome = frame
         welcomedToken = helloToken
         watchdog.roundTripMs = context.now - helloAt
@@ -276,6 +281,11 @@ internal class Session(
         send(StateRequest(state = activity)) // the activity in `hello` does not suppress push notifications
         requests.start(frame)
         onEvent(frame.json)
+    }
+
+    private fun refuse(cause: ParleyException) {
+        token = null
+        disconnect(cause)
     }
 
     private fun goLive(frame: Json) {
@@ -340,12 +350,7 @@ internal class Session(
 
     /** Null if the token is not a JWT with an expiry time. */
     private fun tokenLeftMs(): Long? =
-        (claims()?.get("exp") as? Number)?.let { (it.toDouble() * 1000).toLong() - context.serverMs }
-
-    private fun claims(): Json? {
-        val payload = token?.split('.')?.getOrNull(1) ?: return null
-        return runCatching { decode(Base64.getUrlDecoder().decode(payload).decodeToString()) }.getOrNull()
-    }
+        (claimsOf(token)["exp"] as? Number)?.let { (it.toDouble() * 1000).toLong() - context.serverMs }
 
     private fun planRefresh() {
         val left = tokenLeftMs() ?: return refresh.cancel()

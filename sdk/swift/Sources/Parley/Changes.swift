@@ -118,7 +118,8 @@ extension ParleyClient {
   ) async throws -> Request.Response {
     let frame = request.identifiedFrame(serverMs: shell.serverMs)
     let response: Promise<JSONObject> = try await shell.inOrder(suspends: !files.isEmpty) { [shell] in
-      let copies = files.isEmpty || shell.stopReason != nil ? [] : try await shell.files.copy(files)
+      if let error = shell.obstacle { throw error }
+      let copies = files.isEmpty ? [] : try await shell.files.copy(files)
       if let follow, shell.engine.threads[follow.chat, follow.thread] == nil {
         shell.run { engine in engine.outbox.add(follow.frame) { _ in } }
       }

@@ -126,7 +126,7 @@ final class Screen {
   }
 
   private var engine: Engine { shell.engine }
-  var record: ChatRecord? { engine.cache[chat] }
+  var record: ChatRecord? { engine.isRefused ? nil : engine.cache[chat] }
   var shownWindow: Window? { record.flatMap { window?.isIn($0.timeline) == true ? window : nil } }
 
   var state: ConversationState {
@@ -134,17 +134,17 @@ final class Screen {
     let (overlay, focus) = (engine.outbox.overlay(id), engine.hints.focused[id])
     let (messages, hasOlder, hasNewer) = page
     return ConversationState(
-      chat: engine.chats[id],
+      chat: engine.isRefused ? nil : engine.chats[id],
       messages: overlay.messages(messages),
       root: root.map(overlay.message),
       hasMore: hasOlder,
       hasNewer: hasNewer,
       loading: shown.isLoading,
-      pending: hasNewer ? [] : engine.outbox.pending.filter { owns($0) },
+      pending: hasNewer || engine.isRefused ? [] : engine.outbox.pending.filter { owns($0) },
       typing: focus?.typing ?? [],
       readBy: focus?.readBy,
       viewerCount: focus?.viewers ?? 0,
-      error: thread == nil ? engine.history.errors[id] : thread?.error,
+      error: engine.session.tenant.refusal ?? (thread == nil ? engine.history.errors[id] : thread?.error),
       cached: overlay.messages(record?.timeline.all ?? []))
   }
 
@@ -196,7 +196,7 @@ final class Screen {
     let next = (isLoading, shown.wasOffline || engine.session.isDown, chat == nil ? engine.outbox.version : -1)
     if next != shown || changed.contains(chat ?? "") { version += 1 }
     shown = next
-    conversation?.publish(version: version)
+    conversation?.publish(version: version + engine.session.tenant.version)
   }
 
   func close() {

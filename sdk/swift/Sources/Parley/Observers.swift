@@ -22,22 +22,23 @@ final class Observers {
   init(_ engine: Engine) {
     self.engine = engine
     connection = LiveValue { engine.session.connection }
-    chats = LiveValue { engine.chats.sorted }
-    pending = LiveValue { engine.outbox.pending + engine.actions.pending }
-    changes = LiveValue { engine.outbox.changes }
+    chats = LiveValue { engine.isRefused ? Chats() : engine.chats.sorted }
+    pending = LiveValue { engine.isRefused ? [] : engine.outbox.pending + engine.actions.pending }
+    changes = LiveValue { engine.isRefused ? [] : engine.outbox.changes }
     presence = LiveValue { engine.hints.presence }
     settings = LiveValue { engine.cache.settings }
     threadsAvailable = LiveValue { engine.threads.isAvailable }
-    threads = LiveValue { engine.threads.shown.list }
-    threadUnread = LiveValue { engine.threads.shown.unread }
+    threads = LiveValue { engine.isRefused ? [] : engine.threads.shown.list }
+    threadUnread = LiveValue { engine.isRefused ? ThreadUnread(threads: 0, mentions: 0) : engine.threads.shown.unread }
     encryption = EncryptionObservers(engine)
   }
 
   func publish(_ changed: Set<String>) {
+    let refusals = engine.session.tenant.version
     connection.publishIfChanged()
-    chats.publish(version: engine.chats.sorted.version)
-    pending.publish(version: engine.outbox.version + engine.actions.version)
-    changes.publish(version: engine.outbox.version)
+    chats.publish(version: engine.chats.sorted.version + refusals)
+    pending.publish(version: engine.outbox.version + engine.actions.version + refusals)
+    changes.publish(version: engine.outbox.version + refusals)
     presence.publishIfChanged()
     settings.publishIfChanged()
     threadsAvailable.publishIfChanged()

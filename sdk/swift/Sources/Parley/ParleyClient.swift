@@ -75,7 +75,7 @@ public final class ParleyClient {
   public var user: String { shell.engine.context.user }
   public var device: String { shell.engine.session.device }
 
-  /// The server's limits and features. Nil before the first session.
+  /// The server's limits, features and policies. Nil before the first session.
   public var server: Welcome? { shell.engine.session.welcome }
   public var connection: LiveValue<Connection> { shell.observers.connection }
 
@@ -101,7 +101,7 @@ public final class ParleyClient {
 
   public var encryption: ClientEncryption { ClientEncryption(client: self) }
 
-  public func chat(_ id: String) -> Chat? { shell.engine.chats[id] }
+  public func chat(_ id: String) -> Chat? { shell.engine.isRefused ? nil : shell.engine.chats[id] }
 
   // MARK: The connection
 
@@ -249,6 +249,7 @@ public final class ParleyClient {
 
   private func searchCache(_ request: SearchRequest, limit: Int) -> [Message] {
     let (engine, search, chat) = (shell.engine, LocalSearch(request), request.json.chat)
+    if engine.isRefused { return [] }
     let found = engine.cache.all.filter { chat == nil || $0.id == chat }.flatMap { record in
       let last = [record.last].compactMap { $0 }.filter { record.timeline[$0.seq] == nil }
       return engine.outbox.overlay(record.id).messages(record.timeline.all + last).filter(search.matches)

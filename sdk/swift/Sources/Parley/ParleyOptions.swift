@@ -13,6 +13,9 @@ public struct ParleyOptions: Sendable {
   /// The folder that the client shares with ``ParleyBackground``. Each user needs a separate one.
   public var directory: URL?
 
+  /// With this, the storage of another tenant fails with `wrong_user` at the start, instead of at the first token.
+  public var tenant: String?
+
   /// The user is not active until `foreground()` is called.
   public var inBackground: Bool
 

@@ -45,6 +45,9 @@ final class Shell {
     files.keepOnly(engine.outbox.fileIds)
   }
 
+  /// Why the client accepts no call.
+  var obstacle: ParleyError? { stopReason ?? engine.session.tenant.refusal }
+
   /// Passes an event or call to the engine, and schedules a step. Does nothing once the shell is stopping.
   func run(_ work: (Engine) -> Void) {
     guard stopReason == nil else { return }
@@ -58,11 +61,18 @@ final class Shell {
   /// With `hurries`, the work does not wait for the long backoff of the background.
   func call<Value: Sendable>(hurries: Bool = true, _ work: (Engine, @escaping Reply<Value>) -> Void) -> Promise<Value> {
     let promise = Promise<Value>()
-    if let stopReason { promise.fail(stopReason) }
+    if let obstacle {
+      promise.fail(obstacle)
+      return promise
+    }
     run { engine in
       calls[ObjectIdentifier(promise)] = promise.fail
       if hurries { engine.session.shortenBackoff() }
-      work(engine) { [weak self] result in self?.results.append { self?.deliver(result, to: promise) } }
+      work(engine) { [weak self] result in
+        var checked = result
+        if let error = self?.engine.session.tenant.refusal { checked = .failure(error) }  // it may come from the cache
+        self?.results.append { [checked] in self?.deliver(checked, to: promise) }
+      }
     }
     return promise
   }

@@ -10,7 +10,7 @@ extension ParleyClient {
   public var threadUnread: LiveValue<ThreadUnread> { shell.observers.threadUnread }
 
   /// Nil unless the user follows the thread that starts with the message `root`.
-  public func thread(_ root: Int, in chat: String) -> ThreadState? { shell.engine.threads[chat, root] }
+  public func thread(_ root: Int, in chat: String) -> ThreadState? { shell.engine.isRefused ? nil : shell.engine.threads[chat, root] }
 
   /// Shows the thread that starts with the message `root`, by default its newest replies.
   ///
@@ -82,14 +82,16 @@ private final class LiveRoot: LiveValue<Message?> {
 final class RootObserver {
   private let shell: Shell
   private let watch: RootWatch
+  private var wasRefused = false
   private weak var value: LiveValue<Message?>?
 
   init(_ shell: Shell, _ watch: RootWatch) {
     self.shell = shell
     self.watch = watch
+    wasRefused = shell.engine.isRefused
   }
 
-  var root: Message? { shell.engine.roots[watch].map(shell.engine.outbox.overlay(watch.chat).message) }
+  var root: Message? { shell.engine.isRefused ? nil : shell.engine.roots[watch].map(shell.engine.outbox.overlay(watch.chat).message) }
 
   func open(for value: LiveValue<Message?>) {
     self.value = value
@@ -99,7 +101,8 @@ final class RootObserver {
   }
 
   func update(_ changed: Set<String>) {
-    if changed.contains(watch.chat) { value?.publishIfChanged() }
+    if changed.contains(watch.chat) || wasRefused != shell.engine.isRefused { value?.publishIfChanged() }
+    wasRefused = shell.engine.isRefused
   }
 
   func close() {

@@ -65,7 +65,10 @@ final class ClientEncryption {
   /// Starts again as a new device, after the store key was lost. Fails with `conflict` if the key file is readable.
   Future<void> discardKeyFile() async => _keyring.discardKeyFile();
 
-  Keyring get _keyring => _client._keyring ?? (throw _noEncryption);
+  Keyring get _keyring {
+    if (_client._refusal case final error?) throw error;
+    return _client._keyring ?? (throw _noEncryption);
+  }
 
   Future<Json> _call(String name, [Json args = const {}]) async {
     _client._shell.run(_client._engine.session.shortenBackoff);

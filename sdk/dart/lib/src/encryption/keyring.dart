@@ -96,7 +96,7 @@ final class Keyring {
     final http = HttpClient();
     final loop = LibraryLoop(
       _options.library,
-      ask: HttpApi(http, server, _shell.engine.context.user, () => token).send,
+      ask: HttpApi(http, server, _shell.engine.context.user, _shell.engine.session.tenant.record, () => token).send,
     );
     try {
       await loop.call('log_out', {'login': _shell.engine.session.device}).timeout(_logOutTime);

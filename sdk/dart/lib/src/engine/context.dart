@@ -100,6 +100,7 @@ final class Context {
     this.encrypts = false,
     this.requiresEncryption = false,
     this.hasThreads = false,
+    this.tenant,
   });
 
   final String user;
@@ -114,6 +115,9 @@ final class Context {
 
   /// The client has the option `threads`.
   final bool hasThreads;
+
+  /// The client's option `tenant`.
+  final String? tenant;
 
   /// Monotonic time in milliseconds, for timers.
   int now = 0;

@@ -18,7 +18,7 @@ String pushHash(String device, String chat) => sha256Hex(utf8.encode('$device\x0
 final class PushSubject extends Model {
   PushSubject(Map<Object?, Object?> payload, {required bool hasThreads})
     : super({
-        for (final key in const ['chat', 'chat_id'])
+        for (final key in const ['chat', 'chat_id', 'tenant'])
           if (payload[key] case final String text when text.isNotEmpty) key: text,
         if (int.tryParse('${payload['seq']}') case final seq? when seq > 0) ...{
           'seq': seq,
@@ -28,6 +28,7 @@ final class PushSubject extends Model {
 
   String? get hash => json['chat'] as String?;
   String? get chat => json['chat_id'] as String?;
+  String? get tenant => json['tenant'] as String?;
   int? get seq => json['seq'] as int?;
   int? get thread => json['thread'] as int?;
   bool get isEmpty => hash == null && chat == null;

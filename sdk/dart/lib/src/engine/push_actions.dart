@@ -93,6 +93,10 @@ final class PushActions {
 
   void _moveListed() {
     for (final MapEntry(key: number, value: action) in _waiting) {
+      if (_session.tenant.record.refusalOfName(action.subject.tenant) case final error?) {
+        _reject(number, error);
+        continue;
+      }
       final chat = _find(action);
       if (chat == null) continue;
       if (action.requestIn(chat) case final request?) _move(number, request);

@@ -6,6 +6,7 @@ import 'entries.dart';
 import 'file_cache.dart';
 import 'outbox_item.dart';
 import 'push_action.dart';
+import 'tenant.dart';
 
 /// Returns null unless [text] is JSON of the shape that [key] calls for.
 Object? decodeRow(String key, String text) {
@@ -35,11 +36,12 @@ Object? _fields(List<String> key, Object? row) => switch (key) {
   ['logout', _] => _read(
     row,
     HelloRequest.fromJson,
-    (it) => [it.token, it.device, it.attempt, it.json['url'] as String, _removal(it.json)],
+    (it) => [it.token, it.device, it.attempt, it.json['url'] as String, _removal(it.json), _tenant(it.json['owner'])],
   ),
   ['file', final id] => CachedFile(id, row as Json),
   ['encrypted'] => [readList<String>((row as Json)['chats']), Map<String, String>.from(row['peers'] as Json)],
   ['drafts'] => [for (final draft in (row as Json).values) _state(ChatState.fromJson(draft as Json))],
+  ['tenant'] => _tenant(row),
   ['push'] => _removal(row as Json),
   ['action', final number] => _read(
     row,
@@ -68,6 +70,8 @@ Object? _read<M>(Object? json, M Function(Json) model, Object? Function(M) field
     readModel<Object?>(json, (json) => fields(model(json)));
 
 Object _numbers(Json row, List<String> names) => [for (final name in names) row[name] as int?];
+
+Object? _tenant(Object? row) => _read(row, TenantRecord.new, (it) => [it.name, it.issuer, it.option]);
 
 Object _removal(Json row) => [row['secret'] as String?, row['tenant'] as String?];
 

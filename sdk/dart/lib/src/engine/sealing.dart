@@ -18,7 +18,7 @@ const _pauseMaxMs = 60000;
 const _reportMax = 4000; // code points
 const _copied = ['body', 'content_type', 'metadata'];
 const _temporary = {
-  ...{'offline', 'busy', 'unavailable', 'rate_limited', 'disk_full', 'crashed', 'closed'},
+  ...{'offline', 'busy', 'unavailable', 'rate_limited', 'disk_full', 'crashed', 'closed', 'wrong_user'},
   ...{'stale_keys', 'stale_device', 'locked', 'waiting', 'no_keys', 'identity_changed'},
 };
 const _notEncrypted = ClientException(

@@ -8,6 +8,7 @@ import '../views.dart';
 import 'context.dart';
 import 'inbox.dart';
 import 'requests.dart';
+import 'tenant.dart';
 import 'watchdog.dart';
 
 const _features = ['state', 'edits', 'requests', 'channels', 'events', 'streams', 'previews', 'backlog'];
@@ -40,6 +41,7 @@ final class Session {
     required this.onEvent,
     required this.onLost,
   }) : device = rows['device'] as String? ?? _context.newId(),
+       tenant = Tenant(_context, rows),
        _attempt = rows['attempt'] as int? ?? 0 {
     _inbox = Inbox(_context, readModel(rows['cursor'], SyncCursor.fromJson), _flushAck);
     requests = Requests(_context, gate, _writeRequest, () => _refresh.setWithin(_context.backoff(5)));
@@ -49,6 +51,7 @@ final class Session {
 
   final Context _context;
   final String device;
+  final Tenant tenant;
 
   /// Receives each frame, and passes it to [handle] once it is decrypted.
   final void Function(Json frame) onFrame;
@@ -99,7 +102,7 @@ final class Session {
   bool get _hasSocket => _phase == _Phase.opening || _phase == _Phase.greeting || online;
 
   /// What a later session needs to delete this device's push registration.
-  Json get credentials => {'user': _context.user, 'device': device, 'token': _token, 'attempt': _attempt};
+  Json get credentials => {'user': _context.user, 'device': device, 'token': tenant.trusts(_token) ? _token : null, 'attempt': _attempt, 'owner': tenant.record.json};
 
   Connection get connection => switch (_phase) {
     _Phase.online => (status: ConnectionStatus.online, live: live && !_isInDoubt, error: null),
@@ -164,9 +167,11 @@ final class Session {
   // ---- events ----
 
   void tokenGiven(String token) {
+    if (tenant.checkToken(token) case final error?) return _refuse(error);
     _token = token;
     if (_phase == _Phase.token) _open();
     if (!online) return;
+    if (!tenant.trusts(token)) return reconnect(); // only `welcome` can confirm its tenant
     _planRefresh();
     requests.ask(RefreshRequest(token: token), (_) {}, (_) => tokenFailed('the server did not accept the token'));
   }
@@ -192,8 +197,9 @@ final class Session {
     _write(jsonEncode({...hello.frame, 'id': requests.newId()}));
     _helloAt = _context.now;
     _helloToken = _token;
+    if (!tenant.trusts(_token)) return;
     // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
-    if (_token == _welcomedToken || (_inbox.cursor != null && _claims?['sub'] == _context.user)) requests.startEarly();
+    if (_token == _welcomedToken || (_inbox.cursor != null && _claims['sub'] == _context.user)) requests.startEarly();
   }
 
   void closed(int code, String reason) {
@@ -276,9 +282,9 @@ final class Session {
 
   void _welcome(Welcome frame) {
     if (frame.user != _context.user) {
-      _token = null;
-      return disconnect(ClientException(ErrorKind.wrongUser, 'the token is for ${frame.user}, not ${_context.user}'));
+      return _refuse(ClientException(ErrorKind.wrongUser, 'the token is for ${frame.user}, not ${_context.user}'));
     }
+    if (tenant.checkWelcome(frame, _helloToken) case final error?) return _refuse(error);
     welcome = frame;
     _welcomedToken = _helloToken;
     _watchdog.roundTripMs = _context.now - _helloAt;
@@ -290,6 +296,11 @@ final class Session {
     send(StateRequest(state: _activity)); // the activity in `hello` does not suppress push notifications
     requests.start(frame);
     onEvent(frame.json);
+  }
+
+  void _refuse(ParleyException error) {
+    _token = null;
+    disconnect(error);
   }
 
   void _leave(_Phase phase, ParleyException? error, {bool wasReplaced = false}) {
@@ -334,18 +345,11 @@ final class Session {
 
   /// Null if the token is not a JWT with an expiry time.
   int? get _tokenLeftMs {
-    final expiry = _claims?['exp'];
+    final expiry = _claims['exp'];
     return expiry is num ? (expiry * 1000).floor() - _context.serverMs : null;
   }
 
-  Json? get _claims {
-    try {
-      final claims = base64.decode(base64.normalize(_token?.split('.').elementAtOrNull(1) ?? ''));
-      return _parse(utf8.decode(claims));
-    } on FormatException {
-      return null;
-    }
-  }
+  Json get _claims => claimsOf(_token);
 
   void _planRefresh() {
     final left = _tokenLeftMs;

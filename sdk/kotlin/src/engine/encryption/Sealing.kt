@@ -7,7 +7,7 @@ private const val PAUSE_MAX_MS = 60_000L
 private const val REPORT_MAX = 4000 // code points
 private val COPIED = setOf("body", "content_type", "metadata")
 private val TEMPORARY = setOf(
-    "offline", "busy", "unavailable", "rate_limited", "disk_full", "crashed", "closed",
+    "offline", "busy", "unavailable", "rate_limited", "disk_full", "crashed", "closed", "wrong_user",
     "stale_keys", "stale_device", "locked", "waiting", "no_keys", "identity_changed",
 )
 

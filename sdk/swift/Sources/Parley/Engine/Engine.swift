@@ -44,9 +44,10 @@ final class Engine: SessionDelegate {
     if let owner: String = stored["user"], owner != context.user {
       throw ParleyError(.wrongUser, "the storage belongs to \(owner); give each user a separate one")
     }
+    let tenant = try Tenant(context, stored, option: options.tenant)
     self.context = context
     context.hasThreads = options.threads
-    session = Session(context, stored)
+    session = Session(context, stored, tenant)
     cache = Cache(context, stored, limits: (options.cachedChats, options.cachedMessages))
     history = HistoryLoader(context, session, cache)
     list = ChatListLoader(context, stored, session.requests, cache)
@@ -86,6 +87,9 @@ final class Engine: SessionDelegate {
     cipher?.discard()
     context.discard()
   }
+
+  /// The last token was for another tenant, so the application must see no stored data.
+  var isRefused: Bool { session.tenant.refusal != nil }
 
   /// Lets each part start the work that the current state calls for.
   func step() -> Output {
@@ -133,6 +137,7 @@ final class Engine: SessionDelegate {
 
   /// Takes over a request that a push handler has left in the spool.
   func add(spooled frame: JSONObject) -> Result<Void, ParleyError> {
+    session.tenant.save()  // it may be known only from the directory
     if frame["push"] != nil { return actions.add(PushAction(json: frame)) }
     var problem: ParleyError?
     outbox.add(frame, shared: frame.type == "send") { if case .failure(let error) = $0 { problem = error } }

@@ -118,6 +118,10 @@ final class PushActions {
     var unknown: [Item] = []
     for item in items where item.action.error == nil {
       let action = item.action
+      if let error = session.tenant.record.refusal(ofName: action.payload.json.tenant) {
+        reject(item, error)
+        continue
+      }
       guard let chat = find(action.payload) else {
         if isListComplete, mayAsk(&item.chatAskedOn) { unknown.append(item) }
         continue

@@ -3,7 +3,7 @@ private let pauseMaxMs = 60_000
 private let reportMax = 4000  // code points
 private let temporary: Set = [
   "offline", "busy", "unavailable", "rate_limited", "disk_full", "crashed", "closed", "stale_keys", "stale_device",
-  "locked", "waiting", "no_keys", "identity_changed",
+  "locked", "waiting", "no_keys", "identity_changed", "wrong_user",
 ]
 private let notEncrypted = ParleyError(.encryptionRequired, "the chat is not encrypted; call encryptChat first")
 

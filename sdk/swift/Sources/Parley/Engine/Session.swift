@@ -37,6 +37,7 @@ final class Session {
   private enum Phase { case closed, token, opening, greeting, online, waiting }
 
   let device: String
+  let tenant: Tenant
   let registration: Registration
   unowned var delegate: (any SessionDelegate)!
 
@@ -71,7 +72,8 @@ final class Session {
   private var notBefore = 0  // the earliest time to reconnect, as requested by the server
   private var missing = 0  // the inbox entry that the last pong announced, if it has not arrived
 
-  init(_ context: Context, _ stored: Stored) {
+  init(_ context: Context, _ stored: Stored, _ tenant: Tenant) {
+    self.tenant = tenant
     self.context = context
     device = stored["device"] ?? newId()
     registration = Registration(context, stored)
@@ -90,7 +92,8 @@ final class Session {
 
   /// What a later session needs to delete this device's push registration.
   var credentials: JSONObject {
-    registration.removal.patched(["user": context.user, "device": device, "token": token, "attempt": attempt])
+    let trusted = tenant.trusts(token) ? token : nil
+    return registration.removal.patched(["user": context.user, "device": device, "token": trusted, "attempt": attempt, "owner": tenant.record.json])
   }
 
   var connection: Connection {
@@ -154,9 +157,11 @@ final class Session {
   // MARK: Events
 
   func tokenGiven(_ next: String) {
+    if let error = tenant.check(token: next) { return refuse(error) }
     token = next
     if phase == .token { open() }
     guard online else { return }
+    guard tenant.trusts(next) else { return reconnect() }  // only `welcome` can confirm its tenant
     planRefresh()
     requests.ask(RefreshRequest(token: next)) {
       if case .failure = $0 { self.tokenFailed("the server did not accept the token") }
@@ -186,6 +191,7 @@ final class Session {
     write(hello.frame.patched(["id": requests.nextId()]).description)
     helloAt = context.now
     helloToken = token
+    guard tenant.trusts(token) else { return }
     // With another user's token, the requests would run as that user before `welcome` reveals the mistake.
     if token == welcomedToken || (inbox.cursor != nil && claims?["sub"] == .string(context.user)) {
       requests.startEarly()
@@ -282,9 +288,9 @@ final class Session {
 
   private func accept(_ frame: Welcome) {
     guard frame.user == context.user else {
-      token = nil
-      return disconnect(ParleyError(.wrongUser, "the token is for \(frame.user), not \(context.user)"))
+      return refuse(ParleyError(.wrongUser, "the token is for \(frame.user), not \(context.user)"))
     }
+    if let error = tenant.check(frame, token: helloToken) { return refuse(error) }
     welcome = frame
     registration.welcomed(frame)
     welcomedToken = helloToken
@@ -300,6 +306,11 @@ final class Session {
     send(StateRequest(state: activity))  // the activity in `hello` does not suppress push notifications
     requests.start(frame.limits ?? Limits())
     delegate.handle(frame.json)
+  }
+
+  private func refuse(_ error: ParleyError) {
+    token = nil
+    disconnect(error)
   }
 
   private func leave(to next: Phase, _ cause: ParleyError?, wasReplaced: Bool = false) {
@@ -344,12 +355,7 @@ final class Session {
   /// Nil if the token is not a JWT with an expiry time.
   private var tokenLeftMs: Int? { claims?.get("exp").map { milliseconds($0) - context.serverMs } }
 
-  private var claims: JSONObject? {
-    guard let part = token?.components(separatedBy: ".").dropFirst().first else { return nil }
-    var text = part.replacingOccurrences(of: "-", with: "+").replacingOccurrences(of: "_", with: "/")
-    while !text.utf8.count.isMultiple(of: 4) { text += "=" }
-    return Data(base64Encoded: text).flatMap { JSONObject(parsing: String(decoding: $0, as: UTF8.self)) }
-  }
+  private var claims: JSONObject? { claimsOf(token) }
 
   private func planRefresh() {
     guard let left = tokenLeftMs else { return refresh.cancel() }

@@ -144,6 +144,7 @@ extension ParleyClient {
 
   /// Deletes the cached files. The files of unsent messages stay.
   public func clearFileCache() async throws {
+    if let error = shell.obstacle { throw error }
     shell.run { $0.files.clear() }
     try await shell.settle()
   }

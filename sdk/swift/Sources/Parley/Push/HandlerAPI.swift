@@ -55,6 +55,7 @@ final class HandlerAPI: Sendable {
       throw ParleyError(.noToken, "\(error)")
     }
     guard let token = token.withLock({ $0 }) else { throw ParleyError(.noToken, "the token callback timed out") }
-    return token
+    if account.tenant.trusts(token) { return token }
+    throw account.tenant.refusal(ofToken: token) ?? ParleyError(.noToken, "the client must first confirm the tenant of this token")
   }
 }

@@ -52,11 +52,16 @@ final class Logouts {
     return keys
   }
 
-  /// One storage can serve several servers in turn. The query of a URL does not identify the server.
+  /// One storage can serve several servers and tenants in turn. The query of a URL does not identify the server.
   private func isSameUser(_ row: JSONObject, _ current: JSONObject) -> Bool {
     func server(_ login: JSONObject) -> URL? { try? ServerAddress(login.get("url", or: "")).resolve("v1/ws") }
     guard row["user"] == current["user"], let url = server(current) else { return false }
-    return server(row) == url
+    return server(row) == url && tenant(of: row).trusts(current.get("token", or: ""))
+  }
+
+  private func tenant(of row: JSONObject) -> TenantRecord {
+    guard let json: JSONObject = row.get("owner") else { return .ofRegistration(row) }
+    return TenantRecord(json: json)
   }
 
   private func unregister(_ row: JSONObject) async -> LogoutResult {
@@ -108,7 +113,7 @@ final class Logouts {
           if frame["id"] == 2, frame.type == "done" || frame["name"] == "unsupported" { return .done }
           if frame["retry"] == "reauth" { return .deletePushToken }
           guard frame.type == "welcome" else { continue }
-          guard frame["user"] == row["user"] else { return .deletePushToken }
+          guard frame["user"] == row["user"], tenant(of: row).refusal(ofWelcome: frame, token: last.token) == nil else { return .deletePushToken }
           socket.send(DevicePushRequest().frame.patched(["id": 2]).description)
         }
       }

@@ -31,7 +31,7 @@ public struct ParleyBackground: Sendable {
 
   /// Loads what a notification is about. Returns nil if it names no chat.
   public func fetch(_ payload: PushPayload) async throws -> PushContent? {
-    try await use { api in
+    try await use(for: payload) { api in
       let trusted = payload.chat.map { PushPayload(["chat_id": $0]) } ?? payload
       guard let chat = try await api.find(trusted) else { return nil }
       let page = try await api.request(HistoryRequest(chat: chat.chat, limit: fetchMax, messagesOnly: true, main: true))
@@ -56,7 +56,7 @@ public struct ParleyBackground: Sendable {
   /// followed thread stays in that thread.
   @discardableResult
   public func reply(to payload: PushPayload, _ body: String, clientMsgId: String? = nil) async throws -> Sent? {
-    try await use { api in
+    try await use(for: payload) { api in
       let id = clientMsgId.flatMap { $0.isEmpty ? nil : $0 } ?? newMessageId(serverMs: wallMs() + api.account.skewMs)
       let action = try self.action(on: payload, SendRequest(clientMsgId: id, body: body), atMs: nil, api)
       return try await deliver(action.json, keepsRejected: true) { file in
@@ -90,7 +90,7 @@ public struct ParleyBackground: Sendable {
   /// notification about a reply in a followed thread marks only that thread.
   @discardableResult
   public func markRead(_ payload: PushPayload, receivedMs: Int? = nil) async throws -> Bool {
-    try await use { api in
+    try await use(for: payload) { api in
       let action = try self.action(on: payload, ReadRequest(), atMs: receivedMs, api)
       return try await deliver(action.json) { _ -> Done in
         guard let chat = try await api.find(payload)?.chat else { throw ParleyError.noChat }
@@ -136,9 +136,11 @@ public struct ParleyBackground: Sendable {
     return replies
   }
 
-  private func use<Value>(_ work: (HandlerAPI) async throws -> Value) async throws -> Value {
+  private func use<Value>(for payload: PushPayload? = nil, _ work: (HandlerAPI) async throws -> Value) async throws -> Value {
     do {
-      guard let account = try spool.readAccount() else { throw ParleyError(.closed, "no user is logged in") }
+      guard var account = try spool.readAccount() else { throw ParleyError(.closed, "no user is logged in") }
+      if let error = account.tenant.refusal(ofName: payload?.json.tenant) { throw error }
+      account.tenant = account.tenant.adopting(payload?.json.tenant)
       return try await work(HandlerAPI(account, token))
     } catch  where !(error is CancellationError) {
       throw ParleyError.storage(error)
@@ -155,7 +157,8 @@ public struct ParleyBackground: Sendable {
       try file.remove()
       return response
     } catch let error as ParleyError {
-      if error.isTemporary || keepsRejected { await SpoolKeeper.signal(spool) } else { try file.remove() }
+      let isKept = error.isTemporary || (keepsRejected && error.kind != .wrongUser)
+      if isKept { await SpoolKeeper.signal(spool) } else { try file.remove() }
       if error.isTemporary { return nil }
       throw error
     }

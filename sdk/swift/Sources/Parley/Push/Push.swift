@@ -9,6 +9,7 @@ public struct PushPayload: Sendable {
     func number(_ key: String) -> Int? { userInfo[key].flatMap { Int("\($0)") } }
     json = JSONObject(fields: [
       "chat": text("chat"), "chat_id": text("chat_id"), "seq": number("seq"), "thread": number("thread"),
+      "tenant": text("tenant"),
     ])
   }
 
@@ -59,6 +60,8 @@ extension ParleyClient {
   public func resolvePush(_ payload: PushPayload, timeout: TimeInterval = 10) async -> PushTarget? {
     shell.run { $0.session.wake() }  // a push shows that the network is back
     shell.keeper?.importRequests()
+    let tenant = shell.engine.session.tenant
+    guard tenant.refusal == nil, tenant.record.refusal(ofName: payload.json.tenant) == nil else { return nil }
     let thread = payload.forClient(hasThreads: shell.options.threads).thread
     if let chat = payload.chat { return PushTarget(chat: chat, seq: payload.seq, thread: thread) }
     guard !payload.hash.isEmpty else { return nil }

@@ -23,6 +23,7 @@ struct Spool: Sendable {
 
     /// The chats whose conversion is in the client's outbox.
     var converting: Set<String> = []
+    var tenant = TenantRecord()
 
     /// The chats to which a handler sends no text.
     var secretChats: Set<String> { encrypted.union(converting) }
@@ -42,7 +43,8 @@ struct Spool: Sendable {
     return Account(
       address: address, user: user, device: device, encrypted: Set(encrypted), skewMs: json.get("skew_ms", or: 0),
       encrypts: json.get("encrypts", or: false), isRequired: json.get("required", or: false),
-      hasThreads: json.get("threads", or: false), converting: Set(json.get("converting", or: [String]())))
+      hasThreads: json.get("threads", or: false), converting: Set(json.get("converting", or: [String]())),
+      tenant: TenantRecord(json: json.get("owner", or: JSONObject())))
   }
 
   func write(_ account: Account) throws {
@@ -50,6 +52,7 @@ struct Spool: Sendable {
       "url": account.address.base.absoluteString, "user": account.user, "device": account.device,
       "encrypted": Array(account.encrypted), "skew_ms": account.skewMs, "encrypts": account.encrypts,
       "required": account.isRequired, "threads": account.hasThreads, "converting": Array(account.converting),
+      "owner": account.tenant.json,
     ])
     try folder.createFolder()
     try accountFile.store(object: json)

@@ -25,6 +25,7 @@ final class SpoolKeeper {
     if let old, old.user != engine.context.user {
       throw ParleyError(.wrongUser, "the directory belongs to \(old.user); give each user a separate one")
     }
+    if let old { try engine.session.tenant.share(old.tenant) }
     self.spool = spool
     self.shell = shell
     let encrypted = Set(engine.cache.all.filter { $0.summary.encrypted }.map { $0.id })
@@ -32,20 +33,21 @@ final class SpoolKeeper {
     account = Spool.Account(
       address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted,
       skewMs: engine.context.skewMs, encrypts: engine.cipher != nil, isRequired: engine.cipher?.isRequired == true,
-      hasThreads: engine.context.hasThreads, converting: engine.outbox.conversions.chats)
+      hasThreads: engine.context.hasThreads, converting: engine.outbox.conversions.chats, tenant: engine.session.tenant.record)
     try spool.write(account)
     Self.running[spool.folder.path] = self
   }
 
-  /// Records the clock's offset, the conversions, and which of the changed chats have become encrypted. After a
+  /// Records the tenant, the clock's offset, the conversions, and which changed chats have become encrypted. After a
   /// failure, the chat's next change retries.
   func update(_ changed: Set<String>) {
     var next = account
     next.encrypted.formUnion(changed.union(account.converting).filter { shell.engine.cache.isEncrypted($0) })
     next.skewMs = shell.engine.context.skewMs
     next.converting = shell.engine.outbox.conversions.chats
+    next.tenant = shell.engine.session.tenant.record
     let hasNews = next.encrypted.count > account.encrypted.count || next.converting != account.converting
-    guard hasNews || abs(next.skewMs - account.skewMs) > skewToleranceMs else { return }
+    guard hasNews || next.tenant != account.tenant || abs(next.skewMs - account.skewMs) > skewToleranceMs else { return }
     do {
       try spool.write(next)
       account = next
@@ -57,7 +59,7 @@ final class SpoolKeeper {
 
   /// A file is deleted only after the engine has stored its request.
   func importRequests() {
-    guard shell.stopReason == nil else { return }
+    guard shell.obstacle == nil else { return }
     mustRepeat = importing != nil
     guard importing == nil else { return }
     cancelPoll?()

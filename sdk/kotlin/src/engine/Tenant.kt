@@ -1,0 +1,133 @@
+// A user ID can exist in several tenants, so a storage records its tenant and refuses the tokens of any other.
+package parley.engine
+
+import parley.*
+import java.util.Base64
+
+private const val DEFAULT = "default"
+
+/** Empty if the token is not a JWT. */
+internal fun claimsOf(token: String?): Json {
+    val payload = token?.split('.')?.getOrNull(1) ?: return emptyMap()
+    return runCatching { decode(Base64.getUrlDecoder().decode(payload).decodeToString()) }.getOrNull().orEmpty()
+}
+
+internal fun tenantIn(json: Json): String? = json.string("tenant").ifEmpty { null }
+private fun claimOf(token: String?) = tenantIn(claimsOf(token))
+private fun issuerOf(token: String?) = claimsOf(token).string("iss")
+
+private fun mismatch(own: String?, other: String?): ParleyException? {
+    if (own == null || other == null || own == other) return null
+    val advice = "give each tenant a separate storage and directory"
+    return ClientException(ErrorKind.WRONG_USER, "the storage belongs to the tenant $own, not $other; $advice")
+}
+
+/** For a storage of a release before 1.4. A server that has accepted a secret names any tenant but the default one. */
+internal fun tenantOfRegistration(row: Json, isConfirmed: Boolean = true): TenantRecord {
+    val isAccepted = isConfirmed && "secret" in row && row.bool("covered")
+    return TenantRecord(emptyMap()).adopting(tenantIn(row) ?: DEFAULT.takeIf { isAccepted })
+}
+
+/** What is known about a storage's tenant. The push handlers and an unfinished logout have copies. */
+internal data class TenantRecord(val json: Json) {
+    val name = tenantIn(json)
+
+    /** The `iss` of the last accepted token without the claim `tenant`. Its provider may stand for any tenant. */
+    private val issuer = json["issuer"] as? String
+
+    /** The client's option, which need not be the name in its tokens. */
+    val option = json["option"] as? String
+    val isEmpty = name == null && issuer == null
+
+    fun patch(vararg fields: Field) = TenantRecord(json.patch(*fields))
+
+    /** Fills an empty record with a name that does not come from a token. */
+    fun adopting(tenant: String?) =
+        if (isEmpty && tenant != null) patch("tenant" to tenant, "adopted" to true) else this
+
+    fun refusalOfName(tenant: String?) = mismatch(name, tenant)
+    fun refusalOfToken(token: String?) = mismatch(name ?: DEFAULT.takeUnless { isEmpty }, claimOf(token))
+
+    fun refusalOfWelcome(welcome: Json, token: String?) =
+        mismatch(name ?: DEFAULT.takeUnless { trusts(token) }, tenantIn(welcome) ?: claimOf(token) ?: DEFAULT)
+
+    /** Whether requests may use the token before a `welcome` has confirmed its tenant. */
+    fun trusts(token: String?): Boolean = when {
+        claimOf(token) != null -> refusalOfToken(token) == null
+        isEmpty || issuerOf(token) == issuer -> true
+        issuerOf(token) == "" -> name == DEFAULT
+        else -> json.bool("adopted")
+    }
+}
+
+/** Checks a client's option, tokens and sessions against the row `tenant`, and maintains that row. */
+internal class Tenant(private val context: Context, rows: Json) {
+    private var stored = rows.child("tenant")
+    var record = TenantRecord(stored)
+        private set
+
+    /** Set from a token of another tenant until one of this tenant. The client then shows and stores nothing. */
+    var refusal: ParleyException? = null
+        private set
+
+    init {
+        if (stored.isEmpty()) {
+            // A queued registration has its secret before any server has named the tenant.
+            val queued = rows.keys.filter { it.startsWith("outbox/") }.map { rows.child(it).child("frame")["type"] }
+            record = tenantOfRegistration(rows.child("push"), isConfirmed = "device.push" !in queued)
+        }
+        applyOption()
+        if (context.tenant != null) save()
+    }
+
+    fun trusts(token: String?) = refusal == null && record.trusts(token)
+
+    /** Throws if the handlers' directory belongs to another tenant. A storage without a tenant expects that one. */
+    fun share(directory: TenantRecord) {
+        directory.refusalOfName(record.name)?.let { throw it }
+        if (!record.isEmpty || directory.isEmpty) return
+        record = directory
+        applyOption()
+    }
+
+    fun checkToken(token: String): ParleyException? {
+        val error = record.refusalOfToken(token)
+        when {
+            error != null -> refusal = error
+            claimsOf(token).isEmpty() -> return null
+            claimOf(token) != null -> accept("tenant" to claimOf(token))
+            record.isEmpty || (issuerOf(token) == "" && record.trusts(token)) -> accept("issuer" to issuerOf(token))
+        }
+        return error
+    }
+
+    fun checkWelcome(welcome: Welcome, token: String?): ParleyException? {
+        refusal = record.refusalOfWelcome(welcome.json, token)
+        if (refusal != null) return refusal
+        // A server before 1.2 does not say to which tenant an identity provider's token belongs.
+        val isUnknown = issuerOf(token) != "" && "push_secret" !in welcome.features
+        accept("tenant" to (record.name ?: tenantIn(welcome.json) ?: DEFAULT.takeUnless { isUnknown }))
+        if (claimOf(token) == null) accept("issuer" to issuerOf(token))
+        return null
+    }
+
+    fun save() {
+        if (record.json == stored) return
+        stored = record.json
+        context.save("tenant") { stored }
+    }
+
+    private fun accept(field: Field) {
+        record = record.patch(field, "adopted" to null)
+        refusal = null
+        save()
+    }
+
+    private fun applyOption() {
+        val option = context.tenant?.ifEmpty { null }
+        if (option == record.option) return
+        mismatch(record.name ?: record.option, option)?.let { throw it }
+        if (option == null && record.isEmpty) record = record.patch("tenant" to record.option)
+        record = record.patch("option" to (record.option ?: option))
+    }
+}
