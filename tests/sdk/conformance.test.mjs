@@ -6,6 +6,7 @@ import { Driver } from '../../sdk/conformance/runner/driver.mjs';
 import { mismatches } from '../../sdk/conformance/runner/match.mjs';
 import { loadScenarios, play } from '../../sdk/conformance/runner/scenarios.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
+import { nativeScenarios } from './lib/native_scenarios.mjs';
 import { phoneScenarios } from './lib/phone_scenarios.mjs';
 
 const COMPLETE = ['javascript', 'dart', 'kotlin', 'swift']; // these drivers must have every capability
@@ -13,7 +14,7 @@ const COMPLETE = ['javascript', 'dart', 'kotlin', 'swift']; // these drivers mus
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   test(`the ${sdk} SDK passes every scenario`, async (t) => {
     const command = await build();
-    const scenarios = [...loadScenarios(), ...phoneScenarios(sdk)];
+    const scenarios = [...loadScenarios(), ...phoneScenarios(sdk), ...nativeScenarios(sdk)];
     const driver = new Driver(command);
     try {
       for (const scenario of scenarios)

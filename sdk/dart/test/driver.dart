@@ -41,25 +41,25 @@ Future<void> run(List<String> arguments, [CryptoLibrary? library]) async {
 }
 
 Future<App> start(World world, Json command) async {
-        final (needs, directory) = (command['needs'] as List<Object?>, command['directory'] as String?);
-        final client = await world.start(
-          command['user'] as String,
-tenant: command['tenant'] as String?,
-          random: (command['random'] as num).toDouble(),
-          inBackground: command['in_background'] == true,
-          prefetchChats: needs.contains('prefetch') ? 20 : 0,
-          directory: directory,
-          resumes: needs.contains('resume'),
-          fileCacheBytes: command['file_cache_bytes'] as int? ?? 256 << 20,
-          pendingInList: needs.contains('pending_list'),
-          threads: command['threads'] == true,
-          encryption: needs.contains('encryption') && command['encryption'] != false
-              ? world.crypto.optionsFor(command)
-              : null,
-        );
-        return App(client, world.effects.add)
-          ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world)
-          ..hasKeyFile = () => ParleyClient.hasKeyFile(MemoryStorage(), keyFile: '$directory/keys');
+  final (needs, directory) = (command['needs'] as List<Object?>, command['directory'] as String?);
+  final client = await world.start(
+    command['user'] as String,
+    tenant: command['tenant'] as String?,
+    random: (command['random'] as num).toDouble(),
+    inBackground: command['in_background'] == true,
+    prefetchChats: needs.contains('prefetch') ? 20 : 0,
+    directory: directory,
+    resumes: needs.contains('resume'),
+    fileCacheBytes: command['file_cache_bytes'] as int? ?? 256 << 20,
+    pendingInList: needs.contains('pending_list'),
+    threads: command['threads'] == true,
+    encryption: needs.contains('encryption') && command['encryption'] != false
+        ? world.crypto.optionsFor(command)
+        : null,
+  );
+  return App(client, world.effects.add)
+    ..handler = ParleyBackground('$directory', () => throw Exception('offline'), clock: world)
+    ..hasKeyFile = () => ParleyClient.hasKeyFile(MemoryStorage(), keyFile: '$directory/keys');
 }
 
 Future<void> simulate(Stream<Json> commands) async {
@@ -111,7 +111,11 @@ Future<void> simulate(Stream<Json> commands) async {
         app.execute(command);
         await world.complete(app.client.cancel('')); // this call waits for the copies
       default:
-        app.view.addAll({'wakeups': world.wakeups, 'preview_keys': world.crypto.previewKeys});
+        app.view.addAll({
+          'wakeups': world.wakeups,
+          'policies': app.client.server?.policies,
+          'preview_keys': world.crypto.previewKeys,
+        });
         app.execute(command);
     }
     await world.run();
@@ -125,7 +129,11 @@ class App {
   App(this.client, this.report) {
     observeEncryption(client.encryption, view);
     client.connection.listen(
-      (connection) => view.addAll({'connection': connection.status.name, 'live': connection.live, 'connection_error': connection.error?.name}),
+      (connection) => view.addAll({
+        'connection': connection.status.name,
+        'live': connection.live,
+        'connection_error': connection.error?.name,
+      }),
     );
     client.chats.listen((chats) => view['chats'] = chats.map(describeChat).toList());
     client.pending.listen((all) {
@@ -291,6 +299,11 @@ class App {
         return callEncryption(client.encryption, args);
       case 'create_chat':
         return client.enqueue(ChatCreateRequest.fromJson(args));
+      case 'upload':
+        final bytes = utf8.encode(given('text')!);
+        return client.upload(Stream.value(bytes), size: bytes.length, chat: chat);
+      case 'encrypt_chat' when args['unstored'] == true:
+        return client.request(ChatRulesRequest(chat: chat, encrypted: Toggle.on));
       case 'encrypt_chat':
         return client.encryptChat(chat);
       case 'forward':

@@ -9,7 +9,8 @@ import java.io.OutputStream
 /**
  * Uploads [size] bytes for a message to [chat] or [to]. Pass the result to `send` within 24 hours. [open] is called for
  * each attempt, and must return the same bytes. Its stream is closed afterwards. An interrupted upload resumes.
- * A file for an encrypted chat is encrypted.
+ * A file for an encrypted chat is encrypted. The call waits up to 30 s for a pending conversion of the chat, and fails
+ * with `encryption_required` if that fails.
  */
 suspend fun ParleyClient.upload(
     size: Long,
@@ -36,12 +37,14 @@ suspend fun ParleyClient.upload(
 ): Attachment {
     val file = Attachment(name = name, contentType = contentType, size = size, width = width, height = height)
     val target = jsonOf("chat" to chat, "to" to to)
+    shell.order.inTurn {} // a conversion may still be on its way into the outbox
     try {
         val ref = transfer(target, file, if (encrypt) Origin.PLAIN else Origin.SEALED, open)
         return Attachment(file.json.patch("ref" to ref))
     } catch (error: ClientException) {
-        val isRefused = error.kind == ErrorKind.ENCRYPTION_REQUIRED && shell.read { cache.isEncrypted(target) }
-        val files = shell.encryptedFiles?.takeIf { isRefused } ?: throw error
+        val files = shell.encryptedFiles?.takeIf { error.kind == ErrorKind.ENCRYPTION_REQUIRED } ?: throw error
+        shell.call<Unit> { conversionWaits.add(UploadRequest(target).frame, it) }
+        if (!shell.read { cache.isEncrypted(target) }) throw error
         val sealed = Attachment(contentType = CIPHERTEXT_TYPE, size = size)
         return Attachment(file.json + files.upload(open) { transfer(target, sealed, Origin.SEALED, it::inputStream) })
     }

@@ -43,7 +43,9 @@ class ParleyClient private constructor(
     val chats: StateFlow<List<Chat>> = shell.Observer { shown(this.chats.sorted).orEmpty() }.flow
 
     /** The unsent and rejected messages of all chats, oldest first. */
-    val pending: StateFlow<List<PendingMessage>> = shell.Observer { shown(outbox.pending + actions.pending).orEmpty() }.flow
+    val pending: StateFlow<List<PendingMessage>> = shell.Observer {
+        shown(outbox.pending + actions.pending).orEmpty()
+    }.flow
 
     /** The other unconfirmed changes, such as edits, and the last 100 rejected ones, oldest first. */
     val changes: StateFlow<List<PendingChange>> = shell.Observer { shown(outbox.changes).orEmpty() }.flow
@@ -59,7 +61,9 @@ class ParleyClient private constructor(
     val threads: StateFlow<List<ThreadState>> = shell.Observer { shown(followed.view.list).orEmpty() }.flow
 
     /** The totals of [threads]. The chats' unread counts exclude them. */
-    val threadUnread: StateFlow<ThreadUnread> = shell.Observer { shown(followed.view.unread) ?: ThreadUnread(0, 0) }.flow
+    val threadUnread: StateFlow<ThreadUnread> = shell.Observer {
+        shown(followed.view.unread) ?: ThreadUnread(0, 0)
+    }.flow
 
     /** New messages, after they are stored. A channel's subscriber gets its posts only while the channel is open. */
     val messages: Flow<Message> = shell.events.filterIsInstance()

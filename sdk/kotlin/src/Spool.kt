@@ -48,7 +48,8 @@ internal class Spool(directory: File) {
 
     fun writeAccount(account: SpoolAccount) = with(account) {
         folder.mkdirs()
-        val login = jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs, "owner" to tenant.json)
+        val login =
+            jsonOf("url" to url, "user" to user, "device" to device, "skew_ms" to skewMs, "owner" to tenant.json)
         val options = jsonOf("encrypts" to encrypts, "required" to requiresEncryption, "threads" to hasThreads)
         write(
             accountFile,

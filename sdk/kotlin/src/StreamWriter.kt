@@ -34,6 +34,7 @@ suspend fun ParleyClient.sendStream(
     replyTo: Long? = null,
     threadOnly: Boolean,
 ): Streamed {
+    shell.order.inTurn {} // a conversion may still be on its way into the outbox
     val sent = try {
         val inThread = true.takeIf { threadOnly }
         request(SendRequest(chat = chat, to = to, replyTo = replyTo, stream = true, threadOnly = inThread))

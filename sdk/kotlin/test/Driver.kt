@@ -151,6 +151,8 @@ private class App(
             "encryption" -> return encryption.call(args)
             "unlock_store_key" -> world?.crypto?.isStoreKeyLocked = false
             "create_chat" -> return client.enqueue(ChatCreateRequest(args)).json
+            "upload" -> args.string("text").toByteArray().run { client.upload(size.toLong(), chat) { inputStream() } }
+            "encrypt_chat" if "unstored" in args -> client.request(ChatRulesRequest(chat = chat, encrypted = Toggle.ON))
             "encrypt_chat" -> return client.encryptChat(chat).json
             "forward" -> return forward(args).json
             "report" -> client.enqueue(ReportRequest(args))
@@ -245,6 +247,7 @@ private class App(
     private fun view() = jsonOf(
         "capabilities" to CAPABILITIES,
         "live" to client.connection.value.live,
+        "policies" to client.server?.policies,
         "wakeups" to world?.wakeups,
         "preview_keys" to world?.crypto?.previewKeys,
         "search_pages" to searchPages,

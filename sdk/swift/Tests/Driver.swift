@@ -10,31 +10,31 @@ private let capabilities = [
 
 @MainActor
 private func startApp(in world: World, _ command: JSONObject) async throws -> App {
-      let (needs, directory) = (command.get("needs", or: [""]), command.get("directory").map(file))
-      world.hasUploader = !needs.contains("resume")
-      world.crypto.isLocked = command.get("store_key_locked", or: false)
-      let client = try await world.start(command.get("user", or: "")) {
-        $0.random = { command.get("random", or: 0.0) }
-        $0.inBackground = command.get("in_background", or: false)
-        $0.prefetchChats = needs.contains("prefetch") ? 20 : 0
-        $0.pendingInList = needs.contains("pending_list")
-        $0.threads = command.get("threads", or: false)
-        $0.tenant = command.get("tenant")
-        $0.directory = directory
-        $0.fileCacheBytes = command.get("file_cache_bytes", or: $0.fileCacheBytes)
-        if needs.contains("encryption"), command["encryption"] != false {
-          $0.encryption = world.crypto.options(keyFile: (directory ?? file(".")).appendingPathComponent("keys"))
-          $0.encryption?.required = command.get("required", or: false)
-          $0.encryption?.keepSessions = command.get("keep_sessions", or: false)
-          if command.get("asks_for_recovery_key", or: false) {
-            $0.encryption?.recoveryKey = { [crypto = world.crypto] in try await crypto.recoveryKey() }
-          }
-        }
+  let (needs, directory) = (command.get("needs", or: [""]), command.get("directory").map(file))
+  world.hasUploader = !needs.contains("resume")
+  world.crypto.isLocked = command.get("store_key_locked", or: false)
+  let client = try await world.start(command.get("user", or: "")) {
+    $0.random = { command.get("random", or: 0.0) }
+    $0.inBackground = command.get("in_background", or: false)
+    $0.prefetchChats = needs.contains("prefetch") ? 20 : 0
+    $0.pendingInList = needs.contains("pending_list")
+    $0.threads = command.get("threads", or: false)
+    $0.tenant = command.get("tenant")
+    $0.directory = directory
+    $0.fileCacheBytes = command.get("file_cache_bytes", or: $0.fileCacheBytes)
+    if needs.contains("encryption"), command["encryption"] != false {
+      $0.encryption = world.crypto.options(keyFile: (directory ?? file(".")).appendingPathComponent("keys"))
+      $0.encryption?.required = command.get("required", or: false)
+      $0.encryption?.keepSessions = command.get("keep_sessions", or: false)
+      if command.get("asks_for_recovery_key", or: false) {
+        $0.encryption?.recoveryKey = { [crypto = world.crypto] in try await crypto.recoveryKey() }
       }
-      let app = App(client) { world.effects.append($0) }
-      app.world = world
-      app.handler = directory.map { ParleyBackground(directory: $0) { throw POSIXError(.ENETDOWN) } }
-      app.handler?.wallMs = { [wall = world.wall] in wall.withLock { $0 } }
+    }
+  }
+  let app = App(client) { world.effects.append($0) }
+  app.world = world
+  app.handler = directory.map { ParleyBackground(directory: $0) { throw POSIXError(.ENETDOWN) } }
+  app.handler?.wallMs = { [wall = world.wall] in wall.withLock { $0 } }
   return app
 }
 
@@ -118,7 +118,9 @@ private final class App {
   init(_ client: ParleyClient, report: @escaping (JSONObject) -> Void) {
     self.client = client
     self.report = report
-    observe(client.connection) { ["connection": $0.status.rawValue, "live": $0.live, "connection_error": $0.error?.name] }
+    observe(client.connection) {
+      ["connection": $0.status.rawValue, "live": $0.live, "connection_error": $0.error?.name]
+    }
     observe(client.chats) { ["chats": $0.map(describe)] }
     observe(client.pending) { ["pending": $0.map(describe)] }
     observe(client.changes) { ["changes": $0.map { $0.frame.patched(["error": $0.error?.name]) }] }
@@ -148,6 +150,7 @@ private final class App {
       let view = JSONObject(fields: [
         "capabilities": capabilities, "search_pages": searchPages, "wakeups": world?.wakeups,
         "encryption_events": encryptionEvents, "preview_keys": world?.crypto.previewKeys,
+        "policies": client.server?.policies,
       ])
       return report(["is": "view", "value": .object(received.values.reduce(view) { $0.patched($1()) })])
     }
@@ -223,6 +226,9 @@ private final class App {
     case "encryption": return try await call(client.encryption, args)
     case "unlock_store_key": world?.crypto.isLocked = false
     case "create_chat": return try await client.enqueue(ChatCreateRequest(json: args)).json
+    case "upload": return try await client.upload(outgoingFile(args), to: recipient, encrypt: true).json
+    case "encrypt_chat" where args["unstored"] == true:
+      try await client.request(ChatRulesRequest(chat: chat, encrypted: .on))
     case "encrypt_chat": try await client.encryptChat(chat)
     case "forward": return try await client.forward(seq, from: args.get("from", or: ""), to: recipient).json
     case "report": try await client.enqueue(ReportRequest(json: args))

@@ -60,16 +60,17 @@ final class ParleyBackground {
   ///
   /// A rejected reply throws, and the client also shows it in `pending`. Calls with one [clientMsgId] are one message.
   /// With the client's option `threads`, the answer to a reply in a followed thread stays in that thread.
-  Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) => _use(payload: payload, (api) {
-    final id = clientMsgId == null || clientMsgId.isEmpty ? _newMessageId(api) : clientMsgId;
-    final action = PushAction.reply(_subjectOf(api, payload), body, id, _clock.wallMs);
-    return _deliver(action, keepsRejected: true, (file) async {
-      final isKnown = api.secretChats.any((chat) => api.names(action.subject, chat));
-      if (isKnown || api.account.requiresEncryption) throw api.noPlaintext;
-      final chat = await _chatOf(api, action);
-      return _send(api, chat, action.replyIn(chat.chat), file);
-    });
-  });
+  Future<Sent?> replyToPush(Map<Object?, Object?> payload, String body, {String? clientMsgId}) =>
+      _use(payload: payload, (api) {
+        final id = clientMsgId == null || clientMsgId.isEmpty ? _newMessageId(api) : clientMsgId;
+        final action = PushAction.reply(_subjectOf(api, payload), body, id, _clock.wallMs);
+        return _deliver(action, keepsRejected: true, (file) async {
+          final isKnown = api.secretChats.any((chat) => api.names(action.subject, chat));
+          if (isKnown || api.account.requiresEncryption) throw api.noPlaintext;
+          final chat = await _chatOf(api, action);
+          return _send(api, chat, action.replyIn(chat.chat), file);
+        });
+      });
 
   /// Like [markRead], for the chat of a notification. Unless the payload has a `seq`, it covers the messages up to
   /// [receivedMs], which is a Unix time on the device's clock and by default the current one. With the client's
@@ -212,8 +213,9 @@ PushSubject _subjectOf(_Api api, Map<Object?, Object?> payload) {
   return subject.isEmpty ? throw const ClientException(ErrorKind.invalid, 'the payload names no chat') : subject;
 }
 
-bool _isTemporary(ParleyException error) =>
-    error is ServerException ? error.frame.retry != Retry.no : error != cannotEncrypt && error != unknownPushChat && error.kind != ErrorKind.wrongUser;
+bool _isTemporary(ParleyException error) => error is ServerException
+    ? error.frame.retry != Retry.no
+    : error != cannotEncrypt && error != unknownPushChat && error.kind != ErrorKind.wrongUser;
 
 final class _Api extends HttpApi {
   _Api(HttpClient http, this.account, TenantRecord tenant, FutureOr<String> Function() token)

@@ -482,6 +482,7 @@ final class ParleyClient {
     int? replyTo,
     bool threadOnly = false,
   }) async {
+    await _shell.inOrder(() async {}); // a conversion may still be on its way into the outbox
     Sent sent;
     try {
       sent = await request(

@@ -6,6 +6,7 @@ extension Files on ParleyClient {
   /// It makes one attempt. The `files` of [send] resume after a failure.
   ///
   /// For an encrypted chat, it encrypts the file. Set [encrypt] to false for the chat's picture, which cannot have a key.
+  /// It waits up to 30 s for a pending conversion of the chat, and fails with `encryption_required` if that fails.
   Future<Attachment> upload(
     Stream<List<int>> bytes, {
     required int size,
@@ -24,10 +25,14 @@ extension Files on ParleyClient {
       return Attachment(ref: link.ref, name: name, contentType: contentType, size: size, width: width, height: height);
     }
 
+    await _shell.inOrder(() async {}); // a conversion may still be on its way into the outbox
     try {
       return await put(bytes, size, contentType, encrypt ? Origin.plain : Origin.sealed);
     } on ClientException catch (error) {
-      if (error != plaintextRefused || !_engine.cache.isEncrypted({'chat': chat, 'to': to})) rethrow;
+      if (error != plaintextRefused || !encryption.enabled) rethrow;
+      final target = UploadRequest(chat: chat, to: to).frame;
+      await _shell.call<void>((reply) => _engine.conversionWaits.add(target, reply));
+      if (!_engine.cache.isEncrypted(target)) rethrow;
       Future<Attachment> send(File file) => put(file.openRead(), file.lengthSync(), ciphertextType, Origin.sealed);
       return _shell.encryptedFiles!.withCiphertext(bytes, send);
     }

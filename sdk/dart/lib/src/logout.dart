@@ -25,7 +25,10 @@ enum LogoutResult {
 }
 
 /// One storage can serve several servers and tenants in turn. Both URLs are already normalized.
-bool _isSameUser(Json row, Json current) => row['user'] == current['user'] && row['url'] == current['url'] && _tenantOf(row).trusts(current['token'] as String?);
+bool _isSameUser(Json row, Json current) =>
+    row['user'] == current['user'] &&
+    row['url'] == current['url'] &&
+    _tenantOf(row).trusts(current['token'] as String?);
 
 TenantRecord _tenantOf(Json row) => readModel(row['owner'], TenantRecord.new) ?? TenantRecord.ofRegistration(row);
 
@@ -100,7 +103,8 @@ final class Logouts {
     late final ParleySocket socket;
     void send(Request<Object?> request, int id) =>
         scheduleMicrotask(() => socket.send(jsonEncode({...request.frame, 'id': id})));
-    bool isOwn(Json welcome) => welcome['user'] == row['user'] && _tenantOf(row).refusalOfWelcome(welcome, token) == null;
+    bool isOwn(Json welcome) =>
+        welcome['user'] == row['user'] && _tenantOf(row).refusalOfWelcome(welcome, token) == null;
     void handle(String line) => switch (tryDecode(line)) {
       {'type': 'welcome'} && final Json frame when isOwn(frame) => send(DevicePushRequest(), 2),
       {'type': 'done', 'id': 2} || {'name': 'unsupported', 'id': 2} => end(LogoutResult.done),

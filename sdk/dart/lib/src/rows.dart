@@ -11,7 +11,9 @@ import 'storage.dart';
 const formatVersion = 1;
 
 /// The rows that the server cannot restore.
-final _irreplaceable = RegExp(r'^(format|user|tenant|device|attempt|push|encrypted|drafts|outbox/\d+|action/\d+|logout/.+)$');
+final _irreplaceable = RegExp(
+  r'^(format|user|tenant|device|attempt|push|encrypted|drafts|outbox/\d+|action/\d+|logout/.+)$',
+);
 final _inUse = Expando<bool>();
 
 /// A storage while a client uses it: checks the format, repairs damage, and knows the keys that a logout must delete.

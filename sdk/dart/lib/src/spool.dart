@@ -61,7 +61,7 @@ final class Spool {
       'url': '${account.url}',
       'user': account.user,
       'device': account.device,
-'owner': account.tenant,
+      'owner': account.tenant,
       'skew_ms': account.skewMs,
       'encrypted': account.encrypted.toList(),
       'converting': account.converting.toList(),

@@ -45,6 +45,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     val followed: FollowedThreads = FollowedThreads(context, session, cache, outbox, rows)
     val chats = ChatRows(context, cache, outbox, PendingRows(cache, outbox).takeIf { options.pendingInList })
     private val prefetch = Prefetch(cache, history, options.prefetchChats, options.limits)
+    val conversionWaits = ConversionWaits(context, this)
     val screens = mutableSetOf<Screen>()
     var sendBeforeSync = false
 
@@ -76,6 +77,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         }
         if (session.live && list.isComplete) prefetch.step(chats.sorted, hints.open)
         session.requests.step()
+        conversionWaits.step()
         outbox.saveAttempts()
         screens.forEach { it.updateStatus() }
         fileCache.step(context.changed)
@@ -98,7 +100,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
      */
     override fun mustWait(frame: Json): Boolean {
         if (frame["type"] == "device.push" && "secret" in frame) return !session.live
-        val isHeld = hasContent(frame) || (context.encrypts && frame["encrypted"] == "on")
+        val isHeld = hasContent(frame) || frame["encrypted"] == "on"
         if (!isHeld || (sendBeforeSync && !context.encrypts)) return false
         if (!session.live) return true
         if (cache.encrypted.has(frame)) return false
@@ -118,8 +120,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         return ClientException(ErrorKind.INVALID, "the file was uploaded for an encrypted chat; upload it again")
     }
 
-    /** Whether a request that bypasses the outbox would overtake the conversion of its chat. */
-    fun overtakesConversion(frame: Json) =
+    override fun overtakesConversion(frame: Json): Boolean =
         hasContent(frame) && outbox.conversions.run { cover(frame) || mayCover(frame) }
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */

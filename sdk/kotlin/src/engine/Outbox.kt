@@ -113,6 +113,7 @@ internal class Outbox(
     /** Returns false if the item is unknown, or if the server may be executing it. */
     fun cancel(id: String): Boolean {
         val item = revocable(id).firstOrNull() ?: return false
+        if (item.isOpen) rejectUndecided(item)
         remove(item)
         item.fail(ClientException(ErrorKind.CANCELLED, "the request was cancelled"))
         return true
@@ -121,17 +122,26 @@ internal class Outbox(
     /** Moves a rejected item to the end of the queue. */
     fun retry(id: String): Boolean {
         val old = revocable(id).find { it.error != null } ?: return false
+        moveToEnd(old)
+        return true
+    }
+
+    private fun moveToEnd(old: Item) {
         val item = newItem(old.frame, "shared" to old.shared, "secret" to (old.secret || followsConversion(old.frame)))
         item.keepsMentions = old.keepsMentions
+        item.replies += old.replies
         handOver(old, item)
         items += item
         save(item)
-        return true
     }
 
     fun editPending(id: String, body: String): Boolean {
         val item = revocable(id).find { it.type == "send" } ?: return false
         item.frame = frameOf(SendRequest(item.frame.patch("body" to body)))
+        if (item.isOpen && !item.secret && requests.gate.overtakesConversion(item.frame)) {
+            moveToEnd(item) // the new text must not precede the conversion
+            return true
+        }
         if (item.call == null && item !in sealings) save(item) else requeue(item)
         return true
     }
@@ -150,25 +160,37 @@ internal class Outbox(
         confirm(item, entry.json.filterKeys { it in keys }.patch("state" to SentState.SENT))
     }
 
-    /** Empty without the option `encryption`. */
+    /** A conversion that bypasses the outbox precedes all items. */
     val conversions: Conversions
-        get() = Conversions(cache, items.filter { context.encrypts && it.isOpen && isConversion(it.frame) })
+        get() {
+            val unstored = requests.unstored.filter(::isConversion).map { Item(0, jsonOf("frame" to it), 0) }
+            return Conversions(cache, unstored + items.filter { it.isOpen && isConversion(it.frame) })
+        }
 
     private fun followsConversion(frame: Json) = frame.string("type") in WITH_TEXT && conversions.cover(frame)
 
     /**
      * A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages
-     * that have to wait because this is still unknown.
+     * and edits that have to wait, because they follow a conversion of their chat or may do so.
      */
     private fun matchConversions(): Set<Item> {
         val all = conversions
         if (all.isEmpty) return emptySet()
-        val waiting = items.filter { it.isOpen && it.type == "send" && !it.secret && !it.started }
-        for (item in waiting.filter { all.before(it).cover(it.frame) }) {
+        val waiting = items.filter { it.isOpen && (it.type == "send" || it.type == "message.edit") && !it.started }
+        for (item in waiting.filter { !it.secret && all.before(it).cover(it.frame) }) {
             item.secret = true
             save(item)
         }
-        return waiting.filter { all.before(it).mayCover(it.frame) }.toSet()
+        return waiting.filter { all.before(it).run { cover(it.frame) || mayCover(it.frame) } }.toSet()
+    }
+
+    /** If [failed] is a conversion, rejects the messages that may be for its chat. They cannot be matched later. */
+    private fun rejectUndecided(failed: Item) {
+        if (!isConversion(failed.frame)) return
+        val conversion = Conversions(cache, listOf(failed))
+        for (item in items.filter { it.isOpen && it.type == "send" && !it.started }) {
+            if (conversion.before(item).mayCover(item.frame)) reject(item, plaintextRefused())
+        }
     }
 
     /** Retries the items that wait for keys. */
@@ -183,7 +205,7 @@ internal class Outbox(
 
     fun step() {
         removeSettled()
-        val undecided = matchConversions()
+        val held = matchConversions()
         val followers = items.filter { it.follows && it.isOpen }
         val pipelined = followers.map(::laneOf).toSet()
         val taken = mutableSetOf<Any>()
@@ -197,10 +219,10 @@ internal class Outbox(
                 // A chat has only one unread mark, whichever message it names.
                 if (item.type == "chat.unread" || item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
             }
-            if (!item.started && lane !in pipelined && item !in undecided) advance(item)
+            if (!item.started && lane !in pipelined && item !in held) advance(item)
         }
         uploads.values.toList().forEach { it.step() }
-        if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight }, undecided)
+        if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight }, held)
     }
 
     /** A confirmed item stays until the cache has its effect, so that the views do not flicker. */
@@ -226,14 +248,14 @@ internal class Outbox(
     private fun laneOf(item: Item): Any =
         Pair(item.id == null && !item.isAmongMessages, chatOf(item) ?: item.frame["to"])
 
-    private fun sendFollowers(free: Int, undecided: Set<Item>) {
+    private fun sendFollowers(free: Int, held: Set<Item>) {
         var room = free
         val last = mutableMapOf<Any, Item>()
         for (item in items.filter { it.isOpen }) {
             val previous = last.put(laneOf(item), item) ?: continue
             if (!previous.followable || previous.call?.delay != null || previous.id == item.id) continue
             if (item.started || item.type != "send" || item.returns >= RETURNS_MAX || item.weight > room) continue
-            if (item.files.isNotEmpty() || needsSealing(item) || item in undecided) continue
+            if (item.files.isNotEmpty() || needsSealing(item) || item in held) continue
             // The server would accept the follower of a stored message ahead of the messages before it.
             val stored = chatOf(item)?.let { cache[it] }?.timeline?.all.orEmpty()
             if (stored.any { it.clientMsgId == item.id && it.sender == context.user }) continue
@@ -408,6 +430,7 @@ internal class Outbox(
     }
 
     private fun reject(item: Item, error: ParleyException) {
+        rejectUndecided(item)
         item.error = error
         stop(item)
         if (item.isRead) remove(item) else save(item)
@@ -416,7 +439,7 @@ internal class Outbox(
         if (item.isChange && rejected.size >= REJECTED_MAX) remove(rejected.first())
     }
 
-    /** Removes a rejected item. Its successor inherits the files, unless it has its own. */
+    /** Removes an item. Its successor inherits the files, unless it has its own. */
     private fun handOver(old: Item, next: Item) {
         if (next.files.isEmpty()) next.files = old.files.also { old.files = emptyList() }
         remove(old)

@@ -27,6 +27,9 @@ internal fun encodeFrame(frame: Json) = UNPARSABLE.replace(encode(frame)) { it.g
 internal interface Gate {
     fun mustWait(frame: Json): Boolean
     fun refusal(frame: Json): ParleyException?
+
+    /** Whether a request that bypasses the outbox would overtake the conversion of its chat. */
+    fun overtakesConversion(frame: Json): Boolean
 }
 
 /** Only the first kind of request passes the [Gate]. */
@@ -48,6 +51,9 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
     var rulesChanged = false // since the last attempt
     var nextAt = 0L
     var tries = 0
+
+    /** The outbox's requests have no timeout. The clock's origin may be negative. */
+    val bypassesOutbox = deadline < NEVER / 2 && origin == Origin.PLAIN
 
     /** Whether the server may have executed the request. Null before the first attempt. */
     var inDoubt: Boolean? = null
@@ -88,6 +94,9 @@ internal class Requests(
     private var refilledAt = 0.0 // when the server's token bucket is full again
 
     val awaitsResponse get() = calls.values.any { it.inFlight }
+
+    /** The unfinished requests that bypass the outbox. */
+    val unstored get() = calls.values.filter { it.bypassesOutbox }.map { it.frame }
 
     fun newId() = ++lastId
 
@@ -204,6 +213,7 @@ internal class Requests(
         return when {
             call.deadline <= context.now -> ClientException(ErrorKind.OFFLINE, "the server did not respond in time")
             call.inFlight -> null
+            call.bypassesOutbox && gate.overtakesConversion(call.frame) -> plaintextRefused()
             limit in 1..<size -> ClientException(ErrorKind.TOO_BIG, "the request has $size bytes; the limit is $limit")
             isUnsupported(call) -> ClientException(ErrorKind.UNSUPPORTED, "the server has no ${call.feature} yet")
             call.origin == Origin.PLAIN -> gate.refusal(call.frame)

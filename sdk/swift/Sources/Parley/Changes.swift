@@ -44,8 +44,8 @@ extension ParleyClient {
     try await add(SendRequest(chat: recipient.chat, to: recipient.user, forward: MessageAt(chat: chat, seq: seq)))
   }
 
-  /// Turns on a chat's end-to-end encryption, permanently. With the option `encryption`, the messages that follow this
-  /// call are never sent as plaintext, even if the server rejects the conversion.
+  /// Turns on a chat's end-to-end encryption, permanently. The messages that follow this call are never sent as
+  /// plaintext, even if the server rejects the conversion.
   @discardableResult
   public func encryptChat(_ chat: String) async throws -> Sent {
     try await add(ChatRulesRequest(chat: chat, encrypted: .on))

@@ -11,6 +11,7 @@ extension ParleyClient {
   public func sendStream<Text: AsyncSequence & Sendable>(
     _ text: Text, to recipient: Recipient, replyTo: Int? = nil, threadOnly: Bool
   ) async throws -> (sent: Sent, state: StreamState) where Text.Element == String {
+    try await shell.inOrder {}  // a conversion may still be on its way into the outbox
     let sent: Sent
     let start = SendRequest(
       chat: recipient.chat, to: recipient.user, replyTo: replyTo, stream: true, threadOnly: threadOnly ? true : nil)

@@ -10,7 +10,9 @@ extension ParleyClient {
   public var threadUnread: LiveValue<ThreadUnread> { shell.observers.threadUnread }
 
   /// Nil unless the user follows the thread that starts with the message `root`.
-  public func thread(_ root: Int, in chat: String) -> ThreadState? { shell.engine.isRefused ? nil : shell.engine.threads[chat, root] }
+  public func thread(_ root: Int, in chat: String) -> ThreadState? {
+    shell.engine.isRefused ? nil : shell.engine.threads[chat, root]
+  }
 
   /// Shows the thread that starts with the message `root`, by default its newest replies.
   ///
@@ -91,7 +93,9 @@ final class RootObserver {
     wasRefused = shell.engine.isRefused
   }
 
-  var root: Message? { shell.engine.isRefused ? nil : shell.engine.roots[watch].map(shell.engine.outbox.overlay(watch.chat).message) }
+  var root: Message? {
+    shell.engine.isRefused ? nil : shell.engine.roots[watch].map(shell.engine.outbox.overlay(watch.chat).message)
+  }
 
   func open(for value: LiveValue<Message?>) {
     self.value = value

@@ -9,6 +9,7 @@ import 'channels.dart';
 import 'chat_list.dart';
 import 'chat_rows.dart';
 import 'context.dart';
+import 'conversion_waits.dart';
 import 'decryption.dart';
 import 'entries.dart';
 import 'file_cache.dart';
@@ -93,6 +94,7 @@ final class Engine implements Gate {
   late final ChatListLoader _list;
   late final Streams _streams;
   late final _keyFlush = KeyFlush(context, session, cache);
+  late final conversionWaits = ConversionWaits(context, this);
   bool sendBeforeSync = false;
 
   /// Completed once nothing is left to send.
@@ -117,6 +119,7 @@ final class Engine implements Gate {
     }
     if (session.live && _list.isComplete) _prefetch.step(chats.sorted, hints.open);
     session.requests.step();
+    conversionWaits.step();
     outbox.saveAttempts();
     files.step();
     if (_keyFlush.step(isDue: flush != null && outbox.isIdle && pushActions.isIdle)) {
@@ -132,7 +135,7 @@ final class Engine implements Gate {
   @override
   bool mustWait(Json frame) {
     if (isRegistration(frame)) return !session.live;
-    final isHeld = _hasContent(frame) || (context.encrypts && frame['encrypted'] == 'on');
+    final isHeld = _hasContent(frame) || frame['encrypted'] == 'on';
     if (!isHeld || (sendBeforeSync && !context.encrypts)) return false;
     if (!session.live) return true;
     if (cache.encrypted.has(frame)) return false;
@@ -153,7 +156,7 @@ final class Engine implements Gate {
     return hasKey && !mustWait(frame) ? _foreignKey : null;
   }
 
-  /// Whether a request that bypasses the outbox would overtake the conversion of its chat.
+  @override
   bool overtakesConversion(Json frame) =>
       _hasContent(frame) && (outbox.conversions.cover(frame) || outbox.conversions.mayCover(frame));
 

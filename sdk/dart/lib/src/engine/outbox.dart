@@ -155,6 +155,7 @@ final class Outbox {
   bool cancel(String id) {
     final item = _revocable(id).firstOrNull;
     if (item == null) return false;
+    if (item.isOpen) _rejectUndecided(item);
     _remove(item);
     _fail(item, const ClientException(ErrorKind.cancelled, 'the request was cancelled'));
     return true;
@@ -164,22 +165,31 @@ final class Outbox {
   bool retry(String id) {
     final old = _revocable(id).where((item) => item.error != null).firstOrNull;
     if (old == null) return false;
+    _moveToEnd(old);
+    return true;
+  }
+
+  void _moveToEnd(Item old) {
     final item = Item(++_lastNumber, {
       'frame': old.frame,
       'keeps_mentions': old.keepsMentions,
       'shared': old.shared,
       'secret': old.secret || _followsConversion(old.frame),
     }, _context.serverMs);
+    item.replies.addAll(old.replies);
     _handOver(old, item);
     _items.add(item);
     _save(item, item);
-    return true;
   }
 
   bool editPending(String id, String body) {
     final item = _revocable(id).where((item) => item.type == 'send').firstOrNull;
     if (item == null) return false;
     item.frame = {...item.frame, 'body': body};
+    if (item.isOpen && !item.secret && _gate.overtakesConversion(item.frame)) {
+      _moveToEnd(item); // the new text must not precede the conversion
+      return true;
+    }
     item.call == null && !_sealings.containsKey(item) ? _save(item, item) : _requeue(item);
     return true;
   }
@@ -206,23 +216,35 @@ final class Outbox {
     _confirm(item, sent.json);
   }
 
-  /// Empty without the option `encryption`.
-  Conversions get conversions =>
-      Conversions(_cache, [if (_context.encrypts) ...open.where((it) => isConversion(it.frame))]);
+  /// A conversion that bypasses the outbox precedes all items.
+  Conversions get conversions => Conversions(_cache, [
+    for (final frame in _requests.unstored.where(isConversion)) Item(0, {'frame': frame}, 0),
+    ...open.where((it) => isConversion(it.frame)),
+  ]);
 
   bool _followsConversion(Json frame) => _withText.contains(frame['type']) && conversions.cover(frame);
 
   /// A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages
-  /// that have to wait because this is still unknown.
+  /// and edits that have to wait, because they follow a conversion of their chat or may do so.
   Set<Item> _matchConversions() {
-    final (all, undecided) = (conversions, <Item>{});
-    if (all.isEmpty) return undecided;
-    for (final item in open.where((item) => item.type == 'send' && !item.secret && !item.started)) {
+    final (all, held) = (conversions, <Item>{});
+    if (all.isEmpty) return held;
+    for (final item in open.where((item) => (item.type == 'send' || item.type == 'message.edit') && !item.started)) {
       final earlier = all.before(item);
-      if (earlier.cover(item.frame)) _save(item..secret = true, item);
-      if (earlier.mayCover(item.frame)) undecided.add(item);
+      final isCovered = earlier.cover(item.frame);
+      if (isCovered && !item.secret) _save(item..secret = true, item);
+      if (isCovered || earlier.mayCover(item.frame)) held.add(item);
     }
-    return undecided;
+    return held;
+  }
+
+  /// If [failed] is a conversion, rejects the messages that may be for its chat, because they cannot be matched later.
+  void _rejectUndecided(Item failed) {
+    if (!isConversion(failed.frame)) return;
+    final conversion = Conversions(_cache, [failed]);
+    for (final item in open.where((it) => it.type == 'send' && !it.started).toList()) {
+      if (conversion.before(item).mayCover(item.frame)) _reject(item, plaintextRefused);
+    }
   }
 
   /// Retries the items that wait for keys.
@@ -241,7 +263,7 @@ final class Outbox {
 
   void step() {
     _removeSettled();
-    final undecided = _matchConversions();
+    final held = _matchConversions();
     final followers = _items.where((item) => item.follows && item.isOpen).toList();
     final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
@@ -255,13 +277,13 @@ final class Outbox {
         // A chat has only one unread mark, whichever message it names.
         if (item.type == 'chat.unread' || (item.call?.delay?.chatLimit.isEmpty ?? true)) taken.add(lane);
       }
-      if (!item.started && !pipelined.contains(lane) && !undecided.contains(item)) _advance(item);
+      if (!item.started && !pipelined.contains(lane) && !held.contains(item)) _advance(item);
     }
     for (final upload in _uploads.values.toList()) {
       upload.step();
     }
     if (!_session.canPipeline) return;
-    _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight), undecided);
+    _sendFollowers(followers.fold(_followersMax, (room, item) => room - item.weight), held);
   }
 
   /// A confirmed item stays until the cache has its effect, so that the views do not flicker.
@@ -345,7 +367,7 @@ final class Outbox {
 
   Object _laneOf(Item item) => (item.id == null && !item.isAmongMessages, _chatOf(item) ?? item.frame['to']);
 
-  void _sendFollowers(int room, Set<Item> undecided) {
+  void _sendFollowers(int room, Set<Item> held) {
     final last = <Object, Item>{};
     for (final item in open) {
       final lane = _laneOf(item);
@@ -354,7 +376,7 @@ final class Outbox {
       if (previous == null || !previous.followable || previous.call?.delay != null || previous.id == item.id) continue;
       if (item.started || item.type != 'send' || item.returns >= _returnsMax || item.weight > room) continue;
       // The server would accept the follower of a stored message ahead of the messages before it.
-      if (_isStored(item) || item.files.isNotEmpty || _needsSealing(item) || undecided.contains(item)) continue;
+      if (_isStored(item) || item.files.isNotEmpty || _needsSealing(item) || held.contains(item)) continue;
       room -= item.weight;
       item.started = item.follows = item.followable = true;
       final wasInDoubt = item.inDoubt;
@@ -496,6 +518,7 @@ final class Outbox {
   }
 
   void _reject(Item item, ParleyException error) {
+    _rejectUndecided(item);
     item.error = error;
     _stop(item);
     item.isRead ? _remove(item) : _save(item, item);
@@ -511,7 +534,7 @@ final class Outbox {
     item.replies.clear();
   }
 
-  /// Removes a rejected item. Its successor inherits the files, unless it has its own.
+  /// Removes an item. Its successor inherits the files, unless it has its own.
   void _handOver(Item old, Item next) {
     if (next.files.isEmpty) {
       next.files.addAll(old.files);

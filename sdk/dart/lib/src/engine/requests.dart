@@ -25,6 +25,9 @@ const _notExecuted = {'out_of_order', 'busy', 'rate_limited', 'disk_full'};
 abstract interface class Gate {
   bool mustWait(Json frame);
   ParleyException? refusal(Json frame);
+
+  /// Whether a request that bypasses the outbox would overtake the conversion of its chat.
+  bool overtakesConversion(Json frame);
 }
 
 /// Only the first kind passes the [Gate].
@@ -61,6 +64,8 @@ final class Call {
   /// The last temporary error.
   ErrorFrame? delay;
 
+  /// The outbox's requests have no timeout.
+  bool get _bypassesOutbox => _deadline != null && _origin == Origin.plain;
   bool get isForLibrary => _origin == Origin.library;
 
   /// Null if the request names no chat.
@@ -136,6 +141,9 @@ final class Requests {
     _features = welcome.features;
     _isEarly = false;
   }
+
+  /// The unfinished requests that bypass the outbox.
+  Iterable<Json> get unstored => _calls.values.where((call) => call._bypassesOutbox).map((call) => call._frame);
 
   bool get awaitsResponse => _calls.values.any((call) => call._inFlight);
 
@@ -240,6 +248,7 @@ final class Requests {
       return const ClientException(ErrorKind.offline, 'the server did not respond in time');
     }
     if (call._inFlight && call._nextAt > _context.now) return null;
+    if (call._bypassesOutbox && _gate.overtakesConversion(call._frame)) return plaintextRefused;
     if (_limits?.frameBytes case final limit? when limit > 0 && call._bytes > limit) {
       return ClientException(ErrorKind.tooBig, 'the request has ${call._bytes} bytes; the limit is $limit');
     }

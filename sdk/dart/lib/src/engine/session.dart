@@ -102,7 +102,13 @@ final class Session {
   bool get _hasSocket => _phase == _Phase.opening || _phase == _Phase.greeting || online;
 
   /// What a later session needs to delete this device's push registration.
-  Json get credentials => {'user': _context.user, 'device': device, 'token': tenant.trusts(_token) ? _token : null, 'attempt': _attempt, 'owner': tenant.record.json};
+  Json get credentials => {
+    'user': _context.user,
+    'device': device,
+    'token': tenant.trusts(_token) ? _token : null,
+    'attempt': _attempt,
+    'owner': tenant.record.json,
+  };
 
   Connection get connection => switch (_phase) {
     _Phase.online => (status: ConnectionStatus.online, live: live && !_isInDoubt, error: null),

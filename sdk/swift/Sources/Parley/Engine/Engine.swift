@@ -27,6 +27,7 @@ final class Engine: SessionDelegate {
   let actions: PushActions
   let threads: FollowedThreads
   let chats: ChatRows
+  let conversionWaits: ConversionWaits
 
   /// Nil without the option `encryption`.
   let cipher: Cipher?
@@ -62,6 +63,7 @@ final class Engine: SessionDelegate {
     } else {
       (cipher, decryption) = (nil, nil)
     }
+    conversionWaits = ConversionWaits(context, session)
     keyFlush = KeyFlush(session, cache, cipher)
     outbox = Outbox(context, stored, session, cache, history, files, cipher, folder: filesFolder)
     actions = PushActions(context, stored, session, cache, outbox)
@@ -109,6 +111,7 @@ final class Engine: SessionDelegate {
     }
     if session.live, list.isComplete { prefetch.step(chats.sorted, open: hints.open) }
     session.requests.step()
+    conversionWaits.step()
     outbox.saveAttempts()
     rememberEncrypted()
     cipher?.step()
@@ -126,7 +129,7 @@ final class Engine: SessionDelegate {
       if case .success(let response) = $0 { confirmed(frame, response, calledMs: calledMs) }
       reply($0)
     }
-    if hasContent(frame), outbox.conversions.cover(frame) || outbox.conversions.mayCover(frame) { call.gate = .refused }
+    if overtakesConversion(frame) { call.gate = .refused }
     return call
   }
 
@@ -148,7 +151,7 @@ final class Engine: SessionDelegate {
   /// A conversion waits as long, so that it is still open when the messages behind it are matched with their chats.
   func mustWait(_ frame: JSONObject) -> Bool {
     if frame.isRegistration { return !session.live }  // its secret is stored with the tenant of `welcome`
-    guard !sendsBeforeSync, hasContent(frame) || (cipher != nil && frame["encrypted"] == "on") else { return false }
+    guard !sendsBeforeSync, hasContent(frame) || frame["encrypted"] == "on" else { return false }
     guard session.live else { return true }
     if cipher != nil, cache.isEncrypted(target: frame) { return false }
     if let chat = cache.target(frame), chat.listed {
@@ -168,6 +171,10 @@ final class Engine: SessionDelegate {
       return nil
     }
     return ParleyError(.invalid, "the file was uploaded for an encrypted chat; upload it again for this chat")
+  }
+
+  func overtakesConversion(_ frame: JSONObject) -> Bool {
+    hasContent(frame) && (outbox.conversions.cover(frame) || outbox.conversions.mayCover(frame))
   }
 
   var holdsFrames: Bool { decryption?.isIdle == false }

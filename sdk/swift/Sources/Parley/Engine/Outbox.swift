@@ -125,6 +125,7 @@ final class Outbox {
   /// Returns false if the item is unknown, or if the server may be executing it.
   func cancel(_ id: String) -> Bool {
     guard let item = revocable(id).first else { return false }
+    rejectUndecided(behind: item)
     remove(item)
     item.complete(.failure(ParleyError(.cancelled, "the request was cancelled")))
     return true
@@ -133,17 +134,26 @@ final class Outbox {
   /// Moves a rejected item to the end of the queue.
   func retry(_ id: String) -> Bool {
     guard let old = revocable(id).first(where: { $0.error != nil }) else { return false }
+    moveToEnd(old)
+    return true
+  }
+
+  private func moveToEnd(_ old: OutboxItem) {
     let item = newItem(["frame": old.frame, "shared": old.shared, "created_ms": context.serverMs])
     item.keepsMentions = old.keepsMentions
+    item.replies = old.replies
     handOver(from: old, to: item)
     items.append(item)
     save(item)
-    return true
   }
 
   func editPending(_ id: String, body: String) -> Bool {
     guard let item = revocable(id).first(where: { $0.isMessage }) else { return false }
     item.frame["body"] = .string(body)
+    if item.isOpen, !item.isSecret, session.delegate.overtakesConversion(item.frame) {
+      moveToEnd(item)  // the new text must not precede the conversion
+      return true
+    }
     item.call == nil && sealings[item] == nil ? save(item) : requeue(item)
     return true
   }
@@ -284,8 +294,11 @@ final class Outbox {
 
   // MARK: Encryption
 
-  /// Empty without the option `encryption`.
-  var conversions: Conversions { Conversions(cache, among: cipher == nil ? [] : items) }
+  /// A conversion that bypasses the outbox precedes all items.
+  var conversions: Conversions {
+    let unstored = session.requests.unstored.filter { $0["encrypted"] != nil }
+    return Conversions(cache, among: unstored.map { OutboxItem(0, ["frame": .object($0)]) } + items)
+  }
 
   /// A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages
   /// that have to wait because this is still unknown.
@@ -298,6 +311,15 @@ final class Outbox {
       save(item)
     }
     return Set(waiting.filter { all.before($0).mayCover($0.frame) })
+  }
+
+  /// If `failed` is a conversion, rejects the messages that may be for its chat, because they cannot be matched later.
+  private func rejectUndecided(behind failed: OutboxItem) {
+    let conversion = Conversions(cache, among: [failed])
+    if conversion.isEmpty { return }
+    for item in open where item.isMessage && !item.started && conversion.before(item).mayCover(item.frame) {
+      reject(item, ParleyError(.encryptionRequired, "a conversion has failed that may be for this message's chat"))
+    }
   }
 
   /// Ends the pauses of the items that wait for keys.
@@ -424,6 +446,7 @@ final class Outbox {
   private func reject(_ item: OutboxItem, _ error: ParleyError) {
     let rejected = items.filter { $0.error != nil && $0.isChange }
     if item.isChange, rejected.count >= rejectedMax { remove(rejected[0]) }
+    rejectUndecided(behind: item)
     item.error = error
     stop(item)
     item.isRead ? remove(item) : save(item)
@@ -472,7 +495,7 @@ final class Outbox {
     Lane(hasMessages: item.id != nil || item.isAmongMessages, target: chat(of: item) ?? item.to)
   }
 
-  /// Removes a rejected item. Its successor inherits the files, unless it has its own.
+  /// Removes an item. Its successor inherits the files, unless it has its own.
   private func handOver(from old: OutboxItem, to next: OutboxItem) {
     next.isSecret = next.isSecret || old.isSecret
     if next.files.isEmpty { swap(&next.files, &old.files) }

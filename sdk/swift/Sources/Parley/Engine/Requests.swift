@@ -54,6 +54,8 @@ final class Call {
     text = frame.patched(["id": id]).description
   }
 
+  /// The outbox's requests have no timeout.
+  fileprivate var bypassesOutbox: Bool { deadline != nil && gate == .plaintext }
   fileprivate var bytes: Int { text.utf8.count + ackBytes }
 
   /// Such a message fails instead of being retried: its predecessor may be rejected, or the next edge may ignore it.
@@ -95,6 +97,9 @@ final class Requests {
 
   var awaitsResponse: Bool { calls.contains { $0.inFlight } }
   private var inFlight: [Call] { calls.filter { $0.inFlight } }
+
+  /// The unfinished requests that bypass the outbox.
+  var unstored: [JSONObject] { calls.filter { $0.bypassesOutbox }.map { $0.frame } }
 
   func nextId() -> Int {
     lastId += 1
@@ -230,6 +235,7 @@ final class Requests {
       return ParleyError(.offline, "the server did not respond in time")
     }
     if call.inFlight, call.nextAt > context.now { return nil }
+    if call.bypassesOutbox, session.delegate.overtakesConversion(call.frame) { return .cannotEncrypt }
     if let limit = limits?.frameBytes, limit > 0, call.bytes > limit {
       return ParleyError(.tooBig, "the request has \(call.bytes) bytes; the limit is \(limit)")
     }

@@ -19,6 +19,9 @@ protocol SessionDelegate: AnyObject {
   func mustWait(_ frame: JSONObject) -> Bool
   func refusal(_ frame: JSONObject) -> ParleyError?
 
+  /// Whether a request that bypasses the outbox would overtake the conversion of its chat.
+  func overtakesConversion(_ frame: JSONObject) -> Bool
+
   /// Receives each frame first, and passes it to the session's `handle`, at once or after decrypting it.
   func admit(_ frame: JSONObject)
   var holdsFrames: Bool { get }
@@ -93,7 +96,9 @@ final class Session {
   /// What a later session needs to delete this device's push registration.
   var credentials: JSONObject {
     let trusted = tenant.trusts(token) ? token : nil
-    return registration.removal.patched(["user": context.user, "device": device, "token": trusted, "attempt": attempt, "owner": tenant.record.json])
+    return registration.removal.patched([
+      "user": context.user, "device": device, "token": trusted, "attempt": attempt, "owner": tenant.record.json,
+    ])
   }
 
   var connection: Connection {

@@ -50,7 +50,9 @@ struct TenantRecord: Sendable, Equatable {
   }
 
   func refusal(ofName tenant: String?) -> ParleyError? { mismatch(name, tenant) }
-  func refusal(ofToken token: String?) -> ParleyError? { isEmpty ? nil : mismatch(name ?? defaultTenant, claimOf(token)) }
+  func refusal(ofToken token: String?) -> ParleyError? {
+    isEmpty ? nil : mismatch(name ?? defaultTenant, claimOf(token))
+  }
 
   func refusal(ofWelcome welcome: JSONObject, token: String?) -> ParleyError? {
     let named: String = welcome.tenant ?? claimOf(token) ?? defaultTenant

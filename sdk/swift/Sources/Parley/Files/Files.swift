@@ -104,10 +104,12 @@ extension ParleyClient {
   /// receives the bytes sent. Unlike `send`, this needs a connection, and does not continue after a restart.
   ///
   /// A file for an encrypted chat is encrypted. That chat's picture needs `encrypt: false`.
+  /// It waits up to 30 s for a pending conversion of the chat, and fails with `encryption_required` if that fails.
   public func upload(
     _ file: OutgoingFile, to recipient: Recipient, encrypt: Bool,
     progress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async throws -> Attachment {
+    try await shell.inOrder {}  // a conversion may still be on its way into the outbox
     let copy = shell.files.newScratchFile()
     let sealed = copy.appendingPathExtension("sealed")
     defer { for url in [copy, sealed] { try? url.remove() } }
@@ -120,6 +122,9 @@ extension ParleyClient {
         return attachment.patched(["ref": ref])
       } catch let error as ParleyError where error.kind == .encryptionRequired {
         guard let keyring = shell.keyring else { throw error }
+        let target = UploadRequest(chat: recipient.chat, to: recipient.user).frame
+        try await shell.call { $0.conversionWaits.add(target, reply: $1) }.value() as Void
+        if error.frame == nil, shell.engine.refusal(target) == nil { throw error }  // the conversion has failed
         if !file.stripMetadata { try await file.store(at: copy) }
         let key = try await keyring.encrypt(copy, to: sealed)
         try copy.remove()

@@ -56,6 +56,7 @@ final class HandlerAPI: Sendable {
     }
     guard let token = token.withLock({ $0 }) else { throw ParleyError(.noToken, "the token callback timed out") }
     if account.tenant.trusts(token) { return token }
-    throw account.tenant.refusal(ofToken: token) ?? ParleyError(.noToken, "the client must first confirm the tenant of this token")
+    throw account.tenant.refusal(ofToken: token)
+      ?? ParleyError(.noToken, "the client must first confirm the tenant of this token")
   }
 }

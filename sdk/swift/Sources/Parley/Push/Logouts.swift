@@ -113,7 +113,9 @@ final class Logouts {
           if frame["id"] == 2, frame.type == "done" || frame["name"] == "unsupported" { return .done }
           if frame["retry"] == "reauth" { return .deletePushToken }
           guard frame.type == "welcome" else { continue }
-          guard frame["user"] == row["user"], tenant(of: row).refusal(ofWelcome: frame, token: last.token) == nil else { return .deletePushToken }
+          guard frame["user"] == row["user"], tenant(of: row).refusal(ofWelcome: frame, token: last.token) == nil else {
+            return .deletePushToken
+          }
           socket.send(DevicePushRequest().frame.patched(["id": 2]).description)
         }
       }

@@ -136,7 +136,9 @@ public struct ParleyBackground: Sendable {
     return replies
   }
 
-  private func use<Value>(for payload: PushPayload? = nil, _ work: (HandlerAPI) async throws -> Value) async throws -> Value {
+  private func use<Value>(for payload: PushPayload? = nil, _ work: (HandlerAPI) async throws -> Value) async throws
+    -> Value
+  {
     do {
       guard var account = try spool.readAccount() else { throw ParleyError(.closed, "no user is logged in") }
       if let error = account.tenant.refusal(ofName: payload?.json.tenant) { throw error }

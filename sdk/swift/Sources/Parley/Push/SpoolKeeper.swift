@@ -33,7 +33,8 @@ final class SpoolKeeper {
     account = Spool.Account(
       address: shell.address, user: engine.context.user, device: engine.session.device, encrypted: encrypted,
       skewMs: engine.context.skewMs, encrypts: engine.cipher != nil, isRequired: engine.cipher?.isRequired == true,
-      hasThreads: engine.context.hasThreads, converting: engine.outbox.conversions.chats, tenant: engine.session.tenant.record)
+      hasThreads: engine.context.hasThreads, converting: engine.outbox.conversions.chats,
+      tenant: engine.session.tenant.record)
     try spool.write(account)
     Self.running[spool.folder.path] = self
   }
@@ -47,7 +48,9 @@ final class SpoolKeeper {
     next.converting = shell.engine.outbox.conversions.chats
     next.tenant = shell.engine.session.tenant.record
     let hasNews = next.encrypted.count > account.encrypted.count || next.converting != account.converting
-    guard hasNews || next.tenant != account.tenant || abs(next.skewMs - account.skewMs) > skewToleranceMs else { return }
+    guard hasNews || next.tenant != account.tenant || abs(next.skewMs - account.skewMs) > skewToleranceMs else {
+      return
+    }
     do {
       try spool.write(next)
       account = next
