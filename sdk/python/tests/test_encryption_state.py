@@ -1,11 +1,15 @@
 """What needs no native library. tests/sdk/python_encryption.test.mjs runs the bot."""
 
 import asyncio
+import base64
 import contextlib
+import json
 from unittest import mock
 
+import httpx
 import pytest
 
+from parley_server import ParleyError
 from parley_server.encryption import EncryptedBot, _bot, _state
 
 
@@ -33,3 +37,56 @@ def test_sessions_are_kept_only_with_the_option(tmp_path, monkeypatch, options, 
         asyncio.run(bot.__aenter__())
     assert library.call.call_args.args == ("open",)
     assert library.call.call_args.kwargs["keep_sessions"] is expected
+
+
+ONE, TWO = {"tenant": "org-1"}, {"tenant": "org-2"}
+PROVIDER, OTHER_PROVIDER = {"iss": "https://one.test"}, {"iss": "https://two.test"}
+
+
+async def log_in(folder, claims, welcome, requests):
+    """Opens and closes a bot whose token has the claims, against a mock server with these fields in `welcome`."""
+
+    async def respond(request):
+        requests.append(request)
+        frames = [{"type": "welcome", "user": "bot", **welcome}, {"session": "1", "answer": 1}]
+        return httpx.Response(200, text="\n".join(map(json.dumps, frames)))
+
+    token = f"e30.{base64.urlsafe_b64encode(json.dumps({'sub': 'bot', **claims}).encode()).decode().rstrip('=')}.x"
+    async with (
+        httpx.AsyncClient(transport=httpx.MockTransport(respond)) as http,
+        EncryptedBot("https://chat.test", "bot", token, folder=folder, recovery_key="A" * 43, http_client=http),
+    ):
+        pass
+
+
+@pytest.fixture
+def no_library(monkeypatch):
+    monkeypatch.setattr(_bot, "load", mock.Mock())
+    monkeypatch.setattr(_bot, "Library", mock.Mock(return_value=mock.AsyncMock(notify=mock.Mock())))
+
+
+@pytest.mark.usefixtures("no_library")
+@pytest.mark.parametrize(
+    ("first", "second", "polls"),
+    [
+        ((ONE, ONE), (TWO, TWO), 0),
+        ((ONE, {}), (TWO, {}), 0),
+        (({}, {}), (TWO, TWO), 0),
+        ((ONE, ONE), ({}, {}), 1),
+        ((PROVIDER, ONE), (OTHER_PROVIDER, TWO), 1),
+    ],
+)
+def test_a_folder_refuses_another_tenant_and_stays_unchanged(tmp_path, first, second, polls):
+    asyncio.run(log_in(tmp_path, *first, []))
+    before, requests = (tmp_path / "state.db").read_bytes(), []
+    with pytest.raises(ParleyError, match="belongs to the tenant") as refusal:
+        asyncio.run(log_in(tmp_path, *second, requests))
+    assert (refusal.value.name, len(requests)) == ("wrong_user", polls)
+    assert (tmp_path / "state.db").read_bytes() == before
+    asyncio.run(log_in(tmp_path, *first, []))
+
+
+@pytest.mark.usefixtures("no_library")
+def test_a_folder_accepts_its_tenant_after_a_server_upgrade_and_from_any_issuer(tmp_path):
+    for claims, welcome in [(PROVIDER, {}), (PROVIDER, ONE), (OTHER_PROVIDER, ONE), (ONE, ONE)]:
+        asyncio.run(log_in(tmp_path, claims, welcome, []))

@@ -23,6 +23,7 @@ from ._inbox import Inbox
 from ._library import Library, call_once, closed, load
 from ._session import POLL_S, Poller, UserIO
 from ._state import State
+from ._tenant import Tenant
 from ._types import DecryptedMessage, EncryptedAttachment, Identity
 
 _KEY_FILE = "keys.db"
@@ -49,7 +50,7 @@ class EncryptedBot:
         url: The server, as for Backend.
         user: The bot's user ID.
         token: That user's token, or a function that returns one. It runs in a thread, again after each expiry.
-        folder: Keeps the device's keys and position. Only one process can use it at a time.
+        folder: Keeps the device's keys and position, for one tenant. Only one process can use it at a time.
         recovery_key: From `secrets.token_urlsafe(32)`. With it, a device with a new folder keeps the bot's identity.
         device: Needed only if the token has the claim `device`, which it must equal.
         keep_sessions: Continues each chat's session after a restart. A restored folder may then reuse message keys.
@@ -82,7 +83,7 @@ class EncryptedBot:
         self._on_event = on_event
         self._native = load(library)
         self._connections = AsyncConnections(http_client)
-        io = UserIO(self._connections, token)  # it replaces the key of the transports
+        self._io = io = UserIO(self._connections, token)  # it replaces the key of the transports
         self._retrying = Transport(io, url, "token", True, retry_for, timeout)
         self._once = Transport(io, url, "token", True, 0, timeout)
         self._polling = Transport(io, url, "token", True, 0, timeout + POLL_S)
@@ -95,10 +96,12 @@ class EncryptedBot:
             resources.push_async_callback(self._connections.aclose)
             self._folder.mkdir(0o700, parents=True, exist_ok=True)
             self._state = state = resources.enter_context(contextlib.closing(State(self._folder / _STATE_FILE)))
+            self._io.tenant = Tenant(state)
             self._library = library = Library(self._native, self._ask, self._handle_event)
             resources.push_async_callback(library.aclose)
             login = self._device or state.constant("device", lambda: f"python-{secrets.token_hex(8)}")
-            self._inbox = inbox = Inbox(self._user, Poller(self._polling, login), state, library, self._emit)
+            poller = Poller(self._polling, login, self._io.check_welcome)
+            self._inbox = inbox = Inbox(self._user, poller, state, library, self._emit)
             store_key = state.constant("store_key", lambda: base64.b64encode(os.urandom(32)).decode())
             path = str(self._folder / _KEY_FILE)
             await library.call(

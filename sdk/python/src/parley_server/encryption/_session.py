@@ -13,6 +13,7 @@ from .._connections import AsyncConnections
 from .._errors import ParleyError
 from .._io import AsyncIO
 from .._transport import Transport, error_of
+from ._tenant import Tenant
 
 POLL_S = 25
 _NEW_SESSION_PAUSE_S = 0.25
@@ -21,10 +22,16 @@ _NEW_SESSION_PAUSE_S = 0.25
 class UserIO(AsyncIO):
     """Authenticates with a user's token, and fetches a new one when the server rejects it."""
 
+    tenant: Tenant  # set when the bot opens its folder
+
     def __init__(self, connections: AsyncConnections, token: str | Callable[[], str]) -> None:
         super().__init__(connections)
         self._fetch = token if callable(token) else lambda: token
         self._token = ""
+        self._poll_token = ""
+
+    def check_welcome(self, welcome: Fields) -> None:
+        self.tenant.check_welcome(welcome, self._poll_token)
 
     async def send(self, method: str, url: str, **options: Any) -> httpx.Response:
         if method != "POST":  # a file transfer, which may go to a bucket
@@ -38,12 +45,20 @@ class UserIO(AsyncIO):
     async def _post(self, url: str, options: Fields) -> httpx.Response:
         if not self._token:
             self._token = secret_of(await asyncio.to_thread(self._fetch), "token: must be the token of the bot's user")
+        is_poll = url.endswith("/poll")
+        if not self.tenant.check_token(self._token):
+            if not is_poll:
+                raise ParleyError("offline", "a poll must first confirm the tenant of the new token", {"retry": "same"})
+            options["json"].pop("last", None)  # only a new session has a `welcome`
+        if is_poll:
+            self._poll_token = self._token
         headers = options["headers"] | {"Authorization": f"Bearer {self._token}"}
         return await super().send("POST", url, **options | {"headers": headers})
 
 
 class Poller:
-    def __init__(self, transport: Transport, device: str) -> None:
+    def __init__(self, transport: Transport, device: str, check_welcome: Callable[[Fields], None]) -> None:
+        self._check_welcome = check_welcome
         self._transport = transport
         self._hello: Fields = {"type": "hello", "device": device, "features": ["state", "edits"], "attempt": 0}
 
@@ -64,5 +79,8 @@ class Poller:
             hello["last"] = {"session": end["session"], "answer": end["answer"]}
         except (ValueError, KeyError, TypeError):
             raise ParleyError("unavailable", "poll: the response is incomplete", {"retry": "same"}) from None
-        hello["patient"] = any(frame["type"] == "welcome" for frame in frames)
+        welcome = next((frame for frame in frames if frame["type"] == "welcome"), None)
+        if welcome:
+            self._check_welcome(welcome)
+        hello["patient"] = bool(welcome)
         return frames
