@@ -21,7 +21,7 @@ const gateway = await Gateway.open(() => ({ body: { access_token: 'a' } }));
 const push = Object.entries(environment({ ...apns(gateway), ...fcm(gateway), ...actions })).filter(([name]) =>
   name.startsWith('PARLEY_PUSH_'),
 );
-const settings = { ...Object.fromEntries(push), EDGE_RATE: 10000, EDGE_ENCRYPT_CHATS: 'anyone' };
+const settings = { ...Object.fromEntries(push), EDGE_RATE: 10000, EDGE_ENCRYPT_CHATS: 'anyone', CLUSTER_TENANTS: 'default other' };
 const current = await startServer({ settings });
 after(async () => {
   await current.stop();
@@ -152,6 +152,36 @@ async function tokenStaysWithItsServer(t, command) {
   await until('a login at the first address removes the registration', isRemoved);
 }
 
+async function handlerRefusesAnotherTenant(t, command) {
+  const phone = await Phone.start(t, command, current);
+  const other = current.token(phone.user, { tenant: 'other' });
+  const { frame } = await current.call(other, 'send', { to: newId(), body: 'question', client_msg_id: newId() });
+  await phone.launch(other);
+  await phone.app.shows({ connection_error: 'wrong_user' });
+  const payload = { chat_id: frame.chat };
+  for (const method of ['push_fetch', 'push_read', 'push_reply'])
+    await assert.rejects(phone.app.call(method, { payload, body: 'answer' }), /wrong_user/);
+  await phone.launch();
+  await phone.app.shows({ live: true, pending: [] });
+}
+
+// In the other tenant, the removal would succeed without an effect, and the device would forget the logout.
+async function logoutStaysWithItsTenant(t, command) {
+  const phone = await Phone.start(t, command, current);
+  await phone.register();
+  await phone.logOutOffline();
+  phone.setNetwork('no_secrets');
+  await phone.launch(current.token(phone.user, { tenant: 'other' }));
+  await until('the client has tried three times', async () => {
+    await phone.app.shows({ live: true });
+    if (phone.refusedSecrets === 2) phone.setNetwork('no_secrets'); // ends the connection
+    return phone.refusedSecrets >= 3;
+  });
+  await phone.app.kill();
+  phone.setNetwork('up');
+  assert.deepEqual([await phone.finishLogout(), await phone.devices()], ['done', []]);
+}
+
 test("with the guide's settings, both platforms get payloads that allow actions", async (t) => {
   const user = newId();
   const clients = {};
@@ -180,6 +210,8 @@ const TESTS = {
   'a logout after an offline start is done only when the registration is removed': logoutNeedsNoToken,
   'the next client finishes a logout without logging in': nextClientFinishesLogout,
   "an unfinished logout never gets a token that is meant for another server's address": tokenStaysWithItsServer,
+  'a handler refuses the token of another tenant, and stores no reply': handlerRefusesAnotherTenant,
+  'after a logout, another tenant can use the storage, but not finish that logout': logoutStaysWithItsTenant,
 };
 
 for (const [sdk, build] of Object.entries(DRIVERS)) {
