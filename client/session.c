@@ -344,6 +344,11 @@ void client_session_stop(client_session *s, mesh_ms now)
     }
 }
 
+void client_session_refuse(client_session *s, const char *why)
+{
+    client_session_end(s, 1000, why);
+}
+
 client_state client_session_state(const client_session *s)
 {
     return s->state;

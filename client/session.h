@@ -196,6 +196,8 @@ void client_session_about(client_session *s, const char *about);
  * reconnects. */
 void client_session_set_token(client_session *s, const char *token);
 void client_session_stop(client_session *s, mesh_ms now); /* closes without reconnecting */
+/* Like client_session_stop, for a `welcome` that the handler cannot accept. No later frame is handled. */
+void client_session_refuse(client_session *s, const char *why);
 client_state client_session_state(const client_session *s);
 client_cursor client_session_cursor(const client_session *s);
 /* Returns the attempt number of the last hello, or 0 if there was none. During the `state` callback for CLIENT_HELLO,

@@ -108,9 +108,37 @@ static void on_state(void *arg, client_state state)
     }
 }
 
+/* Returns "" if the server may be too old to name a tenant. The field came with the feature "push_secret". */
+static const char *tenant_of(const Client__Welcome *welcome)
+{
+    for (size_t i = 0; i < welcome->n_features; i++) {
+        if (welcome->tenant[0] == '\0' && strcmp(welcome->features[i], "push_secret") == 0) {
+            return "default";
+        }
+    }
+    return welcome->tenant;
+}
+
+/* Ends the session if the state file has another tenant's messages, to which the program would reply in this one. */
+static bool accept_tenant(parley *p, const char *tenant)
+{
+    if (tenant[0] != '\0' && p->saved_tenant[0] != '\0' && strcmp(tenant, p->saved_tenant) != 0) {
+        char why[LIBPARLEY_ERROR_SIZE];
+        snprintf(why, sizeof why, "the state file belongs to the tenant %s, not to %s; use a separate file",
+                 p->saved_tenant, tenant);
+        client_session_refuse(p->session, why);
+        return false;
+    }
+    snprintf(p->tenant, sizeof p->tenant, "%s", tenant);
+    return true;
+}
+
 static void on_welcome(void *arg, const Client__Welcome *welcome)
 {
     parley *p = arg;
+    if (!accept_tenant(p, tenant_of(welcome))) {
+        return;
+    }
     bool was_offline = !p->online; /* false if one connection has replaced another without an outage */
     p->offline = false;
     p->online = true;

@@ -57,6 +57,8 @@ struct parley {
     bool online;    /* a welcome was received on the current connection */
     bool offline;   /* the last connection event was PARLEY_OFFLINE */
     char user[MESH_USER_ID_MAX + 1];
+    char tenant[MESH_TENANT_MAX + 1];       /* from the last welcome; empty if the server names no tenants */
+    char saved_tenant[MESH_TENANT_MAX + 1]; /* that of `saved_messages`; empty if the state file has none */
     char cursor[LIBPARLEY_CURSOR_SIZE];
     char error[MESH_UTF8_REPAIRED_MAX(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */
 };

@@ -13,6 +13,7 @@
 #include "mesh/alloc.h"
 
 #define PLACE_BYTES (LIBPARLEY_CURSOR_SIZE - 1)
+#define TENANT_RECORD "tenant "
 
 static void append(libparley_list *list, libparley_pending *entry)
 {
@@ -62,12 +63,16 @@ static bool write_message(parley *p, libparley_pending *entry)
 {
     mesh_buf line = { 0 };
     size_t hex = 2 * entry->item->size + 1; /* includes the NUL, which is replaced by the newline */
+    if (p->saved_tenant[0] == '\0') {
+        mesh_buf_printf(&line, TENANT_RECORD "%s\n", p->tenant);
+    }
     mesh_buf_printf(&line, "+%llu ", (unsigned long long)++p->last_record_number);
     sodium_bin2hex((char *)mesh_buf_grow(&line, hex), hex, entry->item->frame, entry->item->size);
     line.data[line.size - 1] = '\n';
     bool room = p->state_end + line.size <= LIBPARLEY_LATE_MAX;
     if (room) {
         entry->number = p->last_record_number;
+        memcpy(p->saved_tenant, p->tenant, sizeof p->tenant);
         write_line(p, &line);
         /* Flush the message to disk now. The saved inbox position is about to move past the message, after which the
          * server will not resend it. */
@@ -88,6 +93,7 @@ static void write_answered(parley *p, uint64_t number)
         mesh_buf_fini(&line);
     } else if (ftruncate(p->state_fd, PLACE_BYTES) == 0) { /* no saved messages remain */
         p->state_end = PLACE_BYTES;
+        p->saved_tenant[0] = '\0';
     } else {
         p->state_errno = errno;
     }
@@ -139,6 +145,8 @@ static void read_line(parley *p, const char *line, size_t size)
         forget(p, number);
     } else if (line[0] == '+' && *end == ' ') {
         read_message(p, number, end + 1, size - (size_t)(end + 1 - line));
+    } else if (strncmp(line, TENANT_RECORD, strlen(TENANT_RECORD)) == 0) {
+        snprintf(p->saved_tenant, sizeof p->saved_tenant, "%s", line + strlen(TENANT_RECORD));
     }
     p->last_record_number = number > p->last_record_number ? number : p->last_record_number;
 }

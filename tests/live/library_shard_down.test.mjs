@@ -19,7 +19,7 @@ let cluster, bot;
 
 before(async () => {
   compile('tests/lib/library.c', 'library');
-  cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2 });
+  cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2, env: { all: { CLUSTER_TENANTS: 'default shop' } } });
 });
 
 after(async () => {
@@ -61,8 +61,8 @@ const texts = (client, from) => client.entries.filter(({ sender }) => sender ===
 test('a shard outage affects only the chats on that shard, and pending messages are delivered once afterwards', async () => {
   await cluster.kill('store2');
   const { hub, friend, gone } = await pickUsers();
-  const start = () =>
-    run(join(dir, 'library'), ['tell', `ws://127.0.0.1:${cluster.port}`, cluster.token(hub), state, gone], {
+  const start = (claims) =>
+    run(join(dir, 'library'), ['tell', `ws://127.0.0.1:${cluster.port}`, cluster.token(hub, claims), state, gone], {
       env,
       stdio: 'inherit',
     });
@@ -81,6 +81,11 @@ test('a shard outage affects only the chats on that shard, and pending messages 
   bot.kill('SIGKILL');
   await bot.ended;
   cluster.start('store2');
+  const saved = () => readFileSync(state, 'utf8').slice(EMPTY_STATE_SIZE);
+  const messages = saved();
+  bot = start({ tenant: 'shop' });
+  await until('a login to another tenant has ended', () => bot.exitCode === 1);
+  assert.equal(saved(), messages);
   bot = start();
   const late = await connect(gone);
   const { chat } = await late.send({ to: hub }, 'I am back');
