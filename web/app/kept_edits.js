@@ -11,11 +11,11 @@ tabStorage.removeItem(KEY);
 
 function keep() {
   const changed = [...model.edits].filter(([, { isChanged }]) => isChanged);
-  if (changed.length > 0) tabStorage.setItem(KEY, JSON.stringify({ user: model.me, edits: changed }));
+  if (changed.length > 0) tabStorage.setItem(KEY, JSON.stringify({ user: model.owner, edits: changed }));
 }
 
 export function startKeptEdits() {
-  if (user === model.me) for (const [key, edit] of edits) model.edits.set(key, edit);
+  if (user === model.owner) for (const [key, edit] of edits) model.edits.set(key, edit);
   model.listen('connection', ({ erased }) => {
     if (erased) model.edits.clear();
   });

@@ -1,5 +1,5 @@
 // Login state: login by link or form (form.js), logout, and password changes. The login persists across reloads and is
-// shared with new tabs. A tab that is logged in as a different user keeps its own login.
+// shared with new tabs. A tab that is logged in as a different user, or in another tenant, keeps its own login.
 import { encryption } from '../client/encryption/index.js';
 import { newId } from '../client/id.js';
 import { Client } from '../client/browser.js';
@@ -7,12 +7,23 @@ import { threads } from '../client/threads/index.js';
 import { request } from './accounts.js';
 import { Drafts } from './drafts.js';
 import { countFirstMessages, eraseFirstMessages } from './first_messages.js';
+import {
+  adoptStorage,
+  assignStorage,
+  confirmStorage,
+  eraseStorage,
+  labelOf,
+  ownerOf,
+  storageOf,
+  url,
+  yieldStorage,
+} from './login_storage.js';
 import { countSends } from './media/files.js';
 import { model } from './model.js';
 import { unsubscribe } from './notify.js';
 import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
 import { t } from '../client/view/texts.js';
-import { claimsOf, tenantOf, userOf } from './token.js';
+import { claimsOf, userOf } from './token.js';
 import { refusedPrefix } from './unsent.js';
 import { errorMessage, unsentText } from '../client/view/format.js';
 
@@ -24,39 +35,50 @@ import { errorMessage, unsentText } from '../client/view/format.js';
 const REAUTH = new Set([200, 201]); // error codes that require a new token
 const LOGOUT_MS = 3000; // How long to wait for the server's response to a logout before logging out locally.
 
-const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/ws`;
+/** @typedef {import('./storage.js').KeyValueStore} KeyValueStore */
+
+// The key of a login that has not the user's first storage. A tab of release 1.3.0 would use it with that storage.
+const OTHER_LOGIN = 'tenant login';
+
+/** @param {KeyValueStore} storage @returns {Login | null} */
+const read = (storage) => JSON.parse(storage.getItem('login') ?? storage.getItem(OTHER_LOGIN) ?? 'null');
+/** @param {KeyValueStore} storage @param {Login} login */
+function write(storage, login) {
+  const [key, unused] = storageOf(login) ? [OTHER_LOGIN, 'login'] : ['login', OTHER_LOGIN];
+  storage.setItem(key, JSON.stringify(login));
+  storage.removeItem(unused);
+}
+
+/** Returns true for the same user in the same tenant. @param {Login | null} a @param {Login} b */
+const isSameAccount = (a, b) => a !== null && ownerOf(a) === ownerOf(b);
 
 /**
- * @param {import('./storage.js').KeyValueStore} storage
- * @returns {Login | null}
+ * Returns the account's most recent login. Another tab may have changed the password and stored a new token.
+ * @param {Login} account
  */
-const read = (storage) => JSON.parse(storage.getItem('login') ?? 'null');
-/**
- * Returns the user's most recent login. Another tab may have changed the password and stored a new token.
- * @param {string} user
- */
-const loginOf = (user) =>
+const loginOf = (account) =>
   [read(tabStorage), read(browserStorage)]
-    .filter((login) => login?.user === user)
+    .filter((login) => isSameAccount(login, account))
     .sort((a, b) => expiryOf(b) - expiryOf(a))[0];
 
 /** @param {Login} login */
 function storeLogin(login) {
-  const text = JSON.stringify(login);
-  tabStorage.setItem('login', text);
+  write(tabStorage, login);
   const others = read(browserStorage);
-  // New tabs start with the login in localStorage. Do not overwrite that login if it belongs to another user.
-  if (!others || others.user === login.user) browserStorage.setItem('login', text);
+  // New tabs start with the login in localStorage. Do not overwrite the valid login of another account.
+  if (!others || isSameAccount(others, login) || isExpired(others)) write(browserStorage, login);
 }
 /**
- * Removes the user's stored login.
- * @param {string} user
+ * Removes the account's stored login.
+ * @param {Login} account
  * @param {string} [token] If given, only a login with this token is removed.
  */
-function removeLogin(user, token) {
+function removeLogin(account, token) {
   for (const storage of [tabStorage, browserStorage]) {
     const login = read(storage);
-    if (login?.user === user && (!token || login.token === token)) storage.removeItem('login');
+    if (!isSameAccount(login, account) || (token && login?.token !== token)) continue;
+    storage.removeItem('login');
+    storage.removeItem(OTHER_LOGIN);
   }
 }
 
@@ -65,23 +87,25 @@ function removeLogin(user, token) {
  * @param {Login} login
  */
 export function reloadAs(login) {
-  if (hasStorage) tabStorage.setItem('login', JSON.stringify(login));
+  if (hasStorage) write(tabStorage, login);
   else history.replaceState(null, '', `#token=${login.token}`);
   location.reload();
 }
 
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
+const isExpired = (/** @type {Login} */ login) => (expiryOf(login) || Infinity) * 1000 < Date.now();
 
 // The token that this tab last passed to its Client. If the server rejects this token, a stored login is removed only
 // if it still has the same token, because another tab may have stored a newer one.
 let used = '';
 
 /** @param {Login} login */
-const clientOf = ({ user, token }) =>
+const clientOf = (login) =>
   new Client({
     url,
-    user,
-    token: () => (used = loginOf(user)?.token ?? token),
+    user: login.user,
+    tenant: storageOf(login) || undefined,
+    token: () => (used = (loginOf(login) ?? login).token),
     name: 'page',
     threads,
     encryption: isSecureContext ? encryption({ lazy: true }) : undefined,
@@ -92,76 +116,57 @@ const clientOf = ({ user, token }) =>
 /**
  * Counts the user's unsent messages that are stored in this browser. The temporary Client that reads them never gets a
  * token, so it cannot connect and send them.
- * @param {string} user
+ * @param {Login} login
  */
-async function countUnsentOf(user) {
-  const client = new Client({ url, user, token: () => new Promise(() => {}) });
+async function countUnsentOf(login) {
+  const tenant = storageOf(login) || undefined;
+  const client = new Client({ url, user: login.user, tenant, token: () => new Promise(() => {}) });
   await client.connect();
-  const unsent = countSends(client.pending) + countFirstMessages(user);
+  const unsent = countSends(client.pending) + countFirstMessages(ownerOf(login));
   await client.close();
   return unsent;
 }
 
-/**
- * Returns the stored login that has the user ID of a token or code, but another tenant. Local data is stored by user ID,
- * so the two cannot be logged in together.
- * @param {string} token
- */
-const namesakeOf = (token) =>
-  [read(tabStorage), read(browserStorage)].find(
-    (login) => login?.user === userOf(token) && tenantOf(login.token) !== tenantOf(token),
-  );
-
-/** @param {Login} login @param {string} from @param {string} to */
-async function confirmLogout(login, from, to) {
-  const unsent = await countUnsentOf(login.user).catch(() => 0);
-  return confirm(t.insteadOf(from, unsent > 0 ? unsentText(unsent) : '', to));
+/** @param {Login} login @param {string} to */
+async function confirmLogout(login, to) {
+  const unsent = await countUnsentOf(login).catch(() => 0);
+  return confirm(t.insteadOf(login.user, unsent > 0 ? unsentText(unsent) : '', to));
 }
 
 /**
- * Asks for confirmation if a login link is for a different user than the one who is logged in. Merely opening a link
- * must never log the user out or switch the account.
- * @param {string} user
- * @param {string} token The link's token or code.
+ * Asks for confirmation if a login link is for a different account than the one that is logged in. Merely opening a
+ * link must never log the user out or switch the account.
+ * @param {Login} link Its token may be a code.
  * @returns {Promise<boolean>}
  */
-async function confirmSwitch(user, token) {
+async function confirmSwitch(link) {
   const here = read(tabStorage);
-  const browser = read(browserStorage);
-  const namesake = namesakeOf(token);
-  if (here && here.user !== user && !(await confirmLogout(here, here.user, user))) return false;
-  if (namesake) return confirmLogout(namesake, `${user} (${tenantOf(namesake.token)})`, `${user} (${tenantOf(token)})`);
-  return here !== null || !browser || browser.user === user || confirm(t.inThisTab(browser.user, user));
+  const known = here ?? read(browserStorage);
+  if (!known) return true;
+  if (known.user !== link.user)
+    return here ? confirmLogout(here, link.user) : confirm(t.inThisTab(known.user, link.user));
+  await assignStorage(link).catch(() => {}); // the login reports the error
+  return isSameAccount(known, link) || isExpired(known) || confirm(t.inThisTab(labelOf(known), labelOf(link)));
 }
 
-/** Erases what the app stores for a user outside the client's storage. @param {string} user */
-function eraseStored(user) {
+/** Erases what the app stores for an account outside the client's storage. @param {string} owner */
+function eraseStored(owner) {
   const drafts = new Drafts();
-  drafts.useStorage(user, storage);
+  drafts.useStorage(owner, storage);
   drafts.clear();
-  eraseFirstMessages(user);
-  for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(user))) storage?.removeItem(key);
-  browserStorage.removeItem(`emoji ${user}`);
+  eraseFirstMessages(owner);
+  for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
+  for (const kind of ['emoji', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
 }
 
-/** Logs a user out, and erases their local data. @param {Login} login */
-function forget(login) {
-  const client = clientOf(login);
-  removeLogin(login.user);
-  eraseStored(login.user);
-  unsubscribe(login.user).catch(() => {});
-  return client.erase().catch(() => {}); // erase() also closes the user's clients in other tabs.
-}
-
-/**
- * Logs out the users whom a new login replaces: this tab's user, and one with the same ID in another tenant.
- * @param {Login} login
- */
-async function replace({ user, token }) {
+/** Logs out this tab's user if a new login has another user ID, and erases their local data. @param {string} user */
+function replace(user) {
   const here = read(tabStorage);
-  const namesake = namesakeOf(token);
-  if (here && here.user !== user) forget(here);
-  if (namesake) await forget(namesake);
+  if (!here || here.user === user) return;
+  removeLogin(here);
+  eraseStored(ownerOf(here));
+  unsubscribe(ownerOf(here)).catch(() => {});
+  eraseStorage(here, clientOf(here)).catch(() => {}); // This also closes the user's clients in other tabs.
 }
 
 /**
@@ -186,31 +191,32 @@ const cleanAddress = () => history.replaceState(history.state, '', location.path
  * @returns {Promise<{login: Login | null, problem?: string}>}
  */
 export async function findLogin() {
+  for (const login of [read(browserStorage), read(tabStorage)]) if (login) adoptStorage(login);
   const hash = new URLSearchParams(location.hash.slice(1));
   const code = hash.get('code') ?? '';
   const token = hash.get('token') ?? '';
   if (token) cleanAddress();
   const user = userOf(token || code);
   const known = read(tabStorage) ?? read(browserStorage);
-  if (!user || !(await confirmSwitch(user, token || code))) {
+  if (!user || !(await confirmSwitch({ user, token: token || code }))) {
     if (code) cleanAddress();
     return { login: known, problem: code && !user ? t.linkIncomplete : '' };
   }
   if (token) {
-    await replace({ user, token });
+    replace(user);
     return { login: { user, token } };
   }
   try {
     const login = await exchange(code);
     cleanAddress();
-    await replace(login);
+    replace(login.user);
     return { login };
   } catch (error) {
     const { name, message } = /** @type {import('./accounts.js').ApiError} */ (error);
     const isOver = name in t.linkProblems;
     if (isOver) cleanAddress();
     // The link is no longer valid, but its user is already logged in, so keep that login.
-    if (isOver && known?.user === user) return { login: known };
+    if (isOver && isSameAccount(known, { user, token: code })) return { login: known };
     return {
       login: null,
       problem:
@@ -223,28 +229,33 @@ export async function findLogin() {
 
 // true while the user is logging out or changing the password, so that the disconnect is expected
 let isLeaving = false;
+/** @type {Login} The login with which this tab has started. */
+let current;
 let end = (/** @type {string} */ _) => {}; // shows the login form
 
 /**
- * @param {Login} login
+ * @param {Login} login It must have a storage; see assignStorage().
  * @param {(problem: string) => void} ended
  * @returns {Client}
  */
 export function logIn(login, ended) {
   storeLogin(login);
+  current = login;
   end = ended;
   const client = clientOf(login);
   // True once the end of the session has been reported to `ended`. It guards against a second report: client.close()
   // below emits another `connection` event, which lacks the reason.
   let isOver = false;
-  client.on('connection', ({ state, error }) => {
+  client.on('connection', ({ state, error, server }) => {
+    if (server && !isOver && !isLeaving) confirmStorage(login, server.tenant);
     const needsToken = REAUTH.has(error?.code ?? 0);
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
-    removeLogin(login.user, needsToken ? used || login.token : undefined);
+    if (error?.name === 'wrong_user' && yieldStorage(login, client.storageTenant)) return reloadAs(login);
+    removeLogin(login, needsToken ? used || login.token : undefined);
     if (needsToken) client.close(); // unsent messages are kept for the next login
     // Reload if another tab logs this user in again. After a password change, it may have done so already.
-    const reloadIfLoggedIn = () => loginOf(login.user) && location.reload();
+    const reloadIfLoggedIn = () => loginOf(login) && location.reload();
     addEventListener('storage', reloadIfLoggedIn);
     reloadIfLoggedIn();
     ended(error ? t.sessionEnded(errorMessage(error)) : '');
@@ -253,27 +264,27 @@ export function logIn(login, ended) {
 }
 
 /** Returns true if the current user logged in with a password. */
-export const hasPassword = () => Boolean(loginOf(model.me)?.hasPassword);
+export const hasPassword = () => Boolean(loginOf(current)?.hasPassword);
 
 /**
  * Sends an account request with the current user's token.
  * @param {string} type
  * @param {Record<string, unknown>} fields
  */
-export const accountRequest = (type, fields) => request(type, fields, { token: loginOf(model.me)?.token });
+export const accountRequest = (type, fields) => request(type, fields, { token: loginOf(current)?.token });
 
 async function eraseLocalData() {
   isLeaving = true;
   history.replaceState(null, '', location.pathname);
-  removeLogin(model.me);
+  removeLogin(current);
   model.clearStorage();
-  eraseStored(model.me);
-  await model.client.erase();
+  eraseStored(model.owner);
+  await eraseStorage(current, model.client);
 }
 
 /** Logs out and erases all local data. Every tab then shows the login form. */
 export async function logOut() {
-  const token = loginOf(model.me)?.token;
+  const token = loginOf(current)?.token;
   // The token is revoked last, because the removal of the encryption device needs it.
   await eraseLocalData().finally(() => {
     const timeout = new Promise((done) => setTimeout(done, LOGOUT_MS));

@@ -9,6 +9,7 @@ import { startKeptEdits } from './kept_edits.js';
 import { chatList } from './list.js';
 import { html, render } from './lit.js';
 import { reloadAs, findLogin, logIn } from './login.js';
+import { assignStorage, storageOf } from './login_storage.js';
 import { PhotoCache } from './media/photo_cache.js';
 import { model } from './model.js';
 import { startKeys } from './navigation/keys.js';
@@ -23,6 +24,7 @@ import { newChatForm } from './people/new_chat.js';
 import * as unknownUsers from './people/unknown_user.js';
 import { browserStorage } from './storage.js';
 import './text/extras.js';
+import { errorMessage } from '../client/view/format.js';
 import { direction, language, setTranslations, t } from '../client/view/texts.js';
 import { openRoot } from './threads/start.js';
 import { tenantOf } from './token.js';
@@ -71,9 +73,14 @@ function ended(problem) {
 
 /** @param {import('./login.js').Login} login */
 async function start(login) {
+  try {
+    await assignStorage(login);
+  } catch (error) {
+    return showForm(start, { problem: errorMessage(/** @type {Error} */ (error)) });
+  }
   hideForm();
   const client = logIn(login, ended);
-  model.bindClient(client);
+  model.bindClient(client, storageOf(login));
   model.unknownUsers = unknownUsers;
   model.photos = new PhotoCache(model);
   model.onChange(() => render(page(), model.dom.byId('root')));

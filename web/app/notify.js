@@ -27,8 +27,8 @@ let wanted = link.has('chat') ? { chat: link.get('chat'), thread: Number(link.ge
 if (wanted) history.replaceState(null, '', location.pathname);
 let opened = ''; // the chat of a clicked notification that names no thread, until the connection is live
 
-// Returns this browser's notification settings as {user, devices}, or null if notifications are off. `user` is the ID
-// of the user who enabled them. `devices` lists the device names that chatOf() tries when it matches a notification's
+// Returns this browser's notification settings as {user, devices}, or null if notifications are off. `user` is the
+// `model.owner` that enabled them. `devices` lists the device names that chatOf() tries when it matches a notification's
 // hash to a chat.
 const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
@@ -39,7 +39,7 @@ export const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
  * explain that notifications need HTTPS.
  */
 export const offersNotifications = () => canNotify() || !isSecureContext;
-const isMine = () => readRegistration()?.user === model.me;
+const isMine = () => readRegistration()?.user === model.owner;
 export const notificationsEnabled = () => isMine() && Notification.permission === 'granted';
 
 // ---- Web Push subscription ----
@@ -63,9 +63,12 @@ async function subscribe() {
 
 /** @param {string[]} devices */
 const saveRegistration = (devices) =>
-  browserStorage.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
+  browserStorage.setItem('notified', JSON.stringify({ user: model.owner, devices: [PAGE, ...devices] }));
 
 async function register() {
+  // A browser has one subscription. If it stayed the same, it would also receive the other account's notifications.
+  const previous = readRegistration();
+  if (previous && !isMine()) await unsubscribe(previous.user);
   if (!hasWebPush()) return saveRegistration([]);
   const { endpoint, keys = {} } = (await subscribe()).toJSON();
   await model.client.registerPush({ platform: 'web', endpoint, p256dh: keys.p256dh, auth: keys.auth, key });
@@ -102,7 +105,7 @@ export async function setNotifications(on) {
 // subscription already stops delivery.
 export async function stopNotifying() {
   if (isMine()) model.client.registerPush().catch(() => {});
-  await unsubscribe(model.me);
+  await unsubscribe(model.owner);
 }
 
 /** Cancels the browser's push subscription if it is this user's. It needs no connection. @param {string} user */
@@ -165,6 +168,7 @@ async function hashOf(device, chat) {
  * @returns {Promise<Chat | undefined>}
  */
 async function chatOf(hash) {
+  if (!isMine()) return; // another tenant may have a chat with the same ID
   for (const device of readRegistration()?.devices ?? []) {
     for (const chat of model.client.chats) if (hash === (await hashOf(device, chat.id))) return chat;
   }

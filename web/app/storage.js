@@ -42,3 +42,13 @@ export const hasStorage = Boolean(storage && allowed('sessionStorage'));
 export const tabStorage = allowed('sessionStorage') ?? new MemoryStorage();
 /** @type {KeyValueStore} */
 export const browserStorage = storage ?? new MemoryStorage();
+
+/** Writes a value to localStorage as JSON. Returns false if that is full. @param {string} key @param {unknown} value */
+export function tryToStore(key, value) {
+  try {
+    browserStorage.setItem(key, JSON.stringify(value));
+    return true;
+  } catch {
+    return false;
+  }
+}

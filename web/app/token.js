@@ -2,7 +2,7 @@
 
 /**
  * @param {string} token
- * @returns {{sub?: unknown, exp?: number, tenant?: string}}
+ * @returns {{sub?: unknown, exp?: number, tenant?: string, iss?: string}}
  */
 export function claimsOf(token) {
   try {
@@ -22,3 +22,13 @@ export function userOf(token) {
 }
 
 export const tenantOf = (/** @type {string} */ token) => claimsOf(token).tenant || 'default';
+
+/**
+ * Returns a name that is equal only for tokens of one tenant. Without the claim, only the server knows the tenant of an
+ * identity provider's token, so its issuer stands for it.
+ * @param {string} token
+ */
+export function tenantOrIssuerOf(token) {
+  const { tenant, iss } = claimsOf(token);
+  return !tenant && iss ? `issuer ${iss}` : tenantOf(token);
+}

@@ -9,6 +9,7 @@ import { Members } from '../client/view/members.js';
 import { Memo } from './memo.js';
 import { Names } from '../client/view/names.js';
 import { storage } from './storage.js';
+import { ownerIn } from './tenant_storages.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { t } from '../client/view/texts.js';
 import { fullHistory, PAGE, Timeline } from './timeline.js';
@@ -53,6 +54,7 @@ export class Model {
   siblings = new Set();
   /** @type {Set<ReturnType<typeof setTimeout>>} */
   #timers = new Set();
+  tenantStorage = ''; // see tenant_storages.js
   showsMessages = true; // false for a chat list on its own
   isOnScreen = true;
   toast = '';
@@ -151,7 +153,8 @@ export class Model {
   }
   /** Names the user in localStorage. An embedding page may use several servers and tenants. */
   get owner() {
-    return this.isEmbedded ? `${this.client.url} ${this.client.tenant} ${this.me}` : this.me;
+    const user = this.isEmbedded ? `${this.client.url} ${this.client.tenant} ${this.me}` : this.me;
+    return ownerIn(user, this.tenantStorage);
   }
   /**
    * True if the browser may store uploads and the drafts of threads. A page forbids that with a client that has
@@ -305,7 +308,8 @@ export class Model {
   // ---- client events ----
 
   /** @param {Client} client */
-  bindClient(client) {
+  bindClient(client, tenantStorage = '') {
+    this.tenantStorage = tenantStorage;
     this.client = client;
     this.drafts.useStorage(this.owner, storage);
     this.unsent.start();

@@ -1,7 +1,7 @@
 // The clients of elements that are given a URL and a token. Elements with the same login share one client.
 import { addressOf } from '../../client/address.js';
 import { Client } from '../../client/browser.js';
-import { tenantOf, userOf } from '../token.js';
+import { tenantOf, tenantOrIssuerOf, userOf } from '../token.js';
 import { clientDefaults } from './defaults.js';
 
 /** @typedef {() => Promise<string>} TokenSource */
@@ -17,7 +17,7 @@ export const threads = async (context) => (await import('../../client/threads/in
 export function loginKey({ url, hasThreads }, token) {
   const user = userOf(token);
   if (!user) throw new TypeError('token: expected a JWT with the user ID in its "sub" claim');
-  return `${tenantOf(token)} ${user} ${addressOf(url)} ${hasThreads}`;
+  return `${tenantOrIssuerOf(token)} ${user} ${addressOf(url)} ${hasThreads}`;
 }
 
 /** @param {Server} server @param {string} first The token for the first connection. */

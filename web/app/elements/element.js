@@ -13,6 +13,7 @@ import { clientDefaults } from './defaults.js';
 import { Focus, shareInput } from './input.js';
 import { startViews } from './start.js';
 import { styles } from './styles.js';
+import { isInDoubt, isRefused, storageOf, storagesOf } from './tenant.js';
 
 /** @typedef {import('../../client/index.js').Client} Client */
 /** @typedef {string | (() => string | Promise<string>)} Token */
@@ -54,6 +55,10 @@ export class ParleyElement extends Base {
   #login;
   #attempt = 0; // a login that is no longer the latest attempt is abandoned
   #retry = 0;
+  /** @type {Client | undefined} The client that the element has created or shares. */
+  #borrowed;
+  /** @type {(() => unknown)[]} Called when the login ends. */
+  #releases = [];
   #problem = '';
   #logged = '';
   /** @type {number | undefined} */
@@ -71,7 +76,7 @@ export class ParleyElement extends Base {
 
   /** The client that was set, or else the one that the element has created. */
   get client() {
-    return this.#client ?? this.#model?.client;
+    return this.#client ?? this.#borrowed;
   }
   set client(client) {
     this.#client = client;
@@ -181,17 +186,41 @@ export class ParleyElement extends Base {
     if (login !== this.#login) {
       this.#stop();
       this.#login = login;
-      if (this.#client) this.#start(this.#client);
+      if (this.#client) this.#follow(this.#client);
       else {
         const { client, release } = borrowClient(this.#server, token, () => this.#renewToken(login));
-        this.#start(client).onClose(release);
+        this.#borrowed = client;
+        this.#releases.push(release);
+        this.#follow(client);
       }
     }
     await this.client?.connect();
   }
 
-  /** @param {Client} client */
-  #start(client) {
+  /** Keeps a model for the client's tenant, which may be known only later. @param {Client} client */
+  #follow(client) {
+    const update = () => {
+      if (isRefused(client)) return this.#closeModel();
+      const storage = storageOf(client) ?? this.#model?.tenantStorage ?? '';
+      if (storage === this.#model?.tenantStorage || isInDoubt(client)) return;
+      this.#closeModel();
+      this.#start(client, storage);
+    };
+    const stop = client.on('connection', ({ state, error, erased }) => {
+      if (!erased) update();
+      if (state === 'online') this.#problem = this.#logged = '';
+      else if (error && (error.code || state === 'closed')) this.report(error);
+      else if (state === 'offline' && !this.#model) {
+        this.#problem = t.noConnection;
+        this.#draw();
+      }
+    });
+    this.#releases.unshift(stop);
+    update();
+  }
+
+  /** @param {Client} client @param {string} storage */
+  #start(client, storage) {
     const model = new Model({ requestChat: (chat) => this.emit('parley-open', { chat }) });
     this.#model = model;
     model.dom.add(this.#root);
@@ -200,14 +229,12 @@ export class ParleyElement extends Base {
       this.#focus.retry();
       if (model.isListed) this.#setUnread(this.countUnread(model));
     });
-    model.bindClient(client);
-    model.listen('connection', ({ state, error, erased }) => {
-      if (erased) {
-        model.clearStorage();
-        eraseFirstMessages(model.owner);
-      }
-      if (state === 'online') this.#problem = this.#logged = '';
-      else if (error && (error.code || state === 'closed')) this.report(error);
+    model.bindClient(client, storage);
+    model.listen('connection', ({ erased }) => {
+      if (!erased) return;
+      model.clearStorage();
+      eraseFirstMessages(model.owner);
+      storagesOf(client).release(storage);
     });
     shareInput(model, this.#root);
     this.#focus.start(model);
@@ -215,13 +242,18 @@ export class ParleyElement extends Base {
     this.refresh();
     this.#draw();
     startViews(model);
-    return model;
   }
 
   #stop() {
+    this.#login = this.#borrowed = undefined;
+    this.#closeModel();
+    for (const release of this.#releases.splice(0)) release();
+  }
+
+  #closeModel() {
     for (const dialog of this.#root.querySelectorAll('dialog')) dialog.close();
     this.#model?.close();
-    this.#model = this.#login = undefined;
+    this.#model = undefined;
     this.#problem = '';
     render(nothing, this.#root);
     if (this.#unread) this.#setUnread(0);

@@ -9,7 +9,7 @@ import { browserStorage } from '../storage.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
 
-const ANSWERED = 'notifications answered'; // the key in localStorage; its value is the user's ID
+const ANSWERED = 'notifications answered'; // the key in localStorage; its value is `model.owner`
 
 let isOffered = false;
 
@@ -18,7 +18,7 @@ let isOffered = false;
  * @param {boolean} on
  */
 export function chooseNotifications(on) {
-  browserStorage.setItem(ANSWERED, model.me);
+  browserStorage.setItem(ANSWERED, model.owner);
   isOffered = false;
   model.changed();
   return setNotifications(on);
@@ -40,7 +40,7 @@ export function startOffer() {
   model.listen('message', ({ kind, sender }) => {
     if (isOffered || kind !== 'text' || sender === model.me || !canNotify()) return;
     isOffered =
-      Notification.permission !== 'denied' && !notificationsEnabled() && browserStorage.getItem(ANSWERED) !== model.me;
+      Notification.permission !== 'denied' && !notificationsEnabled() && browserStorage.getItem(ANSWERED) !== model.owner;
     if (isOffered) model.changed();
   });
 }

@@ -4,6 +4,7 @@ import { icon } from '../icons.js';
 import { guard, html, render } from '../lit.js';
 import { openPopup } from '../popup.js';
 import { browserStorage } from '../storage.js';
+import { ownerIn } from '../tenant_storages.js';
 import { isComposing } from './keys.js';
 import { direction, t } from '../../client/view/texts.js';
 import { searchEmoji, withTone } from './emoji_search.js';
@@ -51,7 +52,7 @@ const GROUPS = /** @type {const} */ ([
 /** @param {Model} model @returns {{tone: number, recent: string[]}} */
 function preferences(model) {
   try {
-    const { tone, recent } = JSON.parse(browserStorage.getItem(`emoji ${model.me}`) ?? '');
+    const { tone, recent } = JSON.parse(browserStorage.getItem(`emoji ${ownerIn(model.me, model.tenantStorage)}`) ?? '');
     return { tone: Number(tone) || 0, recent: [...recent] };
   } catch {
     return { tone: 0, recent: [] };
@@ -61,7 +62,7 @@ function preferences(model) {
 /** @param {Model} model @param {Partial<ReturnType<typeof preferences>>} change */
 function savePreferences(model, change) {
   try {
-    browserStorage.setItem(`emoji ${model.me}`, JSON.stringify({ ...preferences(model), ...change }));
+    browserStorage.setItem(`emoji ${ownerIn(model.me, model.tenantStorage)}`, JSON.stringify({ ...preferences(model), ...change }));
   } catch {} // the storage is full
 }
 
