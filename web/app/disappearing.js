@@ -14,13 +14,16 @@ const OFFERED_S = [0, 5, 30, 300, 3600, 86400, 7 * 86400, 28 * 86400];
 
 export const labelOf = (seconds = 0) => (seconds ? formatDuration(seconds) : t.off);
 
-/** @param {Chat} chat */
-export const canSetTimer = (chat) =>
-  !chat.request && (chat.kind === 'direct' ? chat.role !== 'none' : isAdminOrOwner(chat));
+/** No policy forbids turning a timer off. @param {Model} model @param {Chat} chat */
+export const canSetTimer = (model, chat) =>
+  (model.allows('disappearingMessages') || Boolean(chat.rules.disappearS)) &&
+  !chat.request &&
+  (chat.kind === 'direct' ? chat.role !== 'none' : isAdminOrOwner(chat));
 
 /** @param {Model} model @param {Chat} chat @param {Element} at */
 export function openTimerMenu(model, { id, rules: { disappearS: now = 0 } }, at) {
   const items = [...new Set([...OFFERED_S, now])]
+    .filter((seconds) => seconds === 0 || model.allows('disappearingMessages'))
     .sort((a, b) => a - b)
     .map((disappearS) => ({
       label: labelOf(disappearS),

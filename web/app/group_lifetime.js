@@ -25,10 +25,11 @@ export function retentionSection(model, chat) {
 
 /** Renders the timer section of the group panel. @param {Model} model @param {Chat} chat */
 export function timerSection(model, chat) {
+  if (!chat.rules.disappearS && !model.allows('disappearingMessages')) return nothing;
   const label = labelOf(chat.rules.disappearS);
   const open = (/** @type {Event} */ e) => openTimerMenu(model, chat, /** @type {Element} */ (e.currentTarget));
   return html`<section aria-labelledby="timer-title"><h3 id="timer-title">${t.disappearing}</h3><div class="row">${
-    canSetTimer(chat)
+    canSetTimer(model, chat)
       ? html`<button id="timer" class="plain" type="button" aria-haspopup="menu" @click=${open}>${label}</button>`
       : html`<span class="state">${label}</span>`
   }</div></section>`;

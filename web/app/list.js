@@ -191,7 +191,7 @@ function rowList(model) {
 }
 
 const noChats = (/** @type {Model} */ model) =>
-  html`<slot name="empty"><p class="no-chats"><b>${t.noChats}</b><br>${model.isEmbedded || model.isGuest ? '' : t.noChatsHow}</p></slot>`;
+  html`<slot name="empty"><p class="no-chats"><b>${t.noChats}</b><br>${model.isEmbedded || !model.canCreateChats ? '' : t.noChatsHow}</p></slot>`;
 
 /** @param {Model} model */
 export function chatList(model) {

@@ -156,7 +156,7 @@ function eraseStored(owner) {
   drafts.clear();
   eraseFirstMessages(owner);
   for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
-  for (const kind of ['emoji', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
+  for (const kind of ['emoji', 'policies', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
 }
 
 /** Logs out this tab's user if a new login has another user ID, and erases their local data. @param {string} user */

@@ -6,6 +6,7 @@ import { startViews } from './elements/start.js';
 import { styles } from './elements/styles.js';
 import { hideForm, showForm } from './form.js';
 import { startKeptEdits } from './kept_edits.js';
+import { startKeptPolicies } from './kept_policies.js';
 import { chatList } from './list.js';
 import { html, render } from './lit.js';
 import { reloadAs, findLogin, logIn } from './login.js';
@@ -93,6 +94,7 @@ async function start(login) {
   model.onChange(() => renderKeepingScroll(model, drawChat));
   startViews(model);
   startKeptEdits();
+  startKeptPolicies();
   startNavigation(model);
   startRouter();
   startKeys();

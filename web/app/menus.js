@@ -332,7 +332,7 @@ function chatItems(model, chat, at) {
         run: () => openRetentionMenu(model, chat, at),
       },
     chat.kind === 'direct' &&
-      canSetTimer(chat) && {
+      canSetTimer(model, chat) && {
         id: 'disappearing',
         label: `${t.disappearing}…`,
         icon: 'timer',

@@ -451,8 +451,9 @@ export function messageList(model, chat) {
 export function messageRows(model, chat, all, root = 0) {
   const buttons = model.chat && hoverBarKey(model, chat); // the page's `actions` must not see a placeholder
   const look = (/** @type {import('../client/view/lines.js').Line} */ line) =>
-    guard([buttons, root, model.hasThreads, chat.encrypted, ...rowDeps(model, chat, line)], () =>
-      draw(model, chat, line, root),
+    guard(
+      [buttons, root, model.allows('reactions'), model.hasThreads, chat.encrypted, ...rowDeps(model, chat, line)],
+      () => draw(model, chat, line, root),
     );
   const keyOf = (/** @type {{key: string}} */ { key }) => key;
   // A date label sticks to the top only within its day's element, so the next day pushes it out of view.

@@ -55,6 +55,8 @@ export interface PeopleBoxOptions {
   removeLast?: () => void;
   take: (user: string) => void;
   isLeftOut: (user: string) => boolean;
+  /** Choosing a user opens their direct chat. */
+  startsChats?: boolean;
 }
 
 // ---- the conversation ----

@@ -8,6 +8,7 @@ import { Dom } from './elements/dom.js';
 import { Members } from '../client/view/members.js';
 import { Memo } from './memo.js';
 import { Names } from '../client/view/names.js';
+import { allows } from '../client/view/policies.js';
 import { storage } from './storage.js';
 import { ownerIn } from './tenant_storages.js';
 import { importModule, OnDemand } from './text/on_demand.js';
@@ -214,9 +215,18 @@ export class Model {
     if (server) this.#wasGuest = Boolean(server.guest);
     return this.#wasGuest;
   }
-  /** A guest can write to a user only if their direct chat exists. @param {string} user */
+  /** @type {import('../client/view/policies.js').Policies | undefined} Keeps its value while offline. */
+  policies;
+  /** @param {import('../client/view/policies.js').Policy} action */
+  allows(action) {
+    return allows(this.policies, action);
+  }
+  get canCreateChats() {
+    return !this.isGuest && this.allows('createChats');
+  }
+  /** Returns true if the direct chat with a user exists, or can be created. @param {string} user */
   canMessage(user) {
-    return !this.isGuest || Boolean(this.client.directWith(user));
+    return this.canCreateChats || Boolean(this.client.directWith(user));
   }
 
   /** @param {string} feature */
@@ -318,6 +328,7 @@ export class Model {
     if (this.isEmbedded) this.#learnState();
     this.listen('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name, server?.serverTimeMs ?? 0);
+      if (server) this.policies = server.policies;
       this.isListed ||= live;
       this.#lostMs = state === 'online' ? 0 : this.#lostMs || Date.now();
       this.wasOffline = state === 'offline' || (this.wasOffline && state !== 'online');
@@ -374,6 +385,7 @@ export class Model {
   #learnState() {
     const { user, connection, me, chats } = this.client;
     this.isListed = connection.live;
+    this.policies = connection.server?.policies ?? [...this.siblings][0].policies;
     this.wasOffline = connection.state === 'offline';
     this.names.learn(user, connection.server?.name, connection.server?.serverTimeMs ?? 0);
     this.names.setContacts(me.contacts);

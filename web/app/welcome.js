@@ -14,6 +14,6 @@ export function welcome(model) {
     <button type="button" @click=${() => openNewChat(model, t.newDirect)}>${icon('message-square')} ${t.newDirect}</button>
     <button class="plain" type="button" @click=${() => openNewGroup(model, 'group')}>${icon('users')} ${t.newGroup}</button>`;
   return html`<div id="welcome" class="welcome" slot="empty"><img src="icon.svg" alt="" width="64" height="64">
-    <h2>${t.welcome(model.names.of(model.me))}</h2>${model.isGuest ? nothing : steps}
+    <h2>${t.welcome(model.names.of(model.me))}</h2>${model.canCreateChats ? steps : nothing}
     <button class="plain" type="button" @click=${() => copyProfileLink(model)}>${icon('link')} ${t.copyProfileLink}</button></div>`;
 }

@@ -156,7 +156,7 @@ export class ParleyChat extends ParleyElement {
     const { chat, peer } = this;
     const isShared = this.#chatKey !== '';
     const target = { peer, name: this.#chatKey || this.id, isShared };
-    const isLazy = peer ? this.isSet('lazy') && !model.isGuest : this.createChat || (isShared && chat);
+    const isLazy = peer ? this.isSet('lazy') && model.canCreateChats : this.createChat || (isShared && chat);
     const isSame = state.pending?.placeholder.id === placeholderId(target) && !(state.hadChat && !chat);
     if (!isLazy) state.pending = undefined;
     else if (!isSame) state.pending = this.#newPending(model, target);
@@ -222,7 +222,7 @@ export class ParleyChat extends ParleyElement {
   }
 
   /** Creates the direct chat, or looks for a public chat. @param {Model} model @param {Lookup} lookup */
-  async #askServer({ client, signal, isGuest }, lookup) {
+  async #askServer({ client, signal, canCreateChats }, lookup) {
     const { chat, peer } = this;
     const { key } = lookup;
     lookup.isAsked = true;
@@ -232,7 +232,7 @@ export class ParleyChat extends ParleyElement {
       this.refresh();
     } catch (error) {
       if (signal.aborted || key !== lookup.key) return;
-      lookup.problem = chat || isGuest ? t.chatNotFound : errorMessage(/** @type {Error} */ (error));
+      lookup.problem = chat || !canCreateChats ? t.chatNotFound : errorMessage(/** @type {Error} */ (error));
       this.report(error);
     }
   }

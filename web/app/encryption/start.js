@@ -37,7 +37,9 @@ export function encryptionItem(model, chat) {
       run: () => withEncryption(model, (ui) => ui.compare(chat)),
     };
   const run = () => withEncryption(model, (ui) => ui.startDirect(chat.peer));
-  return chat.kind === 'direct' && { id: 'encrypt', label: t.encryptAsk, icon: 'lock', run };
+  return (
+    chat.kind === 'direct' && model.allows('encryptChats') && { id: 'encrypt', label: t.encryptAsk, icon: 'lock', run }
+  );
 }
 
 /** @param {Chat} chat */

@@ -1,6 +1,7 @@
 // Opens the direct chat with a user. The elements load this module on demand, with the member menu.
 import { createAndOpen, openChat } from '../open.js';
-import { showError } from '../text.js';
+import { showError, showToast } from '../text.js';
+import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
@@ -11,7 +12,8 @@ import { showError } from '../text.js';
  */
 export async function openDirectChat(model, user) {
   const chat = model.client.directWith(user);
-  if (chat && (model.isGuest || (chat.role !== 'none' && !chat.request))) openChat(model, chat.id);
+  if (chat && (!model.canCreateChats || (chat.role !== 'none' && !chat.request))) openChat(model, chat.id);
+  else if (!model.allows('createChats')) showToast(model, t.cannotStartChats);
   else await createAndOpen(model, () => model.client.createDirect(user));
 }
 /** @param {Model} model @param {string} user */

@@ -42,7 +42,7 @@ const STYLES = `
  * @param {string} user
  */
 export function startChat(model, user) {
-  if (isKnown(model, user) || model.isGuest) messageUser(model, user);
+  if (isKnown(model, user) || !model.canCreateChats) messageUser(model, user);
   else if (isMissing(model, user))
     openUnknownUser(model, user); // warns that the ID does not exist and suggests similar users
   else confirmUnknown(model, user, () => openUnknownUser(model, user));
@@ -74,6 +74,7 @@ function chatBox(model, options, start) {
     label: options.others ? t.searchEverything : t.startWith,
     isLeftOut: (user) => (user === model.me && box.text.trim() !== user) || !model.canMessage(user),
     isOwnText,
+    startsChats: true,
     take: (user) => {
       model.dom.byId('popup').close();
       if (start) start(user);
@@ -112,11 +113,12 @@ const openKinds = (model) =>
     { label: t.newDirect, icon: 'message-square', run: () => openNewChat(model, t.newDirect) },
     { label: t.newGroup, icon: 'users', run: () => openNewGroup(model, 'group') },
     { label: t.newChannel, icon: 'megaphone', run: () => openNewGroup(model, 'channel') },
-    isSecureContext && {
-      label: t.newEncrypted,
-      icon: 'lock',
-      run: () => openNewChat(model, t.newEncrypted, (user) => startEncryptedChat(model, user)),
-    },
+    isSecureContext &&
+      model.allows('encryptChats') && {
+        label: t.newEncrypted,
+        icon: 'lock',
+        run: () => openNewChat(model, t.newEncrypted, (user) => startEncryptedChat(model, user)),
+      },
     { label: t.copyProfileLink, icon: 'link', run: () => copyProfileLink(model) },
   ]);
 
@@ -143,7 +145,7 @@ export function newChatForm(model) {
   return html`<form id="new-form" class="new" @submit=${submit}>
     <button id="find-all" class="quiet" type="button" title=${t.search} aria-label=${t.searchAll} @click=${showAll}>${icon('search')}</button>
     ${box.view()}
-    <button id="new-menu" class="quiet" type="button" aria-haspopup="menu" title=${t.newAny} aria-label=${t.newAny} ?hidden=${model.isGuest} @click=${() => openKinds(model)}>${icon('square-pen')}</button>
+    <button id="new-menu" class="quiet" type="button" aria-haspopup="menu" title=${t.newAny} aria-label=${t.newAny} ?hidden=${!model.canCreateChats} @click=${() => openKinds(model)}>${icon('square-pen')}</button>
   </form>
   <p id="new-error" class="problem" role="alert">${box.problem}</p>`;
 }

@@ -59,7 +59,7 @@ export function openNewGroup(model, kind) {
     () => html`<form class="picker" @submit=${submit}>
       ${isChannel ? html`<p class="note">${t.channelHelp}</p>` : nothing}
       <input id="pick-name" dir="auto" aria-label=${label} placeholder=${isChannel ? label : t.optional(label)} autocomplete="off" ?required=${isChannel} @input=${limitTo(TITLE_MAX)}>
-      ${picker.view()}${isSecureContext && !isChannel ? encryptBox : nothing}
+      ${picker.view()}${isSecureContext && !isChannel && (encrypted || model.allows('encryptChats')) ? encryptBox : nothing}
       <div class="actions"><button class="plain" type="button" @click=${() => model.dom.byId('popup').close()}>${t.cancel}</button>
         <button id="pick-create" type="submit" aria-disabled=${isBusy}>${t.begin}</button></div></form>`,
   );

@@ -43,6 +43,9 @@ export class PeopleBox {
     // a leading @ is dropped unless it is part of a known ID
     return text.startsWith('@') && !isKnown(this.#model, text) ? text.slice(1) : text;
   }
+  get #takesNewIds() {
+    return this.#o.startsChats ? this.#model.canCreateChats : !this.#model.isGuest;
+  }
   get #people() {
     const found = matches(this.#model, this.#query).filter((user) => !this.#o.isLeftOut(user));
     return found.slice(0, this.#o.isInline ? OFFERED_INLINE : OFFERED);
@@ -53,7 +56,7 @@ export class PeopleBox {
     const isNewId = USER_ID.test(query) && !query.includes('://') && !isKnown(this.#model, query);
     const people = this.#people.map((user) => this.#person(user));
     const all = [...people, ...(this.#o.others?.suggestions ?? [])];
-    return isNewId && !this.#model.isGuest && (people.length === 0 || this.text.trim().startsWith('@'))
+    return isNewId && this.#takesNewIds && (people.length === 0 || this.text.trim().startsWith('@'))
       ? [...all, this.#newId(query)]
       : all;
   }
@@ -122,7 +125,7 @@ export class PeopleBox {
     if (text !== this.text) return;
     const all = this.#suggestions;
     const chosen =
-      all[this.#highlighted(all)] ?? (USER_ID.test(this.#query) && !this.#model.isGuest && this.#newId(this.#query));
+      all[this.#highlighted(all)] ?? (USER_ID.test(this.#query) && this.#takesNewIds && this.#newId(this.#query));
     if (chosen) await this.#take(chosen);
     else this.setProblem(this.#nothingFound);
   }
@@ -194,7 +197,7 @@ export class PeopleBox {
   /** Renders the input and its suggestions. */
   view() {
     const { id, list, label, isInline, others } = this.#o;
-    const placeholder = others && this.#model.isGuest ? t.search : this.#o.placeholder;
+    const placeholder = others && !this.#takesNewIds ? t.search : this.#o.placeholder;
     const offered = this.#offered;
     const at = this.#highlighted(offered);
     const isEmpty = offered.length === 0 && !this.problem;

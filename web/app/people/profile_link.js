@@ -23,6 +23,7 @@ export async function copyProfileLink(/** @type {Model} */ model) {
  */
 export async function openProfileLink(model, user) {
   await model.client.live();
+  if (!model.allows('createChats')) return messageUser(model, user);
   await lookUp(model, user);
   if (!isKnown(model, user) || model.client.directWith(user)?.role === 'member') return startChat(model, user);
   const name = model.names.labelOf(user);

@@ -33,7 +33,7 @@ function warning(model, user, choose) {
     for (const id of new Set([user, user.toLowerCase()])) lookUp(model, id); // "Bob" may mean bob
   }
   const near = similarUsers(model.names, user)
-    .filter((one) => one !== model.me)
+    .filter((one) => one !== model.me && model.canMessage(one))
     .slice(0, NEAR)
     .map(
       (one) => html`<button class="plain" type="button"

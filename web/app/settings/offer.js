@@ -40,7 +40,9 @@ export function startOffer() {
   model.listen('message', ({ kind, sender }) => {
     if (isOffered || kind !== 'text' || sender === model.me || !canNotify()) return;
     isOffered =
-      Notification.permission !== 'denied' && !notificationsEnabled() && browserStorage.getItem(ANSWERED) !== model.owner;
+      Notification.permission !== 'denied' &&
+      !notificationsEnabled() &&
+      browserStorage.getItem(ANSWERED) !== model.owner;
     if (isOffered) model.changed();
   });
 }

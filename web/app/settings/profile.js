@@ -25,6 +25,14 @@ function submitName(e) {
   report(model, saveName(sanitizeName(String(name))), t.saved);
 }
 
+/** @param {string} name */
+function nameField(name) {
+  if (!model.allows('changeName')) return html`<div class="setting">${caption(t.yourName, name)}</div>`;
+  return html`<form class="field" @submit=${submitName}><label for="my-name">${t.yourName}</label>
+    <input id="my-name" name="name" dir="auto" autocomplete="name" value=${name} @input=${limitTo(NAME_MAX)}>
+    <button type="submit">${t.save}</button></form>`;
+}
+
 export function profile() {
   const { me, names } = model;
   const { show, text } = statusNow();
@@ -32,9 +40,7 @@ export function profile() {
   return html`<div class="portrait">${avatar(model, { id: me, name: names.of(me) })}<div class="buttons">
       ${action(t.choosePicture, () => report(model, chooseOwnAvatar(model)))}
       ${names.avatarUrl(me) ? action(t.removePicture, () => report(model, removeOwnAvatar(model)), true) : nothing}</div></div>
-    <form class="field" @submit=${submitName}><label for="my-name">${t.yourName}</label>
-      <input id="my-name" name="name" dir="auto" autocomplete="name" value=${names.of(me)} @input=${limitTo(NAME_MAX)}>
-      <button type="submit">${t.save}</button></form>
+    ${nameField(names.of(me))}
     <div class="setting">${caption(t.userId, me)}${action(t.copyAddress, () => report(model, copyProfileLink(model), t.linkCopied))}</div>
     <div class="setting">${caption(t.yourStatus, status)}${action(t.yourStatusAsk, openStatus)}</div>`;
 }

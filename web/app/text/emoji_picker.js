@@ -52,7 +52,9 @@ const GROUPS = /** @type {const} */ ([
 /** @param {Model} model @returns {{tone: number, recent: string[]}} */
 function preferences(model) {
   try {
-    const { tone, recent } = JSON.parse(browserStorage.getItem(`emoji ${ownerIn(model.me, model.tenantStorage)}`) ?? '');
+    const { tone, recent } = JSON.parse(
+      browserStorage.getItem(`emoji ${ownerIn(model.me, model.tenantStorage)}`) ?? '',
+    );
     return { tone: Number(tone) || 0, recent: [...recent] };
   } catch {
     return { tone: 0, recent: [] };
@@ -62,7 +64,10 @@ function preferences(model) {
 /** @param {Model} model @param {Partial<ReturnType<typeof preferences>>} change */
 function savePreferences(model, change) {
   try {
-    browserStorage.setItem(`emoji ${ownerIn(model.me, model.tenantStorage)}`, JSON.stringify({ ...preferences(model), ...change }));
+    browserStorage.setItem(
+      `emoji ${ownerIn(model.me, model.tenantStorage)}`,
+      JSON.stringify({ ...preferences(model), ...change }),
+    );
   } catch {} // the storage is full
 }
 

@@ -1,5 +1,6 @@
 // Reactions: the chips below a message, reacting with any emoji, and the list of who reacted.
 import { senderLabel } from '../../client/view/format.js';
+import { allowsReaction } from '../../client/view/policies.js';
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { react } from '../menus.js';
@@ -120,7 +121,7 @@ export const reactionChips = (model, message, isFixed = false) =>
     (
       { reaction, count, mine },
       i,
-    ) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)} ?disabled=${isFixed}
+    ) => html`<button class="reaction" type="button" aria-pressed=${Boolean(mine)} ?disabled=${isFixed || !(mine || allowsReaction(model.policies, reaction))}
       @click=${() => react(model, message, reaction)} @mouseleave=${() => clearTimeout(model.state(State).hoverTimer)}
       @mouseenter=${(/** @type {Event} */ e) => loadTooltip(model, message, i, /** @type {HTMLElement} */ (e.target))}>${reaction} ${count}</button>`,
   )}</div>`;
