@@ -156,7 +156,7 @@ function eraseStored(owner) {
   drafts.clear();
   eraseFirstMessages(owner);
   for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
-  for (const kind of ['emoji', 'policies', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
+  for (const kind of ['conversions', 'emoji', 'policies', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
 }
 
 /** Logs out this tab's user if a new login has another user ID, and erases their local data. @param {string} user */
@@ -251,7 +251,7 @@ export function logIn(login, ended) {
     const needsToken = REAUTH.has(error?.code ?? 0);
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
-    if (error?.name === 'wrong_user' && yieldStorage(login, client.storageTenant)) return reloadAs(login);
+    if (error?.name === 'wrong_user' && yieldStorage(login, client)) return reloadAs(login);
     removeLogin(login, needsToken ? used || login.token : undefined);
     if (needsToken) client.close(); // unsent messages are kept for the next login
     // Reload if another tab logs this user in again. After a password change, it may have done so already.

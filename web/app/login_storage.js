@@ -63,9 +63,9 @@ export function confirmStorage(login, tenant) {
  * Gives up the first storage if the client has found another tenant in it. An element on this origin may have used the
  * database, or localStorage was cleared. Returns true if the login now gets another storage.
  * @param {Login} login
- * @param {string} [recorded] The tenant in the database.
+ * @param {Client & {storageTenant?: string}} client
  */
-export function yieldStorage(login, recorded) {
+export function yieldStorage(login, { storageTenant: recorded }) {
   const storages = new TenantStorages(login.user);
   if (!recorded || storageOf(login) !== '' || storages.all.has(recorded)) return false;
   storages.release('');

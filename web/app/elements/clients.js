@@ -1,7 +1,7 @@
 // The clients of elements that are given a URL and a token. Elements with the same login share one client.
 import { addressOf } from '../../client/address.js';
 import { Client } from '../../client/browser.js';
-import { tenantOf, tenantOrIssuerOf, userOf } from '../token.js';
+import { claimsOf, tenantOrIssuerOf, userOf } from '../token.js';
 import { clientDefaults } from './defaults.js';
 
 /** @typedef {() => Promise<string>} TokenSource */
@@ -31,7 +31,7 @@ function create({ url, hasThreads }, first) {
     url,
     threads: hasThreads ? threads : undefined,
     user: userOf(first),
-    tenant: tenantOf(first),
+    tenant: claimsOf(first).tenant,
     // The elements take turns, because one may have only a fixed token, which has expired.
     token: () => unused.pop() ?? [...sources][turn++ % sources.size]?.() ?? first,
   });
