@@ -21,6 +21,9 @@ export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT'
 /** Restarts the server with the same port and data, and with these settings. */
 export const restart = (settings) => server.restart(settings);
 
+/** Stops the server until restart(). */
+export const stopServer = () => server.kill('SIGTERM');
+
 /** Signs a JWT as `parley token` does, without starting a process. */
 export const token = (user, name, claims) => server.token(user, { name, ...claims });
 

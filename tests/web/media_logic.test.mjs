@@ -11,7 +11,11 @@ import { Unsent } from '../../web/app/unsent.js';
 
 test('a message waits for the earlier uploads of its own chat, whichever ends first', async () => {
   const sent = [];
-  const unsent = new Unsent({ changed() {}, client: { send: async ({ clientMsgId }) => sent.push(clientMsgId) } });
+  const unsent = new Unsent({
+    changed() {},
+    conversions: { stateOf() {} },
+    client: { send: async ({ clientMsgId }) => sent.push(clientMsgId) },
+  });
   for (const id of ['slow', 'canceled', 'fast']) unsent.order.reserve(id, 'a');
   unsent.send('text', { chat: 'a' });
   unsent.send('elsewhere', { chat: 'b' });

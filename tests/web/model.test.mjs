@@ -146,6 +146,7 @@ function modelWith(from, to) {
     connection: { live: false },
     user: 'ann',
     me: { contacts: {} },
+    pending: [],
     on: (event, hear) => (on[event] = hear),
     chat: () => chat,
     open() {},

@@ -3,6 +3,7 @@
 import { typeIn } from '../client/open_chats.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
 import { timerNote } from './disappearing.js';
+import { conversionNote } from './encryption/start.js';
 import { thumbnail } from './media/attachments.js';
 import { attachButton, chosenFiles, filesFor, moveFiles, onPaste, readingFiles, sendFiles } from './media/files.js';
 import { voiceButton } from './media/voice.js';
@@ -50,13 +51,14 @@ function save(model, chat) {
   const state = model.state(State);
   clearTimeout(state.saveTimers.get(chat));
   state.saveTimers.delete(chat);
+  if (model.conversions.stateOf({ chat })) model.drafts.keepPrivate(chat);
   const draft = model.drafts.save(chat);
   if (!draft) return;
   const end = (/** @type {boolean} */ isTaken) => {
     model.drafts.saved(chat, isTaken);
     model.changed();
   };
-  model.client.saveDraft(chat, draft.text, draft.replyTo || undefined).then(
+  model.client.saveDraft(chat, draft.text, draft.replyTo || undefined, model.conversions.options).then(
     () => end(true),
     () => end(false),
   );
@@ -124,6 +126,7 @@ function write(model, chat, change) {
   model.changed();
   if (chat.pending) return void model.drafts.writeLocally(chat, change);
   model.drafts.write(chat, change);
+  if (model.conversions.stateOf({ chat: chat.id })) model.drafts.keepPrivate(chat.id);
   clearTimeout(state.saveTimers.get(chat.id));
   state.saveTimers.set(
     chat.id,
@@ -219,7 +222,12 @@ export function saveEdit(model, chat, editing, key = chat.id) {
   model.changed();
   const old = model.find(seq);
   if (old && text === (old.body ?? '')) return;
-  model.client.edit(chat.id, seq, text, { ...mentionsIn(model, chat, text, threadOnly), messageId }).catch((error) => {
+  const options = { ...mentionsIn(model, chat, text, threadOnly), messageId };
+  if (model.conversions.stateOf({ chat: chat.id })) {
+    const fields = { chat: chat.id, seq, body: text, ...options };
+    return void model.unsent.submit({ id: model.newMessageId(), type: 'message.edit', fields, atMs: Date.now() });
+  }
+  model.client.edit(chat.id, seq, text, { ...options, ...model.conversions.options }).catch((error) => {
     showError(model, error);
     if (!model.edits.has(key)) model.edits.set(key, { ...editing, isChanged: true }); // keep the user's text
     model.changed();
@@ -339,7 +347,7 @@ export function composer(model, chat) {
     submit(model, chat);
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles(model, { chat: chat.id });
-  return html`${timerNote(chat)}${slowModeNote(model, chat)}${banner(model, chat)}${files}${suggestionList(model)}
+  return html`${conversionNote(model, chat)}${timerNote(chat)}${slowModeNote(model, chat)}${banner(model, chat)}${files}${suggestionList(model)}
     <form id="composer" class="composer" part="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(model, chat.id)}
       <textarea id="text" part="input" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId(model) ?? nothing} dir="auto"

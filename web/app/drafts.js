@@ -6,7 +6,7 @@
 // draft that the server echoes back.
 //
 // Drafts that are too long for the server, that were unsaved when the page closed, or whose chat does not exist yet, are
-// kept in localStorage. So are those of threads.
+// kept in localStorage. So are those of threads, and those that the user has typed while waiting for encryption.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
@@ -29,14 +29,15 @@ class LocalDraft {
   known = null;
   saving = 0; // number of saves in flight
   isRestored = false; // restored from localStorage and not edited since
+  isPrivate = false; // the user expected encryption, so the server must not get this text
 
   get isLong() {
     return this.text.length > DRAFT_MAX;
   }
   /** The serialized form for localStorage. */
   get value() {
-    const { text, replyTo, known, isLong } = this;
-    return JSON.stringify({ text, replyTo, known: isLong ? null : known });
+    const { text, replyTo, known, isLong, isPrivate } = this;
+    return JSON.stringify({ text, replyTo, known: isLong ? null : known, ...(isPrivate && { isPrivate }) });
   }
   /**
    * True if the Client has stored exactly this draft. A draft that has a reply target but no text is not uploaded,
@@ -69,8 +70,8 @@ export class Drafts {
    * @param {string} value
    */
   #find(chat, value) {
-    const { text = '', replyTo = 0, known = null } = JSON.parse(value);
-    this.#typed.set(chat, Object.assign(new LocalDraft(), { text, replyTo, known, isRestored: true }));
+    const { text = '', replyTo = 0, known = null, isPrivate = false } = JSON.parse(value);
+    this.#typed.set(chat, Object.assign(new LocalDraft(), { text, replyTo, known, isPrivate, isRestored: true }));
   }
   /**
    * Applies a storage event, which means that another tab has changed or sent a draft that was kept in localStorage.
@@ -95,7 +96,7 @@ export class Drafts {
   takeRestored(chatOf) {
     const ready = [];
     for (const [id, typed] of this.#typed) {
-      const chat = typed.isRestored && !typed.isLong && chatOf(id);
+      const chat = typed.isRestored && !typed.isLong && !typed.isPrivate && chatOf(id);
       if (!chat) continue;
       typed.isRestored = false;
       if (typed.known === null || typed.known === keptKey(chat)) ready.push(id);
@@ -133,6 +134,13 @@ export class Drafts {
     const { text, replyTo } = this.get(chat);
     const typed = this.#typed.get(chat.id) ?? Object.assign(new LocalDraft(), { known: keptKey(chat) });
     this.#typed.set(chat.id, Object.assign(typed, { text, replyTo, isRestored: false, ...change }));
+    if (!typed.text) typed.isPrivate = false;
+  }
+
+  /** Keeps the typed text in this browser until it is sent or cleared. @param {string} chat */
+  keepPrivate(chat) {
+    const typed = this.#typed.get(chat);
+    if (typed?.text) typed.isPrivate = true;
   }
 
   /**
@@ -157,7 +165,7 @@ export class Drafts {
   save(chat) {
     const typed = this.#typed.get(chat);
     if (!typed) return;
-    if (typed.isLong) return void this.persist(chat);
+    if (typed.isLong || typed.isPrivate) return void this.persist(chat);
     this.#storage?.removeItem(this.#prefix + chat);
     if (typed.isSynced) this.#typed.delete(chat);
     if (typed.known === keyOf(typed)) return;

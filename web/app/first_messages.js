@@ -12,6 +12,7 @@ import { storage } from './storage.js';
  * @property {number} atMs
  * @property {string} [page] The path, query and fragment of the page on which the user wrote it.
  * @property {boolean} [hasFiles] Its files are in IndexedDB.
+ * @property {boolean} [isPrivate] The user expects it to be encrypted.
  * @property {Record<number, string>} [refs] The uploads that have begun, by the index of their file.
  */
 /** @typedef {() => Promise<boolean>} Deliver Resolves with true if the message is no longer needed. */

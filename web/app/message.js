@@ -8,6 +8,7 @@ import {
   cancelUpload,
   discardUpload,
   restoreFiles,
+  retryUpload,
   threadKey,
   uploadOf,
   outgoingMessages,
@@ -292,15 +293,37 @@ async function editAndResend(model, item, shownIn) {
  * @param {Model} model
  * @param {Pending} item
  */
-function retry(model, { id, fields }) {
+function retry(model, { id, type, fields }) {
   model.unsent.discard(id).catch((error) => showError(model, error));
-  model.send(model.newMessageId(), /** @type {import('../client/index.js').NewMessage} */ (fields));
+  if (type === 'send') model.send(model.newMessageId(), fields);
+  else model.unsent.submit({ id: model.newMessageId(), type, fields, atMs: Date.now() });
+}
+/** @param {Model} model @param {Pending} item */
+function sendUnencrypted(model, item) {
+  const upload = uploadOf(model, item);
+  model.conversions.continueUnencrypted(item.fields);
+  if (upload) retryUpload(model, upload);
+  else retry(model, item);
 }
 /** @param {Model} model @param {Pending} item */
 function drop(model, item) {
   const upload = uploadOf(model, item);
   if (upload) discardUpload(model, upload);
   else model.unsent.discard(item.id).catch((error) => showError(model, error));
+}
+
+/** Renders the choices for a message that has failed. @param {Model} model @param {Pending} item @param {number} root */
+function failureActions(model, item, root) {
+  /** @param {string} name @param {string} label @param {(model: Model, item: Pending, root: number) => unknown} run */
+  const button = (name, label, run) =>
+    html`<button class="plain ${name}" type="button" @click=${() => run(model, item, root)}>${label}</button>`;
+  const resend = model.conversions.needsConsent(item)
+    ? button('unencrypted', t.sendUnencrypted, sendUnencrypted)
+    : [
+        uploadOf(model, item) ? nothing : button('retry', t.retry, retry),
+        item.fields.forward ? nothing : button('again', t.writeAgain, editAndResend),
+      ];
+  return html`<div class="actions">${resend}${button('discard', t.discard, drop)}</div>`;
 }
 
 /**
@@ -314,11 +337,9 @@ function waiting(model, item, root) {
   const upload = uploadOf(model, item);
   const files = upload ? asAttachments(upload.files) : fields.attachments;
   const replied = fields.replyTo && fields.replyTo !== root ? model.find(fields.replyTo) : undefined;
-  const time = problem ? `${formatTime(atMs)} ${errorMessage(problem)}` : formatTime(atMs);
-  const again =
-    !fields.forward &&
-    html`<button class="plain again" type="button" @click=${() => editAndResend(model, item, root)}>${t.writeAgain}</button>`;
-  const actions = html`<div class="actions">${upload ? nothing : html`<button class="plain retry" type="button" @click=${() => retry(model, item)}>${t.retry}</button>`}${again || nothing}<button class="plain discard" type="button" @click=${() => drop(model, item)}>${t.discard}</button></div>`;
+  const question = model.conversions.needsConsent(item) && `${t.encryptionNotOn} ${t.sendUnencryptedAsk}`;
+  const time = problem ? `${formatTime(atMs)} ${question || errorMessage(problem)}` : formatTime(atMs);
+  const origin = item.type === 'send' ? fields.forward && t.forwardNow : t.editMessage;
   const isPhoto = arePhotos(model, files);
   const isEmoji = !problem && !files && !replied && isLoneEmoji(fields.body ?? '');
   const hasText = !isPhoto || fields.body;
@@ -332,6 +353,7 @@ function waiting(model, item, root) {
       !hasText && !problem && !upload && 'bare',
     ],
     author: t.You,
+    origin: origin && html`<div class="forwarded">${origin}</div>`,
     quote: replied && quoted(model, replied),
     text: hasText
       ? body(model, id, fields.body ?? '', { time: isInline ? `${time}${MARK_SPACE}` : '', message: fields })
@@ -339,7 +361,7 @@ function waiting(model, item, root) {
     [isPhoto ? 'photos' : 'attachments']: files && attachments(model, files),
     time,
     mark: error ? '' : 'sending',
-    after: error ? actions : upload && progress(model, upload, root),
+    after: error ? failureActions(model, item, root) : upload && progress(model, upload, root),
   });
 }
 

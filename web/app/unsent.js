@@ -1,8 +1,12 @@
-// Holds new messages that the SDK client has not yet queued for sending, or that it rejected. Does not use the DOM.
+// Holds new messages that the SDK client has not yet queued for sending, or that it rejected. Also holds the edits
+// that wait for a chat's conversion. Does not use the DOM.
 import { SendOrder } from './send_order.js';
 import { storage } from './storage.js';
 
-/** @typedef {import('../client/index.js').Pending} Pending */
+/**
+ * `isPrivate` is set if the user has requested encryption for its chat, and so expects it to be encrypted.
+ * @typedef {import('../client/index.js').Pending & {isPrivate?: boolean}} Pending
+ */
 
 /** Rejected and waiting messages are saved in localStorage under this prefix, so that their text is not lost. */
 export const refusedPrefix = (/** @type {string} */ owner) => `refused ${owner} `;
@@ -48,7 +52,7 @@ export class Unsent {
     const sendIfLive = () => {
       if (waiting.length === 0 || !this.#model.client.connection.live) return;
       this.items = this.items.filter((item) => !waiting.includes(item));
-      for (const { id, fields } of waiting.splice(0)) this.send(id, fields);
+      for (const item of waiting.splice(0)) this.submit(item);
     };
     this.#model.listen('connection', sendIfLive);
     sendIfLive();
@@ -76,14 +80,22 @@ export class Unsent {
    * @param {import('../client/index.js').NewMessage} fields
    * @returns {Promise<boolean>} False if the message was rejected.
    */
-  async send(id, fields) {
-    /** @type {Pending} */
-    const item = { id, type: 'send', fields, atMs: Date.now() };
+  send(id, fields) {
+    return this.submit({ id, type: 'send', fields, atMs: Date.now() });
+  }
+  /** Like send(), for a message or an edit. @param {Pending} item */
+  async submit(item) {
+    const { id, fields } = item;
+    item.isPrivate ||= Boolean(this.#model.conversions.stateOf(fields));
     this.items.push(item);
     this.#model.changed();
-    const send = () => this.#model.client.send({ ...fields, clientMsgId: id });
     try {
-      await this.order.inTurn(id, fields.chat ?? fields.to, send, () => this.save(item));
+      await this.order.inTurn(
+        id,
+        fields.chat ?? fields.to,
+        () => this.#passToClient(item),
+        () => this.save(item),
+      );
       this.#forget(id);
       this.items = this.items.filter((one) => one !== item);
       return true;
@@ -91,11 +103,25 @@ export class Unsent {
       const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
       const refused = { ...item, error: { name, message, code } };
       this.items = this.items.map((one) => (one === item ? refused : one));
-      this.save(refused);
+      if (this.items.includes(refused)) this.save(refused); // otherwise the outbox has it
       return false;
     } finally {
       this.#model.changed();
     }
+  }
+  /** @param {Pending} item */
+  async #passToClient(item) {
+    const { client, conversions } = this.#model;
+    const { id, type, fields } = item;
+    item.isPrivate ||= Boolean(conversions.stateOf(fields));
+    if (item.isPrivate) {
+      this.save(item);
+      await conversions.untilSafe(fields, type === 'send');
+    }
+    const message = /** @type {import('../client/index.js').NewMessage} */ (fields);
+    if (type === 'send') return client.send({ ...message, ...conversions.options, clientMsgId: id });
+    const { chat, seq, body, ...options } = fields;
+    return client.edit(chat, seq, body, { ...options, ...conversions.options });
   }
   /**
    * Discards a rejected message.

@@ -5,6 +5,7 @@ import { newMessageId } from '../client/id.js';
 import { openChat } from '../client/open_chats.js';
 import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
+import { Conversions } from './encryption/conversions.js';
 import { Members } from '../client/view/members.js';
 import { Memo } from './memo.js';
 import { Names } from '../client/view/names.js';
@@ -123,6 +124,7 @@ export class Model {
   pins = new Map();
   /** @type {Map<string, Edit>} Edits by chat ID, or by the key of a thread's composer. */
   edits = new Map();
+  conversions = new Conversions(this);
   unsent = new Unsent(this);
   /** @type {OnDemand<import('./encryption/ui.js').EncryptionUi>} */
   encryption = new OnDemand(
@@ -322,9 +324,10 @@ export class Model {
     this.tenantStorage = tenantStorage;
     this.client = client;
     this.drafts.useStorage(this.owner, storage);
-    this.unsent.start();
     this.siblings = (modelsOf.get(client) ?? this.siblings).add(this);
     modelsOf.set(client, this.siblings);
+    this.conversions.start();
+    this.unsent.start();
     if (this.isEmbedded) this.#learnState();
     this.listen('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name, server?.serverTimeMs ?? 0);
@@ -669,16 +672,16 @@ export class Model {
 
   // ---- messages ----
 
-  /** Messages in the open chat that the server has not stored yet. */
+  /** Messages in the open chat that the server has not stored yet, and edits that wait for encryption. */
   get pending() {
-    const queued = this.client.pending;
+    const queued = this.client.pending.filter(({ type }) => type === 'send');
     const others = this.unsent.items.filter(({ id, error }) => error || !queued.some((item) => item.id === id));
     return [...queued, ...others].filter((item) => this.isShown(item));
   }
   /** Returns true for a message to the chat that is shown. @param {Pending} item */
-  isShown({ type, fields: { chat, to } }) {
+  isShown({ fields: { chat, to } }) {
     const { id, peer, pending } = this.shownChat ?? {};
-    return type === 'send' && (to ? to === peer : chat === id || chat === pending?.created);
+    return to ? to === peer : chat === id || chat === pending?.created;
   }
 
   /** Deletes the user's data from localStorage on logout. */

@@ -42,6 +42,16 @@ export function encryptionItem(model, chat) {
   );
 }
 
+/** Says above the composer that encryption is not on yet, or has failed. @param {Model} model @param {Chat} chat */
+export function conversionNote({ conversions }, { id, peer }) {
+  const where = { chat: id, to: peer };
+  const state = conversions.stateOf(where);
+  if (!state) return nothing;
+  const isFailed = state === 'failed';
+  const consent = html`<button class="plain" type="button" @click=${() => conversions.continueUnencrypted(where)}>${t.continueUnencrypted}</button>`;
+  return html`<div id="conversion" class="doubt"><p role="status">${isFailed ? t.encryptionNotOn : t.encryptionPending}</p>${isFailed ? consent : nothing}</div>`;
+}
+
 /** @param {Chat} chat */
 export const lockSign = ({ encrypted }) =>
   encrypted

@@ -2,7 +2,7 @@
 import { isUserBusy } from '../focus.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
-import { createAndOpen } from '../open.js';
+import { createAndOpen, openChat } from '../open.js';
 import { openConfirm } from '../popup.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
@@ -75,17 +75,22 @@ export class EncryptionUi {
 
   /** Opens an encrypted chat with a user. Two users have only one direct chat, so an existing one is converted. */
   async startDirect(/** @type {string} */ user) {
-    const { client, names } = this.#model;
+    const { client, conversions, names } = this.#model;
     const old = client.directWith(user);
-    if (!old || old.encrypted) return createAndOpen(this.#model, () => client.createDirect(user, { encrypted: true }));
-    const convert = async () => {
-      if (old.role === 'none') await client.createDirect(user); // rejoins the chat
-      return client.encryptChat(old.id);
+    const create = () => client.createDirect(user, { encrypted: true, ...conversions.options });
+    if (!old || old.encrypted) return createAndOpen(this.#model, () => conversions.request({ to: user }, create));
+    const convert = () => {
+      // Rejoins the chat. Both requests enter the outbox now, and the second one reports a failure.
+      if (old.role === 'none') client.createDirect(user).catch(() => {});
+      return client.encryptChat(old.id, conversions.options);
     };
     openConfirm(
       this.#model,
       { title: t.encryptWith(names.labelOf(user)), text: t.encryptEffect, action: t.turnOn },
-      () => createAndOpen(this.#model, convert).catch((error) => showError(this.#model, error)),
+      () => {
+        conversions.request({ chat: old.id }, convert).catch((error) => showError(this.#model, error));
+        openChat(this.#model, old.id);
+      },
     );
   }
 }

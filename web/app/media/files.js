@@ -1,5 +1,6 @@
 // Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
 // created in pictures.js, and received files are rendered by attachments.js.
+import { isRefused } from '../elements/tenant.js';
 import { FirstMessages } from '../first_messages.js';
 import { offerFocus } from '../focus.js';
 import { icon } from '../icons.js';
@@ -31,9 +32,9 @@ import { errorMessage, formatSize } from '../../client/view/format.js';
 /**
  * A message whose files are uploading, or have failed to.
  * - `message`: what the browser stores, so that the next page can continue.
- * - `end`: set once it is stored. Deletes the stored message.
+ * - `end`: set once it is stored. Deletes the stored message, or leaves it to another page.
  * @typedef {{item: Pending, message: Kept, files: Chosen[], sent: number, size: number, control: AbortController,
- *   end?: () => void}} Upload
+ *   end?: (isKept?: boolean) => void}} Upload
  */
 
 const FILES_MAX = 10; // attachments per message, including thumbnails
@@ -300,7 +301,11 @@ export function startFiles(model) {
   const discardAll = () => {
     for (const upload of model.state(State).uploads) discardUpload(model, upload);
   };
-  model.onClose(discardAll);
+  model.onClose(() => {
+    // The login of another tenant must not delete them.
+    if (isRefused(model.client)) for (const { end } of model.state(State).uploads) end?.(true);
+    discardAll();
+  });
   model.listen('connection', ({ erased }) => {
     if (erased) discardAll();
   });
@@ -376,7 +381,7 @@ export async function uploadAndSend(model, id, fields, files, isKept = false) {
 }
 
 /** @param {Upload} upload @returns {Promise<boolean>} */
-const endOf = (upload) => new Promise((done) => (upload.end = () => done(true)));
+const endOf = (upload) => new Promise((done) => (upload.end = (isKept) => done(!isKept)));
 
 /** Continues an upload that another page has left. @param {Model} model @param {Kept} message @param {Chosen[]} files */
 function resume(model, message, files) {
@@ -415,52 +420,97 @@ function fail(model, upload, { name, message, code }) {
   model.changed();
 }
 
-/** @param {Model} model @param {Upload} upload */
-async function run(model, upload) {
-  const { item, message, files, control } = upload;
-  const kept = keptUploads(model);
-  const wasKept = kept.has(message);
+/** @param {Model} model @param {Upload} upload @param {AbortSignal} signal */
+async function transfer(model, upload, signal) {
+  const { item, message, files } = upload;
   const { chat, to } = item.fields;
   const where = to ? { to } : { chat };
-  const { signal } = control;
+  const { options } = model.conversions;
   /** @type {Attachment[]} */
   const attachments = [];
   let before = 0;
   let room = FILES_MAX - files.length;
+  for (const [i, one] of files.entries()) {
+    const { file, name, size, type } = outgoing(one);
+    const { picture, address, stored: [known, knownSmall] = [] } = one;
+    const onProgress = ({ sent = 0 }) => {
+      upload.sent = before + sent;
+      model.changed();
+    };
+    const onBegin = (/** @type {string} */ ref) => {
+      message.refs = { ...message.refs, [i]: ref };
+      keptUploads(model).update(message);
+    };
+    const { width, height, small } = picture ?? {};
+    const stored =
+      known ??
+      (await model.client.upload(where, /** @type {Blob} */ (file), {
+        name,
+        contentType: type,
+        signal,
+        onProgress,
+        ...options,
+        ...(model.isPersistent && { onBegin, resume: message.refs?.[i] }),
+      }));
+    attachments.push({ ...stored, ...(width && { width, height }) });
+    if (address) model.state(LocalPreviews).keep(stored.ref, address);
+    before += size;
+    if (!(knownSmall || (small && isAllowedType(model, small.type))) || room-- <= 0) continue;
+    attachments.push(
+      knownSmall ?? {
+        ...(await model.client.upload(where, /** @type {Blob} */ (small), { name, signal, ...options })),
+        preview: true,
+      },
+    );
+  }
+  return attachments;
+}
+
+/**
+ * Transfers the files. Once the user requests encryption, the transfer stops, and starts again when the chat has it.
+ * @param {Model} model
+ * @param {Upload} upload
+ */
+async function transferSafely(model, upload) {
+  const { conversions } = model;
+  const { message, control } = upload;
+  if (!message.isPrivate && !conversions.stateOf(message.fields)) {
+    const attempt = new AbortController();
+    control.signal.addEventListener('abort', () => attempt.abort());
+    const stop = conversions.watch(() => conversions.stateOf(message.fields) && attempt.abort());
+    try {
+      return await transfer(model, upload, attempt.signal);
+    } catch (error) {
+      if (control.signal.aborted || !attempt.signal.aborted) throw error;
+    } finally {
+      stop();
+    }
+  }
+  message.isPrivate = true;
+  keptUploads(model).update(message);
+  await conversions.untilSafe(message.fields);
+  control.signal.throwIfAborted();
+  return transfer(model, upload, control.signal);
+}
+
+/** Starts a failed upload again, with the user's consent to plaintext. @param {Model} model @param {Upload} upload */
+export function retryUpload(model, upload) {
+  upload.item = { ...upload.item, error: undefined };
+  upload.message.isPrivate = false;
+  keptUploads(model).update(upload.message);
+  run(model, upload);
+}
+
+/** @param {Model} model @param {Upload} upload */
+async function run(model, upload) {
+  const { item, message } = upload;
+  const kept = keptUploads(model);
+  const wasKept = kept.has(message);
+  /** @type {Attachment[]} */
+  let attachments;
   model.changed();
   try {
-    for (const [i, one] of files.entries()) {
-      const { file, name, size, type } = outgoing(one);
-      const { picture, address, stored: [known, knownSmall] = [] } = one;
-      const onProgress = ({ sent = 0 }) => {
-        upload.sent = before + sent;
-        model.changed();
-      };
-      const onBegin = (/** @type {string} */ ref) => {
-        message.refs = { ...message.refs, [i]: ref };
-        kept.update(message);
-      };
-      const { width, height, small } = picture ?? {};
-      const stored =
-        known ??
-        (await model.client.upload(where, /** @type {Blob} */ (file), {
-          name,
-          contentType: type,
-          signal,
-          onProgress,
-          ...(model.isPersistent && { onBegin, resume: message.refs?.[i] }),
-        }));
-      attachments.push({ ...stored, ...(width && { width, height }) });
-      if (address) model.state(LocalPreviews).keep(stored.ref, address);
-      before += size;
-      if (!(knownSmall || (small && isAllowedType(model, small.type))) || room-- <= 0) continue;
-      attachments.push(
-        knownSmall ?? {
-          ...(await model.client.upload(where, /** @type {Blob} */ (small), { name, signal })),
-          preview: true,
-        },
-      );
-    }
+    attachments = await transferSafely(model, upload);
   } catch (error) {
     return fail(model, upload, /** @type {import('../../client/index.js').ErrorData} */ (error));
   }
