@@ -55,7 +55,7 @@ test('a login link works only once', async () => {
   for (const one of [context, stranger]) await one.close();
 });
 
-test("a link for the same ID in another tenant erases the first tenant's data", async () => {
+test("a link for the same ID in another tenant asks first, and shows none of the first tenant's data", async () => {
   const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   await page.goto(link('eve', 'Eve One', 'org-1'));
@@ -71,7 +71,7 @@ test("a link for the same ID in another tenant erases the first tenant's data", 
   });
   await follow(page, link('eve', 'Eve Two', 'org-2'));
   await online(page, 'Eve Two');
-  assert.deepEqual(asked, ['You’re logged in as eve (org-1). Log out and switch to eve (org-2)?']);
+  assert.deepEqual(asked, ['You’re logged in as eve (org-1) in this browser. Log in as eve (org-2) in this tab?']);
   await page.locator('#welcome').waitFor(); // shown only without any chat
   await context.close();
 });

@@ -30,6 +30,7 @@ const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buff
 );
 // Enables Web Push on the server that lib.mjs starts.
 Object.assign(process.env, environment({ ...web(), web_public_key: publicKey }));
+process.env.PARLEY_CLUSTER_TENANTS = 'default other';
 
 let gateway, desktop, context, devtools, ann;
 let message; // the decrypted payload
@@ -198,6 +199,23 @@ test("a login link for another user ends the previous user's notifications", asy
   page.once('dialog', (dialog) => dialog.accept());
   await page.goto(`${base}#token=${token('dan')}`);
   await until('the subscription is cancelled', () => page.evaluate(() => !JSON.parse(localStorage.subscribed).key));
+});
+
+test('the same user ID in another tenant does not share the subscription', async (t) => {
+  const page = await context.newPage();
+  page.on('dialog', (dialog) => dialog.accept());
+  await page.goto(`${base}#token=${token('bob', 'Bob', { tenant: 'other' })}`);
+  await page.locator('#state', { hasText: 'online' }).waitFor();
+  t.after(() => page.close());
+  const stored = () => page.evaluate(() => [localStorage.notified, localStorage.subscribed].map(JSON.parse));
+  const [{ user }, { times }] = await stored();
+  assert.equal(user, 'bob');
+  await chooseSetting(page, 'notifications', 'Notifications on this device');
+  await until(
+    'the second tenant is registered',
+    async () => (await stored().catch(() => []))[0]?.user === 'bob\tother',
+  );
+  assert.equal((await stored())[1].times, times + 1);
 });
 
 test('the app resubscribes when the server key changes, and unsubscribes on logout', async () => {
