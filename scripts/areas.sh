@@ -14,6 +14,7 @@ areas() { # FILE
     examples/phone/* | tests/phone/* | web/client/react-native/ui/* | web/client/react-native/expo/*) echo phone ;;
     web/client/react*/* | web/client/view/*) echo web phone ;;
     web/* | tests/web/* | tests/client/* | scripts/web/*) echo web ;;
+    examples/*) echo server web ;;
     *) echo server ;;
     esac
 }
