@@ -54,6 +54,10 @@ bool edge_metadata_accept(const edge_ctx *ctx, const char *text, char **out)
 
 bool edge_metadata_accept_patch(const edge_ctx *ctx, const char *text, char **out)
 {
+    if (text[0] != '\0' && ctx->session->moderated) {
+        return accept_unless(
+            ctx, "metadata_patch: the moderation webhook cannot check a patch; use metadata with moderated");
+    }
     return text[0] == '\0' ||
            (edge_policy_allows_backend_field(ctx, "metadata_patch") &&
             accept_unless(ctx, convert(ctx, "metadata_patch", text, MESH_MESSAGE_METADATA_MAX, out)));

@@ -5,7 +5,7 @@
 
 #include "edge/session/session.h"
 
-/* Returns true for the application's backend, which no policy restricts: an API key, even when it acts as another user,
+/* Returns true for the application's backend, which the policies exempt: an API key, even when it acts as another user,
  * or a token with the claim `app`. */
 bool edge_tenant_policy_is_backend(const edge_session *s);
 /* `policy` must be one of those in Client__Policies. */

@@ -29,6 +29,7 @@ async function createChat(user, { body, clientMsgId }) {
   const characters = [...body.replace(/[\s\p{Cc}]+/gu, ' ').trim()];
   const { chat } = await parley.call('chat.create', {
     clientMsgId,
+    moderated: true, // the name is the user's text
     name: characters.slice(0, TITLE_MAX).join('') + (characters.length > TITLE_MAX ? '…' : ''),
     members: [user],
     metadata: { user },

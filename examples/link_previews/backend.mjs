@@ -32,7 +32,6 @@ async function updatePreview(chat, event) {
     chat,
     seq: event.refSeq ?? event.seq,
     messageId: event.refSeq ? undefined : event.messageId, // the event of an edit has only the edit's own ID
-    moderated: true, // the sender chose the page, and with it the preview's text
     metadataOnly: true,
     metadataPatch: { link_preview: preview ?? null },
   };

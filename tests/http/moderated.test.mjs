@@ -30,6 +30,9 @@ function moderate({ before }) {
 }
 
 const config = () => `
+tenant
+    org-1
+        reactions = emoji
 hook
     moderation
         url = "${hook.url}"
@@ -131,6 +134,20 @@ test('the field is rejected where it would have no effect, and if it is not a bo
   await assert.rejects(backend.call('chat.import', { moderated: true, chat, messages }), /moderated: applies only/);
   await assert.rejects(backend.call('user.set', { moderated: true, user: as, name: 'Ann' }), /moderated: applies only/);
   await assert.rejects(backend.call('send', { as, moderated: 'yes', chat, body: 'hi' }), /moderated must be true/);
+});
+
+test('text cannot pass the webhook in a patch or a reaction', async () => {
+  const { as, chat } = await group();
+  const { seq } = await backend.call('send', { as, chat, body: 'hello' });
+  const metadataPatch = { note: 'forbidden' };
+  for (const [type, fields] of Object.entries({
+    'message.edit': { seq, metadataOnly: true, metadataPatch },
+    'chat.update': { metadataPatch },
+    'message.react': { seq, reaction: 'forbidden' },
+  })) {
+    await assert.rejects(backend.call(type, { as, moderated: true, chat, ...fields }), { name: 'invalid' }, type);
+    await backend.call(type, { as, chat, ...fields });
+  }
 });
 
 test("the SDK's check works with a family's key and the field tenant", async () => {

@@ -218,7 +218,7 @@ test('the curl examples in the backend API guide work', async (t) => {
   own.child.kill('SIGHUP');
   const ping = () => own.call(familyKey, 'ping', { tenant: 'org-17' });
   await until('the edge has loaded the keys', async () => (await ping()).status === 200);
-  assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey, FAMILY_KEY: familyKey }), 10);
+  assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey, FAMILY_KEY: familyKey }), 11);
 });
 
 test('the pagination example reads the history of a chat', async () => {
