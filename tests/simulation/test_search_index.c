@@ -1,5 +1,6 @@
 /* The search index in a whole cluster. */
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "tests/simulation/search_world.h"
 
 /* ---- streams ---- */
@@ -297,7 +298,7 @@ TEST(filters_need_finalize_which_adds_times_to_the_older_index)
     sim_upgrade(w.s, "router1");
     sim_start(w.s, "router1");
     sim_finalize(w.s, 1000);
-    WITHIN(w.s, 20000, metric(&w, STORE_M_LEVEL) == 13);
+    WITHIN(w.s, 20000, metric(&w, STORE_M_LEVEL) == STORE_GROUP_LEVEL);
     wait_for_index(&w);
     assert_results(&w, ask, "");
     assert_int_equal(metric(&w, STORE_M_SEARCH_SKIPPED), 3);
