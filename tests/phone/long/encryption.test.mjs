@@ -24,6 +24,8 @@ test('an encrypted chat with a photo is locked on a second phone until it has th
   t.after(() => server.stop());
   const start = (user) => startApp(t, server, user, { height: 1400, crypto: () => new LibraryProcess() });
   const [ann, bob] = [await start('ann'), await start('bob')];
+  const card = () => server.call(server.token('ann'), 'card', { user: 'bob' });
+  await bob.until('the server has his name', async () => (await card()).frame.name === 'bob');
   await ann.tap(button('New chat'));
   await ann.tap('New encrypted chat');
   await ann.see({ role: 'heading', text: 'New encrypted chat' });
