@@ -1,0 +1,100 @@
+// Writes the data of one release's phone app, on that release's bench. README.md has the command.
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { startServer } from '../../lib/server.mjs';
+import { archive } from '../formats/archive.mjs';
+
+const [release, tree] = process.argv.slice(2);
+assert.ok(tree, 'usage: node create.mjs RELEASE TREE');
+const folder = `tests/data/phone/${release}`;
+mkdirSync(folder); // fails if the set exists
+
+const load = (path) => import(pathToFileURL(resolve(tree, 'tests', path)).href);
+const { field, logIn, say, tapSettled } = await load('phone/lib/app.mjs');
+const { button, INPUT, message } = await load('phone/lib/conversations.mjs');
+const { startPhone } = await load('phone/lib/phone.mjs');
+
+// The library's process runs without libfaketime. It follows Date.now() if this module has seen the real clock.
+const AGE_MS = 1000 * 24 * 3600 * 1000;
+const { now } = Date;
+Date.now = () => now() + AGE_MS;
+const { LibraryProcess } = await import('../../sdk/crypto/lib/process.mjs');
+Date.now = now;
+
+const server = await startServer({ settings: { CLUSTER_TENANTS: 'default acme', MEDIA_FREE_MIN_MIB: 1 } });
+const tokenOf = (user) => server.token(user, { tenant: 'acme', name: user });
+
+async function startApp(user, crypto) {
+  // Without a push registration, only the stored login names the tenant.
+  const phone = await startPhone({ after() {} }, { app: true, height: 1400, allowsNotifications: false, crypto });
+  await logIn(phone, server, tokenOf(user));
+  return phone;
+}
+
+/** Leaves a message, a file and a draft in the open chat. */
+async function writeOffline(phone) {
+  await phone.setOnline(false);
+  await say(phone, 'Unsent text');
+  phone.willPick([{ name: 'notes.txt', bytes: Buffer.from('The notes') }]);
+  await phone.tap('Attach files');
+  await phone.tap({ role: /button|menuitem/, label: /^File/ });
+  await phone.see({ label: /^Remove/ });
+  await say(phone, 'Unsent file');
+  await phone.type(INPUT, 'Half a thought');
+  await phone.advance(1000);
+  await phone.settle();
+  const hasDraft = (path) => readFileSync(join(phone.folder, path)).includes('Half a thought');
+  await phone.until('the draft is stored', () => phone.listFiles().some(hasDraft));
+}
+
+function save(phone, name, record) {
+  phone.kill();
+  archive(phone.folder, `${folder}/${name}.tar.gz`);
+  const secrets = Object.fromEntries(phone.secrets);
+  writeFileSync(`${folder}/${name}.json`, `${JSON.stringify({ secrets, ...record })}\n`);
+}
+
+async function createPlain() {
+  const phone = await startApp('ann');
+  const send = (body) => server.call(tokenOf('bob'), 'send', { to: 'ann', body, client_msg_id: body });
+  const { chat } = (await send('Cached')).frame;
+  await tapSettled(phone, { testID: 'chat-bob' });
+  await phone.see(message('Cached'));
+  await writeOffline(phone);
+  save(phone, 'plain', { chat });
+  await send('Missed');
+}
+
+async function createEncrypted() {
+  const crypto = () => new LibraryProcess();
+  const [phone, peer] = [await startApp('eve', crypto), await startApp('max', crypto)];
+  await peer.tap(button('New chat'));
+  await peer.tap('New encrypted chat');
+  await peer.see({ role: 'heading', text: 'New encrypted chat' });
+  await peer.type(field('Name or user ID'), 'eve');
+  await tapSettled(peer, { testID: 'member-eve' });
+  await peer.see('Attach files');
+  await say(peer, 'Cached');
+  await tapSettled(phone, { testID: 'chat-max' });
+  await phone.see(message('Cached'));
+  await tapSettled(phone, 'Show key');
+  await phone.tap('Copy');
+  const recoveryKey = await phone.until('it is copied', () => phone.readClipboard());
+  await phone.tap('Cancel');
+  await writeOffline(phone);
+  save(phone, 'keys', { recoveryKey });
+
+  const lastSeq = async () => (await server.call(tokenOf('max'), 'chats', {})).frame.chats[0].last.seq;
+  const before = await lastSeq();
+  await say(peer, 'Missed'); // in the Megolm session that the phone has stored
+  await peer.until('it is sent', async () => (await lastSeq()) > before);
+  peer.kill();
+}
+
+await createPlain();
+await createEncrypted();
+await server.kill('SIGTERM');
+archive(server.data, `${folder}/server.tar.gz`);
+process.exit();

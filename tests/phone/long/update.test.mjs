@@ -1,0 +1,61 @@
+// The reference app continues from the key file of each release. See tests/data/phone/README.md.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LibraryProcess } from '../../sdk/crypto/lib/process.mjs';
+import { field, logIn, logOut, tapSettled } from '../lib/app.mjs';
+import { button, message } from '../lib/conversations.mjs';
+import { startPhone } from '../lib/phone.mjs';
+import { ACME, RELEASES, seeOldChat, startUpdated } from '../lib/releases.mjs';
+
+const crypto = () => new LibraryProcess();
+
+async function shownKey(phone) {
+  await tapSettled(phone, 'Show key');
+  await phone.tap('Copy');
+  await phone.see('Copied');
+  await phone.tap('Cancel');
+  return phone.readClipboard();
+}
+
+for (const release of RELEASES) {
+  test(`the app keeps the keys of ${release}, and encrypts its unsent messages`, async (t) => {
+    const { server, phone, recoveryKey } = await startUpdated(t, release, 'keys', { crypto });
+    await seeOldChat(phone, 'max');
+    await phone.setOnline(true);
+    await phone.see(message('Missed'));
+    assert.equal(await shownKey(phone), recoveryKey);
+
+    const second = await startPhone(t, { app: true, height: 1400, allowsNotifications: false, crypto });
+    await logIn(second, server, server.token('eve', ACME));
+    await tapSettled(second, { testID: 'chat-max' });
+    await tapSettled(second, 'Unlock');
+    await second.type(field('Recovery key'), recoveryKey);
+    await second.tap(button('Unlock'));
+    await second.see(message('Unsent text'));
+    await second.see({ label: /notes\.txt/ });
+  });
+
+  test(`another tenant neither sees nor deletes the keys of ${release}`, async (t) => {
+    const options = { crypto, isExpired: true, isOnline: true };
+    const { server, phone, recoveryKey } = await startUpdated(t, release, 'keys', options);
+    await logIn(phone, server, server.token('eve'));
+    const fields = { client_msg_id: 'a', kind: 'direct', members: ['eve'], encrypted: true };
+    await server.call(server.token('max'), 'chat.create', fields);
+    assert.notEqual(await shownKey(phone), recoveryKey);
+    await logOut(phone, 'Log out anyway');
+
+    await logIn(phone, server, server.token('eve', ACME));
+    await seeOldChat(phone, 'max');
+    await phone.see(message('Missed'));
+    assert.equal(await shownKey(phone), recoveryKey);
+  });
+}
+
+test('a key file whose login is lost is not opened for the next one', async (t) => {
+  const { server, phone: first } = await startUpdated(t, RELEASES.at(-1), 'keys', { crypto });
+  await first.see({ testID: 'chat-max' });
+  first.secrets.delete('login');
+  const phone = await first.restart({ isOnline: true });
+  await logIn(phone, server, server.token('eve'));
+  await phone.answerAlert('Not now');
+});
