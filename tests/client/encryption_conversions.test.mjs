@@ -111,3 +111,66 @@ test('useDraft() does not save the text typed behind a conversion that has faile
     assert.deepEqual([sent('draft'), drafts.get(place).text], [[], 'secret']);
   }
 });
+
+test('a running stream and a raw request wait for a conversion, and continue unless they are protected', async (t) => {
+  const { ann, chat, sent } = await start(t, 'backend');
+  const stream = (text, options) => {
+    async function* pieces() {
+      const release = hold(ann, 'chat.rules');
+      ann.encryptChat(chat);
+      setTimeout(release, 200);
+      yield text;
+    }
+    return ann.stream({ chat, ...options }, pieces());
+  };
+  assert.equal((await stream('public')).state, 'finished');
+  await assert.rejects(stream('secret', PROTECTED), FAILED);
+  assert.doesNotMatch(JSON.stringify(sent('stream.append')), /secret/);
+  ann.encryptChat(chat);
+  await ann.request('send', { chat, body: 'public', clientMsgId: 'one' });
+  ann.encryptChat(chat, PROTECTED);
+  await assert.rejects(ann.request('send', { chat, body: 'secret', clientMsgId: 'two' }), FAILED);
+});
+
+test('a protected stream ends if a conversion has failed between two pieces', async (t) => {
+  const { ann, chat, sent } = await start(t, 'backend');
+  async function* pieces() {
+    await assert.rejects(ann.encryptChat(chat));
+    yield 'secret';
+  }
+  await assert.rejects(ann.stream({ chat, ...PROTECTED }, pieces()), FAILED);
+  assert.doesNotMatch(JSON.stringify(sent('stream.append')), /secret/);
+});
+
+test('the row of a draft behind a conversion looks rejected to release 1.3.0', async (t) => {
+  const { site, ann, chat } = await start(t, 'backend');
+  await site.server.kill('SIGTERM');
+  await until('the client is offline', () => ann.connection.state !== 'online');
+  ann.encryptChat(chat);
+  ann.saveDraft(chat, 'secret', 0, PROTECTED);
+  await until('both are stored', () => ann.pending.length === 2);
+  assert.equal((await ann.rows.range('o/', 'o0'))[1].error?.name, FAILED.name);
+  await ann.close();
+  await ann.connect();
+  assert.equal(ann.chat(chat).draft, 'secret');
+});
+
+test('useDraft() does not give a client of release 1.3.0 the text typed behind a conversion', () => {
+  const [saved, chat, place] = [[], { id: 'g:a' }, { chat: 'g:a' }];
+  const drafts = new Drafts({
+    pending: [{ type: 'chat.rules', fields: { ...place, encrypted: 'on' } }],
+    chat: () => chat,
+    saveDraft: async (_, text) => void saved.push(text),
+  });
+  drafts.write(place, { text: 'before the pause' });
+  drafts.write(place, { text: 'secret', ...PROTECTED });
+  drafts.flush(place);
+  assert.deepEqual([saved, drafts.get(place).text], [[], 'secret']);
+});
+
+test('a method that had no options in release 1.3.0 still works as a callback', async (t) => {
+  const { ann, chat } = await start(t, 'anyone');
+  await Promise.all([chat].map(ann.encryptChat, ann));
+  await ann.saveDraft.bind(ann, chat, '', 0)(new Event('click'));
+  await assert.rejects(ann.encryptChat(chat, { plainTextFallback: false }), { name: 'invalid' });
+});

@@ -95,6 +95,9 @@ export const options = (fields, rules) => optional(object(fields, rules));
 
 const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
 export const FALLBACK = { plaintextFallback: flag };
+/** Release 1.3.0 ignored this argument, so a callback may get an index or an event in it. @type {Check} */
+export const fallback = (value, name) =>
+  value?.constructor === Object || value?.plaintextFallback !== undefined ? object(FALLBACK)(value, name) : undefined;
 const MENTIONS = { mentions: list(user), mentionAll: flag };
 const page = options({ after: (value, name) => value && user(value, name), limit: pageSize });
 const FILTERS = { sender: user, since: time, until: time, hasFile: flag, exclude: text };
@@ -179,7 +182,7 @@ export const ASYNCHRONOUS = {
   stopStream: { chat: id, seq },
   cancel: { id },
   edit: { chat: id, seq, body: text, options: options({ ...MENTIONS, metadata: record, messageId: id, ...FALLBACK }) },
-  editMetadata: { chat: id, seq, metadata: record, options: options(FALLBACK) },
+  editMetadata: { chat: id, seq, metadata: record, options: fallback },
   remove: { chat: id, seq, options: options({ forMe: flag }) },
   react: { chat: id, seq, reaction: id, on: flag },
   pin: { chat: id, seq, on: flag },
@@ -195,7 +198,7 @@ export const ASYNCHRONOUS = {
     }),
   },
   createDirect: { user, options: options({ encrypted: flag, disappearS: rules.disappearS, ...FALLBACK }) },
-  encryptChat: { chat: id, options: options(FALLBACK) },
+  encryptChat: { chat: id, options: fallback },
   rename: { chat: id, name: text },
   patchMetadata: { target: record, patch: record, expected: optional(record) },
   setMetadata: { chat: id, metadata: record },
@@ -231,7 +234,7 @@ export const ASYNCHRONOUS = {
   pinChat: { chat: id, on: flag },
   archiveChat: { chat: id, on: flag },
   tagChat: { chat: id, tags: list(id) },
-  saveDraft: { chat: id, body: text, replyTo: optional(count), options: options(FALLBACK) },
+  saveDraft: { chat: id, body: text, replyTo: optional(count), options: fallback },
   block: { user, on: flag },
   addContact: { user, name: optional(text) },
   removeContact: { user },

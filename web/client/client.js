@@ -607,13 +607,15 @@ export class BaseClient extends RequestMethods {
    * @param {import('./index.js').StreamOptions} [options]
    */
   stream({ clientMsgId, ...message }, pieces, options) {
+    const { plaintextFallback } = message;
     /** @param {() => Guard['seen']} seen @returns {import('./streams/writer.js').Transport} */
     const transport = (seen) => ({
       canEncrypt: this.encryption.enabled,
       metadata: message.metadata,
       send: (content, id) => this.#write('send', { ...message, ...content }, id, seen()),
       remove: (place) => this.#call('ask', 'message.delete', { ...place, clientMsgId: BaseClient.newMessageId(this) }),
-      ask: (type, fields) => this.#call('ask', type, fields),
+      ask: (type, fields) =>
+        this.#call('ask', type, fields, undefined, false, undefined, { plaintextFallback, seen: seen() }),
     });
     return this.#conversions.during((seen) => writeStream(transport(seen), pieces, { ...options, clientMsgId }));
   }

@@ -26,10 +26,11 @@ const targetOf = ({ fields: { chat, members } }) => (chat ? { chat } : { to: mem
 const isMessage = ({ type }) => type === 'send' || type === 'message.edit';
 
 /**
- * Release 1.3.0 would send a protected item as plaintext, so the item's row looks rejected to it.
+ * Release 1.3.0 would send a protected item or a local draft as plaintext, so its row looks rejected to it.
  * @param {OutboxItem} item
  */
-export const toStored = (item) => (item.behind && !item.error ? { ...item, error: NOT_CONVERTED, isHeld: true } : item);
+export const toStored = (item) =>
+  (item.behind || item.isLocal) && !item.error ? { ...item, error: NOT_CONVERTED, isHeld: true } : item;
 
 /** @param {OutboxItem & {isHeld?: boolean}} row @returns {OutboxItem} */
 export function fromStored(row) {
@@ -145,6 +146,18 @@ export class Conversions {
     while (this.of(where).length > 0) await new Promise((done, fail) => this.#waiting.push({ done, fail }));
     if (this.#wouldLeak(where, behind)) throw new ParleyError(NOT_CONVERTED);
     return this.#context.cache.isEncrypted(where);
+  }
+
+  /** Like wait(), but with the timeout of a query. @param {Where} where @param {Guard} guard @param {number} ms */
+  waitAtMost(where, guard, ms) {
+    const { clock } = this.#context;
+    const timeout = { name: 'offline', message: `encryption was not turned on within ${ms} ms` };
+    return new Promise((done, fail) => {
+      const timer = clock.set(() => fail(new ParleyError(timeout)), ms);
+      this.wait(where, guard)
+        .finally(() => clock.clear(timer))
+        .then(done, fail);
+    });
   }
 
   /** Rejects the calls of wait(). @param {import('./index.js').ErrorData} error */

@@ -684,13 +684,17 @@ export class Engine {
   /**
    * @param {string} type @param {Record<string, any>} fields @param {number} [ms] @param {boolean} [skipsCold]
    * @param {string} [id] For withdraw().
+   * @param {Guard} [guard]
    * @returns {Promise<any>}
    */
-  ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false, id = undefined) {
+  ask(type, fields, ms = QUERY_TIMEOUT_MS, skipsCold = false, id = undefined, guard = {}) {
+    const { conversions } = this.context;
     const frame = { ...identified(fields, targetsOf(type, fields, this.#cache), [], this.context.era()), type };
     const send = () => this.#calls.ask(frame, ms, skipsCold, id);
-    if (hasPlaintext(frame) && this.context.conversions.of(fields).length > 0)
-      return Promise.reject(new ParleyError(WITHHELD));
+    if (hasPlaintext(frame) && (guard.seen?.length || conversions.of(fields).length > 0)) {
+      if (type === 'search') return Promise.reject(new ParleyError(WITHHELD)); // the Client then searches the device
+      return conversions.waitAtMost(fields, guard, ms).then(() => this.ask(type, fields, ms, skipsCold, id));
+    }
     const lookup = hasPlaintext(frame) && this.context.cipher.isSecret?.(type, fields);
     if (!lookup) return send();
     return this.#calls

@@ -11,7 +11,7 @@ import { isConversion } from '../conversions.js';
  * @typedef {import('../index.js').Client} Client
  * @typedef {{chat?: string, to?: string, thread?: number}} Place
  * @typedef {{text: string, replyTo: number, plaintextFallback?: boolean, isSecret?: boolean}} Draft `isSecret`: it was
- *   typed for an encrypted chat that did not exist yet.
+ *   typed behind a conversion, and the client cannot protect it.
  * @typedef {Draft & {place: Place, isSaved?: boolean}} LocalDraft `isSaved`: the client has as much as it can hold.
  */
 
@@ -94,14 +94,19 @@ export class Drafts {
     const timer = setTimeout(() => this.#save(key), SAVE_MS);
     this.#timers.set(key, timer);
     // The client must learn that the text was written behind a conversion, which could fail during the pause.
-    if (this.#client.pending.some(isConversion)) this.#save(key);
+    if (this.#clientHolds && this.#client.pending.some(isConversion)) this.#save(key);
   }
 
-  /** The client protects only the drafts of existing chats. @param {LocalDraft} draft */
-  #awaitsEncryptedChat({ place: { to }, plaintextFallback }) {
-    const conversions = this.#client.pending.filter(
-      (item) => to && isConversion(item) && item.fields.members?.[0] === to,
-    );
+  /** False for a client of release 1.3.0, which sends a draft without waiting for a conversion. */
+  get #clientHolds() {
+    return 'holdsForConversion' in this.#client;
+  }
+
+  /** The client protects at most the drafts of existing chats. @param {LocalDraft} draft */
+  #awaitsEncryptedChat({ place: { chat, to }, plaintextFallback }) {
+    const conversions = this.#client.pending
+      .filter(isConversion)
+      .filter(({ fields }) => (to ? fields.members?.[0] === to : !this.#clientHolds && fields.chat === chat));
     return conversions.some((item) => plaintextFallback === false || item.plaintextFallback === false);
   }
 
