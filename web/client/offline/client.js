@@ -5,6 +5,7 @@ import {
   checkOptions,
   count,
   FALLBACK,
+  fallback,
   flag,
   id,
   invalid,
@@ -19,7 +20,7 @@ import { noOption } from '../encrypted.js';
 import { toAttachments, toChunks } from './copies.js';
 import { createEngine } from './engine.js';
 import { LocalDrafts } from './local_drafts.js';
-import { Logouts } from './logout.js';
+import { Logouts, lacksPushSecrets } from './logout.js';
 import { HANDLER_MS, subjectOf } from './notifications.js';
 import { rowsWithPending } from './pending_rows.js';
 
@@ -99,6 +100,7 @@ export class OfflineClient extends BaseClient {
     const added = {
       logouts,
       isMessageAwaited,
+      lacksPushSecrets: () => lacksPushSecrets(this),
       put: platform.put,
       fetch: platform.fetch,
       fileCacheBytes,
@@ -255,8 +257,8 @@ checkArguments(
     fetchPush: { payload },
     reply: { payload, body: id, options: optionsOf({ clientMsgId: text, ...FALLBACK }) },
     markRead: { payload, options: optionsOf({ receivedMs: count }) },
-    retry: { id, options: optionsOf(FALLBACK) },
-    editPending: { id, body: text, options: optionsOf(FALLBACK) },
+    retry: { id, options: fallback },
+    editPending: { id, body: text, options: fallback },
     pendingFileUrl: { id },
   },
   'reject',
