@@ -256,12 +256,12 @@ export class Cluster {
     signal(this.nodes[name].child, what);
   }
 
-  // Sends SIGKILL and resolves when the node has exited.
+  // Sends SIGKILL and resolves with { code, signal } when the node has exited.
   async kill(name) {
     const { child, ended } = this.nodes[name];
     child.expected = true;
     signal(child, 'SIGKILL');
-    await ended;
+    return ended;
   }
 
   // Sends SIGTERM, and SIGKILL after 40 s. Resolves with { code, signal, ms } when the node has exited.
