@@ -123,25 +123,3 @@ test("a token does not finish the logout of another tenant's user", async (t) =>
   await client.live();
   assert.equal(await client.finishLogout(), 'deletePushToken');
 });
-
-// Release 1.3.0 leaves these rows in the default tenant, and in any tenant after a removal on a server before 1.2.0.
-const UNNAMED_REGISTRATION = [
-  ['k/tenant', undefined],
-  ['k/push', { secret: 'a'.repeat(32), covered: true }],
-];
-
-test('the option opens a storage whose registration was removed on a server before 1.2.0', async (t) => {
-  const { file, open } = await storageOfOne(t, 'hal');
-  t.mock.method(globalThis, 'fetch', async () => new Response('{"type":"error"}', { status: 401 }));
-  await change(file, UNNAMED_REGISTRATION);
-  const client = open('one', { tenant: 'one' }, OfflineClient);
-  await client.connect();
-  await until('the client is live', () => client.connection.live, 10000);
-  assert.deepEqual([client.chats.length, client.storageTenant], [1, 'one']);
-});
-
-test('on a later server, such a registration is of the default tenant', async (t) => {
-  const { file, open } = await storageOfOne(t, 'ida');
-  await change(file, UNNAMED_REGISTRATION);
-  await assert.rejects(open('two', { tenant: 'two' }, OfflineClient).connect(), { name: 'wrong_user' });
-});

@@ -499,8 +499,6 @@ export interface EngineOptions {
   isProgram?: boolean;
   /** The client option `tenant`. */
   tenantOption?: string;
-  /** Resolves with true if the server is known to be older than release 1.2.0. Only in the offline client. */
-  lacksPushSecrets?: () => Promise<boolean>;
   /** The Client's tenant was refused earlier, so the storage stays hidden until a token is accepted. */
   refusal?: ErrorData;
   encryption?: Provider;

@@ -42,10 +42,7 @@ export async function peekToken(getToken, take) {
   clearTimeout(timer);
 }
 
-/**
- * A server that accepts a secret names any tenant but the default one. See #dropGuess() for the exception.
- * @param {import('./offline/registration.js').Removal} row
- */
+/** Only a server that names tenants leaves a secret `covered`. @param {import('./offline/registration.js').Removal} row */
 const tenantOfRegistration = ({ tenant, secret, covered } = {}) =>
   tenant ?? (secret && covered ? 'default' : undefined);
 
@@ -94,7 +91,6 @@ export class Tenant {
     this.#row = row ?? { tenant: tenantOfRegistration(registration) };
     this.#isAdopted = !row && Boolean(this.name);
     if (!option || option === this.#row.option) return;
-    if (mismatch(this.name, option)) await this.#dropGuess();
     const refusal = mismatch(this.name ?? this.#row.option, option);
     if (refusal && !(this.#isAdopted && (await this.#isOptionAlias()))) throw new ParleyError(refusal);
     this.#row = { option, ...this.#row };
@@ -107,19 +103,6 @@ export class Tenant {
     let isAlias = Boolean(rows.database); // whose name has the option
     if (!isAlias) await peekToken(token, (given) => (isAlias = tenantOf(given) === this.name));
     return isAlias;
-  }
-
-  /**
-   * Removing a registration also leaves its secret `covered`, even on a server that names no tenant. Forgets the
-   * adopted tenant `default` if that may have happened.
-   */
-  async #dropGuess() {
-    const { rows, lacksPushSecrets } = this.#context;
-    const isGuess = this.#isAdopted && this.name === 'default';
-    // A database has the option in its name.
-    if (!isGuess || !(rows.database || (await lacksPushSecrets?.()))) return;
-    this.#row = {};
-    this.#isAdopted = false;
   }
 
   close() {

@@ -20,7 +20,7 @@ import { noOption } from '../encrypted.js';
 import { toAttachments, toChunks } from './copies.js';
 import { createEngine } from './engine.js';
 import { LocalDrafts } from './local_drafts.js';
-import { Logouts, lacksPushSecrets } from './logout.js';
+import { Logouts } from './logout.js';
 import { HANDLER_MS, subjectOf } from './notifications.js';
 import { rowsWithPending } from './pending_rows.js';
 
@@ -100,7 +100,6 @@ export class OfflineClient extends BaseClient {
     const added = {
       logouts,
       isMessageAwaited,
-      lacksPushSecrets: () => lacksPushSecrets(this),
       put: platform.put,
       fetch: platform.fetch,
       fileCacheBytes,

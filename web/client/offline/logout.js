@@ -29,7 +29,7 @@ const rowOf = ({ device }, value) => [`l/${device}`, value];
 /** @param {Rows} rows @returns {Promise<Login[]>} */
 const loginsIn = (rows) => rows.range('l/', 'l0');
 
-/** @param {Omit<Login, 'attempt' | 'token'>} login @returns {Promise<'done' | 'pending' | 'unsupported'>} */
+/** @param {Login} login @returns {Promise<'done' | 'pending' | 'unsupported'>} */
 async function removeBySecret({ url, tenant, user, device, secret }) {
   const body = JSON.stringify({ tenant, user, device, secret });
   const headers = { 'Content-Type': 'application/json' };
@@ -48,10 +48,6 @@ async function removeBySecret({ url, tenant, user, device, secret }) {
     CLOCK.clear(timer);
   }
 }
-
-/** Asks without a token, by removing a registration that does not exist. @param {{url: string, user: string}} client */
-export const lacksPushSecrets = async ({ url, user }) =>
-  (await removeBySecret({ url, user, device: 'none', secret: '0'.repeat(32) })) === 'unsupported';
 
 /**
  * Opens a short session, because `device.push` needs one.
