@@ -7,7 +7,7 @@ import { deserialize } from 'node:v8';
 import { gunzipSync } from 'node:zlib';
 import { callApi } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
-import { needs, oldClient, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
+import { hasSdk, needs, oldClient, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { indexedClient } from './lib/encryption/indexed_client.mjs';
 import { createGroup, deliver, deviceOf, readHistory, SETTINGS, Site } from './lib/encryption/site.mjs';
@@ -34,6 +34,7 @@ async function assertContinues(t, release, folder) {
     assert.deepEqual(await readHistory(client, chat), ['from eve', 'from max', 'missed', 'unsent', 'new']);
     assert.equal(await deviceOf(client), devices[client.user]);
   }
+  if (hasSdk(release, 'drafts')) assert.equal(max.chat(chat).draft, 'draft');
   assert.equal(resyncs, 0, 'both resume from their cursors');
   await eve.send({ to: 'ann', body: 'a chat without encryption also works' });
 }

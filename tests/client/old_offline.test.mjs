@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { Client } from '../../web/client/offline/node.js';
+import { Drafts } from '../../web/client/react/drafts.js';
 import { tempDir, until } from '../lib/cluster.mjs';
-import { releasesWith, startSavedServer } from '../sdk/lib/releases.mjs';
+import { hasSdk, releasesWith, startSavedServer } from '../sdk/lib/releases.mjs';
 
 const SETTINGS = { MEDIA_FREE_MIN_MIB: 1, EDGE_EDIT_S: 0 }; // the queued edit is years old
 const texts = ({ messages }) => messages.filter(({ kind }) => kind === 'text');
@@ -56,5 +57,10 @@ for (const [release] of releasesWith('offline')) {
     assert.deepEqual(stored[0].reactions, [{ reaction: '👍', count: 1 }]);
     const { seq, attachments } = stored.at(-1);
     assert.equal(await (await client.file(chat, seq, attachments[0].ref)).text(), 'cat');
+
+    if (!hasSdk(release, 'drafts')) return;
+    const drafts = new Drafts(client);
+    drafts.subscribe(() => {});
+    await until('the draft is restored', () => drafts.get({ chat, thread: stored[0].seq }).text === 'thread draft');
   });
 }

@@ -2,20 +2,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encryptionDriver, inNode, PHONE_SDKS, Phone } from './lib/encrypted_members.mjs';
-import { releasesWith, startSavedServer, unpackApp } from './lib/releases.mjs';
+import { hasSdk, releasesWith, startSavedServer, unpackApp } from './lib/releases.mjs';
+
+const SETTINGS = { EDGE_ENCRYPT_CHATS: 'anyone', MEDIA_FREE_MIN_MIB: 1 };
 
 for (const [release] of releasesWith('keys')) {
+  const hasDrafts = hasSdk(release, 'drafts');
+  const unsent = hasDrafts ? ['unsent', 'unsent file'] : [];
+
   for (const sdk of PHONE_SDKS) {
     test(`the ${sdk} SDK continues from the key file of ${release}`, async (t) => {
       const command = await encryptionDriver(sdk);
       const { file, chat, device } = unpackApp(release, `${sdk}-keys`);
-      const server = await startSavedServer(release, { settings: { EDGE_ENCRYPT_CHATS: 'anyone' } });
+      const server = await startSavedServer(release, { settings: SETTINGS });
       t.after(() => server.stop());
       const phone = await Phone.start(t, command, server, `${sdk}-keys`, file);
-      await phone.shows({ chats: [{ last: { body: 'missed' } }] });
+      await phone.shows({ pending: [], chats: [{ last: { body: unsent[0] ?? 'missed' } }] });
+      if (hasDrafts) await phone.shows({ chats: [{ draft: 'draft' }] });
       await phone.send(chat, 'new');
       await phone.shows({ chats: [{ last: { body: 'new' } }] });
-      assert.deepEqual(await phone.texts(chat), ['from the peer', 'from the phone', 'missed', 'new']);
+      assert.deepEqual(await phone.texts(chat), ['from the peer', 'from the phone', 'missed', ...unsent, 'new']);
       const { devices } = await phone.encryption('devices');
       assert.deepEqual(
         devices.map(({ id, current }) => [id, current]),

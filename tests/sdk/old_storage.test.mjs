@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { caller } from '../lib/level10.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
 import { showsState, withDevice } from './lib/exchange.mjs';
 import { LiveDriver } from './lib/live_driver.mjs';
-import { hasSdk, RELEASES, releasesWith, startSavedServer, UPLOAD_TEXT, unpackApp } from './lib/releases.mjs';
+import { hasSdk, inTenant, RELEASES, releasesWith, startSavedServer, UPLOAD_TEXT, unpackApp } from './lib/releases.mjs';
 import { wiretap } from './lib/wiretap.mjs';
 
 const resyncs = (server) => /^parley_edge_resyncs_total\S* (\d+)/m.exec(server.command('status', '--metrics'))[1];
@@ -101,6 +102,67 @@ for (const [release] of releasesWith('threads')) {
       assert.ok(hasSeenOffset, 'the SDK sends only the missing bytes');
       const { url } = await ann('download', { seq, ref });
       assert.equal(await (await fetch(new URL(url, server.url))).text(), UPLOAD_TEXT);
+    });
+  }
+}
+
+/** Unpacks the app of a family's tenant, and starts its server. `launch` starts the app with a tenant's token. */
+async function openTenantApp(t, release, sdk) {
+  const command = await DRIVERS[sdk]();
+  const { file, ...saved } = unpackApp(release, `${sdk}-tenant`);
+  const server = await startSavedServer(release, { settings: { MEDIA_FREE_MIN_MIB: 1 } });
+  t.after(() => server.stop());
+  function launch(tenant) {
+    const app = new LiveDriver(command, inTenant(server, tenant), 'ann', file);
+    t.after(() => app.kill());
+    app.start();
+    return app;
+  }
+  return { ...saved, server, launch, annIn: (tenant) => caller(server, server.token('ann', { tenant })) };
+}
+
+/** @param {Awaited<ReturnType<typeof openTenantApp>>} saved */
+async function assertContinuesInTenant({ server, launch, annIn, tenant, chat }) {
+  // While the server is down, only the files can supply the state.
+  await server.kill('SIGTERM');
+  const app = launch(tenant);
+  await app.call('open', { chat });
+  await app.shows({
+    chats: [{ draft: 'draft' }],
+    messages: [{ kind: 'created' }, { body: 'cached' }],
+    pending: bodies('unsent', 'file'),
+  });
+
+  await server.start();
+  await app.call('network_changed', {});
+  await app.shows({
+    chats: [{ draft: 'draft' }],
+    messages: [{ kind: 'created' }, ...bodies('cached', 'unsent', 'file')],
+    pending: [],
+    changes: [],
+  });
+  const ann = annIn(tenant);
+  const { seq, attachments } = (await ann('history', { chat })).messages.at(-1);
+  const { url } = await ann('download', { chat, seq, ref: attachments[0].ref });
+  assert.equal(await (await fetch(new URL(url, server.url))).text(), 'unsent file');
+}
+
+for (const [release] of releasesWith('tenants')) {
+  for (const sdk of Object.keys(DRIVERS)) {
+    test(`the ${sdk} SDK keeps the draft and the unsent messages of a tenant's storage of ${release}`, async (t) => {
+      await assertContinuesInTenant(await openTenantApp(t, release, sdk));
+    });
+
+    // In a storage of 1.3.0, only the push registration names the tenant.
+    test(`the ${sdk} SDK refuses another tenant on a storage of ${release}, and erases nothing`, async (t) => {
+      const saved = await openTenantApp(t, release, sdk);
+      const { chat, other } = saved;
+      const app = saved.launch(other);
+      await app.shows({ connection: 'closed' });
+      await assert.rejects(app.call('history', { chat }), /wrong_user/);
+      await app.close();
+      assert.equal((await saved.annIn(other)('history', { chat })).last_seq, 1, 'the other tenant has a message');
+      await assertContinuesInTenant(saved);
     });
   }
 }

@@ -12,7 +12,10 @@ import { createGroup, deliver, deviceOf, SETTINGS } from '../../client/lib/encry
 import { readDatabase } from '../../client/lib/indexeddb.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
 import { DroppingLink } from '../../lib/dropping_link.mjs';
+import { caller } from '../../lib/level10.mjs';
+import { addFamily } from '../../lib/level13.mjs';
 import { startServer } from '../../lib/server.mjs';
+import { apns, environment, Gateway } from '../../push/lib.mjs';
 import { python } from '../../sdk/lib/backends.mjs';
 import { library } from '../../sdk/lib/crypto.mjs';
 import { DRIVERS } from '../../sdk/lib/drivers.mjs';
@@ -21,6 +24,7 @@ import { exchange, withDevice } from '../../sdk/lib/exchange.mjs';
 import { LiveDriver } from '../../sdk/lib/live_driver.mjs';
 import {
   hasSdk,
+  inTenant,
   oldBackends,
   oldClient,
   oldDriver,
@@ -28,6 +32,7 @@ import {
   RELEASES,
   UPLOAD_TEXT,
 } from '../../sdk/lib/releases.mjs';
+import { BOT, botDevices, runBot } from '../../sdk/lib/saved_bot.mjs';
 import { archive } from '../formats/archive.mjs';
 
 const release = process.argv[2];
@@ -36,6 +41,8 @@ assert.ok(commit, `usage: node create.mjs ${Object.keys(RELEASES).join('|')}`);
 const folder = `tests/data/sdk/${release}`;
 mkdirSync(folder); // fails if the set exists
 const server = await startServer({ settings: { ...SETTINGS, MEDIA_FREE_MIN_MIB: 1 } });
+const hasDrafts = hasSdk(release, 'drafts');
+const NOTE = { name: 'note.txt', content_type: 'text/plain', text: 'unsent file' };
 
 /** @param {string} sdk */
 async function createFile(sdk) {
@@ -53,7 +60,7 @@ async function createFile(sdk) {
   await withDevice(server, 'ann', (ann) => ann.send({ chat: state.group }, 'missed'));
 }
 
-/** Saves all files of a stopped app. @param {LiveDriver} app @param {string} name @param {object} record */
+/** Saves all files of a stopped app. @param {{file: string}} app @param {string} name @param {object} record */
 function saveApp(app, name, record) {
   archive(dirname(app.file), `${folder}/${name}.tar.gz`);
   writeFileSync(`${folder}/${name}.json`, `${JSON.stringify(record)}\n`);
@@ -105,6 +112,45 @@ async function createThreadsAndUpload(sdk) {
   saveApp(app, `${sdk}-threads`, { chat, threads, upload });
 }
 
+/**
+ * Registers for push notifications in a tenant of a family, and queues two messages and a draft. A second tenant has
+ * the same user and chat.
+ * @param {string} sdk @param {string} key The family's API key. @param {object} push The server's push settings.
+ */
+async function createTenantFile(sdk, key, push) {
+  const [tenant, other] = [`org-${sdk}`, `org-${sdk}-other`];
+  const backend = caller(server, key);
+  await server.restart(push);
+  const general = { chat: 'general', name: 'General', members: ['ann'] };
+  const { chat } = await backend('chat.create', { tenant, ...general });
+  await backend('chat.create', { tenant: other, ...general });
+  await backend('send', { tenant, chat, body: 'cached' });
+  const app = new LiveDriver(await oldDriver(commit, sdk), inTenant(server, tenant), 'ann');
+  app.start();
+  await app.shows({ live: true, chats: [{ chat }] });
+  await app.call('open', { chat });
+  await app.shows({ messages: [{ kind: 'created' }, { body: 'cached' }] });
+  await app.call('register_push', { token: '0123456789abcdef' });
+  await server.kill('SIGTERM');
+  app.begin('send', { chat, body: 'unsent' });
+  app.begin('send', { chat, body: 'file', files: [NOTE] });
+  await app.shows({ pending: [{ body: 'unsent' }, { body: 'file' }] });
+  app.begin('draft', { chat, body: 'draft' });
+  await app.shows({ chats: [{ draft: 'draft' }] });
+  await app.call('cancel', { client_msg_id: 'none' }); // its result waits for the earlier writes
+  await app.kill();
+  saveApp(app, `${sdk}-tenant`, { chat, tenant, other });
+  await server.start();
+}
+
+async function createTenantFiles() {
+  const key = addFamily(server.data);
+  const gateway = await Gateway.open(() => ({}));
+  const push = Object.entries(environment(apns(gateway))).filter(([name]) => name.startsWith('PARLEY_PUSH_'));
+  for (const sdk of Object.keys(DRIVERS)) await createTenantFile(sdk, key, Object.fromEntries(push));
+  gateway.close();
+}
+
 /** @param {string} sdk @param {Awaited<ReturnType<typeof indexedClient>>} peer */
 async function createKeyFile(sdk, peer) {
   const user = `${sdk}-keys`;
@@ -118,9 +164,29 @@ async function createKeyFile(sdk, peer) {
   await phone.shows({ chats: [{ last: { body: 'from the phone' } }] });
   assert.deepEqual(await phone.texts(chat), ['from the peer', 'from the phone']);
   const device = (await phone.encryption('devices')).devices.find(({ current }) => current).id;
+  await server.kill('SIGTERM');
+  if (hasDrafts) {
+    phone.begin('send', { chat, body: 'unsent', files: [NOTE] });
+    await phone.shows({ pending: [{ body: 'unsent' }] });
+    await phone.call('draft', { chat, body: 'draft' });
+  }
   await phone.close(); // a kill would leave a write-ahead log of several times the file's size
+  await server.start();
+  peer.networkChanged();
   await deliver(peer, chat, 'missed'); // in the Megolm session that the phone has stored
   saveApp(phone, `${sdk}-keys`, { chat, device });
+}
+
+/** @param {Awaited<ReturnType<typeof indexedClient>>} peer */
+async function createBotFolder(peer) {
+  const [root, file] = [oldBackends(commit), join(tempDir('bot'), 'storage')];
+  await runBot(root, server, file);
+  const chat = await createGroup(peer, { user: BOT });
+  for (const body of ['handled', 'unhandled']) await deliver(peer, chat, body);
+  // A message counts as handled when the bot asks for the next one.
+  await runBot(root, server, file, ['next', {}], ['next', {}], ['send', { chat, body: 'from the bot' }]);
+  await deliver(peer, chat, 'missed');
+  saveApp({ file }, BOT, { chat, devices: await botDevices(server) });
 }
 
 async function createIndexedDb() {
@@ -130,6 +196,7 @@ async function createIndexedDb() {
   const devices = { eve: await deviceOf(eve), max: await deviceOf(max) };
   const chat = await createGroup(eve, max);
   for (const sender of [eve, max]) await deliver(sender, chat, `from ${sender.user}`, eve, max);
+  if (hasDrafts) await max.saveDraft(chat, 'draft');
   await server.kill('SIGTERM');
   eve.send({ chat, body: 'unsent' }).catch(() => {}); // close() rejects it
   await eve.once('pending');
@@ -162,6 +229,11 @@ async function createOfflineFile() {
     client.send({ chat, body: 'unsent', files: [photo] }),
   ]);
   await until('the changes are queued', () => client.pending.length === 4);
+  if (hasDrafts) {
+    const { Drafts } = await import(pathToFileURL(`${oldClient(commit)}/react/drafts.js`).href);
+    new Drafts(client).write({ chat, thread: first.seq }, { text: 'thread draft' });
+    await until('the draft is stored', async () => (await client.localDrafts.load()).length === 1);
+  }
   await client.close();
   writeFileSync(`${folder}/offline.gz`, gzipSync(readFileSync(file)));
   await server.start();
@@ -190,8 +262,10 @@ if (hasSdk(release, 'keys')) {
   const peer = await indexedClient(oldClient(commit), server, 'peer');
   await peer.encryption.loaded();
   for (const sdk of PHONE_SDKS) await createKeyFile(sdk, peer);
+  if (hasSdk(release, 'bot')) await createBotFolder(peer);
   await peer.close();
 }
+if (hasSdk(release, 'tenants')) await createTenantFiles();
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);
 process.exit();

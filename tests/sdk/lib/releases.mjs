@@ -11,10 +11,12 @@ export const RELEASES = {
   '1.0.0': 'ffee437c5757a84a4a1311ab1c529b8927bc262f',
   '1.1.0': '42396cbea75ff532e03a79ffe12427dbbd644f12',
   '1.2.0': '5a4a47592eb0c432040aeed3dfdb4fb866687f5a',
+  '1.3.0': '3441083fcb7022c6699a64b2bdd55d21b07fcdb9',
 };
 
 // `backend` stands for the tests of backends.mjs, which need the Python SDK and the requests of 1.1.0. `threads` also
-// stands for resumable uploads, and `keys` for encryption in the phone SDKs.
+// stands for resumable uploads, and `keys` for encryption in the phone SDKs. `drafts` and `bot` give the first release
+// whose folder has drafts and the Python bot's keys.
 const ADDED_IN = {
   swift: '1.1.0',
   offline: '1.1.0',
@@ -22,6 +24,9 @@ const ADDED_IN = {
   importer: '1.1.0',
   threads: '1.2.0',
   keys: '1.2.0',
+  tenants: '1.3.0',
+  drafts: '1.3.0',
+  bot: '1.3.0',
 };
 
 /** @param {string} release @param {string} sdk */
@@ -92,6 +97,13 @@ export function unpackApp(release, name) {
 
 /** The text of the file whose upload is unfinished in the sets. */
 export const UPLOAD_TEXT = `${Array.from({ length: 1000 }, (_, i) => i).join()}\n`.repeat(10);
+
+/**
+ * Returns a site for a driver, whose tokens are for this tenant.
+ * @param {import('../../lib/server.mjs').Server} server
+ * @param {string} tenant
+ */
+export const inTenant = (server, tenant) => ({ port: server.port, token: (user) => server.token(user, { tenant }) });
 
 /**
  * Starts the server under test on the data that belongs to a release's storage files.
