@@ -45,3 +45,18 @@ for (const release of RELEASES) {
     assert.deepEqual((await server.call(server.token('ann'), 'chats', {})).frame.chats ?? [], []);
   });
 }
+
+test('the data stays with its tenant if the secure store loses the login', async (t) => {
+  const set = await startUpdated(t, RELEASES.at(-1), 'plain');
+  const { server } = set;
+  await set.phone.see({ testID: 'chat-bob' });
+  set.phone.secrets.delete('login');
+  const phone = await set.phone.restart({ isOnline: true });
+  await logIn(phone, server, server.token('ann'));
+  await phone.see('No chats yet.');
+  await logOut(phone);
+
+  await logIn(phone, server, server.token('ann', ACME));
+  await seeOldChat(phone, 'bob');
+  await assertDelivered(t, { ...set, phone });
+});

@@ -20,11 +20,6 @@ async function createStoreKey(slot) {
   return key;
 }
 
-/** Makes a key file unreadable, so that the app offers to start over. @param {number} slot */
-export async function replaceStoreKey(slot) {
-  if (await readSecret(nameIn(slot, STORE_KEY))) await createStoreKey(slot);
-}
-
 /**
  * Returns the client's option `encryption`.
  * @param {string} directory The `file:` URL of the database's folder.

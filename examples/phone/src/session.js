@@ -2,9 +2,17 @@
 import { Accounts } from '@parley/client';
 import { deleteTemporaryFiles } from '@parley/client/react-native/expo';
 import { claimDatabase, createClient, deleteDatabase } from './client.js';
-import { replaceStoreKey } from './encryption.js';
 import { clearNotifications, deletePushToken } from './push';
-import { hasData, isSameAccount, readCurrentSlot, readLogins, saveCurrentSlot, saveLogin, slotFor } from './slots.js';
+import {
+  hasData,
+  isSameAccount,
+  readCurrentSlot,
+  readLogins,
+  saveCurrentSlot,
+  saveLogin,
+  saveOwner,
+  slotFor,
+} from './slots.js';
 import { tenantOf } from './tokens.js';
 
 /**
@@ -56,8 +64,8 @@ class Session {
     return this.#enqueue(async () => {
       const logins = await readLogins();
       const login = { ...given, slot: slotFor(given, logins) };
-      // If the secure store has lost the login, the data's owner is unknown.
-      if (!logins[login.slot]) await Promise.all([deleteDatabase(login.slot), replaceStoreKey(login.slot)]);
+      // The owner of any messages there is unknown. The key file stays, because it may have the only recovery key.
+      if (!logins[login.slot]) await deleteDatabase(login.slot);
       // For the same account, a late revocation could include the new token.
       for (const other of logins.filter((one) => !isSameAccount(one, login))) await this.#leave(other, login.slot);
       await saveLogin(login, 'in');
@@ -103,6 +111,7 @@ class Session {
     const saved = (await readLogins())[await readCurrentSlot()];
     if (!saved) return this.#show({});
     const { url, user, stage, endReason } = saved;
+    await saveOwner(saved, stage).catch(console.warn); // release 1.3.0 did not save it
     if (stage === 'in') return this.#open(saved);
     this.#show({ previous: stage === 'expired' ? { url, user } : { url }, endReason });
     if (stage === 'erasing') await this.#erase(saved);

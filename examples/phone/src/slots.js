@@ -24,15 +24,28 @@ export async function readLogins() {
   /** @type {SavedLogin[]} */
   const logins = [];
   for (let slot = 0; ; slot++) {
-    const saved = await readSecret(nameIn(slot, 'login'));
+    const saved = (await readSecret(nameIn(slot, 'login'))) ?? (await readSecret(nameIn(slot, 'owner')));
     if (!saved) return logins;
     logins.push({ ...JSON.parse(saved), slot });
   }
 }
 
+/**
+ * Saves a copy without the token's signature. If the secure store loses the login, it then counts as expired.
+ * @param {PlacedLogin} login
+ * @param {Stage} stage
+ */
+export function saveOwner({ slot, url, user, token }, stage) {
+  const owner = { url, user, token: token.replace(/[^.]*$/, ''), stage: stage === 'in' ? 'expired' : stage };
+  return writeSecret(nameIn(slot, 'owner'), JSON.stringify(owner));
+}
+
 /** @param {PlacedLogin} login @param {Stage} stage @param {string} [endReason] */
-export const saveLogin = ({ slot, url, user, token }, stage, endReason) =>
-  writeSecret(nameIn(slot, 'login'), JSON.stringify({ url, user, token, stage, endReason }));
+export async function saveLogin(login, stage, endReason) {
+  const { slot, url, user, token } = login;
+  await writeSecret(nameIn(slot, 'login'), JSON.stringify({ url, user, token, stage, endReason }));
+  await saveOwner(login, stage);
+}
 
 export const readCurrentSlot = async () => Number(await readSecret('slot'));
 

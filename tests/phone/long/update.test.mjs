@@ -51,11 +51,11 @@ for (const release of RELEASES) {
   });
 }
 
-test('a key file whose login is lost is not opened for the next one', async (t) => {
-  const { server, phone: first } = await startUpdated(t, RELEASES.at(-1), 'keys', { crypto });
+test('the keys survive if the secure store loses the login and its owner', async (t) => {
+  const { server, phone: first, recoveryKey } = await startUpdated(t, RELEASES.at(-1), 'keys', { crypto });
   await first.see({ testID: 'chat-max' });
-  first.secrets.delete('login');
+  for (const name of ['login', 'owner']) first.secrets.delete(name);
   const phone = await first.restart({ isOnline: true });
-  await logIn(phone, server, server.token('eve'));
-  await phone.answerAlert('Not now');
+  await logIn(phone, server, server.token('eve', ACME));
+  assert.equal(await shownKey(phone), recoveryKey);
 });
