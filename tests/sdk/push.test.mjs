@@ -21,7 +21,12 @@ const gateway = await Gateway.open(() => ({ body: { access_token: 'a' } }));
 const push = Object.entries(environment({ ...apns(gateway), ...fcm(gateway), ...actions })).filter(([name]) =>
   name.startsWith('PARLEY_PUSH_'),
 );
-const settings = { ...Object.fromEntries(push), EDGE_RATE: 10000, EDGE_ENCRYPT_CHATS: 'anyone', CLUSTER_TENANTS: 'default other' };
+const settings = {
+  ...Object.fromEntries(push),
+  EDGE_RATE: 10000,
+  EDGE_ENCRYPT_CHATS: 'anyone',
+  CLUSTER_TENANTS: 'default other',
+};
 const current = await startServer({ settings });
 after(async () => {
   await current.stop();

@@ -19,7 +19,13 @@ const ENCRYPTS_FILE = [{ library_got: { call: 'encrypt_file' } }, { sent: { type
 
 const SCENARIOS = {
   'an upload waits for the conversion, and is then encrypted': [CONVERT, UPLOAD, ...ASKED, ACCEPTED, ...ENCRYPTS_FILE],
-  'an upload that has not started waits for a later conversion': [UPLOAD, CONVERT, ...ASKED, ACCEPTED, ...ENCRYPTS_FILE],
+  'an upload that has not started waits for a later conversion': [
+    UPLOAD,
+    CONVERT,
+    ...ASKED,
+    ACCEPTED,
+    ...ENCRYPTS_FILE,
+  ],
   'an upload fails with the conversion': [CONVERT, UPLOAD, ...ASKED, { no_result: true }, DENIED, REFUSED],
   'an upload behind a conversion times out': [CONVERT, UPLOAD, { tick: 30000 }, { result: { error: 'offline' } }],
   'a conversion that bypasses the outbox holds a message': [
