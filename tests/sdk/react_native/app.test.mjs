@@ -558,6 +558,14 @@ for (const method of ['erase', 'logout']) {
   });
 }
 
+test('a repaired database keeps its tenant, and which drafts must stay on the device', async () => {
+  const rows = { 'k/tenant': { tenant: 'org-1' }, 'k/drafts': [['g:team', true]] };
+  await damage('tenant.db', DAMAGES.end, Object.entries(rows));
+  const storage = await retryIfDamaged(sqliteStorage(expoSqlite(folder), 'tenant.db', { onRebuilt() {} }));
+  assert.deepEqual(await storage.get(['filler', ...Object.keys(rows)]), [undefined, ...Object.values(rows)]);
+  await storage.close();
+});
+
 test('the option `directory` applies to the database and to its repair', async () => {
   const [unused, name] = [tempDir('default'), 'elsewhere.db'];
   await damage(name, DAMAGES.end, [['o/1', 'kept']]);

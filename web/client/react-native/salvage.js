@@ -1,7 +1,9 @@
 // Reads the rows that the server cannot replace from a damaged database.
 
-// Local drafts, the encrypted chats, the outbox with its files and rejections, the device, and unfinished logouts.
-const PREFIXES = ['d/', 'e/', 'f/', 'k/attempt', 'k/device', 'k/push', 'k/user', 'l/', 'o/', 'p/', 'r/'];
+// Local drafts, the encrypted chats, the outbox with its files and rejections, and unfinished logouts.
+const CONTENT = ['d/', 'e/', 'f/', 'k/drafts', 'l/', 'o/', 'p/', 'r/'];
+const IDENTITY = ['k/attempt', 'k/device', 'k/push', 'k/tenant', 'k/user'];
+const PREFIXES = [...CONTENT, ...IDENTITY];
 const IS_WANTED = PREFIXES.map((prefix) => `key GLOB '${prefix}*'`).join(' OR ');
 
 /** A full disk or an I/O error is no reason to replace a file. @param {any} error */
