@@ -107,11 +107,15 @@ export class Conversions {
     return this.rows;
   }
 
-  /** The offline client lists a rejected conversion until the user has dealt with it. @param {OutboxItem} draft */
-  #awaitsUser({ fields: { chat }, plaintextFallback }) {
+  /** The offline client lists a rejected conversion until the user has dealt with it. */
+  get failed() {
     const { rejected = [] } = this.#context.changes ?? {};
-    const failed = rejected.filter(({ fields }) => isConversion({ fields }));
-    return plaintextFallback === false && failed.some((one) => this.#mayBeSame(targetOf(one), { chat }));
+    return rejected.filter(({ fields }) => isConversion({ fields }));
+  }
+
+  /** @param {OutboxItem} draft */
+  #awaitsUser({ fields: { chat }, plaintextFallback }) {
+    return plaintextFallback === false && this.failed.some((one) => this.#mayBeSame(targetOf(one), { chat }));
   }
 
   /** Call it when an item is confirmed, rejected or cancelled. @param {OutboxItem} item */

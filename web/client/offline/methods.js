@@ -71,8 +71,10 @@ export class Methods {
   /** @param {Subject} subject @param {string} body @param {string} id @param {Guard} [given] */
   reply(subject, body, id, given) {
     const { actions, clock, conversions } = this.#context;
+    // A notification cannot show that a conversion has failed, so the user may still expect encryption.
+    const failed = given?.plaintextFallback === false ? conversions.failed : [];
     // The conversions may end before the reply's chat is known.
-    const guard = { ...given, seen: [...(given?.seen ?? []), ...conversions.pending] };
+    const guard = { ...given, seen: [...(given?.seen ?? []), ...conversions.pending, ...failed] };
     const inThread = subject.thread && { replyTo: subject.seq, threadOnly: true };
     return actions.add({ id, type: 'send', subject, fields: { body, ...inThread }, atMs: clock.wall(), guard });
   }
