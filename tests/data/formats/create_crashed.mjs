@@ -146,7 +146,7 @@ if (replicas === 1) {
   ann.connection.send(JSON.stringify({ type: 'send', id: 999, chat, client_msg_id: 'unacknowledged', body: 'Late' }));
   await rowsWritten();
 }
-for (const name of cluster.names()) if (cluster.nodes[name].child) await cluster.kill(name);
+await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
