@@ -10,6 +10,7 @@ import {
   confirm,
   confirmed,
   login,
+  openChat,
   restart,
   say,
   startChat,
@@ -29,6 +30,7 @@ async function setUp(t, user, peer) {
   const record = (page) =>
     page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => frames.push(String(payload))));
   const { page, context } = await login(user, user, { serviceWorkers: 'allow', bypassCSP: true }, record);
+  context.on('page', record);
   t.after(() => context.close());
   await startChat(page, peer);
   await say(page, 'earlier');
@@ -144,3 +146,50 @@ for (const [user, isOlder] of Object.entries({ dan: false, eve: true }))
     await answer(page, 'secret text', 'Send unencrypted');
     await delivered(page, 'secret text');
   });
+
+/** Opens the chat in another tab of the same browser. */
+async function openTab(page, peer) {
+  const tab = await page.context().newPage();
+  await tab.goto(base);
+  await openChat(tab, peer);
+  await delivered(tab, 'earlier');
+  return tab;
+}
+
+test('another tab holds its content, also after the tab that requested encryption has closed', async (t) => {
+  const { page, sent } = await setUp(t, 'fay', 'bob');
+  const tab = await openTab(page, 'bob');
+  await stopServer();
+  await turnOn(page);
+  await tab.locator('#conversion').waitFor();
+  await say(tab, 'secret text');
+  await sendPhoto(tab, 'secret photo');
+  await stored(tab);
+  await page.close();
+  await reconnect(tab, FORBIDDEN);
+  await questions(tab, 2);
+  await say(tab, 'secret afterthought');
+  await questions(tab, 3);
+  assert.doesNotMatch(sent(), /secret |"upload/);
+  await answer(tab, 'secret text', 'Send unencrypted');
+  await until('the frames of this tab are recorded', () => sent().includes('secret text'));
+});
+
+test('an answer in one tab ends the question in the other', async (t) => {
+  const { page, sent } = await setUp(t, 'gus', 'bob');
+  const follower = await openTab(page, 'bob');
+  await stopServer();
+  await turnOn(follower);
+  await page.locator('#conversion').waitFor();
+  await reconnect(page, FORBIDDEN);
+  await say(page, 'secret regret');
+  await say(page, 'public text');
+  await questions(page, 2);
+  await follower.reload();
+  await questions(follower, 2);
+  await answer(follower, 'secret regret', 'Discard');
+  await answer(follower, 'public text', 'Send unencrypted');
+  await delivered(page, 'public text');
+  await questions(page, 0);
+  assert.doesNotMatch(sent(), /secret /);
+});

@@ -32,6 +32,14 @@ export class Unsent {
       this.items = this.items.filter(({ id }) => !queued.some((item) => item.id === id));
       this.#model.changed();
     });
+    globalThis.addEventListener?.('storage', (event) => this.#onStorageEvent(event), { signal: this.#model.signal });
+  }
+  /** Removes a rejected message that the user has discarded or sent in another tab. @param {StorageEvent} event */
+  #onStorageEvent({ key, newValue }) {
+    const item = this.items.find(({ id }) => key === this.#refusedPrefix + id);
+    if (newValue || !item?.error) return;
+    this.items = this.items.filter((one) => one !== item);
+    this.#model.changed();
   }
 
   get #refusedPrefix() {
