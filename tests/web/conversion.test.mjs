@@ -193,3 +193,21 @@ test('an answer in one tab ends the question in the other', async (t) => {
   await questions(page, 0);
   assert.doesNotMatch(sent(), /secret /);
 });
+
+test('an element does not offer plaintext that the option `required` has refused', async (t) => {
+  const { page, sent } = await setUp(t, 'hal', 'bob');
+  await page.goto(`${base}/lit/LICENSE.txt`);
+  await page.evaluate(async (jwt) => {
+    const { Client, encryption } = await import('/ui/index.js');
+    const options = { url: location.origin, user: 'hal', token: () => jwt };
+    const client = new Client({ ...options, encryption: encryption({ required: true }) });
+    document.body.replaceChildren(Object.assign(document.createElement('parley-chat'), { client, peer: 'bob' }));
+  }, token('hal'));
+  await page.locator('#messages [data-seq]').first().waitFor();
+  await say(page, 'secret text');
+  await sendPhoto(page, 'secret photo');
+  await page.locator('#messages .discard').nth(1).waitFor();
+  assert.equal(await page.locator('#messages .unencrypted').count(), 0);
+  assert.equal(await page.locator('#messages .again').count(), 2);
+  assert.doesNotMatch(sent(), /secret /);
+});

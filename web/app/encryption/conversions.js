@@ -11,6 +11,8 @@ import { browserStorage, tryToStore } from '../storage.js';
 
 // A conversion leaves the outbox shortly before its chat is encrypted. If that takes longer, it was cancelled or rejected.
 const RESULT_MS = 2000;
+// No consent overrides `encryption({required})`. Only the message distinguishes its error from a failed conversion.
+const REQUIRED = 'call encryptChat() first';
 
 /** Returns the chat that a request encrypts. @param {Pending} item @returns {Where | undefined} */
 function targetOf({ fields: { encrypted, chat, kind, members } }) {
@@ -59,7 +61,8 @@ export class Conversions {
 
   /** Returns true if the user must decide whether to send this content unencrypted. @param {Pending} item */
   needsConsent({ fields, error }) {
-    return error?.name === 'encryption_required' && !this.#chatOf(fields)?.encrypted;
+    if (error?.name !== 'encryption_required' || error.message.includes(REQUIRED)) return false;
+    return !this.#chatOf(fields)?.encrypted;
   }
 
   /** Protects a chat from now on. @template T @param {Where} where @param {() => Promise<T>} convert */
