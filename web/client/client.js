@@ -137,6 +137,7 @@ export class BaseClient extends RequestMethods {
     this.url = url;
     this.tenant = options.tenant || 'default';
     this.encryption.enabled = Boolean(encryption);
+    this.requiresEncryption = Boolean(encryption?.required); // not public, but the elements and screens read it
     this.threadsEnabled = Boolean(options.threads);
     this.isPersistent = options.file !== null; // not public, but the elements read it
     this.#platform = platform;

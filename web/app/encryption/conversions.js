@@ -2,6 +2,7 @@
 // continue without it. The client protects only the content that it gets while a conversion is in its outbox. This
 // module protects the rest: drafts, edits, files, and all that follows a failure. Does not use the DOM.
 import { encryptionRequired } from '../../client/encrypted.js';
+import { allowsPlaintext } from '../../client/view/policies.js';
 import { t } from '../../client/view/texts.js';
 import { browserStorage, tryToStore } from '../storage.js';
 
@@ -11,8 +12,6 @@ import { browserStorage, tryToStore } from '../storage.js';
 
 // A conversion leaves the outbox shortly before its chat is encrypted. If that takes longer, it was cancelled or rejected.
 const RESULT_MS = 2000;
-// No consent overrides `encryption({required})`. Only the message distinguishes its error from a failed conversion.
-const REQUIRED = 'call encryptChat() first';
 
 /** Returns the chat that a request encrypts. @param {Pending} item @returns {Where | undefined} */
 function targetOf({ fields: { encrypted, chat, kind, members } }) {
@@ -61,7 +60,7 @@ export class Conversions {
 
   /** Returns true if the user must decide whether to send this content unencrypted. @param {Pending} item */
   needsConsent({ fields, error }) {
-    if (error?.name !== 'encryption_required' || error.message.includes(REQUIRED)) return false;
+    if (error?.name !== 'encryption_required' || !allowsPlaintext(this.#model.client)) return false;
     return !this.#chatOf(fields)?.encrypted;
   }
 

@@ -2,6 +2,7 @@
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { showError, showToast } from '../text.js';
+import { allowsPlaintext } from '../../client/view/policies.js';
 import { t } from '../../client/view/texts.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -43,13 +44,13 @@ export function encryptionItem(model, chat) {
 }
 
 /** Says above the composer that encryption is not on yet, or has failed. @param {Model} model @param {Chat} chat */
-export function conversionNote({ conversions }, { id, peer }) {
+export function conversionNote({ client, conversions }, { id, peer }) {
   const where = { chat: id, to: peer };
   const state = conversions.stateOf(where);
   if (!state) return nothing;
   const isFailed = state === 'failed';
   const consent = html`<button class="plain" type="button" @click=${() => conversions.continueUnencrypted(where)}>${t.continueUnencrypted}</button>`;
-  return html`<div id="conversion" class="doubt"><p role="status">${isFailed ? t.encryptionNotOn : t.encryptionPending}</p>${isFailed ? consent : nothing}</div>`;
+  return html`<div id="conversion" class="doubt"><p role="status">${isFailed ? t.encryptionNotOn : t.encryptionPending}</p>${isFailed && allowsPlaintext(client) ? consent : nothing}</div>`;
 }
 
 /** @param {Chat} chat */

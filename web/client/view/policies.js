@@ -23,3 +23,6 @@ const EMOJI = String.raw`^(\p{Regional_Indicator}{2}|[\d#*]\ufe0f?\u20e3|${PICTU
 /** Returns true if the user may add this reaction. @param {Policies | undefined} policies @param {string} reaction */
 export const allowsReaction = (policies, reaction) =>
   allows(policies, 'reactions') || new RegExp(EMOJI, 'u').test(reaction);
+
+/** No consent overrides `encryption({required})`. @param {import('../index.js').Client & {requiresEncryption?: boolean}} client */
+export const allowsPlaintext = (client) => !client.requiresEncryption;

@@ -1,5 +1,6 @@
 // What the user can do in the composer. Each command reads the stores and not a render's copy of them, so the second
 // tap of a double tap finds nothing to send.
+import { allowsPlaintext } from '../../../view/policies.js';
 import { isTooLong } from '../../../view/posting.js';
 import { trimBlankLines } from '../../../view/text/parser.js';
 import { conversionOf, dismissFailure, isWithheld, plaintextQuestion, whereOf } from '../encryption/conversion.js';
@@ -129,6 +130,7 @@ async function saveEdit(context, revision, message) {
 
 /** Returns true if the user may wrongly expect this content to be encrypted. @param {Context} context */
 function mustAsk({ viewer, chat, composition }) {
+  if (!allowsPlaintext(viewer.client)) return false; // the client rejects it
   const conversion = conversionOf(viewer.client, whereOf(chat));
   return conversion === 'failed' || (conversion === 'none' && composition.state.expectsEncryption);
 }

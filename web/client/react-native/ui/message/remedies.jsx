@@ -1,4 +1,5 @@
 import { StyleSheet, View } from 'react-native';
+import { allowsPlaintext } from '../../../view/policies.js';
 import { Button } from '../base/button.jsx';
 import { useTexts } from '../contexts.js';
 import { isWithheld, noFallback, plaintextQuestion, useConversion } from '../encryption/conversion.js';
@@ -14,7 +15,8 @@ export function Remedies({ pending: { id, fields, error }, onRewrite }) {
   const client = usePhoneClient();
   const { attempt, confirm } = useOverlay();
   const conversion = useConversion(fields);
-  const mustAsk = conversion === 'failed' || (conversion === 'none' && isWithheld(error));
+  const hasFailed = conversion === 'failed' || (conversion === 'none' && isWithheld(error));
+  const mustAsk = hasFailed && allowsPlaintext(client);
 
   async function retry() {
     if (mustAsk && !(await confirm(plaintextQuestion(t)))) return;
