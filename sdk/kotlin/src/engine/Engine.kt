@@ -195,6 +195,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     }
 
     private fun lost() {
+        if (session.tenant.isFirstToken) session.tenant.refusal?.let(outbox::rejectNew)
         val (status, _, error) = session.connection
         val end = ErrorFrame(name = error?.name ?: "closed", message = error?.message ?: "the client is disconnected")
         context.tellLibrary("disconnected", "error" to end.takeIf { status == ConnectionStatus.CLOSED })

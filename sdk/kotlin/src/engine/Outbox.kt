@@ -33,6 +33,7 @@ internal class Outbox(
         .sortedBy { it.number }
         .toMutableList()
     private var lastNumber = items.lastOrNull()?.number ?: 0
+    private val lastLoaded = lastNumber
     private val requests = session.requests
     private val uploads = mutableMapOf<Item, Upload>()
     private val sealings = mutableMapOf<Item, Sealing>()
@@ -195,6 +196,11 @@ internal class Outbox(
 
     /** Retries the items that wait for keys. */
     fun resume() = sealings.values.toList().forEach { it.resume() }
+
+    /** Rejects the writes since the start, which came from a login of another tenant. Those of the spool stay. */
+    fun rejectNew(error: ParleyException) {
+        items.filter { it.isOpen && it.number > lastLoaded && !it.shared && !it.isRead }.forEach { reject(it, error) }
+    }
 
     fun clear() = items.toList().forEach(::remove)
 

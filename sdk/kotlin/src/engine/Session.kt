@@ -164,6 +164,7 @@ internal class Session(
     }
 
     fun tokenFailed(cause: Throwable) {
+        tenant.isFirstToken = false
         if (cause is SessionEnded) return disconnect(ClientException(ErrorKind.NO_TOKEN, cause.message, cause))
         if (phase == Phase.TOKEN) retry(ClientException(ErrorKind.NO_TOKEN, "$cause", cause))
         if (online) refresh.setWithin(context.backoff(6))
@@ -286,6 +287,7 @@ internal class Session(
     private fun refuse(cause: ParleyException) {
         token = null
         disconnect(cause)
+        tenant.isFirstToken = false
     }
 
     private fun goLive(frame: Json) {
@@ -326,6 +328,7 @@ internal class Session(
 
     private fun timeOut() {
         if (phase == Phase.WAITING) return begin()
+        if (phase == Phase.TOKEN) tenant.isFirstToken = false
         if (phase == Phase.TOKEN) return retry(ClientException(ErrorKind.NO_TOKEN, "the token callback timed out"))
         retry(error ?: ClientException(ErrorKind.OFFLINE, "the server does not respond"))
     }

@@ -70,6 +70,9 @@ internal class Tenant(private val context: Context, rows: Json) {
     var refusal: ParleyException? = null
         private set
 
+    /** No token has been accepted or refused, and the token callback has not failed. */
+    var isFirstToken = true
+
     init {
         if (stored.isEmpty()) {
             // A queued registration has its secret before any server has named the tenant.
@@ -120,6 +123,7 @@ internal class Tenant(private val context: Context, rows: Json) {
     private fun accept(field: Field) {
         record = record.patch(field, "adopted" to null)
         refusal = null
+        isFirstToken = false
         save()
     }
 

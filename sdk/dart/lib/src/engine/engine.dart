@@ -241,6 +241,7 @@ final class Engine implements Gate {
   }
 
   void _lost() {
+    if (session.tenant.refusal case final refusal? when session.tenant.isFirstToken) outbox.rejectNew(refusal);
     final (:status, :error, live: _) = session.connection;
     final end = ErrorFrame(name: error?.name ?? 'closed', message: error?.message ?? 'the client is disconnected');
     _tellLibrary('disconnected', {if (status == ConnectionStatus.closed) 'error': end});

@@ -49,7 +49,7 @@ final class Outbox {
       if (key.split('/') case [_, final number]) _items.add(Item(int.parse(number), value as Json, _context.serverMs));
     }
     _items.sort((a, b) => a.number - b.number);
-    _lastNumber = _items.lastOrNull?.number ?? 0;
+    _lastLoaded = _lastNumber = _items.lastOrNull?.number ?? 0;
   }
 
   final Context _context;
@@ -65,7 +65,7 @@ final class Outbox {
   final _sealings = <Item, Sealing>{};
   late final _alarm = Alarm(_context);
   Map<Object?, List<Item>>? _overlaid; // by chat
-  int _lastNumber = 0;
+  int _lastNumber = 0, _lastLoaded = 0;
 
   /// Increases with each change.
   int version = 0;
@@ -251,6 +251,13 @@ final class Outbox {
   void resume() {
     for (final sealing in _sealings.values.toList()) {
       sealing.resume();
+    }
+  }
+
+  /// Rejects the writes since the start, which came from a login of another tenant. Those of the spool stay.
+  void rejectNew(ParleyException error) {
+    for (final item in open.where((it) => it.number > _lastLoaded && !it.shared && !it.isRead).toList()) {
+      _reject(item, error);
     }
   }
 

@@ -183,6 +183,7 @@ final class Session {
   }
 
   void tokenFailed(String message) {
+    tenant.isFirstToken = false;
     if (_phase == _Phase.token) _retry(ClientException(ErrorKind.noToken, message));
     if (online) _refresh.setWithin(_context.backoff(6));
   }
@@ -307,6 +308,7 @@ final class Session {
   void _refuse(ParleyException error) {
     _token = null;
     disconnect(error);
+    tenant.isFirstToken = false;
   }
 
   void _leave(_Phase phase, ParleyException? error, {bool wasReplaced = false}) {

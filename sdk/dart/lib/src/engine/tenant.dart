@@ -86,6 +86,9 @@ final class Tenant {
   /// Set from a token of another tenant until one of this tenant. The client then neither shows nor stores anything.
   ParleyException? refusal;
 
+  /// No token has been accepted or refused, and the token callback has not failed.
+  bool isFirstToken = true;
+
   bool trusts(String? token) => refusal == null && record.trusts(token);
 
   /// Throws if the push handlers' directory belongs to another tenant. A storage without a tenant expects that one.
@@ -124,6 +127,7 @@ final class Tenant {
   void _accept(Json fields) {
     record = record._patch({...fields, 'adopted': null});
     refusal = null;
+    isFirstToken = false;
     save();
   }
 

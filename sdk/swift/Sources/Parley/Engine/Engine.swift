@@ -218,6 +218,7 @@ final class Engine: SessionDelegate {
   }
 
   func sessionLost() {
+    if session.tenant.isFirstToken, let refusal = session.tenant.refusal { outbox.rejectNew(refusal) }
     hints.lost()
     streams.clear()
     prefetch.reset()

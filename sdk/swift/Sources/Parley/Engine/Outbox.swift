@@ -37,6 +37,7 @@ final class Outbox {
   private var sealings: [OutboxItem: Sealing] = [:]
   private var overlaid: [String?: [OutboxItem]]?  // by chat
   private var lastNumber: Int
+  private let lastLoaded: Int
 
   init(
     _ context: Context, _ stored: Stored, _ session: Session, _ cache: Cache, _ history: HistoryLoader,
@@ -52,6 +53,7 @@ final class Outbox {
     alarm = Alarm(context)
     items = stored.table("outbox").map { OutboxItem(Int($0) ?? 0, $1) }.sorted { $0.number < $1.number }
     lastNumber = items.last?.number ?? 0
+    lastLoaded = lastNumber
   }
 
   // MARK: What the application sees
@@ -156,6 +158,11 @@ final class Outbox {
     }
     item.call == nil && sealings[item] == nil ? save(item) : requeue(item)
     return true
+  }
+
+  /// Rejects the writes since the start, which came from a login of another tenant. Those of the spool stay.
+  func rejectNew(_ error: ParleyError) {
+    for item in open where item.number > lastLoaded && !item.shared && !item.isRead { reject(item, error) }
   }
 
   func clear() { items.forEach(remove) }

@@ -174,6 +174,7 @@ final class Session {
   }
 
   func tokenFailed(_ message: String) {
+    tenant.isFirstToken = false
     if phase == .token { retry(ParleyError(.noToken, message)) }
     if online { refresh.set(within: context.backoff(6)) }
   }
@@ -316,6 +317,7 @@ final class Session {
   private func refuse(_ error: ParleyError) {
     token = nil
     disconnect(error)
+    tenant.isFirstToken = false
   }
 
   private func leave(to next: Phase, _ cause: ParleyError?, wasReplaced: Bool = false) {

@@ -76,6 +76,9 @@ final class Tenant {
     didSet { if refusal != oldValue { version += 1 } }
   }
 
+  /// No token has been accepted or refused, and the token callback has not failed.
+  var isFirstToken = true
+
   /// Increases with each change of `refusal`.
   private(set) var version = 0
   private let context: Context
@@ -135,6 +138,7 @@ final class Tenant {
     record.json.set(key, value)
     record.json["adopted"] = nil
     refusal = nil
+    isFirstToken = false
     save()
   }
 
