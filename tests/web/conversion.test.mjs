@@ -27,8 +27,11 @@ const FORBIDDEN = { EDGE_ENCRYPT_CHATS: 'backend' };
 async function setUp(t, user, peer) {
   await restart();
   const frames = [];
-  const record = (page) =>
+  function record(page) {
     page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => frames.push(String(payload))));
+    // A client whose first attempts fall into the outage may continue with long polling.
+    page.on('request', (request) => request.url().endsWith('/v1/poll') && frames.push(request.postData()));
+  }
   const { page, context } = await login(user, user, { serviceWorkers: 'allow', bypassCSP: true }, record);
   context.on('page', record);
   t.after(() => context.close());
@@ -172,6 +175,7 @@ test('another tab holds its content, also after the tab that requested encryptio
   await questions(tab, 3);
   assert.doesNotMatch(sent(), /secret |"upload/);
   await answer(tab, 'secret text', 'Send unencrypted');
+  await delivered(tab, 'secret text');
   await until('the frames of this tab are recorded', () => sent().includes('secret text'));
 });
 
