@@ -1,6 +1,6 @@
 // Push handlers and logout of each phone SDK, against a real server and a mock of APNs.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { payloadOf } from '../../sdk/conformance/runner/phone.mjs';
@@ -187,6 +187,17 @@ async function logoutStaysWithItsTenant(t, command) {
   assert.deepEqual([await phone.finishLogout(), await phone.devices()], ['done', []]);
 }
 
+async function repairKeepsTenant(t, command) {
+  const phone = await Phone.start(t, command, current);
+  const { file } = phone.app;
+  await phone.app.close();
+  rmSync(`${file}.shared`, { recursive: true }); // the handlers' directory knows the tenant too
+  writeFileSync(file, readFileSync(file).fill(7, 8192, 12288)); // the third page is the index
+  await phone.launch(current.token(phone.user, { tenant: 'other' }));
+  await phone.app.shows({ connection_error: 'wrong_user' });
+  assert.ok(existsSync(`${file}.damaged`));
+}
+
 test("with the guide's settings, both platforms get payloads that allow actions", async (t) => {
   const user = newId();
   const clients = {};
@@ -222,6 +233,9 @@ const TESTS = {
 for (const [sdk, build] of Object.entries(DRIVERS)) {
   let command;
   describe(`the ${sdk} SDK`, { concurrency: 2 }, () => {
+    if (sdk !== 'javascript')
+      test(`${sdk}: a repaired database keeps its tenant`, async (t) =>
+        repairKeepsTenant(t, await (command ??= build())));
     for (const [name, run] of Object.entries(TESTS)) {
       test(`${sdk}: ${name}`, async (t) => run(t, await (command ??= build())));
     }

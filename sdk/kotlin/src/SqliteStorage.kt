@@ -17,7 +17,7 @@ private val SETUP = listOf(
     "PRAGMA journal_mode = TRUNCATE",
 )
 private val SALVAGED =
-    listOf("format", "session", "push", "encrypted", "drafts", "outbox/*", "action/*", "logout/*", "chat/*")
+    listOf("format", "session", "tenant", "push", "encrypted", "drafts", "outbox/*", "action/*", "logout/*", "chat/*")
 
 /** SQLite's messages for a corrupt file, as opposed to a locked or full one. Drivers share no exception type. */
 private val DAMAGE = Regex("disk image is malformed|malformed database schema|is not a database")

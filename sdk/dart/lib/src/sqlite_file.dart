@@ -17,7 +17,20 @@ const _setup = [
   'CREATE TABLE IF NOT EXISTS parley (key TEXT PRIMARY KEY, value TEXT NOT NULL)',
   'COMMIT',
 ];
-const _salvaged = ['format', 'user', 'device', 'attempt', 'push', 'outbox/*', 'action/*', 'logout/*', 'chat/*'];
+const _salvaged = [
+  'format',
+  'user',
+  'device',
+  'attempt',
+  'tenant',
+  'push',
+  'encrypted',
+  'drafts',
+  'outbox/*',
+  'action/*',
+  'logout/*',
+  'chat/*',
+];
 
 /// The table of rows in a locked file. Its calls block.
 final class SqliteFile {

@@ -15,6 +15,7 @@ private let setup = [
 ]
 private let salvaged = [
   "format", "user", "device", "attempt", "outbox/*", "action/*", "push", "logout/*", "chat/*", "encrypted", "drafts",
+  "tenant",
 ]
 
 /// Stores the rows in an SQLite file, on a queue of its own. `load` replaces a damaged file.
