@@ -32,9 +32,8 @@ internal class Outbox(
         .map { Item(it.substringAfter('/').toLong(), rows.child(it), context.serverMs) }
         .sortedBy { it.number }
         .toMutableList()
-    private var lastNumber = items.lastOrNull()?.number ?: 0
-    private val lastLoaded = lastNumber
-    private val requests = session.requests
+    private val lastLoaded = items.lastOrNull()?.number ?: 0
+    private val requests = session.requests.apply { lastItem = lastLoaded }
     private val uploads = mutableMapOf<Item, Upload>()
     private val sealings = mutableMapOf<Item, Sealing>()
     private val alarm = context.Alarm()
@@ -104,6 +103,7 @@ internal class Outbox(
         }
         item.replies += reply
         for (old in items.filter(item::supersedes)) {
+            if (session.tenant.isFirstToken && old.number <= lastLoaded) continue // see `rejectNew`
             item.replies += old.replies
             remove(old)
         }
@@ -161,10 +161,11 @@ internal class Outbox(
         confirm(item, entry.json.filterKeys { it in keys }.patch("state" to SentState.SENT))
     }
 
-    /** A conversion that bypasses the outbox precedes all items. */
+    /** A conversion that bypasses the outbox precedes the items that were added later. */
     val conversions: Conversions
         get() {
-            val unstored = requests.unstored.filter(::isConversion).map { Item(0, jsonOf("frame" to it), 0) }
+            val unstored = requests.unstored.filter { isConversion(it.frame) }
+                .map { Item(it.lastItem, jsonOf("frame" to it.frame), 0) }
             return Conversions(cache, unstored + items.filter { it.isOpen && isConversion(it.frame) })
         }
 
@@ -249,7 +250,7 @@ internal class Outbox(
     }
 
     private fun newItem(frame: Json, vararg fields: Field) =
-        Item(++lastNumber, jsonOf("frame" to frame, *fields), context.serverMs)
+        Item(++requests.lastItem, jsonOf("frame" to frame, *fields), context.serverMs)
 
     private fun laneOf(item: Item): Any =
         Pair(item.id == null && !item.isAmongMessages, chatOf(item) ?: item.frame["to"])

@@ -51,6 +51,7 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
     var rulesChanged = false // since the last attempt
     var nextAt = 0L
     var tries = 0
+    var lastItem = 0L
 
     /** The outbox's requests have no timeout. The clock's origin may be negative. */
     val bypassesOutbox = deadline < NEVER / 2 && origin == Origin.PLAIN
@@ -96,13 +97,19 @@ internal class Requests(
     val awaitsResponse get() = calls.values.any { it.inFlight }
 
     /** The unfinished requests that bypass the outbox. */
-    val unstored get() = calls.values.filter { it.bypassesOutbox }.map { it.frame }
+    val unstored get() = calls.values.filter { it.bypassesOutbox }
+
+    /** The number of the outbox's newest item, which a new request follows. */
+    var lastItem = 0L
 
     fun newId() = ++lastId
 
     /** Without a timeout, retries until there is a final response. */
     fun add(frame: Json, reply: Reply<Json>, timeoutMs: Long = NEVER, origin: Origin = Origin.PLAIN) =
-        Call(newId(), frame, reply, context.now + minOf(timeoutMs, NEVER), origin).also { calls[it.id] = it }
+        Call(newId(), frame, reply, context.now + minOf(timeoutMs, NEVER), origin).also {
+            it.lastItem = lastItem
+            calls[it.id] = it
+        }
 
     fun <R> ask(request: Request<R>, timeoutMs: Long = NEVER, fail: (ParleyException) -> Unit = {}, done: (R) -> Unit) =
         add(request.frame, Reply(fail) { done(request.readResponse(it)) }, timeoutMs)

@@ -49,7 +49,7 @@ final class Outbox {
       if (key.split('/') case [_, final number]) _items.add(Item(int.parse(number), value as Json, _context.serverMs));
     }
     _items.sort((a, b) => a.number - b.number);
-    _lastLoaded = _lastNumber = _items.lastOrNull?.number ?? 0;
+    _lastLoaded = _requests.lastItem = _items.lastOrNull?.number ?? 0;
   }
 
   final Context _context;
@@ -65,7 +65,7 @@ final class Outbox {
   final _sealings = <Item, Sealing>{};
   late final _alarm = Alarm(_context);
   Map<Object?, List<Item>>? _overlaid; // by chat
-  int _lastNumber = 0, _lastLoaded = 0;
+  int _lastLoaded = 0;
 
   /// Increases with each change.
   int version = 0;
@@ -122,7 +122,7 @@ final class Outbox {
     List<StoredFile> files = const [],
   }) {
     final frame = frameOf(request);
-    final item = Item(++_lastNumber, {
+    final item = Item(++_requests.lastItem, {
       'frame': frame,
       'keeps_mentions': keepsMentions,
       'shared': shared,
@@ -144,6 +144,7 @@ final class Outbox {
     }
     item.replies.add(reply);
     for (final old in _items.where((old) => _supersedes(item, old)).toList()) {
+      if (_session.tenant.isFirstToken && old.number <= _lastLoaded) continue; // see [rejectNew]
       item.replies.addAll(old.replies);
       _remove(old);
     }
@@ -170,7 +171,7 @@ final class Outbox {
   }
 
   void _moveToEnd(Item old) {
-    final item = Item(++_lastNumber, {
+    final item = Item(++_requests.lastItem, {
       'frame': old.frame,
       'keeps_mentions': old.keepsMentions,
       'shared': old.shared,
@@ -216,9 +217,10 @@ final class Outbox {
     _confirm(item, sent.json);
   }
 
-  /// A conversion that bypasses the outbox precedes all items.
+  /// A conversion that bypasses the outbox precedes the items that were added later.
   Conversions get conversions => Conversions(_cache, [
-    for (final frame in _requests.unstored.where(isConversion)) Item(0, {'frame': frame}, 0),
+    for (final (number, frame) in _requests.unstored)
+      if (isConversion(frame)) Item(number, {'frame': frame}, 0),
     ...open.where((it) => isConversion(it.frame)),
   ]);
 

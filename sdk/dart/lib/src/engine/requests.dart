@@ -57,6 +57,7 @@ final class Call {
   bool _rulesChanged = false; // since the last attempt
   int _nextAt = 0;
   int tries = 0;
+  int _lastItem = 0;
 
   /// Whether the server may have executed the request. Null before the first attempt.
   bool? inDoubt;
@@ -105,11 +106,15 @@ final class Requests {
   int _pausedUntil = 0;
   double _refilledAt = 0; // when the server's token bucket is full again
 
+  /// The number of the outbox's newest item, which a new request follows.
+  int lastItem = 0;
+
   int newId() => ++_lastId;
 
   /// Without a timeout, retries until there is a final response.
   Call add(Json frame, Reply<Json> reply, {int? timeoutMs, Origin origin = Origin.plain}) {
     final call = Call._(newId(), frame, reply, timeoutMs == null ? null : _context.now + timeoutMs, origin);
+    call._lastItem = lastItem;
     return _calls[call._id] = call;
   }
 
@@ -143,7 +148,8 @@ final class Requests {
   }
 
   /// The unfinished requests that bypass the outbox.
-  Iterable<Json> get unstored => _calls.values.where((call) => call._bypassesOutbox).map((call) => call._frame);
+  Iterable<(int lastItem, Json frame)> get unstored =>
+      _calls.values.where((call) => call._bypassesOutbox).map((call) => (call._lastItem, call._frame));
 
   bool get awaitsResponse => _calls.values.any((call) => call._inFlight);
 

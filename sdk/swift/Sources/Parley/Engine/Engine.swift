@@ -130,6 +130,7 @@ final class Engine: SessionDelegate {
       reply($0)
     }
     if overtakesConversion(frame) { call.gate = .refused }
+    call.lastItem = outbox.lastNumber
     return call
   }
 

@@ -36,7 +36,7 @@ final class Outbox {
   private var uploads: [OutboxItem: Upload] = [:]
   private var sealings: [OutboxItem: Sealing] = [:]
   private var overlaid: [String?: [OutboxItem]]?  // by chat
-  private var lastNumber: Int
+  private(set) var lastNumber: Int
   private let lastLoaded: Int
 
   init(
@@ -117,6 +117,7 @@ final class Outbox {
     }
     item.replies = [reply]
     for old in items where item.supersedes(old) {
+      if session.tenant.isFirstToken, old.number <= lastLoaded { continue }  // see `rejectNew`
       item.replies += old.replies
       remove(old)
     }
@@ -301,10 +302,10 @@ final class Outbox {
 
   // MARK: Encryption
 
-  /// A conversion that bypasses the outbox precedes all items.
+  /// A conversion that bypasses the outbox precedes the items that were added later.
   var conversions: Conversions {
-    let unstored = session.requests.unstored.filter { $0["encrypted"] != nil }
-    return Conversions(cache, among: unstored.map { OutboxItem(0, ["frame": .object($0)]) } + items)
+    let unstored = session.requests.unstored.filter { $0.frame["encrypted"] != nil }
+    return Conversions(cache, among: unstored.map { OutboxItem($0.lastItem, ["frame": .object($0.frame)]) } + items)
   }
 
   /// A message and a conversion may name one chat differently, and turn out to match only later. Returns the messages

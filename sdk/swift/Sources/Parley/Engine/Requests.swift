@@ -28,6 +28,8 @@ final class Call {
     case library
   }
 
+  /// The number of the outbox's newest item when the application made this request.
+  var lastItem = 0
   var gate = Gate.plaintext
   let frame: JSONObject
 
@@ -99,7 +101,7 @@ final class Requests {
   private var inFlight: [Call] { calls.filter { $0.inFlight } }
 
   /// The unfinished requests that bypass the outbox.
-  var unstored: [JSONObject] { calls.filter { $0.bypassesOutbox }.map { $0.frame } }
+  var unstored: [Call] { calls.filter { $0.bypassesOutbox } }
 
   func nextId() -> Int {
     lastId += 1
