@@ -37,7 +37,7 @@ async function pair(one, two, prepareTwo) {
 
 describe('presence', { concurrency: 2 }, () => {
   test('presence follows hiding the page, blocking and losing the network', async () => {
-    // The browser's offline mode can keep a socket open, so the test also closes the server's end.
+    // The browser's offline mode would hold back a socket's Close frame, so the test blocks both transports itself.
     const sockets = [];
     let isCut = false;
     const [ann, bob] = await pair('Ann', 'Bob', (page) =>
@@ -60,14 +60,15 @@ describe('presence', { concurrency: 2 }, () => {
     await isNow(bob.page, 'Ann', 'online');
     const left = Date.now();
     isCut = true;
-    await bob.context.setOffline(true);
+    await bob.context.route(/v1\/poll/, (route) => route.abort());
     for (const socket of sockets) await socket.close();
     await reads(ann.page, 'last seen just now');
     assert.ok(Date.now() - left > 13000, 'a short outage is not reported');
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
     await isNow(bob.page, 'Ann', 'online'); // while offline, bob sees ann's last known state
     isCut = false;
-    await bob.context.setOffline(false);
+    await bob.context.unroute(/v1\/poll/);
+    await bob.page.evaluate(() => dispatchEvent(new Event('online')));
     await isNow(ann.page, 'Bob', 'online');
     await done(ann, bob);
   });
