@@ -9,9 +9,9 @@ const PROTECTED = { plaintextFallback: false };
 const FAILED = { name: 'encryption_required' };
 const FILE = Buffer.from('secret');
 
-async function start(t, policy) {
+async function start(t, policy, options) {
   const site = await Site.up(t, { EDGE_ENCRYPT_CHATS: policy, MEDIA_FREE_MIN_MIB: 1 });
-  const ann = site.client('ann', { lazy: true });
+  const ann = site.client('ann', { lazy: true, ...options });
   await ann.connect();
   await ann.live();
   const { chat } = await ann.send({ to: 'bob', body: 'hello' });
@@ -112,8 +112,8 @@ test('useDraft() does not save the text typed behind a conversion that has faile
   }
 });
 
-test('a running stream and a raw request wait for a conversion, and continue unless they are protected', async (t) => {
-  const { ann, chat, sent } = await start(t, 'backend');
+test('without the option `encryption`, a running stream and a raw request wait for a conversion', async (t) => {
+  const { ann, chat, sent } = await start(t, 'backend', { isPlain: true });
   const stream = (text, options) => {
     async function* pieces() {
       const release = hold(ann, 'chat.rules');

@@ -691,8 +691,11 @@ export class Engine {
     const { conversions } = this.context;
     const frame = { ...identified(fields, targetsOf(type, fields, this.#cache), [], this.context.era()), type };
     const send = () => this.#calls.ask(frame, ms, skipsCold, id);
-    if (hasPlaintext(frame) && (guard.seen?.length || conversions.of(fields).length > 0)) {
-      if (type === 'search') return Promise.reject(new ParleyError(WITHHELD)); // the Client then searches the device
+    const isConverting = hasPlaintext(frame) && conversions.of(fields).length > 0;
+    // A search then runs on the device. With `encryption`, such text is secret from the request on; see isSecret().
+    if (isConverting && (type === 'search' || this.#options.encryption))
+      return Promise.reject(new ParleyError(WITHHELD));
+    if (isConverting || (hasPlaintext(frame) && guard.seen?.length)) {
       return conversions.waitAtMost(fields, guard, ms).then(() => this.ask(type, fields, ms, skipsCold, id));
     }
     const lookup = hasPlaintext(frame) && this.context.cipher.isSecret?.(type, fields);

@@ -55,13 +55,13 @@ export class Site {
   }
 
   // Like login(), but does not connect.
-  client(user, { rows = new MemoryRows(), tamper, delay, ...options } = {}) {
+  client(user, { rows = new MemoryRows(), tamper, delay, isPlain = false, ...options } = {}) {
     const client = new BaseClient(
       {
         url: this.url,
         user,
         token: () => this.server.token(user),
-        encryption: encryption({ recoveryKey: recoveryKeyOf(user), ...options }),
+        encryption: isPlain ? undefined : encryption({ recoveryKey: recoveryKeyOf(user), ...options }),
       },
       { newId: randomUUID, put, rows: async () => rows, open: (url, events) => this.#open(client, url, events) },
     );
