@@ -115,7 +115,7 @@ export class Tenant {
     const expected = this.#expected;
     if (!expected) return true;
     if (tenant) return tenant === expected;
-    return iss === this.#row.issuer || (iss ? this.#isAdopted : expected === 'default');
+    return iss === this.#row.issuer || (!iss && expected === 'default');
   }
 
   /** Calls the application's token callback. Ends the session and throws if the claim names another tenant. */

@@ -29,7 +29,9 @@ enum class LogoutResult {
     DELETE_PUSH_TOKEN,
 }
 
-private fun tenantOf(row: Json) = row.childOrNull("owner")?.let(::TenantRecord) ?: tenantOfRegistration(row)
+/** The row of a release before 1.4 does not say whether a server has accepted its secret. */
+private fun tenantOf(row: Json) =
+    row.childOrNull("owner")?.let(::TenantRecord) ?: tenantOfRegistration(row, isConfirmed = false)
 
 internal class Logouts(
     private val http: OkHttpClient,

@@ -391,7 +391,12 @@ class ParleyClient private constructor(
     internal suspend fun <R> submit(request: Request<R>, timeoutMs: Long, origin: Origin): R = shell.call { reply ->
         val (frame, calledMs) = outbox.frameOf(request) to context.serverMs
         if (origin == Origin.PLAIN && overtakesConversion(frame)) return@call reply.fail(plaintextRefused())
-        val confirming = Reply<Json>(reply.fail) {
+        val lastItem = session.requests.lastItem
+        fun fail(error: ParleyException) {
+            outbox.unstoredFailed(frame, lastItem)
+            reply.fail(error)
+        }
+        val confirming = Reply<Json>(::fail) {
             confirmed(frame, it, calledMs)
             reply.done(request.readResponse(it))
         }

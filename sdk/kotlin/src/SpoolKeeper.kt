@@ -67,7 +67,7 @@ internal class SpoolKeeper(val spool: Spool, engine: Engine, url: String) {
             shell.call<Unit>(hurries = false) { reply ->
                 session.tenant.save() // it may be known only from the directory
                 if (work is PushAction) return@call actions.add(work, reply)
-                outbox.add(work as Request<*>, Reply(reply.fail) {}, shared = work is SendRequest)
+                outbox.add(work as Request<*>, Reply(reply.fail) {}, shared = true)
                 reply.done(Unit) // has no effect if a full outbox has failed the call
             }
             usingFiles(shell.files.io) { file.delete() }

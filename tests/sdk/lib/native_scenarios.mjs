@@ -1,4 +1,5 @@
-// Scenarios for calls and rules that only the drivers of the Dart, Kotlin and Swift SDKs have.
+// Scenarios for calls and rules that only the drivers of the Dart, Kotlin and Swift SDKs have, and for
+// JavaScript's counterparts.
 const SETUP = [
   { needs: ['encryption', 'changes', 'files', 'resume'] },
   { set: { canary: 'secret' } },
@@ -16,6 +17,18 @@ const ACCEPTED = { reply: { type: 'ack', seq: 3 } };
 const DENIED = { reply: { type: 'error', code: 203, name: 'denied' } };
 const REFUSED = { result: { error: 'encryption_required' } };
 const ENCRYPTS_FILE = [{ library_got: { call: 'encrypt_file' } }, { sent: { type: 'upload' } }];
+
+/** Plays the steps in a client whose first token is then refused, and logs in to the right tenant. */
+const beforeRefusal = (...steps) => [
+  { set: { token_issuer: 'https://other.test' } },
+  { start: {} },
+  ...steps,
+  { hello: {} },
+  { welcome: { tenant: 'org-2' } },
+  { set: { token_issuer: '' } },
+  { start: {} },
+  { login: {} },
+];
 
 const SCENARIOS = {
   'an upload waits for the conversion, and is then encrypted': [CONVERT, UPLOAD, ...ASKED, ACCEPTED, ...ENCRYPTS_FILE],
@@ -47,15 +60,32 @@ const SCENARIOS = {
   ],
   'a draft that precedes a refused first token does not replace the stored one': [
     { call: 'draft', chat: 'g:team', body: 'own' },
-    { set: { token_issuer: 'https://other.test' } },
-    { start: {} },
-    { call: 'draft', chat: 'g:team', body: 'secret' },
-    { hello: {} },
-    { welcome: { tenant: 'org-2' } },
-    { set: { token_issuer: '' } },
-    { start: {} },
-    { login: {} },
+    ...beforeRefusal({ call: 'draft', chat: 'g:team', body: 'secret' }),
     { sent: { type: 'draft', body: 'own' } },
+  ],
+  'a read mark that precedes a refused first token is dropped': [
+    ...beforeRefusal({ call: 'read', chat: 'g:team', seq: 2 }),
+    { not_sent: { type: 'read' }, within_ms: 2000 },
+  ],
+  "a notification's read mark survives a refused first token": [
+    { needs: ['push_actions'] },
+    ...beforeRefusal({ call: 'push_read', payload: { chat_id: 'g:team', seq: '2' } }, { tick: 1500 }),
+    { sent: { type: 'read', seq: 2 }, within_ms: 2000 },
+  ],
+  'a message that failed with its conversion stays secret if it is sent again under its ID': [
+    CONVERT,
+    { ...SEND, client_msg_id: 'm1' },
+    ...ASKED,
+    DENIED,
+    REFUSED,
+    { ...SEND, client_msg_id: 'm1' },
+    REFUSED,
+  ],
+  'a message to a user fails with a conversion that bypasses the outbox and may be for its chat': [
+    { ...CONVERT, chat: 'd:cat', unstored: true },
+    { call: 'send', to: 'cat', body: 'secret' },
+    { tick: 30000 },
+    { view: { pending: [{ error: 'encryption_required' }] } },
   ],
   'a client without the option encryption sends no plaintext behind its conversion': [
     { set: { encryption: false } },
@@ -87,8 +117,32 @@ const SCENARIOS = {
   ],
 };
 
+const OTHER_OPTION = [
+  { needs: ['changes'] },
+  { set: { features: ['push_secret'], tenant: 'work', token_tenant: 'org-1' } },
+  { start: {} },
+];
+const OPTION_AS_ALIAS = {
+  name: 'tenants: an option that never changes may differ from the tenant of the tokens',
+  steps: [...OTHER_OPTION, { login: {} }, { start: {} }, { login: {} }, { view: { connection: 'online' } }],
+};
+const OPTION_AS_NAME = {
+  name: 'tenants: the option refuses a first token of another tenant',
+  steps: [
+    ...OTHER_OPTION,
+    { view: { connection_error: 'wrong_user' } },
+    { set: { token_tenant: 'work' } },
+    { start: {} },
+    { login: {} },
+    { view: { connection: 'online' } },
+  ],
+};
+
 /** @param {string} sdk */
 export function nativeScenarios(sdk) {
-  if (sdk === 'javascript') return [];
-  return Object.entries(SCENARIOS).map(([name, steps]) => ({ name: `native: ${name}`, steps: [...SETUP, ...steps] }));
+  if (sdk === 'javascript') return [OPTION_AS_ALIAS];
+  return [
+    OPTION_AS_NAME,
+    ...Object.entries(SCENARIOS).map(([name, steps]) => ({ name: `native: ${name}`, steps: [...SETUP, ...steps] })),
+  ];
 }

@@ -516,7 +516,13 @@ final class ParleyClient {
           reply.done(response);
         }
 
-        _engine.session.requests.add(frame, (done: done, fail: reply.fail), timeoutMs: timeoutMs, origin: origin);
+        final lastItem = _engine.session.requests.lastItem;
+        void fail(ParleyException error) {
+          _engine.outbox.unstoredFailed(frame, lastItem);
+          reply.fail(error);
+        }
+
+        _engine.session.requests.add(frame, (done: done, fail: fail), timeoutMs: timeoutMs, origin: origin);
       });
 
   Future<R> _enqueue<R>(Request<R> request, {bool keepsMentions = false, List<OutgoingFile> files = const []}) {

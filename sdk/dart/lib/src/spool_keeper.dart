@@ -99,7 +99,7 @@ final class SpoolKeeper {
         engine.session.tenant.save(); // it may be known only from the directory
         switch (spooled.content) {
           case final Request<Object?> request:
-            engine.outbox.add(request, (done: (_) {}, fail: reply.fail), shared: request is SendRequest);
+            engine.outbox.add(request, (done: (_) {}, fail: reply.fail), shared: true);
           case final PushAction action when !engine.pushActions.add(action):
             reply.fail(const ClientException(ErrorKind.outboxFull, 'too many actions are waiting for their chats'));
         }

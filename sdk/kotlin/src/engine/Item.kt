@@ -64,7 +64,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     val isAmongMessages get() = type == "send" || type == "thread.follow"
 
     /** The server has not executed the request, and is not about to. */
-    val isRevocable get() = sent == null && (error != null || !(inDoubt || shared))
+    val isRevocable get() = sent == null && (error != null || !(inDoubt || (shared && !isRead)))
     val origin get() = if (isSealed) Origin.SEALED else Origin.PLAIN
     val weight get() = 1 + frame.string("body").length / FOLLOWER_LENGTH
     val nextFile get() = files.find { it.attachment.ref.isEmpty() }

@@ -128,7 +128,7 @@ internal class Outbox(
     }
 
     private fun moveToEnd(old: Item) {
-        val item = newItem(old.frame, "shared" to old.shared, "secret" to (old.secret || followsConversion(old.frame)))
+        val item = newItem(old.frame, "shared" to old.shared, "secret" to followsConversion(old.frame))
         item.keepsMentions = old.keepsMentions
         item.replies += old.replies
         handOver(old, item)
@@ -186,6 +186,9 @@ internal class Outbox(
         return waiting.filter { all.before(it).run { cover(it.frame) || mayCover(it.frame) } }.toSet()
     }
 
+    /** Handles the failure of a request that bypassed the outbox, and followed the item [lastItem]. */
+    fun unstoredFailed(frame: Json, lastItem: Long) = rejectUndecided(Item(lastItem, jsonOf("frame" to frame), 0))
+
     /** If [failed] is a conversion, rejects the messages that may be for its chat. They cannot be matched later. */
     private fun rejectUndecided(failed: Item) {
         if (!isConversion(failed.frame)) return
@@ -200,7 +203,7 @@ internal class Outbox(
 
     /** Rejects the writes since the start, which came from a login of another tenant. Those of the spool stay. */
     fun rejectNew(error: ParleyException) {
-        items.filter { it.isOpen && it.number > lastLoaded && !it.shared && !it.isRead }.forEach { reject(it, error) }
+        items.filter { it.isOpen && it.number > lastLoaded && !it.shared }.forEach { reject(it, error) }
     }
 
     fun clear() = items.toList().forEach(::remove)
@@ -448,6 +451,7 @@ internal class Outbox(
 
     /** Removes an item. Its successor inherits the files, unless it has its own. */
     private fun handOver(old: Item, next: Item) {
+        next.secret = next.secret || old.secret
         if (next.files.isEmpty()) next.files = old.files.also { old.files = emptyList() }
         remove(old)
     }

@@ -73,7 +73,7 @@ internal class PushActions(
 
     private fun move(one: Waiting, request: Request<*>) {
         if (outbox.isFull) return
-        outbox.add(request, Reply {}, shared = one.action.isReply, createdMs = one.action.atMs + context.skewMs)
+        outbox.add(request, Reply {}, shared = true, createdMs = one.action.atMs + context.skewMs)
         remove(one)
     }
 

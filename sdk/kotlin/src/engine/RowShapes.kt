@@ -31,7 +31,7 @@ private val NUMBERED = setOf("outbox", "action")
 private val SHAPES = mapOf(
     "session" to fields("user device" to TEXT, "attempt skew" to NUMBER),
     "logout" to fields("url user device token" to TEXT, required = "url"),
-    "tenant" to fields("tenant issuer option" to TEXT),
+    "tenant" to fields("tenant issuer" to TEXT),
     "push" to fields("secret tenant" to TEXT),
     "encrypted" to fields("chats" to each(TEXT), "peers" to OBJECT),
     "action" to fields("type body client_msg_id" to TEXT, "push error" to OBJECT, required = "push"),

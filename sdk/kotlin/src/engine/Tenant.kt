@@ -23,7 +23,7 @@ private fun mismatch(own: String?, other: String?): ParleyException? {
 }
 
 /** For a storage of a release before 1.4. A server that has accepted a secret names any tenant but the default one. */
-internal fun tenantOfRegistration(row: Json, isConfirmed: Boolean = true): TenantRecord {
+internal fun tenantOfRegistration(row: Json, isConfirmed: Boolean): TenantRecord {
     val isAccepted = isConfirmed && "secret" in row && row.bool("covered")
     return TenantRecord(emptyMap()).adopting(tenantIn(row) ?: DEFAULT.takeIf { isAccepted })
 }
@@ -34,9 +34,6 @@ internal data class TenantRecord(val json: Json) {
 
     /** The `iss` of the last accepted token without the claim `tenant`. Its provider may stand for any tenant. */
     private val issuer = json["issuer"] as? String
-
-    /** The client's option, which need not be the name in its tokens. */
-    val option = json["option"] as? String
     val isEmpty = name == null && issuer == null
 
     fun patch(vararg fields: Field) = TenantRecord(json.patch(*fields))
@@ -45,7 +42,7 @@ internal data class TenantRecord(val json: Json) {
     fun adopting(tenant: String?) =
         if (isEmpty && tenant != null) patch("tenant" to tenant, "adopted" to true) else this
 
-    fun refusalOfName(tenant: String?) = mismatch(name, tenant)
+    fun refusalOfName(tenant: String?) = mismatch(name ?: DEFAULT.takeIf { issuer == "" }, tenant)
     fun refusalOfToken(token: String?) = mismatch(name ?: DEFAULT.takeUnless { isEmpty }, claimOf(token))
 
     fun refusalOfWelcome(welcome: Json, token: String?) =
@@ -79,18 +76,20 @@ internal class Tenant(private val context: Context, rows: Json) {
             val queued = rows.keys.filter { it.startsWith("outbox/") }.map { rows.child(it).child("frame")["type"] }
             record = tenantOfRegistration(rows.child("push"), isConfirmed = "device.push" !in queued)
         }
-        applyOption()
-        if (context.tenant != null) save()
+        if (!context.tenant.isNullOrEmpty()) {
+            record.refusalOfName(context.tenant)?.let { throw it }
+            if (record.isEmpty) record = record.patch("tenant" to context.tenant)
+            save()
+        }
     }
 
-    fun trusts(token: String?) = refusal == null && record.trusts(token)
+    /** Unlike a push handler, a client can wait for `welcome`, so an adopted name vouches for no issuer. */
+    fun trusts(token: String?) = refusal == null && record.patch("adopted" to null).trusts(token)
 
     /** Throws if the handlers' directory belongs to another tenant. A storage without a tenant expects that one. */
     fun share(directory: TenantRecord) {
         directory.refusalOfName(record.name)?.let { throw it }
-        if (!record.isEmpty || directory.isEmpty) return
-        record = directory
-        applyOption()
+        if (record.isEmpty) record = directory
     }
 
     fun checkToken(token: String): ParleyException? {
@@ -125,13 +124,5 @@ internal class Tenant(private val context: Context, rows: Json) {
         refusal = null
         isFirstToken = false
         save()
-    }
-
-    private fun applyOption() {
-        val option = context.tenant?.ifEmpty { null }
-        if (option == record.option) return
-        mismatch(record.name ?: record.option, option)?.let { throw it }
-        if (option == null && record.isEmpty) record = record.patch("tenant" to record.option)
-        record = record.patch("option" to (record.option ?: option))
     }
 }

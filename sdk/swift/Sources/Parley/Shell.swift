@@ -90,7 +90,7 @@ final class Shell {
     }
     defer {
       if Task.isCancelled {
-        run { $0.session.requests.forget(sent) }
+        run { $0.withdraw(sent) }
         forget(response)
       }
     }

@@ -175,7 +175,7 @@ final class Outbox {
       'frame': old.frame,
       'keeps_mentions': old.keepsMentions,
       'shared': old.shared,
-      'secret': old.secret || _followsConversion(old.frame),
+      'secret': _followsConversion(old.frame),
     }, _context.serverMs);
     item.replies.addAll(old.replies);
     _handOver(old, item);
@@ -240,6 +240,9 @@ final class Outbox {
     return held;
   }
 
+  /// Handles the failure of a request that bypassed the outbox, and followed the item [lastItem].
+  void unstoredFailed(Json frame, int lastItem) => _rejectUndecided(Item(lastItem, {'frame': frame}, 0));
+
   /// If [failed] is a conversion, rejects the messages that may be for its chat, because they cannot be matched later.
   void _rejectUndecided(Item failed) {
     if (!isConversion(failed.frame)) return;
@@ -258,7 +261,7 @@ final class Outbox {
 
   /// Rejects the writes since the start, which came from a login of another tenant. Those of the spool stay.
   void rejectNew(ParleyException error) {
-    for (final item in open.where((it) => it.number > _lastLoaded && !it.shared && !it.isRead).toList()) {
+    for (final item in open.where((it) => it.number > _lastLoaded && !it.shared).toList()) {
       _reject(item, error);
     }
   }
@@ -545,6 +548,7 @@ final class Outbox {
 
   /// Removes an item. Its successor inherits the files, unless it has its own.
   void _handOver(Item old, Item next) {
+    next.secret |= old.secret;
     if (next.files.isEmpty) {
       next.files.addAll(old.files);
       old.files.clear();

@@ -80,7 +80,7 @@ final class Item {
   bool get isAmongMessages => type == 'send' || type == 'thread.follow';
 
   /// The server has not executed the request, and is not about to.
-  bool get isRevocable => sent == null && (error != null || !(inDoubt || shared));
+  bool get isRevocable => sent == null && (error != null || !(inDoubt || (shared && !isRead)));
   int get weight => 1 + (frame['body'] as String? ?? '').length ~/ _followerLength;
   ReadMark get mark => (seq: seq, count: readCount);
   StoredFile? get nextFile => files.where((file) => file.attachment.ref.isEmpty).firstOrNull;

@@ -106,7 +106,7 @@ final class PushActions {
   void _move(int number, Request<Object?> request) {
     if (_outbox.isFull) return;
     final action = _actions[number]!;
-    _outbox.add(request, (done: (_) {}, fail: (_) {}), shared: action.isReply, createdMs: _timeOf(action));
+    _outbox.add(request, (done: (_) {}, fail: (_) {}), shared: true, createdMs: _timeOf(action));
     _save(number);
   }
 

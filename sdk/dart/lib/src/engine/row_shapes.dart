@@ -71,7 +71,7 @@ Object? _read<M>(Object? json, M Function(Json) model, Object? Function(M) field
 
 Object _numbers(Json row, List<String> names) => [for (final name in names) row[name] as int?];
 
-Object? _tenant(Object? row) => _read(row, TenantRecord.new, (it) => [it.name, it.issuer, it.option]);
+Object? _tenant(Object? row) => _read(row, TenantRecord.new, (it) => [it.name, it.issuer]);
 
 Object _removal(Json row) => [row['secret'] as String?, row['tenant'] as String?];
 

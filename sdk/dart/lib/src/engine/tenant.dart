@@ -44,16 +44,14 @@ final class TenantRecord extends Model {
 
   /// The `iss` of the last accepted token without the claim `tenant`. Its identity provider may stand for any tenant.
   String? get issuer => json['issuer'] as String?;
-
-  /// The client's option, which need not be the name in its tokens.
-  String? get option => json['option'] as String?;
   bool get isEmpty => name == null && issuer == null;
 
   /// Fills an empty record with a name that does not come from a token.
   TenantRecord adopting(Object? tenant) =>
       isEmpty && _nameOf(tenant) != null ? _patch({'tenant': tenant, 'adopted': true}) : this;
 
-  ParleyException? refusalOfName(Object? tenant) => _mismatch(name, _nameOf(tenant));
+  ParleyException? refusalOfName(Object? tenant) =>
+      _mismatch(name ?? (issuer == '' ? _default : null), _nameOf(tenant));
   ParleyException? refusalOfToken(String? token) => _mismatch(isEmpty ? null : name ?? _default, _claimOf(token));
 
   ParleyException? refusalOfWelcome(Json welcome, String? token) =>
@@ -75,8 +73,11 @@ final class Tenant {
   Tenant(this._context, Json rows)
     : _stored = rows['tenant'] as Json?,
       record = readModel(rows['tenant'], TenantRecord.new) ?? TenantRecord.ofRegistration({...?rows['push'] as Json?}) {
-    _applyOption();
-    if (_context.tenant != null) save();
+    final option = _nameOf(_context.tenant);
+    if (option == null) return;
+    if (record.refusalOfName(option) case final error?) throw error;
+    if (record.isEmpty) record = TenantRecord({'tenant': option});
+    save();
   }
 
   final Context _context;
@@ -89,14 +90,13 @@ final class Tenant {
   /// No token has been accepted or refused, and the token callback has not failed.
   bool isFirstToken = true;
 
-  bool trusts(String? token) => refusal == null && record.trusts(token);
+  /// Unlike a push handler, a client can wait for `welcome`, so an adopted name vouches for no issuer.
+  bool trusts(String? token) => refusal == null && record._patch({'adopted': null}).trusts(token);
 
   /// Throws if the push handlers' directory belongs to another tenant. A storage without a tenant expects that one.
   void share(TenantRecord directory) {
     if (directory.refusalOfName(record.name) case final error?) throw error;
-    if (!record.isEmpty || directory.isEmpty) return;
-    record = directory;
-    _applyOption();
+    if (record.isEmpty) record = directory;
   }
 
   ParleyException? checkToken(String token) {
@@ -129,13 +129,5 @@ final class Tenant {
     refusal = null;
     isFirstToken = false;
     save();
-  }
-
-  void _applyOption() {
-    final option = _nameOf(_context.tenant);
-    if (option == record.option) return;
-    if (_mismatch(record.name ?? record.option, option) case final error?) throw error;
-    if (option == null && record.isEmpty) record = record._patch({'tenant': record.option});
-    record = record._patch({'option': record.option ?? option});
   }
 }

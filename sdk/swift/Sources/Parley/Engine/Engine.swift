@@ -125,13 +125,25 @@ final class Engine: SessionDelegate {
   /// Sends a request of the application without storing it.
   func request(_ frame: JSONObject, timeoutMs: Int, reply: @escaping Reply<JSONObject>) -> Call {
     let (identified, calledMs) = (withTargetIds(frame, cache, era: session.era), context.serverMs)
+    let lastItem = outbox.lastNumber
     let call = session.requests.add(identified, timeoutMs: timeoutMs) { [unowned self] in
-      if case .success(let response) = $0 { confirmed(frame, response, calledMs: calledMs) }
+      switch $0 {
+      case .success(let response): confirmed(frame, response, calledMs: calledMs)
+      case .failure: outbox.unstoredFailed(frame, lastItem: lastItem)
+      }
       reply($0)
     }
     if overtakesConversion(frame) { call.gate = .refused }
-    call.lastItem = outbox.lastNumber
+    call.lastItem = lastItem
     return call
+  }
+
+  /// Ends a request of the application whose task was cancelled.
+  func withdraw(_ call: Call?) {
+    if let open = session.requests.unstored.first(where: { $0 === call }) {
+      outbox.unstoredFailed(open.frame, lastItem: open.lastItem)
+    }
+    session.requests.forget(call)
   }
 
   func setTyping(_ isOn: Bool, in chat: String) {
@@ -144,7 +156,7 @@ final class Engine: SessionDelegate {
     session.tenant.save()  // it may be known only from the directory
     if frame["push"] != nil { return actions.add(PushAction(json: frame)) }
     var problem: ParleyError?
-    outbox.add(frame, shared: frame.type == "send") { if case .failure(let error) = $0 { problem = error } }
+    outbox.add(frame, shared: true) { if case .failure(let error) = $0 { problem = error } }
     return problem.map { .failure($0) } ?? .success(())
   }
 

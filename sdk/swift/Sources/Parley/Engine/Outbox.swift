@@ -163,7 +163,7 @@ final class Outbox {
 
   /// Rejects the writes since the start, which came from a login of another tenant. Those of the spool stay.
   func rejectNew(_ error: ParleyError) {
-    for item in open where item.number > lastLoaded && !item.shared && !item.isRead { reject(item, error) }
+    for item in open where item.number > lastLoaded && !item.shared { reject(item, error) }
   }
 
   func clear() { items.forEach(remove) }
@@ -319,6 +319,11 @@ final class Outbox {
       save(item)
     }
     return Set(waiting.filter { all.before($0).mayCover($0.frame) })
+  }
+
+  /// Handles the failure of a request that bypassed the outbox, and followed the item `lastItem`.
+  func unstoredFailed(_ frame: JSONObject, lastItem: Int) {
+    rejectUndecided(behind: OutboxItem(lastItem, ["frame": .object(frame)]))
   }
 
   /// If `failed` is a conversion, rejects the messages that may be for its chat, because they cannot be matched later.

@@ -90,7 +90,7 @@ final class OutboxItem: Unique {
   var isAmongMessages: Bool { isMessage || type == "thread.follow" }
 
   /// The server has not executed the request, and is not about to.
-  var isRevocable: Bool { sent == nil && (error != nil || !(inDoubt || shared)) }
+  var isRevocable: Bool { sent == nil && (error != nil || !(inDoubt || (shared && !isRead))) }
   var weight: Int { 1 + frame.get("body", or: "").utf16.count / followerLength }
   var mark: ReadMark { (seq, readCount) }
   var nextFile: Int? { files.firstIndex { $0.attachment.ref.isEmpty } }

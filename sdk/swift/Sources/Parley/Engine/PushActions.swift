@@ -156,7 +156,7 @@ final class PushActions {
 
   private func move(_ item: Item, as frame: JSONObject) {
     guard !outbox.isFull else { return }
-    outbox.add(frame, shared: item.action.isReply, createdMs: item.action.atMs + context.skewMs) { _ in }
+    outbox.add(frame, shared: true, createdMs: item.action.atMs + context.skewMs) { _ in }
     remove(item)
   }
 

@@ -38,9 +38,6 @@ struct TenantRecord: Sendable, Equatable {
 
   /// The `iss` of the last accepted token without the claim `tenant`. Its identity provider may stand for any tenant.
   var issuer: String? { json.get("issuer") }
-
-  /// The client's option, which need not be the name in its tokens.
-  var option: String? { json.get("option") }
   var isEmpty: Bool { name == nil && issuer == nil }
 
   /// Fills an empty record with a name that does not come from a token.
@@ -49,7 +46,10 @@ struct TenantRecord: Sendable, Equatable {
     return TenantRecord(json: json.patched(["tenant": tenant, "adopted": true]))
   }
 
-  func refusal(ofName tenant: String?) -> ParleyError? { mismatch(name, tenant) }
+  func refusal(ofName tenant: String?) -> ParleyError? {
+    mismatch(name ?? (issuer == "" ? defaultTenant : nil), tenant)
+  }
+
   func refusal(ofToken token: String?) -> ParleyError? {
     isEmpty ? nil : mismatch(name ?? defaultTenant, claimOf(token))
   }
@@ -82,28 +82,31 @@ final class Tenant {
   /// Increases with each change of `refusal`.
   private(set) var version = 0
   private let context: Context
-  private let option: String?
   private var saved: JSONObject
 
   /// Throws if the option names another tenant.
   init(_ context: Context, _ stored: Stored, option: String?) throws {
     let row: JSONObject? = stored["tenant"]
     self.context = context
-    self.option = option == "" ? nil : option
     saved = row ?? [:]
     record = row.map { TenantRecord(json: $0) } ?? .ofRegistration(stored["push"] ?? JSONObject())
-    try applyOption()
-    if option != nil { save() }
+    guard let option, !option.isEmpty else { return }
+    if let error = record.refusal(ofName: option) { throw error }
+    if record.isEmpty { record.json.set("tenant", option) }
+    save()
   }
 
-  func trusts(_ token: String?) -> Bool { refusal == nil && record.trusts(token) }
+  /// Unlike a push handler, a client can wait for `welcome`, so an adopted name vouches for no issuer.
+  func trusts(_ token: String?) -> Bool {
+    var confirmed = record
+    confirmed.json["adopted"] = nil
+    return refusal == nil && confirmed.trusts(token)
+  }
 
   /// Throws if the push handlers' directory belongs to another tenant. A storage without a tenant expects that one.
   func share(_ directory: TenantRecord) throws {
     if let error = directory.refusal(ofName: record.name) { throw error }
-    guard record.isEmpty, !directory.isEmpty else { return }
-    record = directory
-    try applyOption()
+    if record.isEmpty { record = directory }
   }
 
   func check(token: String) -> ParleyError? {
@@ -140,13 +143,5 @@ final class Tenant {
     refusal = nil
     isFirstToken = false
     save()
-  }
-
-  private func applyOption() throws {
-    let recorded = record.option
-    if option == recorded { return }
-    if let error = mismatch(record.name ?? recorded, option) { throw error }
-    if option == nil, record.isEmpty { record.json.set("tenant", recorded) }
-    if recorded == nil { record.json.set("option", option) }
   }
 }
