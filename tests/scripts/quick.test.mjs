@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 
 const COPIED = [
-  ...['quick', 'test', 'run-tests', 'lint', 'npm-install'].map((name) => `scripts/${name}.sh`),
+  ...['quick', 'areas', 'test', 'run-tests', 'lint', 'npm-install'].map((name) => `scripts/${name}.sh`),
   ...['progress', 'traffic'].map((name) => `tests/lib/${name}.cjs`),
 ];
 const PROGRAMS = ['store/apply/test_edits', 'store/test_slow', 'disk/test_kv', 'edge/test_codec', 'mesh/test_ring'];
