@@ -3,7 +3,6 @@ import 'dart:convert';
 import 'engine/push_action.dart';
 import 'errors.dart';
 import 'model.dart';
-import 'models.g.dart';
 import 'shell.dart';
 import 'spool.dart';
 import 'views.dart';
