@@ -30,7 +30,8 @@ test('a new leader tab receives the messages that the previous leader still emit
       const engine = {
         tab: name,
         emit,
-        snapshot: () => ({}),
+        context: { tenant: {} },
+        snapshot: () => ({ connection: {} }),
         screen() {},
         expectRival() {},
         tick() {},
