@@ -29,7 +29,7 @@ for (const [release, commit] of Object.entries(RELEASES)) {
     const old = built(oldSdk());
     // Kotlin's internal classes, functions and constants are public to the JVM.
     const sources = Object.values(readFiles(old, 'src')).join('');
-    const classes = sources.match(/(?<=^internal (data )?class )\w+/gm).join('|');
+    const classes = sources.match(/(?<=^internal (data |open )?class )\w+/gm).join('|');
     const names = sources.match(/(?<=^internal (const val |(suspend )?fun (<\w+> )?(\w+\.)?))\w+(?=[ (])/gm).join('|');
     const internal = new RegExp(`parley\\.(engine|${classes})\\b|Kt: .* (${names})\\b|access\\$|\\$parley`);
     const promised = members(old).filter((member) => !internal.test(member));
