@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { movedPages } from './docs/moved.mjs';
 
 const LINE_MAX = 120;
 const INDEX = 'docs/contents.md';
@@ -16,6 +17,7 @@ const pages = files.filter((file) => file.endsWith('.md'));
 const sources = files.filter((file) => /\.[ch]$/.test(file) && !file.startsWith('tests/'));
 const code = sources.map(read).join('\n');
 const identifiers = new Set(code.match(/\b[A-Z]\w+/g));
+const moved = new Set(movedPages('docs'));
 const problems = [];
 
 // ---- line lengths, links and names ----
@@ -35,6 +37,7 @@ function checkLink(page, target) {
   const [path, fragment] = target.split('#');
   const file = path ? normalize(join(dirname(page), path)) : page;
   if (!existsSync(file)) return `broken link: ${target}`;
+  if (moved.has(file)) return `${file} has moved; link to its replacement`;
   if (fragment && !anchors(file).includes(fragment)) return `${file} has no heading #${fragment}`;
 }
 
@@ -69,7 +72,7 @@ for (const page of pages) {
 
 // ---- the index ----
 
-const docs = pages.filter((page) => page.startsWith('docs/') && page !== INDEX);
+const docs = pages.filter((page) => page.startsWith('docs/') && page !== INDEX && !moved.has(page));
 const index = read(INDEX);
 
 for (const page of docs) {
@@ -116,6 +119,14 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
         if (problem) problems.push(`${file}:${i + 1}: ${problem}`);
       }
     });
+}
+
+// ---- sections that programs, alerts and comments cite ----
+
+for (const line of git('grep', '-InoE', 'docs/[a-z/-]+[.]md#[a-z0-9_-]+', '--', ':!*.md', ':!tests')) {
+  const [file, number, target] = line.split(':');
+  const problem = checkLink('.', target);
+  if (problem) problems.push(`${file}:${number}: ${problem}`);
 }
 
 // ---- errors, log events and metrics ----

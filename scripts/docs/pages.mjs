@@ -1,7 +1,8 @@
-// Prepares the input of MkDocs: the manual's home page, and every file of the repository that its links lead to.
+// Prepares the input of MkDocs: the manual's home page, its moved pages, and every file that their links lead to.
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, extname, join, relative } from 'node:path';
 import MarkdownIt from 'markdown-it';
+import { movedPages } from './moved.mjs';
 
 const HOME = 'docs/README.md';
 const INDEX = 'docs/contents.md';
@@ -50,7 +51,7 @@ function convert(page, files) {
 
 /** @param {string} folder */
 export function stagePages(folder) {
-  const files = new Set([HOME]);
+  const files = new Set([HOME, ...movedPages('docs')]);
   for (const file of files) {
     const path = join(folder, sitePath(file, '.md'));
     mkdirSync(dirname(path), { recursive: true });
@@ -63,7 +64,7 @@ export function stagePages(folder) {
 export function navigation() {
   /** @param {string} text */
   const pages = (text) =>
-    [...text.matchAll(/^\| \[(.+?)\]\((.+?\.md)\)/gm)].map(([, title, path]) => ({
+    [...text.matchAll(/^- \[(.+?)\]\((.+?\.md)\)/gm)].map(([, title, path]) => ({
       [title]: sitePath(join('docs', path), '.md'),
     }));
   /** @param {string} text Starts with the section's title. @returns {object} */
