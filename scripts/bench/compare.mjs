@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Compares the throughput, latency and memory use of two builds by running them alternately, and prints the ratios. Run
 // it in the repository root. The same `parley load` drives both builds. Without --base, it measures only one build.
-// docs/internals/benchmarks.md describes the options.
+// docs/internals/benchmarks.md describes the method.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -13,9 +13,19 @@ import { measure, NAMES } from './workloads.mjs';
 
 const USAGE = `usage: compare.mjs [--base COMMIT|DIR] [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
                    [--quick] [--load PROGRAM] [--dir DIR] [--out FILE]
+
+  --base, --new  the builds to compare; --new defaults to the working tree. A commit is built once, in build/compare.
+  --rounds       the number of rounds (default 3)
+  --seconds      the duration of a measurement (default 4); the larger workloads run 2.5 times as long
+  --only         selects workloads; the result file keeps its earlier values for the others
+  --quick        connects a tenth of the users in the workloads that have thousands
+  --load         the binary that generates the load
+  --dir, --out   the data directory and the result file
+
 names: ${NAMES.join(', ')}`;
 
 const OPTIONS = /** @type {const} */ ({
+  help: { type: 'boolean' },
   base: { type: 'string' },
   new: { type: 'string', default: 'build/release' },
   rounds: { type: 'string', default: '3' },
@@ -77,6 +87,10 @@ function print(results, hasBase) {
 export async function compare(args, run) {
   /** @type {Record<string, any>} */
   const options = parseArgs({ args, options: OPTIONS }).values;
+  if (options.help) {
+    console.log(USAGE);
+    process.exit(0);
+  }
   const { load: generator, quick, dir } = options;
   const benchmarks = options.only.split(',');
   const [rounds, seconds] = [Number(options.rounds), Number(options.seconds)];

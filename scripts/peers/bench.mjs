@@ -1,8 +1,6 @@
 #!/usr/bin/env node
 // Runs the same workloads against parley and ejabberd in turns, and writes the results as JSON.
-// docs/internals/benchmarks.md describes the method and the options. PARLEY selects the binary.
-//
-// usage: bench.mjs [--quick] [--only WORKLOAD,…] [--out FILE] [--SIZE N]…
+// docs/internals/benchmarks.md describes the method. PARLEY selects the binary.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, totalmem } from 'node:os';
 import { dirname } from 'node:path';
@@ -30,7 +28,34 @@ const SIZES = {
 };
 const QUICK = { rounds: 1, seconds: 4, warmup: 2, connections: 5000, idle: 8 };
 
+/** @param {Record<string, number>} sizes */
+const asOptions = (sizes) =>
+  Object.entries(sizes)
+    .map(([name, value]) => `--${name} ${value}`)
+    .join(' ');
+
+const USAGE = `usage: bench.mjs [--quick] [--only WORKLOAD,…] [--out FILE] [--SIZE N]…
+
+  --rounds               runs of each workload on each server
+  --seconds, --warmup    seconds of measured load, and of unmeasured load before it
+  --users                users in the workload "many"
+  --pairs, --window      senders, and messages in flight per sender
+  --rate                 messages per second in "latency"
+  --members              size of the group
+  --logins               users in "logins"
+  --connections, --idle  users and idle seconds in "memory"
+  --pool                 ejabberd's connections to PostgreSQL
+  --out                  the result file (default build/bench-peers.json)
+
+defaults: ${asOptions(SIZES)}
+with --quick: ${asOptions(QUICK)}
+workloads: ${Object.keys(WORKLOADS).join(', ')}`;
+
 function readArguments() {
+  if (process.argv.includes('--help')) {
+    console.log(USAGE);
+    process.exit(0);
+  }
   /** @type {import('node:util').ParseArgsConfig['options']} */
   const known = { quick: { type: 'boolean' }, only: { type: 'string' }, out: { type: 'string' } };
   for (const name of Object.keys(SIZES)) known[name] = { type: 'string' };

@@ -60,9 +60,22 @@ static bool is_wanted(const char *list, const char *figure)
 
 static int usage(void)
 {
-    fprintf(stderr, "usage: bench [--build DIR] [--only NAME,...] [--seconds N] [--quick] [--pairs N] [--window N] "
-                    "[--subscribers N] [--stored N] [--stored-dir DIR] [--json-clients] [--dir DIR] "
-                    "[--out FILE]\nfigures:");
+    fprintf(stderr, "usage: bench [OPTION]...\n"
+                    "  --only NAME,...   runs only these figures; fill_store and full_store run only if named\n"
+                    "  --quick           shortens each run to a few seconds\n"
+                    "  --json-clients    the WebSocket clients use JSON instead of protobuf\n"
+                    "  --seconds N       duration of a round of full_store (default 30)\n"
+                    "  --pairs N         pairs of a sender and a recipient\n"
+                    "  --window N        messages that each sender keeps in flight\n"
+                    "  --subscribers N   size of the large channel; one in 20 subscribers watches it\n"
+                    "  --stored N        messages in the full store\n"
+                    "  --stored-dir DIR  directory of the full store; delete it to free the space\n"
+                    "  --dir DIR         data directory (default /tmp); /dev/shm avoids a busy disk's latency\n"
+                    "  --build DIR       directory of the server (default build/release)\n"
+                    "  --out FILE        result file (default build/bench.json)\n"
+                    "A figure measures the results with its prefix; replicas_throughput measures three_replicas\n"
+                    "and cross_shard. store_users runs one store without sockets, with 10,000 and 100,000 users.\n"
+                    "figures:");
     for (size_t i = 0; i < FIGURES; i++) {
         fprintf(stderr, " %s", figures[i].name);
     }
@@ -72,19 +85,13 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
-    static const struct option long_options[] = { { "build", 1, 0, 'b' },
-                                                  { "only", 1, 0, 'o' },
-                                                  { "seconds", 1, 0, 's' },
-                                                  { "quick", 0, 0, 'q' },
-                                                  { "pairs", 1, 0, 'p' },
-                                                  { "window", 1, 0, 'w' },
-                                                  { "out", 1, 0, 'f' },
-                                                  { "dir", 1, 0, 'd' },
-                                                  { "json-clients", 0, 0, 'j' },
-                                                  { "subscribers", 1, 0, 'u' },
-                                                  { "stored", 1, 0, 'n' },
-                                                  { "stored-dir", 1, 0, 'k' },
-                                                  { 0 } };
+    static const struct option long_options[] = { { "build", 1, 0, 'b' },       { "help", 0, 0, 'h' },
+                                                  { "only", 1, 0, 'o' },        { "seconds", 1, 0, 's' },
+                                                  { "quick", 0, 0, 'q' },       { "pairs", 1, 0, 'p' },
+                                                  { "window", 1, 0, 'w' },      { "out", 1, 0, 'f' },
+                                                  { "dir", 1, 0, 'd' },         { "json-clients", 0, 0, 'j' },
+                                                  { "subscribers", 1, 0, 'u' }, { "stored", 1, 0, 'n' },
+                                                  { "stored-dir", 1, 0, 'k' },  { 0 } };
     bench_options options = { .build = "build/release",
                               .dir = "/tmp",
                               .seconds = 30,
@@ -131,6 +138,9 @@ int main(int argc, char **argv)
         case 'f':
             out = optarg;
             break;
+        case 'h':
+            usage();
+            return 0;
         default:
             return usage();
         }
