@@ -31,7 +31,8 @@
  * last ones of a sweep have EDGE_MEDIA_QUERY_MS. */
 #define EDGE_MEDIA_QUERIES 64
 #define EDGE_MEDIA_QUERIES_MS 1000
-#define EDGE_MEDIA_BACKOFF_MS 1000            /* before queries that a store has shed are sent again */
+#define EDGE_MEDIA_BACKOFF_MS 1000 /* before queries that a store has shed are sent again */
+/* The scan returns later to the files that it has not handled by then. */
 #define EDGE_MEDIA_VERDICT_MS (5 * 60 * 1000) /* the responses delete no file this long after the ownership check */
 
 typedef struct edge_media_gc edge_media_gc;

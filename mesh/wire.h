@@ -5,8 +5,24 @@
  *
  * protobuf-c is unsafe on untrusted input: it recurses without limit, can allocate 50 times the input size, and accepts
  * NUL and invalid UTF-8 in strings. It is also slow, because it visits every field that a message can have.
- * mesh/wire_unpack.c therefore parses and validates messages, and mesh/wire_pack.c packs them with generated code. See
- * docs/internals/codec.md.
+ * mesh/wire_unpack.c therefore parses and validates messages, and mesh/wire_pack.c packs them with generated code.
+ * A new message or field needs no change to either.
+ *
+ * Unpacking reads the bytes once, guided by the descriptor, and applies the rules of "Input validation" in
+ * proto/README.md while it fills the structs in an arena. Unknown fields are kept, and packing writes them again.
+ *
+ * For packing, proto/pack.awk generates a size function and a pack function for each message, in
+ * build/MODE/proto/SCHEMA.pack.c. They test each field directly, and select the member of a oneof with a switch. Each
+ * schema registers its functions before main, and the codec finds them by descriptor.
+ *
+ * Danger: the bytes must be identical to those of protobuf-c, because stored deduplication hashes are computed over
+ * them, and a retried request must match its hash. Fields are in the order of their numbers, default values are
+ * omitted, and unknown fields come last. tests/unit/mesh/test_mesh_wire_differential.c and tests/fuzz/fuzz_codec.c
+ * check that the codec and tests/fixtures/mesh/wire_reference.c produce the same bytes and reject the same input.
+ *
+ * Fields may be uint32, uint64, fixed64, bool, string, bytes, enums or messages, and may be repeated. The members of a
+ * oneof must be messages. Any other field fails the build. To support another type, add it to proto/pack.awk,
+ * mesh/wire_unpack.c and the differential test.
  *
  * Source: protobuf encoding, https://protobuf.dev/programming-guides/encoding/ */
 #ifndef MESH_WIRE_H

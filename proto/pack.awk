@@ -2,7 +2,7 @@
 #
 # Generates a size function and a pack function for each message of a schema. They call the helpers in mesh/wire_pack.h.
 # The input is the output of protoc-c, whose descriptor tables have resolved types and are sorted by field number.
-# See docs/internals/codec.md.
+# See mesh/wire.h.
 
 BEGIN {
     # The supported field types, and their wire types.

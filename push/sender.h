@@ -20,7 +20,7 @@
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */
 /* Maximum number of push services to track. At the limit, a new service replaces the least recently used one that has
- * nothing queued or in flight. */
+ * nothing queued or in flight. If there is none, the job returns to its store. */
 #define PUSH_SENDERS_MAX 512
 #define PUSH_WINDOW_MAX 500    /* maximum requests in flight to APNs, the APNs sandbox or FCM */
 #define PUSH_WEB_WINDOW_MAX 64 /* maximum requests in flight to one Web Push origin */

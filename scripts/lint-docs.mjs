@@ -91,15 +91,13 @@ for (const page of pages.filter((name) => /^(README\.md|docs\/(?!internals\/))/.
   }
 }
 
-// ---- limits: each row names the headers that define its constants ----
+// ---- limits: a header defines each constant in the first column ----
 
-for (const [, limits, lastCell] of read(LIMITS).matchAll(/^\| (`[^|]*)\|[^|]*\|[^|]*\|([^|\n]*)\|$/gm)) {
-  const headers = [...lastCell.matchAll(/`([^`]+\.h)`/g)]
-    .filter(([, name]) => existsSync(name))
-    .map(([, name]) => read(name))
-    .join('\n');
-  for (const [, name] of limits.matchAll(/`([A-Z_]+)`/g)) {
-    if (!headers.includes(`#define ${name} `)) problems.push(`${LIMITS}: the row of ${name} does not name its header`);
+const headers = sources.filter((file) => file.endsWith('.h')).map(read);
+const constants = new Set(headers.flatMap((text) => text.match(/(?<=^#define )\w+/gm) ?? []));
+for (const [firstCell] of read(LIMITS).matchAll(/^\|[^|\n]*/gm)) {
+  for (const [, name] of firstCell.matchAll(/`([A-Z][A-Z\d_]*)`/g)) {
+    if (!constants.has(name)) problems.push(`${LIMITS}: the row of ${name} names a constant that no header defines`);
   }
 }
 

@@ -1,4 +1,8 @@
-/* `parley archive adopt`: makes the archive continue with this cluster's history. */
+/* `parley archive adopt`: makes the archive continue with this cluster's history.
+ *
+ * Without `--force`, one shard must have the ID of any of its runs (mesh/msg/generation.h). A restore or a salvage
+ * keeps the ID, and a first start creates a new one. Shards from before level 12 have no lasting ID. Such a shard must
+ * have been restored or salvaged, and have the hash key of the newest config. */
 #ifndef CMD_ADOPT_H
 #define CMD_ADOPT_H
 

@@ -7,7 +7,24 @@
  *   round   the execution of one plan. A damaged base or a slot move at the cut causes another round.
  *
  * extract_plan.c makes a plan, extract_shard.c rebuilds one shard, and extract_slots.c checks the cut. extract_config.c
- * and extract_files.c write the other parts of the backup. */
+ * and extract_files.c write the other parts of the backup.
+ *
+ * 1. Each shard loads the newest intact base from before the target time, and applies the log up to the first entry
+ *    with a later time. Without a target, it applies everything.
+ * 2. The replay notes when the shard's slot map changed or a slot was moving. If the shards do not agree at the end,
+ *    the extraction is repeated with the last time at which they did.
+ * 3. The rest of the log is applied to a copy of the database that shares its table files. Only the response shows
+ *    whether a request removed anything, so command/archive/undone.c lists the requests from there.
+ * 4. Each database is read once, for its digest. Its table files and the uploaded files are then hard-linked into
+ *    place, so the extraction stays intact until the end. The database keeps its record of deleted text, which the
+ *    store purges.
+ *
+ * An interrupted restore continues from these records:
+ * - restore.incomplete has the meaning of `--at`, the hashes of a config that the restore has created, and whether only
+ *   the final move of the databases remains.
+ * - restore.tmp/progress-N has the shard's base and cut, the number of loaded parts, and the state of their digest.
+ * - The database's applied index is the position in the log. A binary search over the log objects finds it.
+ * - restore.tmp/done-SHELF lists the complete files, with their digests. */
 #ifndef CMD_EXTRACT_H
 #define CMD_EXTRACT_H
 

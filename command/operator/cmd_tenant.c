@@ -1,5 +1,29 @@
 /* `parley tenant erase`: deletes a tenant's chats, closes its reports and erases its users. The server SDKs run the
- * same rounds over HTTP; docs/internals/tenant-erasure.md describes them. */
+ * same rounds over HTTP (web/client/server/erasure.js, sdk/python/src/parley_server/_erasure.py).
+ *
+ * The server has no request that erases a tenant. The caller loops over requests that exist anyway, so the erasure has
+ * no state of its own, and repeating it is the only recovery. The command sends their node messages to the stores.
+ *
+ * A round pages through three lists, and removes the items of each page before it requests the next:
+ * 1. `chat.list` and `chat.delete`. Erasing a user first would delete each message separately, and recall cold blocks.
+ * 2. `reports` and `report.resolve`. Reports outlive their chat, and a deleted chat gets no new ones.
+ * 3. `user.list`, `user.erase`, and then `user.erased` until it is done. This also removes the user's name from the
+ *    rows that a deleted chat keeps.
+ *
+ * The erasure ends with the first round that finds nothing, and fails after five rounds. Later rounds find what
+ * connected users created before their tokens were revoked.
+ * - The first round lists users with `include_erased`. It therefore waits for the erasures of an interrupted run, and
+ *   finds users who got data after an earlier erasure, or who have only a ban or encryption keys. The field needs store
+ *   level 13.
+ * - In later rounds, the SDKs skip the key's own user (`key_user` in `pong`). With accounts or `cluster.users = known`,
+ *   each request of the key registers that user again.
+ *
+ * Files and cold segments are left to their garbage collection (docs/internals/deletion.md). Rows without text remain
+ * in these tables, and tests/http/tenant_erasure.test.mjs fails if another table has the tenant's name:
+ * - 'c', 'd', 'D', 'm', 'p' and the counter of 'q' mark a deleted chat (store/apply/chat/delete_chat.h).
+ * - 'h', 'z' and 'J' keep revoked tokens, deleted accounts and bans in effect.
+ * - 'u', 'i', 'k', 'l', '4' and 'b' hold an erased user's blocks, and the positions and versions that must not go back
+ *   if the ID returns. */
 #include <stdio.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "command/operator/json.h"
 #include "command/operator/user.h"
 
-#define CMD_REPORT_NAMES_MS 3000 /* no lookup starts after this time */
+#define CMD_REPORT_NAMES_MS 3000 /* no lookup starts after this time; the remaining reports show IDs */
 
 /* Sets `sender_name`, `chat_name` and each reporter's `name` in an array of reports. Omits a name that is empty, or
  * that its shard does not return in time. */

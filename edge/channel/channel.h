@@ -6,7 +6,34 @@
  * The router announces new posts, which only makes the next read start sooner. Without announcements, the edge reads
  * a channel every EDGE_CHANNEL_POLL_MS.
  *
- * channel.c tracks the viewers and schedules the reads. posts.c applies a response to the viewers. */
+ * channel.c tracks the viewers and schedules the reads. posts.c applies a response to the viewers.
+ *
+ * ---- the path of a post ----
+ *
+ * 1. When a client opens a chat with `focus`, edge/channel/channel.c sends a `ChannelRead` to check the user's
+ *    permission. A single request can check up to 500 new viewers. If the response shows that the chat is a group, the
+ *    edge stops tracking it as a channel.
+ * 2. The edge sends `Follow` to the chat's router and renews it every 2 s. The subscription expires after 10 s.
+ * 3. When a user posts, the store's confirmation (`Sent`) passes through that router. router/presence/channel_follow.c
+ *    then announces the channel's latest `seq` to the subscribed edges, at most once every 50 ms per channel. An
+ *    announcement may be lost.
+ * 4. On that announcement, the edge reads the channel's new entries from the store. The edge has at most one read per
+ *    channel in flight.
+ * 5. edge/channel/posts.c encodes one `posts` event per codec and appends it to each viewer's send queue.
+ *
+ * The periodic read also refreshes the member and reaction counts. Each `Follow` carries the edge's number of viewers.
+ * When the router relays a `ChannelPage`, it adds the sum of the other edges' numbers, and the edge adds its own. The
+ * viewer count thus needs no message between nodes and no row of its own.
+ *
+ * ---- applying a page ----
+ *
+ * - If a viewer's user is in `removed`, the edge stops that viewer's posts, and checks the permission in the next read.
+ * - After `recheck`, a `rules` entry or a gap in the entries, it holds the entries until it has checked all viewers.
+ * - If the last `seq` is below the one that it has read, as after a restore, it restarts all viewers from that `seq`.
+ *
+ * If a viewer's send queue is full, the edge skips the posts for that viewer and repeats the viewer's permission check.
+ * When the check succeeds, the edge sends the channel's `last_seq`, so the viewer can detect the gap and fetch the
+ * missed posts. */
 #ifndef EDGE_CHANNEL_H
 #define EDGE_CHANNEL_H
 

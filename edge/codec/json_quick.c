@@ -1,7 +1,7 @@
 /* The fast path of the JSON decoder: parses compact frames in one pass, directly into their structs. It reports no
  * errors. Instead, it leaves every invalid or unusual frame to the jansson parser (edge/codec/json_in.c). For any frame
  * that the fast path accepts, both parsers must produce the same message; tests/fixtures/edge/json_reference.c checks
- * this. */
+ * this for tests/unit/edge/codec/test_edge_json_quick.c and tests/fuzz/fuzz_client_json.c. */
 #include <assert.h>
 #include <string.h>
 

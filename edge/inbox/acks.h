@@ -2,7 +2,13 @@
  * delivery receipt. To save writes, acks wait briefly: one ack can then cover more inbox entries, and share a Raft log
  * entry with the acks of other sessions. A session that is still catching up does not wait, because a delay could stall
  * its delivery. If the edge fails before forwarding an ack, the only effect is that the inbox entries are sent
- * again. */
+ * again.
+ *
+ * There is no delay if the ack has an `id` and so needs a response, or if 128 entries are unacknowledged. The delay
+ * also ends when the user's activity changes, the session ends, or the edge drains. An ack waits for up to 400 ms more
+ * in two cases:
+ * - A slow store is applying a `read` of the only received message, which causes the delivery receipt too.
+ * - An active session acks frequently while the edge is busy and the user's shard needs over 50 ms per request. */
 #ifndef EDGE_ACKS_H
 #define EDGE_ACKS_H
 

@@ -1,7 +1,19 @@
 /* Attaches client sessions to this router. The router registers the session, then forwards the attach to the user's
  * store. The store writes the attach to its log and responds with the inbox position to resume from. If an inbox entry
  * arrives before the response, the router only records the entry's position as the session's `head` (the newest known
- * inbox position). router/inbox/session.c sends the entries after the response has arrived. */
+ * inbox position). router/inbox/session.c sends the entries after the response has arrived.
+ *
+ * Of two sessions of one device, the one with the higher Hello.attempt wins. A pending attach is cancelled when its
+ * session closes or a later `hello` arrives.
+ *
+ * Each long poll carries a higher `Hello.attempt`. A poll that resumes a session sends no `Attach`, so only the edge
+ * learns the new value. The router may therefore let an older, delayed poll replace the session. On receiving
+ * `REPLACED`, the edge reattaches the session with the newest value. The client sees `replaced` only if that attach is
+ * rejected too.
+ *
+ * If the device sends no counter, the younger connection wins. The edge measures a connection's age when it sends the
+ * `Attach`, so a delay in transit makes the connection seem younger. If the ages are close, the router therefore makes
+ * both sessions attach again, and uses the less delayed measurement of each. */
 #include "router/handler/attach.h"
 
 #include "mesh/alloc.h"

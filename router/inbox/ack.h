@@ -3,7 +3,10 @@
  * Every replica logs and applies each forwarded ack, yet most acks only move the device's stored cursor: the user wrote
  * the messages, has read them, or has acked them on another device. Such an ack waits for the periodic scan of sessions
  * (ROUTER_HEADS_MS), so that later acks replace it. Losing it is harmless, because the next attach carries the cursor.
- * An ack that can cause a delivery receipt or prevent a push notification never waits. */
+ * An ack that can cause a delivery receipt or prevent a push notification never waits.
+ *
+ * The router learns what the user has read from the store's state updates. For an active device, another device's ack
+ * counts only if that device was active too. */
 #ifndef ROUTER_ACK_H
 #define ROUTER_ACK_H
 

@@ -13,7 +13,7 @@
 
 #include "router/presence/presence.h"
 
-#define ROUTER_WATCH_WAITING 1000000 /* limit on pending (watcher, user) permission lookups */
+#define ROUTER_WATCH_WAITING 1000000 /* limit on pending (watcher, user) permission lookups; edges retry the rest */
 
 void router_watch_new(router_core *core);
 void router_watch_free(router_core *core); /* call before router_presence_free */

@@ -8,7 +8,10 @@
  * their range, a few keys at a time. Once the scan is complete, the filter has every key of the range. The first step
  * is early and short, because it completes the range of a chat with few messages.
  *
- * The filter only saves work, and never changes the result of a lookup. It is used by the event loop thread alone. */
+ * The filter only saves work, and never changes the result of a lookup. It is used by the event loop thread alone.
+ *
+ * Every 64 failed lookups in a range add up to 512 of its existing keys, so a quiet chat is never scanned. New keys are
+ * added as they are written. The filter is not stored, and starts again empty at STORE_KV_FILTER_BYTES_MAX. */
 #ifndef STORE_KV_FILTER_H
 #define STORE_KV_FILTER_H
 

@@ -7,7 +7,11 @@
  * LevelDB maps at most 1,000 tables. It reads the others with pread, for which the kernel makes that distinction
  * itself.
  *
- * All functions are thread-safe, and only give hints to the kernel. */
+ * All functions are thread-safe, and only give hints to the kernel.
+ *
+ * Mappings get MADV_RANDOM. After 24 KiB of adjacent blocks in either direction, the next ones get MADV_WILLNEED, in a
+ * window that grows to 2 MiB. A compaction gets that window at once. LevelDB has no option for this, so the linker
+ * redirects its calls of mmap and of its checksum function to store/kv/kv_overrides.c. */
 #ifndef STORE_KV_READ_AHEAD_H
 #define STORE_KV_READ_AHEAD_H
 

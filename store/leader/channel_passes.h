@@ -3,7 +3,16 @@
  *
  * The leader works in rounds, and each round visits every channel whose pass is due. It writes one small step at a time
  * to the Raft log, so that a pass does not delay other messages. All progress is stored in the rows, so a pass
- * continues after a leader change, or after the channel's slot has moved to another shard. */
+ * continues after a leader change, or after the channel's slot has moved to another shard.
+ *
+ * The rows of table 'N' list the channels that have a pass to start or finish. One step handles a total of 32
+ * subscribers across these channels, and the leader logs at most one step per 10 ms. Steps pause while the outbox has
+ * 4,096 items or more.
+ *
+ * Notices of new posts have priority over recounts. A channel's next pass starts on time, even if earlier recounts are
+ * unfinished. The leader normally checks 32 subscribers for recounts in each step, but only 8 while it is also sending
+ * the channel's notices. If a channel always has notices to send, its recounts therefore take four times as long. Such
+ * a channel does not block others, because the leader takes turns among all channels that have work. */
 #ifndef STORE_CHANNEL_PASSES_H
 #define STORE_CHANNEL_PASSES_H
 

@@ -5,7 +5,11 @@
  * into a queue. A pass over all chats finds the rest: older history, the chats of a slot that has arrived, and what an
  * earlier leader or a full queue has left out. With `store.search_index = off`, the pass removes the filters instead.
  *
- * The indexer keeps no persistent state; a new leader starts over. */
+ * The indexer keeps no persistent state; a new leader starts over.
+ *
+ * The pass goes from each chat's newest block down. It runs after an election, after `finalize`, when a slot has
+ * arrived and when the queue has overflowed. It fetches a cold block that has no filter, one at a time. If that fails,
+ * another pass runs an hour later. The end of a stream or of a disappearing message queues its block again. */
 #ifndef STORE_SEARCH_INDEXER_H
 #define STORE_SEARCH_INDEXER_H
 

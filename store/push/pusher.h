@@ -30,8 +30,8 @@
 #define STORE_PUSH_WAIT_MS 2000
 #define STORE_PUSH_ACTIVE_MS 10000
 #define STORE_PUSH_TIMEOUT_MS 60000
-#define STORE_PUSH_OUT_MAX 1000  /* jobs in flight per push node */
-#define STORE_PUSH_USERS 100000  /* maximum users in memory */
+#define STORE_PUSH_OUT_MAX 1000  /* jobs in flight per push node; the rest wait in the store */
+#define STORE_PUSH_USERS 100000  /* maximum users in memory; a later scan finds the rest */
 #define STORE_PUSH_SCAN_ROWS 100 /* registrations scanned per event loop iteration */
 /* jobs built per event loop iteration; kept low so that messages are not delayed */
 #define STORE_PUSH_TURN 4

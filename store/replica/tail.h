@@ -9,7 +9,15 @@
  * The tail is outside Raft. It contains only committed commands, so any replica can serve it, and storing it
  * acknowledges nothing. Each response is stored as one row:
  *   \0Q u64be index of the last entry   Mesh__TailEntries
- * The rows form a chain: `after` in each row is the snapshot's index or the key of another row. */
+ * The rows form a chain: `after` in each row is the snapshot's index or the key of another row.
+ *
+ * After the receiver has switched to the new database, there are two cases (store/core/snapshot_tail.c):
+ * - The leader still has all log entries that follow the snapshot. Raft sends those entries, and the receiver deletes
+ *   the unused log tail.
+ * - The leader has trimmed those entries and offers a second, newer snapshot. The receiver does not fetch it. Instead,
+ *   it applies the log tail, and then further entries from any replica, up to the second snapshot's index. Its rows now
+ *   match that snapshot, so it replaces only its log. The receiver handles each further offer this way, until the
+ *   leader's log contains the next entry that it needs. */
 #ifndef STORE_TAIL_H
 #define STORE_TAIL_H
 

@@ -31,7 +31,10 @@
  *     one job at a time probes for recovery (circuit breaker). First attempts wait only for an unreachable backend,
  *     because one user's content, such as a group name, also appears in the requests for other users' events.
  *   - No delivery succeeds for STORE_WEBHOOKS_DEAD_MS: the webhook is suspended and retried once an hour. Even then
- *     no events are lost. */
+ *     no events are lost.
+ *
+ * At STORE_WEBHOOKS_CHATS, a new chat displaces one of the largest tenant or sender. While half of that memory is in
+ * use, the scan slows to 1,000 rows per second, but it does not stop. */
 #ifndef STORE_WEBHOOKS_H
 #define STORE_WEBHOOKS_H
 

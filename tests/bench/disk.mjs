@@ -1,5 +1,8 @@
 // Measures a store whose data does not fit in memory. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/disk.mjs [--only NAME,...] [--base BINARY] [--users N] [--seconds N] [--dir DIR]
+//
+// `--base BINARY` measures that build too, in turns. `--users` and `--seconds` change the size of the run. The filled
+// data stays in `--dir`, and each measurement uses a copy.
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';

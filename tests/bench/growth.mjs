@@ -1,6 +1,10 @@
 // Measures how the cost of reads, a login, an erasure and a restart grows with the stored data, and prints a table.
 // docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/growth.mjs [--quick] [--only REGEX] [--dir DIR]
+//
+// The filled data stays in `build/growth`, or in the directory `--dir`, and takes about 700 MB. Each run measures a
+// copy. Delete the directory after you change tests/bench/growth_data.mjs. `--only REGEX` selects rows, and `--quick`
+// uses a tenth of the messages.
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';

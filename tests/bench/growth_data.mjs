@@ -1,4 +1,12 @@
-// Fills the data directories of `make bench-growth`. docs/internals/benchmarks.md describes their contents.
+// Fills the data directories of `make bench-growth`.
+//
+// - One user is in every chat and sends the requests. Half of the messages are in one group and a tenth in one channel.
+//   The rest are spread over small groups and direct chats, each with another user.
+// - The texts are lines from IRC logs. 98% are imported. The rest are sent, and some of those get a reaction or are
+//   deleted.
+// - The lists of contacts, blocks, bans and reports have an item for every tenth chat. The rare word, tag and name, the
+//   archive and the channels have one match each, and these requests are repeated until the last page.
+// - The exported and erased user is in every group, and wrote 20 messages, spread evenly over the largest.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '../lib/client.mjs';

@@ -1,6 +1,15 @@
 // Measures each background job at two sizes that are ten times apart, and prints a table.
 // docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/jobs.mjs [--quick] [--only REGEX] [--dir DIR]
+//
+// - The retention scan runs with `store.keep_days`, and finds nothing to delete.
+// - The purge runs with a `store.forget_s` of 48 while up to 20 messages per second are deleted, and is measured for
+//   two periods. The bytes include the Raft log.
+// - The cold pass is that of a day on which nothing is due, 41 days after the data was stored. The verification is
+//   `parley cold check`, after everything has been offloaded.
+// - The archive's review reads a thirtieth of the objects, which depend on the date.
+// - The files in the bucket are spread evenly over five years, and the bucket is a local mock. All files name one cold
+//   message, so the store responds from memory. A scan is cut off after 100 s.
 import assert from 'node:assert/strict';
 import { cpSync, statSync } from 'node:fs';
 import { join } from 'node:path';

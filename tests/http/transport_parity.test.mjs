@@ -1,5 +1,5 @@
 // A request has the same response and the same effect on every transport and in both encodings. The requests are those
-// of the authorization matrix, plus values that an encoding could alter. docs/internals/parity.md lists the intended
+// of the authorization matrix, plus values that an encoding could alter. tests/http/README.md lists the intended
 // differences.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

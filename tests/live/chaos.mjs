@@ -9,6 +9,18 @@
 //   CHAOS_KINDS=kill,cut   inject only these kinds of faults
 //   CHAOS_AT_ONCE=1        inject one fault at a time
 //   CHAOS_KEEP=1           keep the data of a failed run
+//
+// CHAOS_SEED repeats a run's random choices, but not its timing. `make chaos MODE=asan` enables the sanitizers.
+//
+// By default, the cluster has 2 shards of 3 stores, 3 routers and 2 edges. The run first measures failover times by
+// killing each shard's leader and one router, with no other faults. It then injects these faults:
+// - `kill -9` of one node, one shard or all nodes
+// - SIGSTOP and SIGTERM
+// - one-way and two-way network partitions
+// - syncs that fail with EIO or ENOSPC, injected with strace
+//
+// The run has its own network and process tree, which disappear when it exits. The host gets no new interface, which
+// would abort the requests of a browser test.
 import { createHash } from 'node:crypto';
 import { closeSync, cpSync, mkdtempSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';

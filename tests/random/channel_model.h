@@ -3,7 +3,18 @@
  *
  * Joining and leaving a channel create no entries, so the chat's log does not show their order. The workload therefore
  * has at most one membership change in flight, and applies it to the model when it is acknowledged. All other requests
- * are concurrent. User 0 is the owner. */
+ * are concurrent. User 0 is the owner.
+ *
+ * Seven users post and change their membership. The model checks these guarantees:
+ * - Every subscriber with an unread post has received a notice. After the subscriber reads, the next post causes
+ *   another notice.
+ * - At rest, the inbox and the state feed alone give every user with unread posts an unread count above 0.
+ * - Reaction counts match the acknowledged requests, and posts respect slow mode.
+ * - Deleted and expired posts count as read in each subscriber's `read_count`, without any request.
+ * - Every session with the channel open has an exact copy of its log.
+ * - A user who left, or was removed or banned, received no later entry.
+ * - Each user's inbox and chat list agree with the chat's shard, and unread counts exclude deleted posts.
+ * - No row contains a deleted or replaced text, and replicas are identical. */
 #ifndef TESTS_RANDOM_CHANNEL_MODEL_H
 #define TESTS_RANDOM_CHANNEL_MODEL_H
 

@@ -2,7 +2,10 @@
  * claim one-time keys, fill and read mailboxes, and post, while the owner (user 0) adds and removes members.
  *
  * A run has several rounds, and may restore a backup between two of them. The checks after each round use only the
- * requests and their responses. Every key and body is unique, except within a flood. */
+ * requests and their responses. Every key and body is unique, except within a flood.
+ *
+ * The run fails if a one-time key is claimed twice, an acknowledged mailbox message is lost, one sender's flood blocks
+ * another sender, or the chat accepts an outdated epoch. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -34,7 +34,7 @@
  * corrupts. The workload recalls them. A store that ignores a miss fails the run.
  *
  * In one run in WARM_ONE_IN, and in every run with --warm, the stores are disk-bound. Their page caches are emptied at
- * random, and the jobs that warm rows finish late and out of order.
+ * random, and the jobs that warm rows finish late and out of order. Clients repeat the reads that get `busy`.
  *
  * One run in ARCHIVE_ONE_IN, and every run with --archive, has an archiver that restarts and is cut off, and whose
  * archive is slow or away. In the end, each base plus the log must equal the next base or the leader's rows.

@@ -204,7 +204,7 @@ const checks = [
   {
     name: 'the docs check of limits',
     targets: ['docs/reference/limits.md'],
-    bug: () => '| `PLANTED_MAX` | 1 | rejected | `mesh/buf.h` |\n',
+    bug: () => '| `PLANTED_MAX` | 1 | rejected |\n',
     report: '^FILE: the row of PLANTED_MAX',
     step: 'docs',
   },

@@ -1,5 +1,7 @@
-/* Tasks that take many log entries (docs/internals/chains.md). Each finishes despite faults, and stalls do not multiply
- * its work. To cover a new task, add it to `tasks`. */
+/* Tasks that take many log entries (store/apply/common/chain.h). Each finishes despite faults, and stalls do not
+ * multiply its work. To cover a new task, add it to `tasks`.
+ *
+ * Stalls may add at most a third to the work of a task. */
 #include "scenario.h"
 
 #include <inttypes.h>

@@ -1,5 +1,9 @@
 /* Budgets for the work that one message causes. The counts are deterministic, so a change that makes the hot path more
- * expensive fails here, however noisy the machine is. */
+ * expensive fails here, however noisy the machine is.
+ *
+ * The test counts rows, bytes, fsyncs, allocations, socket writes, logged operations and messages between nodes,
+ * averaged over three seeds. If those miss a budget, the mean of twelve decides. The workloads are direct chats, a
+ * group of 20, direct chats across two replicated shards, and 400 users who send rarely and read every message. */
 #include <jansson.h>
 
 #include "scenario.h"

@@ -10,7 +10,28 @@
  * - Only chat.create sets a timer, and all timers run out before the check.
  * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
  *   They may unfollow any message.
- * - Owners stay in their groups, and users neither leave direct chats nor block each other. */
+ * - Owners stay in their groups, and users neither leave direct chats nor block each other.
+ *
+ * The model replays the requests in the order of their seq. Besides the usual faults, nodes stall during edits, and
+ * slots move. These must then match the model:
+ * - The texts, mentions, quotes, reactions, reply counts and pins of a device that was always connected.
+ * - The same on a device that was offline from the start, which must never receive an old text. In some runs it catches
+ *   up while another shard is down.
+ * - The chat list, all history, the timeline and each chat's active threads on a new device. The list and the history
+ *   must also match for former members.
+ * - On all three, the unread and mention counts and the followed threads (docs/reference/derived-state.md). After every
+ *   user has read everything, no badge may remain. Three of four runs have the policy `follow_addressees`. Once a user
+ *   has sent `thread.follow` for a thread, the model takes that user's position in it from the connected device.
+ *
+ * No row may contain a deleted or replaced text. Some runs then erase a user and scan again.
+ *
+ * A user who leaves a chat and rejoins misses the edits and deletions made in between. For messages from before the
+ * user last joined, the reference model therefore checks only that the user's devices received no text that the user
+ * may not see.
+ *
+ * A device that has not received an offloaded entry resyncs, but this model and that of channels need whole inboxes. In
+ * their runs, an upload to the cold store therefore waits until the connected devices have caught up. They read the
+ * history while it is cold, and recall every block before they scan the rows. */
 #ifndef TESTS_MODEL_H
 #define TESTS_MODEL_H
 

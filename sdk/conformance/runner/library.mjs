@@ -1,4 +1,4 @@
-// Plays the encryption library (docs/reference/encryption-library.md), so that scenarios test an SDK's own part of
+// Plays the encryption library (sdk/crypto/API.md), so that scenarios test an SDK's own part of
 // encryption without it. Its "ciphertext" is a message's content in base64, or a file's bytes in reverse order.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /* The C interface of parley's end-to-end encryption library.
  *
  * The library starts no thread, calls nothing back and uses no network. The host passes it one JSON message at a time,
- * and performs what it returns. docs/reference/encryption-library.md describes the messages. */
+ * and performs what it returns. sdk/crypto/API.md describes the messages. */
 #ifndef PARLEY_CRYPTO_H
 #define PARLEY_CRYPTO_H
 

@@ -5,7 +5,13 @@
  *
  * A cleanup pass visits these three tables of one channel in steps. The retention scan (store/leader/retention_scan.h)
  * logs one Expire message for each step. The position of the pass is stored in the chat's row, so the pass continues
- * after a failover or a slot move. */
+ * after a failover or a slot move.
+ *
+ * The tables are 'r', 'd' and 'P'. Deleting a post deletes at most 2,000 of its reaction rows itself. The channel's
+ * last entry never expires, so its dedupe rows stay.
+ *
+ * A pass is scheduled when posts expire, when a post with reactions is deleted, or when a subscriber leaves during a
+ * slow mode delay. It starts one day later, even if no retention period is set. Each step visits at most 2,000 rows. */
 #ifndef STORE_CLEANUP_H
 #define STORE_CLEANUP_H
 

@@ -6,7 +6,60 @@
  *
  * A request handler must check store_notice_budget_spent before it calls these functions, and fail with FAULT_BUSY if
  * the result is true. The functions read and rewrite subscriber rows, so the caller must not save an older copy of such
- * a row afterwards. They set fsm->error if a row is unreadable. */
+ * a row afterwards. They set fsm->error if a row is unreadable.
+ *
+ * ---- who is notified ----
+ *
+ * A subscriber knows of a post after reading it, or after being sent a notice that covers it. A subscriber who joins,
+ * posts or sends `read` without knowing of the last post gets a `news` notice at once, and otherwise waits in a queue
+ * for the next pass (store/apply/channel/notice_queue.h). With `notify` set to `all`, a subscriber gets a notice in
+ * every pass. A subscriber who becomes a member gets the chat's entries instead of a `roster` notice.
+ *
+ * A scan visits all of a channel's subscribers, including those who are not queued for a notice. It runs in two cases:
+ * - The channel's `notify` rule has changed to a value other than `mentions`. Subscribers who now want notices may not
+ *   be queued for one, so the scan adds them. It starts with the next post, read or membership change.
+ * - Several shards were restored from a backup, so a user's shard may disagree with the channel. The scan resends each
+ *   subscriber's membership in a `roster` notice, and a recount if one applies. Before the scan, the restore lowers any
+ *   position on a user's shard that is beyond the end of the restored channel.
+ *
+ * ---- recounts ----
+ *
+ * A deletion for everyone or an expiry schedules a pass, and records the highest `count` of any removed post, which
+ * takes at most two row writes. One pass handles all deletions since the previous one.
+ *
+ * After a deletion, the channel visits all subscribers, at the same rate as for notices. Each subscriber who has not
+ * read the newest removed post gets a recount: the number of deleted posts after that subscriber's read position. If
+ * unread posts have expired, the recount also moves the read position past them. The user's shard raises `read_count`
+ * accordingly, which lowers the unread count on the user's devices. A recount creates no inbox entry, so it causes no
+ * push notification and does not reorder the chat list.
+ *
+ * A recount can clear the unread badge, which devices compute from the `count` of the last notice. The subscriber then
+ * has no reason to send a `read`, so the channel stops waiting for one. It sends a `news` notice if other posts are
+ * unread, and otherwise queues the subscriber. A subscriber without unread posts gets no `news` notice. These rules
+ * start at feature level 10. An older channel that has lost posts then repeats its recounts once, when it is next used
+ * or the retention scan reaches it.
+ *
+ * A recount costs up to three lookups in store/apply/common/deleted_index.h, of at most six rows each, and at most one
+ * read of an entry.
+ *
+ * A new subscriber's shard can receive a recount before it learns of the subscription from the `roster` notice. The
+ * shard cannot apply the recount yet, so it sets a flag in the user's state feed. When the notice arrives, the shard
+ * sees the flag and asks the channel for another recount. If the user has never connected, the shard first creates a
+ * regular user, because the flag needs a state feed.
+ *
+ * ---- announcements and changes of the description ----
+ *
+ * From feature level 12 on, the round that sends recounts also reports announcements and changes of the name, avatar,
+ * metadata or rules. The queue's row records the `seq` of the last such change, and each subscriber's row the `seq`
+ * that its last notice covered. The round sends a notice only to a subscriber who is behind: `mention` for a new unread
+ * announcement, and otherwise `roster`. A queued subscriber gets a pending `news` notice instead, which keeps its push
+ * notification. A `silent` change of the metadata records no `seq` and starts no round.
+ *
+ * From feature level 13 on, that `roster` notice has `details_only`. The user's shard appends it to the inbox, but
+ * keeps the chat's `inbox_seq`, and thus its place in the list. The notice can overtake an earlier one, which the inbox
+ * then drops. It therefore carries two values from the subscriber's row: the roster version of the last notice of the
+ * subscription, and the `seq` of the last notice of posts. If the inbox is behind either, it stores the notice without
+ * `details_only`, as a join or as `news`. */
 #ifndef STORE_NOTICES_H
 #define STORE_NOTICES_H
 

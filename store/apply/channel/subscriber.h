@@ -3,7 +3,10 @@
  * Each subscriber has one row in table 'S'. The table is never loaded whole. A user is either a current member of the
  * chat (the staff) or a subscriber, never both. store/apply/channel/roster.h adds and removes subscribers.
  *
- * If a row is unreadable, these functions set fsm->error and behave as if the row did not exist. */
+ * If a row is unreadable, these functions set fsm->error and behave as if the row did not exist.
+ *
+ * A lookup tries the current members, then the subscribers, and finally the former members. If a former subscriber was
+ * once a member, the entries from that membership stay readable. */
 #ifndef STORE_SUBSCRIBER_H
 #define STORE_SUBSCRIBER_H
 

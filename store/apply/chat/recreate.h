@@ -1,8 +1,13 @@
-/* Lets a deleted chat start again, under the tenant policy `recreate_chats` (docs/internals/chat-deletion.md).
+/* Lets a deleted chat start again, under the tenant policy `recreate_chats`, which the leader records in the log entry.
  *
  * The new chat continues the old one's log with a `created` entry. store_chat.deleted_seq separates the two: it is the
  * seq of the latest deletion, or 0 if the policy has never applied to the chat. The IDs of the requests up to that seq
- * are kept, so that a retry cannot store old content again. Only an import may reuse them. */
+ * are kept, so that a retry cannot store old content again. Only an import may reuse them.
+ *
+ * A request can reset the 'c' row once the deletion's last step has run. All old entries remain expired, so timers,
+ * recalls and the jobs that remove copies cannot affect the new ones. History shows the `removed` entry only to the
+ * users whom it removed. A channel's roster version and removal counter jump ahead, so that inboxes accept the new
+ * notices and edges check their viewers again. */
 #ifndef STORE_RECREATE_H
 #define STORE_RECREATE_H
 

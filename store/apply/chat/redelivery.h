@@ -6,7 +6,16 @@
  * to another shard. An inbox also accepts an entry only after all earlier ones.
  *
  * Redelivery is enabled only once the cluster has a second shard and has reached the feature level
- * STORE_GROUP_LEVEL_OPERATIONS. */
+ * STORE_GROUP_LEVEL_OPERATIONS.
+ *
+ * After each batch of entries expires, the chat adds the highest expired seq to its newest entry, and delivers that
+ * entry again. Each receiving shard records a job in an 'E' row, which removes the text from the copies up to that seq.
+ *
+ * Other shards may still have outdated copies from a chat that was created under an older release. Below cluster level
+ * 8, a shard did not report expired entries to other shards. Below level 6, it also did not deliver edits and deletions
+ * to former members. The background scan for message retention therefore makes one pass over each chat created below
+ * level 8, and sends the missing updates. One step of the pass reads at most 256 entries or 1 MiB, and delivers at most
+ * 16 changes. The progress of the pass is stored in the chat's row. */
 #ifndef STORE_REDELIVERY_H
 #define STORE_REDELIVERY_H
 

@@ -1,6 +1,12 @@
 /* A summary of the users that one block of a chat names, stored in its row of the search index. It lets an export, an
  * erasure and a search by sender skip the blocks that do not concern their user. A block without a summary is never
- * skipped. */
+ * skipped.
+ *
+ * - A Bloom filter of 32 bytes has each entry's sender, forwarded author, mentions and changed members. An erasure
+ *   skips a block if this filter lacks the user. Applying a log entry may test it, because it depends on no library.
+ * - A list has the earlier blocks whose messages the entries quote or change, at most 16. An export skips a block only
+ *   if the filters of those blocks lack the user too. A block that refers to more blocks has no summary.
+ * - A block also has no summary if it has so much text that the leader does not read all of its entries. */
 #ifndef STORE_BLOCK_USERS_H
 #define STORE_BLOCK_USERS_H
 

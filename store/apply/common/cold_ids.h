@@ -10,6 +10,12 @@
  * period is an aligned interval of 4^n ms, the shortest with which two suffice. Unlike a binary search of the blocks,
  * this does not need times to rise with seq. No entry is punctual in a block from before feature level 13.
  *
+ * An ID matches a period's item if its time is in the block's range, and the block names its sender.
+ * - The chat records the newest time of each kind. A new message has a newer ID, and reads no row of the table, unless
+ *   the chat has items from before level 13 or an ID that is dated in the future.
+ * - A match by time proves nothing. A `predecessor`, and the exemption of retries from locks and bans, also wait for
+ *   the recall. In a busy chat, the ranges of several blocks can contain one time, and each is recalled in turn.
+ *
  * All functions reset fsm->row_arena, and an unreadable row sets fsm->error.
  *
  * Source: W. Litwin, "Linear Hashing: A New Tool for File and Table Addressing", VLDB 1980 */

@@ -10,7 +10,11 @@
  *
  * A long entry is stored in a second row (table 'Y'), so that updating the count does not rewrite its text.
  *
- * The functions that write set fsm->error if a row is unreadable. */
+ * The functions that write set fsm->error if a row is unreadable.
+ *
+ * When a chat moves away, its 'X' rows get their content from the message rows ('m'), with the user names of membership
+ * changes. When a chat moves in, they lose it again. An inbox row moves with the content of its entry, and the
+ * destination turns it into a reference again. */
 #ifndef STORE_COPY_H
 #define STORE_COPY_H
 

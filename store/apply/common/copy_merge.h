@@ -4,7 +4,23 @@
  * A shard keeps each message as a copy, in the form that store_entry_resolve_row returns. The shard may also learn
  * about a message from another entry: a reply that quotes it, an edit or a deletion. The result is a partial copy,
  * which has the kind ENTRY_NONE. From the feature level STORE_GROUP_LEVEL_CHANNELS on, a partial copy has the `id` of
- * the entry that it was built from. Below that level its `id` is 0. */
+ * the entry that it was built from. Below that level its `id` is 0.
+ *
+ * Copies are merged by these rules:
+ * 1. A deletion wins over any text.
+ * 2. A later edit wins over an earlier one. Edits are ordered by their time, and by their `seq` if the times are equal.
+ *    The chat's shard never gives an edit an earlier time than the previous edit of that message.
+ * 3. A reply quotes the beginning of its target, and this quote is also merged into the target's copy. A quote of
+ *    edited text carries the edit's `seq` but not its time, so only the `seq` values are compared.
+ * 4. For the same version, the more complete text wins. For example, the message wins over a quote of it.
+ * 5. A name or mention that was removed because its user was erased stays removed.
+ *
+ * After a salvage, a new entry can reuse the seq of a lost one. The higher ID then wins, also against a partial copy,
+ * and inbox rows that still have the lost ID are returned without content.
+ *
+ * A salvage can also lose an edit but keep the edited message. Because the chat reuses the lost `seq` values, the next
+ * edit of that message may get a lower `seq` than the lost edit. Edits are ordered by time first, so the new edit still
+ * replaces the lost edit in the copies on other shards. */
 #ifndef STORE_COPY_MERGE_H
 #define STORE_COPY_MERGE_H
 

@@ -1,6 +1,20 @@
 /* Serves channel_read, with which an edge reads a channel once for all of its viewers. A response lists new entries and
  * the users who were removed from the channel, both as of the same moment. If the edge applies the removals first, it
- * never shows a removed user an entry from after the removal. */
+ * never shows a removed user an entry from after the removal.
+ *
+ * The store finds the users who have lost access in the removal log ('R'). This log keeps the channel's last 1,000
+ * removals, numbered consecutively. The response omits a removed user who has regained access, for example by
+ * rejoining. A removed user who may still read only because anyone may is listed in `removed_guests`, which affects
+ * only the sessions of guests.
+ *
+ * Sometimes the store cannot list the users who have lost access. It then sets `recheck` in the response, and the edge
+ * checks the permissions of all viewers, at most 500 per request. This happens in two cases:
+ * - The edge has missed a removal that the log no longer has.
+ * - The removal log has a new row with an empty user ID, which means that any viewer may have lost access. The store
+ *   writes such a row when the rule `read` changes from `anyone` to `members`, and when a group becomes a channel.
+ *
+ * A `channel_read` can also ask for the member count and for the reaction counts of the newest 20 posts. The store
+ * searches only the last 100 entries for those posts, so it may find fewer. */
 #include <string.h>
 
 #include "mesh/num.h"

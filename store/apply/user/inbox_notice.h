@@ -5,7 +5,21 @@
  * Notices arrive at least once and in any order. Each carries the channel's latest seq and the version of its
  * subscriber list (roster_version). To detect duplicate and late notices, the user's row for the channel records the
  * highest values so far. The functions below take that row as `position`. A notice never changes position->last_seq, so
- * it does not affect the order of chat entries. */
+ * it does not affect the order of chat entries.
+ *
+ * The inbox accepts a notice in two cases:
+ * - The notice is newer than all accepted notices. The inbox compares the roster versions first, and uses `seq` to
+ *   break a tie.
+ * - The notice reports an unread mention that is not counted yet.
+ *
+ * In either case, the inbox rejects the notice if the user has already received a chat entry of that channel with a
+ * higher `seq`. Subscribers receive no chat entries, so the user must have become a member since the notice was sent,
+ * and the notice is obsolete. If its post lists the user, the mention is still counted.
+ *
+ * When a deletion or an edit removes a mention, the channel reports the removal to the mentioned subscriber's shard,
+ * without creating an inbox entry. This report can overtake the original `mention` notice. The shard therefore
+ * remembers the post's `seq`, so that it does not count the late mention. Once the subscriber has read the post, the
+ * shard can forget the `seq`, because mentions in read posts are never counted. */
 #ifndef STORE_INBOX_NOTICE_H
 #define STORE_INBOX_NOTICE_H
 

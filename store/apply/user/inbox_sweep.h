@@ -12,7 +12,10 @@
  *   3. The new-format copies that no inbox row references are deleted (store/apply/common/copy.h).
  *
  * The conversion runs once more when a cluster gets its second shard, to count the inbox rows that reference each chat
- * entry. When a chat later moves away, these counts show which of its entries must stay behind as copies. */
+ * entry. When a chat later moves away, these counts show which of its entries must stay behind as copies.
+ *
+ * Until the conversion is done, a read of an old row uses the newest known version of the message. The store also keeps
+ * copies that no inbox row references yet, because unconverted rows may need them. */
 #ifndef STORE_INBOX_SWEEP_H
 #define STORE_INBOX_SWEEP_H
 

@@ -12,7 +12,14 @@
  * never change while the sums include it, and a message in an open chat writes no additional row.
  *
  * The user's existing chats are added to the sums once, in steps. A write to one of the user's chats runs a step, and
- * so does an `unread` request. */
+ * so does an `unread` request.
+ *
+ * At most 8 chats are open, and a step adds at most 512. A read cannot write rows, so the leader logs an `unread_load`
+ * request to run the step, and the response tells the edge to repeat its `unread` request.
+ *
+ * For two kinds of chat, the sums have only estimates, and the chat's own shard supplies the count. One is a channel to
+ * which the user subscribes. The other is an unread chat whose 'u' row lacks the flag `has_position`: that row dates
+ * from an older release, and its read position may be incomplete. */
 #ifndef STORE_TOTALS_H
 #define STORE_TOTALS_H
 

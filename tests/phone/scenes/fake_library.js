@@ -1,4 +1,4 @@
-// A native module that answers the calls about keys in docs/reference/encryption-library.md, and encrypts nothing.
+// A native module that answers the calls about keys in sdk/crypto/API.md, and encrypts nothing.
 const KEY = 'Qm9vdHN0cmFwS2V5Rm9yVGhlUGhvbmVCZW5jaDEyMzQ';
 
 /** `state` and `recovery` are the first status. A ready device has generated the recovery key. */

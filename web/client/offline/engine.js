@@ -1,4 +1,35 @@
 // Creates the engine of the offline client: the same class as for the plain client, with more parts and other options.
+//
+// The plain client imports nothing from offline/. ../internal.d.ts describes the `Context` that all parts share, and
+// ../threads/threads.js the part for threads.
+//
+// The engine and the outbox call these parts where the context has them, as in `context.uploads?.ended(item)`. A part
+// can also observe the engine with the methods `connected()`, `update()` and `close()`.
+//
+//   gate           holds plaintext back until the client knows whether its chat is encrypted
+//   uploads        stores the files of outbox items, and uploads them
+//   files          caches files by `ref`, and watches the storage's writes to delete a file with its last message
+//   downloads      serves a file from the cache, or downloads it once for all callers
+//   members        stores the lists of `useMembers`, and deletes one when the user loses access to its chat
+//   prefetch       stores the newest page of the chats at the top of the list
+//   changes        stores rejected and confirmed changes, so that they survive a restart
+//   overlay        applies unreported changes to pins, quotes and each chat's last message, and completes `pending`
+//   pages          serves history from the device without waiting for a connection
+//   liveness       checks the connection after a suspension
+//   notifications  finds and loads the chat of a push notification
+//   actions        stores replies and read marks for notifications until their chats are known
+//   registration   gives the push registration the secret with which a logout removes it
+//   methods        implements the calls that only this client has, such as retry(), reply() and the logout
+//
+// Among the options, `background` lets the session's backoff grow to 5 minutes while the user is not active.
+// `cancelsDelayed` lets cancel() drop a request that waits for a rate limit. `detachesListeners` keeps the engine from
+// stopping the inbox during close(). `token` closes the session if the application's callback throws `SessionEnded`.
+//
+// Each fact about the state of a change has one owner:
+// - attempts.js knows whether the server may have the request, which then cannot be cancelled. Each outbox item has one
+//   `Attempts`, to which requests.js reports. The next run starts from the stored flag `tried`.
+// - confirmed.js has the changes that the server has confirmed but not reported. optimistic.js and offline/overlay.js
+//   only display them, and offline/changes.js stores them and drops them after `confirmedMs`.
 import { Engine } from '../engine.js';
 import { ParleyError, report } from '../errors.js';
 import { Background } from './background.js';

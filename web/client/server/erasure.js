@@ -1,4 +1,4 @@
-// Erases a tenant in the rounds that docs/internals/tenant-erasure.md describes.
+// Erases a tenant in the rounds that command/operator/cmd_tenant.c describes.
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../errors.js';

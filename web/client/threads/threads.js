@@ -2,6 +2,22 @@
 //
 // The row `k/threads` exists if the last `welcome` listed threads. It repeats `k/attempt` for as long as every session has
 // had them, so a difference shows that the option was off, or that an earlier release has used the storage.
+//
+// A session without threads has then stored replies as ordinary messages. The engine imports nothing of this part.
+//
+// The row `t/CHAT/THREAD` is a followed thread, from a notice or the list. A confirmed request changes it until its
+// notice arrives. The row `t/` has the `inbox_seq` that the loaded list reflects, and is absent while the list needs
+// loading. An entry that is not in the timeline has a link, `prior`, with which a local read skips the run of such
+// entries.
+//
+// A root often stays its chat's last message, and the summary with that message can be ahead of the entries. The root's
+// own row therefore decides its reply count, and `threadRoot` creates that row.
+//
+// A page can overtake inbox entries, which then change no row. Such an entry still emits `changed`. The page itself
+// emits it only for a change that no entry will report, as for a former member.
+//
+// The device cannot tell a root that it has not loaded from one that the user cannot read. A reply therefore names the
+// root first. After `not_found`, it keeps its place in the outbox and is sent again, naming the thread's last reply.
 import { isNoAccess } from '../errors.js';
 import { History } from '../history.js';
 import { withChanges } from '../optimistic.js';

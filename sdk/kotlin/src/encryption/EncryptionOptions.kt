@@ -8,7 +8,7 @@ fun interface CryptoLibrary {
     fun create(): CryptoInstance
 }
 
-/** One instance of the library (docs/reference/encryption-library.md). Its calls never overlap. */
+/** One instance of the library (sdk/crypto/API.md). Its calls never overlap. */
 interface CryptoInstance {
     /** Passes one JSON input, and returns the JSON array of outputs. It must not block the calling thread. */
     suspend fun step(input: String): String

@@ -32,7 +32,7 @@ internal suspend fun CryptoLibrary.callOnce(name: String, vararg args: Field): J
     withInstance(NO_REQUESTS) { it.call(name, jsonOf(*args)) }
 
 /**
- * Runs the steps of one instance of the library (docs/reference/encryption-library.md). [onNotice] receives the items
+ * Runs the steps of one instance of the library (sdk/crypto/API.md). [onNotice] receives the items
  * that belong to no call: events, the timer and errors. Any thread may start a call.
  */
 internal class LibraryLoop(

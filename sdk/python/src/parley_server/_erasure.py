@@ -1,4 +1,4 @@
-"""Erases a tenant in the rounds that docs/internals/tenant-erasure.md describes."""
+"""Erases a tenant in the rounds that command/operator/cmd_tenant.c describes."""
 
 from collections.abc import Callable
 from typing import Literal, TypedDict

@@ -1,4 +1,4 @@
-// The loop around one instance of the native library. See docs/reference/encryption-library.md.
+// The loop around one instance of the native library. See sdk/crypto/API.md.
 import { decode, toWireNames } from '../../codec.js';
 import { ParleyError, report } from '../../errors.js';
 

@@ -24,7 +24,7 @@ Future<Json> callOnce(CryptoLibrary library, String name, Json args) {
   return loop.call(name, args).whenComplete(loop.close);
 }
 
-/// Runs the steps of one instance of the library (docs/reference/encryption-library.md).
+/// Runs the steps of one instance of the library (sdk/crypto/API.md).
 final class LibraryLoop {
   LibraryLoop(this._library, {this.ask, this.onEvent, this.onWake});
 

@@ -6,7 +6,7 @@ abstract interface class CryptoLibrary {
   CryptoInstance create();
 }
 
-/// One instance of the library (docs/reference/encryption-library.md). Its calls never overlap.
+/// One instance of the library (sdk/crypto/API.md). Its calls never overlap.
 abstract interface class CryptoInstance {
   /// Passes one JSON input, and returns the JSON array of outputs. It must not block the calling isolate.
   Future<String> step(String input);

@@ -1,4 +1,4 @@
-"""The loop around one instance of the native library (docs/reference/encryption-library.md)."""
+"""The loop around one instance of the native library (sdk/crypto/API.md)."""
 
 import asyncio
 import ctypes

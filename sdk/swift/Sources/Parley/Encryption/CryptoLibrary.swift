@@ -1,4 +1,4 @@
-/// The native encryption library (docs/reference/encryption-library.md). The package `ParleyEncryption` provides it.
+/// The native encryption library (sdk/crypto/API.md). The package `ParleyEncryption` provides it.
 public protocol CryptoLibrary: Sendable {
   func create() -> any CryptoInstance
 }
