@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Generates the plans and the tables of unit costs on the capacity planning page, from `parley size`. Run it from the
-// repository root after changing the model or command/size/costs.json. PARLEY selects the binary.
+// Generates the plans on the capacity planning page, from `parley size`. Run it from the repository root after
+// changing the model or command/size/costs.json. PARLEY selects the binary.
 //
 // usage: node scripts/generate/capacity.mjs
 import { execFileSync } from 'node:child_process';
@@ -8,7 +8,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 export const PAGE = 'docs/operations/capacity-planning.md';
-const ROLES = ['edge', 'router', 'leader', 'follower'];
 const EXAMPLE = { '--users': '50e6', '--days': '1825', '--machine-memory': '1024' };
 const VARIANTS = [
   { '--machine-memory': '128' },
@@ -22,22 +21,6 @@ const VARIANTS = [
   { '--days': '30', '--tls': '' },
   { '--days': '30', '--recipients': '3' },
   { '--days': '30', '--edge-sockets': '500000' },
-];
-const STORAGE = [
-  ['disk.message_bytes', 'A local message with a ULID', 'Entries and deduplication rows, before the offload'],
-  ['storage.untimed_bytes', 'More with a random ID', 'The same, with IDs of 24 hex digits'],
-  ['disk.body_bytes', 'The mean body of these messages', 'Lines from IRC logs'],
-  ['storage.chat_bytes', 'A direct chat', 'Its rows and those of its members, after the offload'],
-  ['disk.user_bytes', 'A user with one device', 'Profile, device and inbox, after all entries are acknowledged'],
-  ['storage.search_bytes', 'The search index, per message', 'One filter, divided by its 128 messages'],
-  ['storage.block_bytes', 'What a cold block or filter pack leaves in a store', 'The index of cold storage, per row'],
-  ['storage.hash_bytes', 'What a cold message with a random ID leaves there', 'The hashes of cold messages'],
-  ['storage.cold_bytes', 'A message in cold storage', 'The live bytes of the segments, without the filters'],
-  ['storage.cold_body_bytes', 'The mean body of these messages', 'Lines from IRC logs'],
-  ['storage.index_share', 'Memory per byte of an open table', 'Uncompressed indexes and filters of the table files'],
-  ['storage.row_factor', 'Snapshot bytes per byte of tables', 'Uncompressed keys and values'],
-  ['storage.visit_reads', 'Disk reads per visit and replica', '`make bench-disk`, with three replicas'],
-  ['storage.archive_bytes', 'Archived log per message', '`archive_bytes` of `make bench-archive`'],
 ];
 
 /** @typedef {(options: Record<string, string>) => string} Size Runs `parley size` and returns its output. */
@@ -68,43 +51,6 @@ function variantsBlock(size) {
   return table([...head, 'Machines for disk', 'Machines'], rows);
 }
 
-/** @param {any} costs */
-function nodeCostsBlock(costs) {
-  const perMessage = (point) => `${Math.round((1e6 * point.cores) / point.rate)} µs at ${point.rate}/s`;
-  const cells = {
-    'CPU per message, lowest rate': (c) => perMessage(c.cpu[0]),
-    'CPU per message, highest rate': (c) => perMessage(c.cpu.at(-1)),
-    'Cores per million idle sockets': (c) => (1e6 * c.socket_cores).toFixed(2),
-    'Cores per 1,000 idle links': (c) => (1000 * c.link_cores).toFixed(2),
-    'Memory per socket': (c) => `${(c.socket_bytes / 1000).toFixed(1)} kB`,
-    'Network per message, in and out': (c) => `${Math.round(c.network_bytes)} B`,
-    'Factor for a message across shards': (c) => c.cross_shard_factor,
-  };
-  const rows = Object.entries(cells).map(([name, cell]) => [name, ...ROLES.map((role) => cell(costs[role]))]);
-  return `${table(['Cost at one node', ...ROLES], rows)}\n\nMeasured on ${costs.source}.`;
-}
-
-/** @param {any} costs */
-function storageBlock(costs) {
-  const rows = STORAGE.map(([name, meaning, method]) => {
-    const [part, key] = name.split('.');
-    return [`\`${name}\``, costs[part][key], meaning, method];
-  });
-  return table(['Name in the costs file', 'Value', 'Meaning', 'Measured as'], rows);
-}
-
-/** @param {any} costs */
-const tlsBlock = ({ tls }) =>
-  table(
-    ['Cost at an edge', 'With TLS'],
-    [
-      ['CPU per message', `${tls.message_cpu_factor} times as much`],
-      ['CPU per idle socket', `${tls.socket_cpu_factor} times as much`],
-      ['Memory per socket', `${(tls.socket_bytes / 1000).toFixed(1)} kB more`],
-      ['Network per message, in and out', `${Math.round(tls.network_bytes)} B more`],
-    ],
-  );
-
 /**
  * Returns the generated blocks of the page, by name.
  * @param {string} parley path of the binary
@@ -115,14 +61,7 @@ export function generateBlocks(parley, file) {
   /** @type {Size} */
   const size = (options) =>
     execFileSync(parley, ['size', ...wordsOf({ ...options, ...(file && { '--costs': file }) })], { encoding: 'utf8' });
-  const costs = JSON.parse(size({ '--print-costs': '' }));
-  return {
-    plan: planBlock(size),
-    variants: variantsBlock(size),
-    costs: nodeCostsBlock(costs),
-    storage: storageBlock(costs),
-    tls: tlsBlock(costs),
-  };
+  return { plan: planBlock(size), variants: variantsBlock(size) };
 }
 
 /**

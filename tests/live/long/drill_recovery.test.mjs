@@ -153,7 +153,8 @@ test('the survivor of three disks is salvaged', async (t) => {
   d.start('store2', 'store3');
   await d.diagnosed(/Only 1 of the 3 replicas of shard 0 have data.*parley store salvage` on store1/);
   await d.stop('store1');
-  await d.run(...commandsOf('A majority of the disks is lost'));
+  const [salvage, putInPlace] = commandsOf('Salvage a store', 'which-restore');
+  await d.run(salvage, putInPlace);
   d.start('store1');
   await d.green();
   await d.call('send', { chat, body: 'later' });
@@ -175,12 +176,12 @@ for (const lost of [1, 0]) {
     d.start(store);
     await d.diagnosed(new RegExp(`No store has the data of shard ${lost}.*parley restore --newest`));
 
-    const [backup, ...restore] = commandsOf('Restoring one shard');
+    const [backup, setAside] = commandsOf('Restore one shard', 'which-restore').filter((line) => !line.startsWith('#'));
     await d.stop('edge1', 'router1');
     await d.run(backup.replace('--skip-shard 1', `--skip-shard ${lost}`));
     await d.stop('store1', 'store2');
     rmSync(segment);
-    await d.run(...restore);
+    await d.run(setAside, ...commandsOf('One shard from a backup', 'which-restore'));
     assert.equal(readFileSync(segment, 'utf8'), 'newer than the backup');
     d.start(...d.cluster.names());
     await d.green();
