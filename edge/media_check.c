@@ -174,7 +174,8 @@ void edge_media_check_print_facts(edge_media_check *c, mesh_buf *out)
 void edge_media_check_print_stats(const edge_media_check *c, const char *node, mesh_buf *out)
 {
     mesh_buf_printf(out,
-                    "# HELP parley_edge_media_damaged_files Attachments that are recorded as missing or damaged.\n"
+                    "# HELP parley_edge_media_damaged_files Attachments that are on record as missing or damaged; the "
+                    "same on all edges.\n"
                     "# TYPE parley_edge_media_damaged_files gauge\nparley_edge_media_damaged_files{node=\"%s\"} %zu\n",
                     node, c != NULL ? c->n_damaged : 0);
 }

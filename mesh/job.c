@@ -46,8 +46,10 @@ void mesh_job_print(const mesh_job_timing timings[MESH_JOBS], const char *node, 
             print_sample(MESH_JOB_ROUND_METRIC, node, job, timings[job].round_ms, out);
         }
     }
-    mesh_buf_puts(out, "# HELP " MESH_JOB_PERIOD_METRIC " Time within which a background job must complete a round.\n"
-                       "# TYPE " MESH_JOB_PERIOD_METRIC " gauge\n");
+    mesh_buf_puts(
+        out, "# HELP " MESH_JOB_PERIOD_METRIC
+             " Time within which a background job must complete a round, by task. Only on the nodes that run the job.\n"
+             "# TYPE " MESH_JOB_PERIOD_METRIC " gauge\n");
     for (size_t job = 0; job < MESH_JOBS; job++) {
         if (timings[job].period_ms > 0) {
             print_sample(MESH_JOB_PERIOD_METRIC, node, job, timings[job].period_ms, out);

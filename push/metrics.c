@@ -85,14 +85,18 @@ void push_metrics_print(const push_metrics *stat, const char *node, size_t jobs,
 {
     print_head("parley_push_jobs", "Push jobs in progress.", "gauge", out);
     mesh_buf_printf(out, "parley_push_jobs{node=\"%s\"} %zu\n", node, jobs);
-    print_platforms("parley_push_requests", "Requests in flight to push services.", node, in_flight, out);
-    print_platforms("parley_push_paused", "Push services to which sending is paused.", node, paused, out);
-    print_head("parley_push_fates_total", "Push notifications by delivery result.", "counter", out);
+    print_platforms("parley_push_requests", "Requests in flight to push services, by platform.", node, in_flight, out);
+    print_platforms("parley_push_paused", "Push services to which sending is paused, by platform.", node, paused, out);
+    print_head(
+        "parley_push_fates_total",
+        "Notifications by delivery result: sent, held, dropped, or removed (the registration is no longer valid).",
+        "counter", out);
     for (size_t i = 1; i < sizeof fates / sizeof *fates; i++) {
         mesh_buf_printf(out, "parley_push_fates_total{node=\"%s\",fate=\"%s\"} %" PRIu64 "\n", node, fates[i],
                         stat->fates[i]);
     }
-    print_head("parley_push_answers_total", "Responses from push services.", "counter", out);
+    print_head("parley_push_answers_total", "Responses from push services, by platform, status and reason.", "counter",
+               out);
     for (size_t i = 0; i < stat->n_answers; i++) {
         const answer *a = &stat->answers[i];
         mesh_buf_printf(out, "parley_push_answers_total{node=\"%s\",platform=\"%s\",answer=\"", node,

@@ -5,6 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { movedPages } from './docs/moved.mjs';
+import { generateReferences } from './generate/references.mjs';
 
 const LINE_MAX = 120;
 const INDEX = 'docs/contents.md';
@@ -121,7 +122,8 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
 
 // ---- sections that programs, alerts and comments cite ----
 
-for (const line of git('grep', '-InoE', 'docs/[a-z/-]+[.]md#[a-z0-9_-]+', '--', ':!*.md', ':!tests')) {
+const CITATION = 'docs/[a-z/-]+[.]md#[a-z0-9_-]+';
+for (const line of git('grep', '--untracked', '-InoE', CITATION, '--', ':!*.md', ':!tests')) {
   const [file, number, target] = line.split(':');
   const problem = checkLink('.', target);
   if (problem) problems.push(`${file}:${number}: ${problem}`);
@@ -168,7 +170,13 @@ for (const text of sources.map(read)) {
   const prefix = text.match(/#define \w+\(\w+, \w+, \w+\).*"(parley_[a-z]+_)" \w/)?.[1];
   if (prefix) for (const [, name] of text.matchAll(/^\s+[A-Z]+\(\w+,\s*"([a-z_]+)",/gm)) metrics.add(prefix + name);
 }
-checkDocumented('docs/reference/metrics.md', 'metric', metrics, 120);
+// This finds a metric whose definition the generator does not recognize. A histogram has one row for all its series.
+const families = [...metrics].map((name) => name.replace(/(?<=_ms|_seconds)_(bucket|sum|count)$/, ''));
+checkDocumented('docs/reference/metrics.md', 'metric', new Set(families), 120);
+
+for (const [page, text] of generateReferences()) {
+  if (read(page) !== text) problems.push(`${page}: is out of date; run node scripts/generate/references.mjs`);
+}
 
 // ---- alerts and dashboards use only metrics that exist ----
 

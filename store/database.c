@@ -20,9 +20,13 @@
 /* Bytes that the path buffer must have left after the database path, for the suffixes that store/kv/ appends to it. */
 #define BESIDE_MAX 64
 
+#define DISK_READS_HELP "Reads that waited for the disk. Those on the event loop delay all requests."
+
 static const mesh_stat_info stat_infos[STATS] = {
     [STAT_FREE] = { "parley_store_free_bytes", "Free space on the database's disk.", MESH_GAUGE, NULL },
-    [STAT_USED] = { "parley_store_disk_used_bytes", "Used space on the database's disk.", MESH_GAUGE, NULL },
+    [STAT_USED] = { "parley_store_disk_used_bytes",
+                    "Used space on the disk that holds the database, counting all files on that disk.", MESH_GAUGE,
+                    NULL },
     [STAT_LOW] = { "parley_store_space_low", "1 if writes are rejected due to low disk space.", MESH_GAUGE, NULL },
     [STAT_OPEN] = { "parley_store_open", "1 if the database is open.", MESH_GAUGE, NULL },
     [STAT_FULLS] = { "parley_store_disk_fulls_total", "Writes that failed because the disk was full.", MESH_COUNTER,
@@ -33,18 +37,16 @@ static const mesh_stat_info stat_infos[STATS] = {
                            NULL },
     [STAT_LOST] = { "parley_store_lost",
                     "1 if the data was quarantined and the replica has not rejoined its group yet.", MESH_GAUGE, NULL },
-    [STAT_DISK_BOUND] = { "parley_store_disk_bound", "1 if reads have recently waited for the disk.", MESH_GAUGE,
-                          NULL },
-    [STAT_LOOP_READS] = { "parley_store_disk_reads_total", "Reads that waited for the disk.", MESH_COUNTER,
-                          "thread=\"loop\"" },
-    [STAT_WARMING_READS] = { "parley_store_disk_reads_total", "Reads that waited for the disk.", MESH_COUNTER,
-                             "thread=\"warming\"" },
-    [STAT_READ_US] = { "parley_store_disk_read_seconds", "Moving average of the time of one disk read.", MESH_GAUGE_US,
-                       NULL },
+    [STAT_DISK_BOUND] = { "parley_store_disk_bound", "1 if reads have waited for the disk in the last minute.",
+                          MESH_GAUGE, NULL },
+    [STAT_LOOP_READS] = { "parley_store_disk_reads_total", DISK_READS_HELP, MESH_COUNTER, "thread=\"loop\"" },
+    [STAT_WARMING_READS] = { "parley_store_disk_reads_total", DISK_READS_HELP, MESH_COUNTER, "thread=\"warming\"" },
+    [STAT_READ_US] = { "parley_store_disk_read_seconds", "Time of a warming thread's disk read, as a moving average.",
+                       MESH_GAUGE_US, NULL },
     [STAT_TABLES] = { "parley_store_table_files", "Table files of the database.", MESH_GAUGE, NULL },
     [STAT_TABLES_MAX] = { "parley_store_table_files_limit", "Table files that may be open.", MESH_GAUGE, NULL },
-    [STAT_REOPENS] = { "parley_store_table_reopens_total", "Times a closed table file was opened again.", MESH_COUNTER,
-                       NULL },
+    [STAT_REOPENS] = { "parley_store_table_reopens_total",
+                       "Times that a closed table file was opened again, as a lower bound.", MESH_COUNTER, NULL },
     [STAT_MEMORY] = { "parley_store_memory_bytes", "This store's share of the memory.", MESH_GAUGE, NULL },
     [STAT_MEMORY_NEEDED] = { "parley_store_memory_needed_bytes", "Memory for LevelDB's buffers and open tables.",
                              MESH_GAUGE, NULL },

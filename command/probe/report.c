@@ -41,10 +41,11 @@ static const struct {
     const char *name, *type, *help;
     print_rows *print;
 } metrics[] = {
-    { "parley_probe_up", "gauge", "1 if the latest echo was delivered in time.", print_up },
+    { "parley_probe_up", "gauge", "1 if the latest echo (the probe's test message) was delivered in time.", print_up },
     { "parley_probe_echoes_total", "counter", "Finished echoes, including failed ones.", print_echoes },
-    { "parley_probe_failures_total", "counter", "Failed echoes, by the stage that failed.", print_failures },
-    { "parley_probe_latency_ms", "histogram", "Time from sending an echo to its delivery.", print_latency },
+    { "parley_probe_failures_total", "counter", "Failed echoes, by stage: connect, send or delivery.", print_failures },
+    { "parley_probe_latency_ms", "histogram", "Histogram of the time from sending an echo to its delivery.",
+      print_latency },
 };
 
 /* An unreachable member of the edge pool is a failure only if no other edge serves the shard. */

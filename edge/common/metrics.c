@@ -20,14 +20,16 @@
                "reason=\"" what "\"" }
 
 #define TOOK(i, ms)                                                                                                    \
-    [EDGE_METRIC_RESPONSE_TIME + (i)] = { "parley_edge_answer_ms_bucket",                                              \
-                                          "Mesh response time for client requests, in ms.", MESH_HISTOGRAM,            \
-                                          "le=\"" ms "\"" }
+    [EDGE_METRIC_RESPONSE_TIME + (i)] = {                                                                              \
+        "parley_edge_answer_ms_bucket",                                                                                \
+        "Histogram of the cluster's response time for client requests, except those rejected because of overload.",    \
+        MESH_HISTOGRAM, "le=\"" ms "\""                                                                                \
+    }
 
 static const mesh_ms bounds[EDGE_METRIC_BOUNDS - 1] = { 2, 5, 10, 25, 50, 100, 200, 500, 2000 };
 
 static const mesh_stat_info infos[EDGE_STATS] = {
-    G(EDGE_METRIC_SESSIONS, "sessions", "Open sessions."),
+    G(EDGE_METRIC_SESSIONS, "sessions", "WebSocket sessions, including those that have not sent hello."),
     C(EDGE_METRIC_OPENED, "opened_total", "Sessions opened."),
     C(EDGE_METRIC_HELLOS, "hellos_total", "Sessions that presented a valid token."),
     C(EDGE_METRIC_CALLS, "calls_total", "Single HTTP API requests to /v1."),
@@ -36,7 +38,7 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     C(EDGE_METRIC_FRAMES, "frames_total", "Frames received from clients."),
     C(EDGE_METRIC_MALFORMED, "malformed_total", "Malformed frames received from clients."),
     C(EDGE_METRIC_ERRORS, "errors_total", "Error events sent to clients."),
-    C(EDGE_METRIC_LIMITED, "limited_total", "Frames rejected by a rate limit."),
+    C(EDGE_METRIC_LIMITED, "limited_total", "Frames rejected by a user's or session's rate limit."),
     ADDRESS(EDGE_METRIC_ADDRESS_HELLOS, "hellos"),
     ADDRESS(EDGE_METRIC_ADDRESS_TOKENS, "refused_tokens"),
     ADDRESS(EDGE_METRIC_ADDRESS_PASSWORDS, "passwords"),
@@ -46,49 +48,60 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     DAY(EDGE_METRIC_DAY_LOOKUPS, "lookups"),
     DAY(EDGE_METRIC_DAY_CHATS, "new_chats"),
     DAY(EDGE_METRIC_DAY_PEOPLE, "invitations"),
-    C(EDGE_METRIC_BUSY, "busy_total", "Client requests rejected because of overload."),
+    C(EDGE_METRIC_BUSY, "busy_total", "Client requests rejected because their shard is overloaded."),
     C(EDGE_METRIC_REQUESTS, "requests_total", "Client requests sent to routers."),
     G(EDGE_METRIC_WAITING, "requests_waiting", "Client requests waiting for a response."),
     C(EDGE_METRIC_EXPIRED, "requests_expired_total", "Client requests that timed out."),
     C(EDGE_METRIC_LOST, "requests_lost_total", "Client requests that failed because their router went down."),
     C(EDGE_METRIC_LATE, "late_answers_total", "Responses to requests that are no longer pending."),
-    C(EDGE_METRIC_POSTPONED, "reads_postponed_total", "Reads postponed because the client's send queue was full."),
+    C(EDGE_METRIC_POSTPONED, "reads_postponed_total",
+      "history, chats and members requests delayed because the client's send queue was full."),
     C(EDGE_METRIC_MESH_MALFORMED, "mesh_malformed_total", "Invalid or unexpected messages from routers."),
     C(EDGE_METRIC_PUSHED, "pushed_total", "Inbox entries forwarded to clients."),
     C(EDGE_METRIC_DUPLICATES, "duplicates_total", "Inbox entries dropped as duplicates."),
     C(EDGE_METRIC_STRAYS, "strays_total", "Inbox entries dropped because the session is not attached to that router."),
-    C(EDGE_METRIC_GAPS, "gaps_total", "Re-attaches caused by a gap in the inbox entries."),
-    C(EDGE_METRIC_STUCK, "stuck_total", "Re-attaches caused by an inbox entry that never arrived."),
+    C(EDGE_METRIC_GAPS, "gaps_total", "Sessions reattached because an inbox entry arrived out of order."),
+    C(EDGE_METRIC_STUCK, "stuck_total",
+      "Sessions reattached because the router reported an inbox entry that never reached the edge."),
     C(EDGE_METRIC_UNHEARD, "unheard_total", "Re-attaches because the router stopped reporting the session."),
-    G(EDGE_METRIC_REGISTRY_AGE, "registry_age_ms", "Longest time since a router confirmed one of the sessions."),
-    C(EDGE_METRIC_STARVED, "starved_total", "Times that delivery paused because a send queue was full."),
+    G(EDGE_METRIC_REGISTRY_AGE, "registry_age_ms",
+      "Staleness of the session registry: the time since a router last confirmed a session, for the session that has "
+      "gone unconfirmed the longest. Routers confirm each session every 5 s."),
+    C(EDGE_METRIC_STARVED, "starved_total", "Times delivery to a session was paused because its send queue was full."),
     C(EDGE_METRIC_ATTACHES, "attaches_total", "Attach requests sent."),
     C(EDGE_METRIC_ATTACH_RETRIES, "attach_retries_total", "Attach requests that were rejected or timed out."),
     C(EDGE_METRIC_RESYNCS, "resyncs_total", "Resync events sent."),
-    C(EDGE_METRIC_ACKS, "acks_total", "Inbox acks sent to routers."),
+    C(EDGE_METRIC_ACKS, "acks_total", "Inbox acknowledgements sent to routers."),
     C(EDGE_METRIC_STATE_PUSHED, "state_pushed_total", "State events sent to clients."),
     C(EDGE_METRIC_STATE_OLD, "state_old_total", "User state updates that the session already had."),
     C(EDGE_METRIC_STATE_READS, "state_reads_total", "Pages of user state read to recover missing updates."),
     C(EDGE_METRIC_HINTS, "hints_total", "Hints (typing indicators and read counts) sent to clients."),
-    C(EDGE_METRIC_HINTS_DROPPED, "hints_dropped_total", "Hints dropped because the client reads too slowly."),
-    C(EDGE_METRIC_HINTS_LATE, "hints_late_total", "Hint frames dropped as duplicate, out of order or stale."),
-    C(EDGE_METRIC_HINTS_MISSED, "hints_missed_total", "Gaps in hint frames, each causing a resubscription."),
+    C(EDGE_METRIC_HINTS_DROPPED, "hints_dropped_total",
+      "Hints dropped because more than 64 KiB were queued for the client."),
+    C(EDGE_METRIC_HINTS_LATE, "hints_late_total",
+      "Hint frames that were duplicates, out of order, or from before a router restart."),
+    C(EDGE_METRIC_HINTS_MISSED, "hints_missed_total",
+      "Times the edge detected that hint frames from a router were missing; the edge then requests the current state "
+      "from that router again."),
     G(EDGE_METRIC_CHANNELS, "channels", "Distinct channels that clients watch."),
     G(EDGE_METRIC_CHANNEL_VIEWERS, "channel_viewers", "Watched channels, summed over all sessions."),
     C(EDGE_METRIC_CHANNEL_READS, "channel_reads_total", "Store reads on behalf of all viewers of a channel."),
-    C(EDGE_METRIC_CHANNEL_READS_FAILED, "channel_reads_failed_total", "Channel reads that failed or timed out."),
+    C(EDGE_METRIC_CHANNEL_READS_FAILED, "channel_reads_failed_total",
+      "Channel reads that failed or timed out, and were retried."),
     C(EDGE_METRIC_CHANNEL_POSTS, "channel_posts_total", "Channel entries sent to clients, counted per viewer."),
     C(EDGE_METRIC_CHANNEL_SKIPPED, "channel_skipped_total", "Posts events skipped because a send queue was full."),
     G(EDGE_METRIC_WATCHED, "watched", "Distinct users whose presence clients subscribe to."),
     C(EDGE_METRIC_WATCHES, "watches_total", "Presence subscription requests sent to routers."),
     C(EDGE_METRIC_PRESENCE, "presence_total", "Presence updates sent to clients, counted per user."),
     G(EDGE_METRIC_CUT_OFF, "cut_off", "1 if missing links keep the edge from serving its clients."),
-    G(EDGE_METRIC_EPOCH, "ring_epoch", "Epoch of the current hash ring."),
+    G(EDGE_METRIC_EPOCH, "ring_epoch",
+      "Version number (epoch) of the current ring, which assigns slots to routers and shards."),
     G(EDGE_METRIC_CLUSTER_LEVEL, "cluster_level", "Feature level that the cluster uses."),
     C(EDGE_METRIC_BEFORE_ASKED, "before_asked_total", "Messages submitted to the moderation webhook."),
     C(EDGE_METRIC_BEFORE_CHANGED, "before_changed_total", "Messages changed by the moderation webhook."),
     C(EDGE_METRIC_BEFORE_REFUSED, "before_refused_total", "Messages rejected by the moderation webhook."),
-    C(EDGE_METRIC_BEFORE_FAILED, "before_failed_total", "Moderation webhook calls that failed or timed out."),
+    C(EDGE_METRIC_BEFORE_FAILED, "before_failed_total",
+      "Messages for which the webhook gave no valid response in time."),
     C(EDGE_METRIC_BEFORE_DEFAULT, "before_default_total", "Messages decided by before_default."),
     G(EDGE_METRIC_BEFORE_WAITING, "before_waiting", "Messages waiting for the moderation webhook."),
     G(EDGE_METRIC_BEFORE_FAILING, "before_failing",

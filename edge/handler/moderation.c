@@ -61,7 +61,8 @@ void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *ou
         why[i] = plain || b->error[i] == '\0' ? b->error[i] : '\'';
     }
     mesh_buf_printf(out,
-                    "# HELP parley_edge_before_error_time_seconds Time and reason of the last moderation error.\n"
+                    "# HELP parley_edge_before_error_time_seconds When the webhook's last error occurred, in Unix "
+                    "seconds, with the cause in reason.\n"
                     "# TYPE parley_edge_before_error_time_seconds gauge\n"
                     "parley_edge_before_error_time_seconds{node=\"%s\",reason=\"%s\"} %" PRIu64 "\n",
                     node, why, (uint64_t)b->error_at / 1000);

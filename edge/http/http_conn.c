@@ -27,8 +27,9 @@ static const mesh_stat_info STAT_INFOS[EDGE_HTTP_STATS] = {
                                      "Connections from trusted proxies without a valid PROXY protocol header.",
                                      MESH_COUNTER, NULL },
     [EDGE_HTTP_STAT_ADDRESS_FULL] = { "parley_edge_forwarded_full_total",
-                                      "Proxied requests rejected by the per-address socket limit.", MESH_COUNTER,
-                                      NULL },
+                                      "Requests from clients behind a trusted proxy that were rejected by the "
+                                      "per-address socket limit.",
+                                      MESH_COUNTER, NULL },
     [EDGE_HTTP_STAT_REFUSED] = { "parley_edge_refused_total",
                                  "Requests with a response status other than 200, 304 or 101.", MESH_COUNTER, NULL },
     [EDGE_HTTP_STAT_TIMEOUTS] = { "parley_edge_caller_timeouts_total",

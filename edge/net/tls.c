@@ -25,11 +25,13 @@
 
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
+#define HANDSHAKES_HELP "TLS handshakes. Failures include clients that disconnected early."
+
 static const mesh_stat_info STAT_INFOS[STATS] = {
     [STAT_SOCKETS] = { "parley_edge_tls_sockets", "Sockets in the TLS relay, including those before the handshake.",
                        MESH_GAUGE, NULL },
-    [STAT_HANDSHAKES] = { "parley_edge_tls_handshakes_total", "TLS handshakes.", MESH_COUNTER, "result=\"ok\"" },
-    [STAT_FAILED] = { "parley_edge_tls_handshakes_total", "TLS handshakes.", MESH_COUNTER, "result=\"failed\"" },
+    [STAT_HANDSHAKES] = { "parley_edge_tls_handshakes_total", HANDSHAKES_HELP, MESH_COUNTER, "result=\"ok\"" },
+    [STAT_FAILED] = { "parley_edge_tls_handshakes_total", HANDSHAKES_HELP, MESH_COUNTER, "result=\"failed\"" },
     [STAT_PLAIN] = { "parley_edge_tls_plain_total", "Loopback clients that connected without TLS.", MESH_COUNTER,
                      NULL },
     [STAT_ENDS] = { "parley_edge_tls_certificate_ends_seconds", "Expiry time of the certificate, in Unix seconds.",

@@ -36,7 +36,8 @@ static const mesh_stat_info STAT_INFOS[EDGE_WS_STATS] = {
     [EDGE_WS_STAT_BLOCKED] = { "parley_edge_ws_blocked_total",
                                "Times a write blocked because the client read too slowly.", MESH_COUNTER, NULL },
     [EDGE_WS_STAT_PAUSED] = { "parley_edge_ws_paused_total",
-                              "Times reading from a socket was paused by mesh backpressure.", MESH_COUNTER, NULL },
+                              "Times reading from a socket was paused by backpressure from the cluster.", MESH_COUNTER,
+                              NULL },
     [EDGE_WS_STAT_ADOPT_FAILED] = { "parley_edge_ws_adopt_failed_total",
                                     "WebSocket upgrades that failed in libwebsockets.", MESH_COUNTER, NULL },
 };

@@ -173,8 +173,9 @@ static unsigned print_metrics(const mesh_admin *admin, mesh_buf *out)
 {
     mesh_buf pages[MESH_NODES_MAX];
     size_t n = 0;
-    mesh_buf_puts(out, "# HELP parley_ready 1 if the node is ready to serve and is not draining.\n"
-                       "# TYPE parley_ready gauge\n");
+    mesh_buf_puts(out,
+                  "# HELP parley_ready 1 if the node is ready to serve and is not draining. Only on the admin port.\n"
+                  "# TYPE parley_ready gauge\n");
     for (size_t i = 0; i < admin->n; i++) {
         const member *m = &admin->members[i];
         mesh_buf_printf(out, "parley_ready{node=\"%s\"} %d\n", m->node.name, state_of(m) == NULL);
@@ -182,7 +183,8 @@ static unsigned print_metrics(const mesh_admin *admin, mesh_buf *out)
             pages[n++] = m->metrics;
         }
     }
-    mesh_buf_puts(out, "# HELP parley_draining 1 if the node is shutting down.\n# TYPE parley_draining gauge\n");
+    mesh_buf_puts(out, "# HELP parley_draining 1 if the node is shutting down. Only on the admin port.\n"
+                       "# TYPE parley_draining gauge\n");
     for (size_t i = 0; i < admin->n; i++) {
         mesh_buf_printf(out, "parley_draining{node=\"%s\"} %d\n", admin->members[i].node.name, mesh_loop_stopping());
     }

@@ -24,11 +24,13 @@ static const mesh_stat_info stat_infos[STATS] = {
     [STAT_OUT] = { "parley_hints_frames_total", "Hint frames sent and received.", MESH_COUNTER, "way=\"out\"" },
     [STAT_IN] = { "parley_hints_frames_total", "Hint frames sent and received.", MESH_COUNTER, "way=\"in\"" },
     [STAT_BYTES] = { "parley_hints_bytes_total", "Bytes of hints sent.", MESH_COUNTER, NULL },
-    [STAT_DROPPED] = { "parley_hints_dropped_total", "Hint frames dropped because an edge was too slow.", MESH_COUNTER,
-                       NULL },
+    [STAT_DROPPED] = { "parley_hints_dropped_total",
+                       "Hint frames not sent, because 8 frames were already queued for the edge or the router's hint "
+                       "port is in use.",
+                       MESH_COUNTER, NULL },
     [STAT_REFUSED] = { "parley_hints_refused_total", "Hint subscriptions rejected because the node is not an edge.",
                        MESH_COUNTER, NULL },
-    [STAT_MALFORMED] = { "parley_hints_malformed_total", "Malformed hint frames.", MESH_COUNTER, NULL },
+    [STAT_MALFORMED] = { "parley_hints_malformed_total", "Hint frames that could not be decoded.", MESH_COUNTER, NULL },
 };
 
 typedef struct source { /* an edge's SUB socket to one router, or a router's own XPUB */

@@ -23,6 +23,9 @@
 #define RETRY_MS 5       /* retry interval for a frame that ZeroMQ did not accept */
 #define LINGER_MS 1000   /* how long ZeroMQ keeps sending queued frames after a link is destroyed */
 
+#define REFUSED_HELP                                                                                                   \
+    "Rejected nodes; late includes a duplicate process, and full means 32 concurrent operator commands."
+
 static const mesh_stat_info stat_infos[LINK_STATS] = {
     [LINK_STAT_FRAMES_IN] = { "parley_link_frames_total", "Frames sent and received over node links.", MESH_COUNTER,
                               "way=\"in\"" },
@@ -36,22 +39,17 @@ static const mesh_stat_info stat_infos[LINK_STATS] = {
                              "way=\"in\"" },
     [LINK_STAT_BYTES_OUT] = { "parley_link_bytes_total", "Bytes sent and received over node links.", MESH_COUNTER,
                               "way=\"out\"" },
-    [LINK_STAT_MALFORMED] = { "parley_link_malformed_total", "Malformed frames that were dropped.", MESH_COUNTER,
-                              NULL },
-    [LINK_STAT_REFUSED_KEY] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
-                                MESH_COUNTER, "reason=\"key\"" },
-    [LINK_STAT_REFUSED_NAME] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
-                                 MESH_COUNTER, "reason=\"name\"" },
-    [LINK_STAT_REFUSED_CLUSTER] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
-                                    MESH_COUNTER, "reason=\"cluster\"" },
-    [LINK_STAT_REFUSED_VERSION] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
-                                    MESH_COUNTER, "reason=\"version\"" },
-    [LINK_STAT_REFUSED_LATE] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
-                                 MESH_COUNTER, "reason=\"late\"" },
-    [LINK_STAT_REFUSED_FULL] = { "parley_link_refused_total", "Connections from other nodes that were rejected.",
-                                 MESH_COUNTER, "reason=\"full\"" },
-    [LINK_STAT_DENIED] = { "parley_link_denied_total", "Messages dropped because the sender's role may not send them.",
-                           MESH_COUNTER, NULL },
+    [LINK_STAT_MALFORMED] = { "parley_link_malformed_total", "Frames dropped because they could not be decoded.",
+                              MESH_COUNTER, NULL },
+    [LINK_STAT_REFUSED_KEY] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"key\"" },
+    [LINK_STAT_REFUSED_NAME] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"name\"" },
+    [LINK_STAT_REFUSED_CLUSTER] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"cluster\"" },
+    [LINK_STAT_REFUSED_VERSION] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"version\"" },
+    [LINK_STAT_REFUSED_LATE] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"late\"" },
+    [LINK_STAT_REFUSED_FULL] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"full\"" },
+    [LINK_STAT_DENIED] = { "parley_link_denied_total",
+                           "Messages rejected because the sending node is not permitted to send them.", MESH_COUNTER,
+                           NULL },
     [LINK_STAT_DROPPED_IN] = { "parley_link_dropped_total", "Messages from, and frames to, a peer that was not up.",
                                MESH_COUNTER, "way=\"in\"" },
     [LINK_STAT_DROPPED_OUT] = { "parley_link_dropped_total", "Messages from, and frames to, a peer that was not up.",
@@ -63,7 +61,9 @@ static const mesh_stat_info stat_infos[LINK_STATS] = {
     [LINK_STAT_UPS] = { "parley_link_ups_total", "Times a peer came up.", MESH_COUNTER, NULL },
     [LINK_STAT_DOWNS] = { "parley_link_downs_total", "Times a peer went down.", MESH_COUNTER, NULL },
     [LINK_STAT_PEERS_UP] = { "parley_link_peers_up", "Peers that are up.", MESH_GAUGE, NULL },
-    [LINK_STAT_BACKLOG] = { "parley_link_backlog_bytes", "Bytes of received frames that are waiting to be processed.",
+    [LINK_STAT_BACKLOG] = { "parley_link_backlog_bytes",
+                            "Bytes received but not yet processed. A value that stays above 0 means that the node is "
+                            "overloaded.",
                             MESH_GAUGE, NULL },
 };
 
@@ -325,7 +325,8 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
     print_missing(link, node, out);
     mesh_ms uptime = mesh_clock_now().mono - link->began.mono;
     mesh_buf_printf(out,
-                    "# HELP parley_build_info Release, commit, node protocol versions and config checksum.\n"
+                    "# HELP parley_build_info The release, the commit, the supported node protocol versions and a "
+                    "config checksum, as labels.\n"
                     "# TYPE parley_build_info gauge\n"
                     "parley_build_info{node=\"%s\",version=\"%s\",wire_min=\"%d\",wire_max=\"%d\",config=\"%08" PRIx32
                     "\",commit=\"%s\"} 1\n"

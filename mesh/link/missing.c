@@ -5,16 +5,14 @@
 
 #include "mesh/num.h"
 
-static void print_header(const mesh_missing *missing, const char *name, const char *help)
-{
-    mesh_buf_printf(missing->out, "# HELP parley_%s_%s %s\n# TYPE parley_%s_%s gauge\n", missing->kind, name, help,
-                    missing->kind, name);
-}
-
 void mesh_missing_add(mesh_missing *missing, const char *peer, mesh_ms for_ms)
 {
     if (missing->n == 0) {
-        print_header(missing, "missing_seconds", "Time for which the node has been unable to connect to the peer.");
+        mesh_buf_printf(missing->out,
+                        "# HELP parley_%s_missing_seconds How long this node has been unable to connect to the peer, "
+                        "which may be stopped. Only the connecting end reports it, and only while it is missing.\n"
+                        "# TYPE parley_%s_missing_seconds gauge\n",
+                        missing->kind, missing->kind);
     }
     if (missing->n++ < MESH_MISSING_NAMED_MAX) {
         mesh_buf_printf(missing->out, "parley_%s_missing_seconds{node=\"%s\",peer=\"%s\"} %" PRId64 "\n", missing->kind,
@@ -24,7 +22,10 @@ void mesh_missing_add(mesh_missing *missing, const char *peer, mesh_ms for_ms)
 
 void mesh_missing_end(const mesh_missing *missing)
 {
-    print_header(missing, "missing_unnamed", "Missing connections beyond those that are listed by peer.");
+    mesh_buf_printf(missing->out,
+                    "# HELP parley_%s_missing_unnamed Missing connections beyond the 64 that are listed by peer.\n"
+                    "# TYPE parley_%s_missing_unnamed gauge\n",
+                    missing->kind, missing->kind);
     mesh_buf_printf(missing->out, "parley_%s_missing_unnamed{node=\"%s\"} %zu\n", missing->kind, missing->node,
                     missing->n - mesh_min(missing->n, MESH_MISSING_NAMED_MAX));
 }

@@ -9,9 +9,10 @@ void mesh_pool_members_print(const mesh_pool_members *members, const mesh_conf *
     static const char *const states[] = {
         [MESH_POOL_CONNECTED] = "connected", [MESH_POOL_DRAINED] = "drained", [MESH_POOL_VANISHED] = "vanished"
     };
-    const char *header =
-        "# HELP parley_pool_member_start_time_seconds Start time and state of a pool member's process.\n"
-        "# TYPE parley_pool_member_start_time_seconds gauge\n";
+    const char *header = "# HELP parley_pool_member_start_time_seconds Unix time at which the latest process of an "
+                         "edge pool's member started, by state: connected, drained, or vanished (for 10 minutes). "
+                         "Routers report all states, and edges only the last.\n"
+                         "# TYPE parley_pool_member_start_time_seconds gauge\n";
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
         const mesh_pool_member *m = &members->by_peer[i];
         bool expired = m->state == MESH_POOL_VANISHED && now - m->since >= MESH_POOL_VANISHED_MS;

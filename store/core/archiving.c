@@ -89,16 +89,19 @@ void store_archiving_print(const store_core *core, mesh_buf *out)
     const uint64_t now = (uint64_t)core->now.wall;
     const uint64_t since = a->archived_ms != 0 ? a->archived_ms : (uint64_t)a->since_wall;
     print_gauge(core, out, "parley_store_archive_expected",
-                "1 if the config has an archive, or an archiver has reported.", expected);
+                "1 if the config has an archive, or an archiver has reported since the store started.", expected);
     print_gauge(core, out, "parley_store_archive_running", "1 if an archiver has reported in the last 30 seconds.",
                 is_running(core));
     print_gauge(core, out, "parley_store_archive_timestamp_seconds",
                 "Unix time up to which the archive can restore the shard; 0 if unknown.", a->archived_ms / 1000);
     print_gauge(core, out, "parley_store_archive_lag_seconds",
-                "Age of that time, or else of this store; 0 if no archive is expected.",
+                "Age of the time up to which the archive can restore the shard. While it is unknown, the time for "
+                "which this store has expected an archive; 0 if it "
+                "expects none.",
                 expected ? (now - mesh_min(since, now)) / 1000 : 0);
     print_gauge(core, out, "parley_store_archive_gap_timestamp_seconds",
-                "Unix time at which the latest gap in the archive ended, or 0.", a->gap_ms / 1000);
+                "Unix time at which the latest gap in the shard's archive ended; 0 if there is none.",
+                a->gap_ms / 1000);
     print_gauge(
         core, out, "parley_store_archive_problem",
         "What the archiver last reported: 0 nothing, 1 no complete base, 2 the archive is not writable, 3 a file "

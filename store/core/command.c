@@ -127,8 +127,8 @@ static void print_members(const store_core *core, mesh_buf *out)
     store_replica_role list[STORE_MEMBERS_MAX];
     char name[MESH_NODE_NAME_MAX + 1];
     size_t n = core->cons != NULL ? store_consensus_configuration(core->cons, list, STORE_MEMBERS_MAX) : 0;
-    mesh_buf_puts(out, "# HELP parley_store_member_index Last log index that the leader knows each member to have on "
-                       "disk; 0 if unknown.\n# TYPE parley_store_member_index gauge\n");
+    mesh_buf_puts(out, "# HELP parley_store_member_index For each member, the highest log index that this member has "
+                       "on disk, as far as the leader knows; 0 if unknown.\n# TYPE parley_store_member_index gauge\n");
     for (size_t i = 0; i < n; i++) {
         bool self = list[i].raft_id == store_consensus_id(core->cons);
         uint64_t index =

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { generateBlocks, PAGE, pageWith } from '../../scripts/generate/capacity.mjs';
 import { generateDocs } from '../../scripts/generate/docs.mjs';
+import { parseProto } from '../../scripts/generate/lib/proto_reader.mjs';
 import { parley } from '../lib/cluster.mjs';
 
 const pages = generateDocs(parley);
@@ -26,4 +27,11 @@ test('the settings reference has a described row for every setting', () => {
   const settings = execFileSync(parley, ['config', 'defaults'], { encoding: 'utf8' }).match(/^ +\w+ = /gm);
   const rows = [...pages.values()].join('').match(/^\| `\w+\.\w+` \| `.+` \| .+ \|$/gm);
   assert.equal(rows.length, settings.length);
+});
+
+test('the request reference has a row for every request of the protocol', () => {
+  const { members } = parseProto(readFileSync('proto/client.proto', 'utf8')).find(({ name }) => name === 'Request');
+  const types = members.filter(({ type }) => /^[A-Z]/.test(type)).map(({ name }) => name.replace('_', '.'));
+  const rows = readFileSync('docs/reference/requests.md', 'utf8').match(/(?<=^\| `)[\w.]+(?=` \| [A-Z])/gm);
+  assert.deepEqual(rows.sort(), types.sort());
 });

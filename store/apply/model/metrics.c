@@ -5,7 +5,7 @@
 #define GAUGE(metric, n, h) [metric] = { .name = "parley_store_" n, .help = h, .type = MESH_GAUGE }
 #define FAULTS(metric, g)                                                                                              \
     [metric] = { .name = "parley_store_faults_total",                                                                  \
-                 .help = "Requests that failed, by error code group",                                                  \
+                 .help = "Requests that failed, by error code group, from frame (1xx) to node (5xx)",                  \
                  .type = MESH_COUNTER,                                                                                 \
                  .labels = "group=\"" g "\"" }
 #define SHED(metric, r)                                                                                                \
@@ -20,62 +20,79 @@
                  .labels = "store=\"" s "\"" }
 #define COLD(metric, t, n, l, h) [metric] = { .name = "parley_store_cold_" n, .help = h, .type = t, .labels = l }
 #define COLD_BYTES(metric, state)                                                                                      \
-    COLD(metric, MESH_GAUGE, "bytes", "state=\"" state "\"", "Bytes in the cold store at the last pass")
+    COLD(metric, MESH_GAUGE, "bytes", "state=\"" state "\"",                                                           \
+         "Bytes in the cold store at the last pass: live blocks, the dead rest of their segments, trash that waits "   \
+         "for deletion, and foreign objects of other clusters")
 #define COLD_REQUESTS(metric, op, result)                                                                              \
     COLD(metric, MESH_COUNTER, "requests_total", "op=\"" op "\",result=\"" result "\"", "Requests to the cold store")
 #define COLD_FETCH(metric, part, l)                                                                                    \
-    COLD(metric, MESH_HISTOGRAM, "fetch_seconds_" part, l, "Time to fetch a block from the cold store")
+    COLD(metric, MESH_HISTOGRAM, "fetch_seconds_" part, l,                                                             \
+         "Histogram of the time to fetch a block; the sum advances in whole seconds")
 #define COLD_OFFLOADS(metric, result)                                                                                  \
     COLD(metric, MESH_COUNTER, "offloads_total", "result=\"" result "\"",                                              \
          "Blocks offloaded, or rejected because their chat changed during the upload")
 #define COLD_RECALLS(metric, reason)                                                                                   \
-    COLD(metric, MESH_COUNTER, "recalls_total", "reason=\"" reason "\"", "Blocks recalled from the cold store")
+    COLD(metric, MESH_COUNTER, "recalls_total", "reason=\"" reason "\"",                                               \
+         "Blocks recalled for a write, an erasure or retention job, the rewrite of a segment, or cold.recall_all")
 
 static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_MESSAGES, "messages_total", "Chat entries stored"),
     COUNTER(STORE_M_DUPS, "dups_total", "Retried requests that were already stored"),
     COUNTER(STORE_M_CONFLICTS, "conflicts_total", "Requests that reused a client_msg_id with different content"),
     COUNTER(STORE_M_ENTRIES, "entries_total", "Log entries applied"),
-    COUNTER(STORE_M_OPS, "ops_total", "Messages in applied log entries"),
+    COUNTER(STORE_M_OPS, "ops_total", "Operations in applied log entries"),
     COUNTER(STORE_M_APPENDS, "appends_total", "Inbox entries appended"),
     COUNTER(STORE_M_APPEND_DUPS, "append_dups_total", "Appends of entries that the inbox already had"),
     COUNTER(STORE_M_APPEND_GAPS, "append_gaps_total", "Appends rejected because the inbox lacks an earlier entry"),
-    COUNTER(STORE_M_APPEND_REFUSED, "append_refused_total", "Appends rejected for an outdated epoch or slot map"),
+    COUNTER(STORE_M_APPEND_REFUSED, "append_refused_total",
+            "Inbox appends rejected because they were sent with an outdated ring version (epoch) or slot map"),
     COUNTER(STORE_M_LEFT, "inboxes_left_total",
-            "Chat entries whose delivery to this shard's own inboxes was left to the outbox"),
+            "Chat entries that the store did not append immediately to all recipients' inboxes on this shard; the "
+            "outbox delivers them instead"),
     COUNTER(STORE_M_ATTACHES, "attaches_total", "Sessions attached"),
     COUNTER(STORE_M_ACKS, "acks_total", "Acks that advanced a device cursor"),
     COUNTER(STORE_M_LAST_SEEN, "last_seen_total", "User rows written to update the last seen time"),
     COUNTER(STORE_M_TRIMMED, "trimmed_total", "Inbox rows trimmed"),
     COUNTER(STORE_M_EXPIRED, "expired_total", "Chat entries deleted by message retention"),
     GAUGE(STORE_M_CLOCK_AHEAD_MS, "clock_ahead_ms",
-          "How far the leader's clock has jumped ahead, while it is not trusted"),
-    COUNTER(STORE_M_STATE_CHANGES, "state_changes_total", "Changes to user state feeds"),
-    COUNTER(STORE_M_MARKS_OWED, "marks_owed_total", "Notices, such as receipts, queued for the outbox"),
-    COUNTER(STORE_M_REPEATED_STEPS, "repeated_steps_total", "Steps of long tasks that arrived again and were skipped"),
+          "Size of a forward jump of the leader's clock, for as long as message retention ignores that jump; otherwise "
+          "0"),
+    COUNTER(STORE_M_STATE_CHANGES, "state_changes_total",
+            "Changes to per-user state: receipts, mutes, drafts, settings"),
+    COUNTER(STORE_M_MARKS_OWED, "marks_owed_total",
+            "Notices, such as receipts, queued for a user or chat on another shard"),
+    COUNTER(STORE_M_REPEATED_STEPS, "repeated_steps_total",
+            "Steps of long tasks, such as erasures, that arrived again after a stall and were skipped"),
     COUNTER(STORE_M_CHANNEL_NOTICES, "channel_notices_total", "Notices sent to channel subscribers"),
-    GAUGE(STORE_M_PASSES_DUE, "channel_passes_due", "Channels whose notification pass is running or waiting to start"),
+    GAUGE(STORE_M_PASSES_DUE, "channel_passes_due",
+          "Channels whose notification pass (the sending of notices to subscribers) is running or waiting to start"),
     COUNTER(STORE_M_DISAPPEARED, "disappeared_messages_total", "Disappearing messages deleted by their timer"),
     COUNTER(STORE_M_PUSH_JOBS, "push_jobs_total", "Jobs assigned to push nodes"),
     COUNTER(STORE_M_PUSH_SENT, "push_sent_total", "Notifications accepted by a push provider"),
-    COUNTER(STORE_M_PUSH_HELD, "push_held_total", "Notifications deferred for more than a minute"),
-    COUNTER(STORE_M_PUSH_DROPPED, "push_dropped_total", "Notifications dropped without being sent"),
-    COUNTER(STORE_M_PUSH_REMOVED, "push_removed_total", "Push registrations removed at the provider's request"),
+    COUNTER(STORE_M_PUSH_HELD, "push_held_total",
+            "Notifications deferred for more than a minute, by quiet hours or a service outage"),
+    COUNTER(STORE_M_PUSH_DROPPED, "push_dropped_total",
+            "Notifications dropped without being sent, because they were muted or had expired"),
+    COUNTER(STORE_M_PUSH_REMOVED, "push_removed_total",
+            "Registrations deleted because the push service reported them as invalid"),
     GAUGE(STORE_M_PUSH_OWED, "push_owed", "Users who may need a push notification"),
     GAUGE(STORE_M_PUSH_OUT, "push_out", "Jobs awaiting a response from a push node"),
-    GAUGE(STORE_M_PUSH_AGE_MS, "push_age_ms", "How long the oldest due job has waited for a push node"),
+    GAUGE(STORE_M_PUSH_AGE_MS, "push_age_ms",
+          "How long the oldest due job has waited for a push node; rises if none is running"),
     COUNTER(STORE_M_HOOK_JOBS, "hook_jobs_total", "Webhook requests assigned to push nodes"),
     COUNTER(STORE_M_HOOK_EVENTS, "hook_events_total", "Webhook events accepted by the backend"),
     COUNTER(STORE_M_HOOK_FAILED, "hook_failed_total", "Webhook requests that failed and will be retried"),
-    GAUGE(STORE_M_HOOK_OWED, "hook_owed", "Chats with pending webhook events"),
+    GAUGE(STORE_M_HOOK_OWED, "hook_owed", "Chats with pending webhook events, capped at 10,000 per webhook"),
     GAUGE(STORE_M_HOOK_FAILING_MS, "hook_failing_ms", "How long a webhook has been failing; 0 if none is"),
-    COUNTER(STORE_M_READS, "reads_total", "Read requests served without the log"),
+    COUNTER(STORE_M_READS, "reads_total", "Read requests served without writing to the Raft log"),
     COUNTER(STORE_M_LIST_ROWS, "list_rows_total", "Rows read to load users' chat lists and unread totals"),
     COUNTER(STORE_M_SEARCH_ROWS, "history_search_rows_total", "Rows read to find the messages of messages_only pages"),
-    COUNTER(STORE_M_SEARCH_FILTERS, "search_blocks_indexed_total", "Blocks of 128 entries added to the search index"),
+    COUNTER(STORE_M_SEARCH_FILTERS, "search_blocks_indexed_total",
+            "Blocks of 128 entries that the leader has added to the search index"),
     COUNTER(STORE_M_SEARCH_SKIPPED, "search_blocks_skipped_total", "Blocks that searches did not have to read"),
     GAUGE(STORE_M_SEARCH_BACKLOG, "search_index_backlog",
-          "Blocks that wait to be indexed, plus 1 until older history is indexed. 0 when the index is current."),
+          "Blocks that wait to be indexed, plus 1 until older history is indexed. It is 0 when the index is current, "
+          "and on followers."),
     FAULTS(STORE_M_FAULTS_1, "frame"),
     FAULTS(STORE_M_FAULTS_2, "who"),
     FAULTS(STORE_M_FAULTS_3, "what"),
@@ -83,7 +100,8 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     FAULTS(STORE_M_FAULTS_5, "node"),
     COUNTER(STORE_M_SPACE_REFUSED, "space_refused_total",
             "Writes rejected because free disk space is below the watermark"),
-    COUNTER(STORE_M_GIVEN_UP, "given_up_total", "Requests dropped before they ran, because they had timed out"),
+    COUNTER(STORE_M_GIVEN_UP, "given_up_total",
+            "Requests dropped before they ran or reached the Raft log, because they had timed out"),
     SHED(STORE_M_SHED_LOGINS, "login"),
     SHED(STORE_M_SHED_LISTS, "list"),
     SHED(STORE_M_SHED_READS, "read"),
@@ -92,16 +110,18 @@ static const mesh_stat_info infos[STORE_METRICS] = {
                              .help = "Estimated time for the requests that wait for the disk or the event loop",
                              .type = MESH_GAUGE_US },
     GAUGE(STORE_M_HELD, "held_requests", "Requests that wait for the disk or the event loop before they run"),
-    COUNTER(STORE_M_LATE, "late_requests_total", "Requests addressed to an earlier leader term"),
-    COUNTER(STORE_M_WORK, "work_total", "Units of work done for reads and log entries"),
-    COUNTER(STORE_M_WORK_CHARGED, "work_charged_total", "Units of work charged to users, including queued work"),
+    COUNTER(STORE_M_LATE, "late_requests_total",
+            "Requests addressed to an earlier leader term; the router retries those that are still pending"),
+    COUNTER(STORE_M_WORK, "work_total", "Units of work done for reads and log entries; 200 units are one token"),
+    COUNTER(STORE_M_WORK_CHARGED, "work_charged_total",
+            "Units of work charged to users, including estimates for queued work"),
     COUNTER(STORE_M_WORK_LIMITED, "work_limited_total", "Requests rejected because their user caused too much work"),
     COUNTER(STORE_M_BAD_MESSAGES, "bad_messages_total", "Messages that are malformed, unknown or not from a router"),
     COUNTER(STORE_M_PARCELS, "parcels_total", "Deliveries sent to routers"),
     COUNTER(STORE_M_RESENT, "parcels_resent_total", "Deliveries retried"),
     COUNTER(STORE_M_GAP_SENT, "gap_entries_total", "Entries resent to fill a gap in an inbox"),
     GAUGE(STORE_M_OUTBOX_ITEMS, "outbox_items", "Entries not yet delivered to every inbox"),
-    GAUGE(STORE_M_OUTBOX_WINDOW, "outbox_window", "Entries being delivered"),
+    GAUGE(STORE_M_OUTBOX_WINDOW, "outbox_window", "Deliveries sent and not yet confirmed"),
     GAUGE(STORE_M_OUTBOX_AGE_MS, "outbox_age_ms", "Age of the oldest entry being delivered"),
     GAUGE(STORE_M_OUTBOX_ASIDE, "outbox_aside",
           "Deliveries deferred because their router or shard does not confirm them"),
@@ -114,7 +134,8 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_SLOTS_LEFT, "slots_left_total", "Slots that moved to another shard"),
     COUNTER(STORE_M_SLOTS_CAME, "slots_came_total", "Slots that arrived from another shard"),
     GAUGE(STORE_M_SLOT_LEAVING, "slot_leaving", "1 while a slot is moving to another shard"),
-    COUNTER(STORE_M_SLOT_STEPS, "slot_steps_total", "Batches of a moving slot's rows that were sent or deleted"),
+    COUNTER(STORE_M_SLOT_STEPS, "slot_steps_total",
+            "Batches of a moving slot's rows that were sent or deleted. It stops increasing if a move is stuck."),
     COUNTER(STORE_M_REIGNS, "reigns_total", "Times this replica became the leader"),
     GAUGE(STORE_M_TERM, "term", "Raft term"),
     GAUGE(STORE_M_VOTERS, "voters", "Voters in the shard's Raft group"),
@@ -145,7 +166,8 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     GAUGE(STORE_M_COPY_BYTES, "copy_bytes", "Bytes of that snapshot received since the database was opened"),
     COUNTER(STORE_M_TAIL_TAKEN, "tail_taken_bytes_total", "Bytes of new log entries stored during a rebuild"),
     COUNTER(STORE_M_TAIL_APPLIED, "tail_applied_total",
-            "Stored log entries applied because the leader no longer had them"),
+            "Log entries that were stored during a rebuild, and then applied from that local copy because the leader "
+            "no longer had them"),
     COUNTER(STORE_M_LOG_BYTES, "log_bytes_total", "Bytes of log entries, including those present at startup"),
     GAUGE(STORE_M_FORGETTING, "forgetting", "1 while deleted text remains in the log or in table files"),
     GAUGE(STORE_M_FORGET_LAG, "forget_lag_ms", "Age of the oldest deletion whose text may still be in a file"),
@@ -179,21 +201,24 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COLD_RECALLS(STORE_M_COLD_RECALLS_JOB, "job"),
     COLD_RECALLS(STORE_M_COLD_RECALLS_REWRITE, "rewrite"),
     COLD_RECALLS(STORE_M_COLD_RECALLS_ALL, "all"),
-    COUNTER(STORE_M_COLD_DAMAGED, "cold_damaged_total", "Times a read or a pass found a segment missing or damaged"),
+    COUNTER(STORE_M_COLD_DAMAGED, "cold_damaged_total",
+            "Times a read or a pass found a segment missing or damaged; cold_segment_damaged in the log names it"),
     GAUGE(STORE_M_COLD_MISSING, "cold_missing_segments", "Segments that are known to be missing or unreadable"),
     GAUGE(STORE_M_COLD_WAITING, "cold_waiting_jobs", "Erasure and retention steps that wait for the recall of a block"),
     GAUGE(STORE_M_COLD_DOWN, "cold_down", "1 while the leader cannot read from the cold store"),
     GAUGE(STORE_M_COLD_PASS_AGE, "cold_pass_age_seconds", "Time for which this leader has not completed a daily pass"),
-    GAUGE(STORE_M_COLD_VERIFY_AGE, "cold_verification_age_seconds", "Age of the oldest verification of a block"),
+    GAUGE(STORE_M_COLD_VERIFY_AGE, "cold_verification_age_seconds",
+          "Age of the oldest verification of a block, as of the last pass"),
     GAUGE(STORE_M_COLD_VERIFY_PERIOD, "cold_verification_period_seconds", "The setting cold.verify_days"),
     UNOWNED(STORE_M_COLD_UNOWNED, "cold"),
     UNOWNED(STORE_M_MEDIA_UNOWNED, "media"),
-    COUNTER(STORE_M_KV_ROWS, "kv_rows_total", "Rows written"),
+    COUNTER(STORE_M_KV_ROWS, "kv_rows_total", "Rows written to LevelDB"),
     COUNTER(STORE_M_KV_BYTES, "kv_bytes_total", "Bytes of rows written"),
     COUNTER(STORE_M_KV_SYNCS, "kv_syncs_total", "Synced writes"),
-    GAUGE(STORE_M_LOG_SYNC_US, "log_sync_microseconds", "Moving average of the time to write and sync log entries"),
-    COUNTER(STORE_M_KV_BATCHES, "kv_batches_total", "Batches queued"),
-    GAUGE(STORE_M_KV_QUEUED, "kv_queued_bytes", "Bytes queued for the writer"),
+    GAUGE(STORE_M_LOG_SYNC_US, "log_sync_microseconds",
+          "Time to write and sync a group of log entries, as a moving average of about 32 writes"),
+    COUNTER(STORE_M_KV_BATCHES, "kv_batches_total", "Batches written to LevelDB"),
+    GAUGE(STORE_M_KV_QUEUED, "kv_queued_bytes", "Bytes not yet on disk, or held in memory for LevelDB"),
 };
 
 mesh_stats *store_metrics_new(void)
