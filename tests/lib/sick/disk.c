@@ -1,0 +1,207 @@
+/* Delays the calls on matching files. Their read-only mappings are protected, so that the first access to each page
+ * waits in the SIGSEGV handler. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "control.h"
+
+#define MAPPINGS_MAX 256
+
+static bool is_sick(int call)
+{
+    return sick->disk_ms > 0 && (sick->disk_calls & call) != 0;
+}
+
+static bool matches(const char *path)
+{
+    return fnmatch(sick->paths, path, FNM_EXTMATCH) == 0;
+}
+
+static void stall(void)
+{
+    const int64_t start = sick_now_ms();
+    sick->hits++;
+    while (sick_now_ms() - start < sick->disk_ms) {
+        usleep(sick->disk_ms < 100 ? 1000 : SICK_POLL_US);
+    }
+}
+
+/* Finds the path of `name` in the directory `fd`, or of `fd` itself if the name is empty. */
+static const char *resolve(int fd, const char *name, char path[PATH_MAX])
+{
+    char link[32] = "/proc/self/cwd";
+    if (name[0] == '/') {
+        return name;
+    }
+    if (fd != AT_FDCWD) {
+        snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    }
+    const ssize_t n = readlink(link, path, PATH_MAX - 1);
+    const size_t size = n > 0 ? (size_t)n : 0;
+    snprintf(path + size, PATH_MAX - size, "%s%s", name[0] != '\0' ? "/" : "", name);
+    return path;
+}
+
+static void delay(int call, int fd, const char *name)
+{
+    char path[PATH_MAX];
+    if (is_sick(call) && matches(resolve(fd, name, path))) {
+        stall();
+    }
+}
+
+/* ---- system calls ---- */
+
+#define WRAP(call, at, path, type, name, parameters, arguments)                                                        \
+    type name parameters                                                                                               \
+    {                                                                                                                  \
+        static sick_symbol real;                                                                                       \
+        delay(call, at, path);                                                                                         \
+        return SICK_REAL(name) arguments;                                                                              \
+    }
+
+WRAP(SICK_SYNC, fd, "", int, fsync, (int fd), (fd))
+WRAP(SICK_SYNC, fd, "", int, fdatasync, (int fd), (fd))
+WRAP(SICK_WRITE, fd, "", ssize_t, write, (int fd, const void *p, size_t n), (fd, p, n))
+WRAP(SICK_WRITE, fd, "", ssize_t, pwrite, (int fd, const void *p, size_t n, off_t at), (fd, p, n, at))
+WRAP(SICK_WRITE, fd, "", int, fallocate, (int fd, int mode, off_t at, off_t n), (fd, mode, at, n))
+WRAP(SICK_WRITE, AT_FDCWD, to, int, rename, (const char *from, const char *to), (from, to))
+WRAP(SICK_WRITE, AT_FDCWD, s, int, unlink, (const char *s), (s))
+WRAP(SICK_WRITE, fd, s, int, unlinkat, (int fd, const char *s, int flags), (fd, s, flags))
+WRAP(SICK_READ, fd, "", ssize_t, read, (int fd, void *p, size_t n), (fd, p, n))
+WRAP(SICK_READ, fd, "", ssize_t, pread, (int fd, void *p, size_t n, off_t at), (fd, p, n, at))
+WRAP(SICK_READ, fd, "", ssize_t, sendfile, (int to, int fd, off_t *at, size_t n), (to, fd, at, n))
+WRAP(SICK_LOOKUP, AT_FDCWD, s, int, access, (const char *s, int mode), (s, mode))
+WRAP(SICK_LOOKUP, fd, s, int, faccessat, (int fd, const char *s, int mode, int flags), (fd, s, mode, flags))
+WRAP(SICK_LOOKUP, AT_FDCWD, s, int, stat, (const char *s, struct stat *st), (s, st))
+WRAP(SICK_LOOKUP, fd, s, int, fstatat, (int fd, const char *s, struct stat *st, int flags), (fd, s, st, flags))
+WRAP(SICK_LOOKUP, AT_FDCWD, s, int, statvfs, (const char *s, struct statvfs *fs), (s, fs))
+WRAP(SICK_LOOKUP, fd, "", int, fstatvfs, (int fd, struct statvfs *fs), (fd, fs))
+WRAP(SICK_LOOKUP, AT_FDCWD, s, DIR *, opendir, (const char *s), (s))
+WRAP(SICK_LOOKUP, AT_FDCWD, s, FILE *, fopen, (const char *s, const char *mode), (s, mode))
+
+static int open_late(int dir, const char *name, int flags, va_list more)
+{
+    static sick_symbol real;
+    const bool creates = (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE;
+    delay(SICK_LOOKUP, dir, name);
+    return SICK_REAL(openat)(dir, name, flags, creates ? va_arg(more, mode_t) : 0);
+}
+
+int openat(int dir, const char *name, int flags, ...)
+{
+    va_list more;
+    va_start(more, flags);
+    int fd = open_late(dir, name, flags, more);
+    va_end(more);
+    return fd;
+}
+
+int open(const char *name, int flags, ...)
+{
+    va_list more;
+    va_start(more, flags);
+    int fd = open_late(AT_FDCWD, name, flags, more);
+    va_end(more);
+    return fd;
+}
+
+/* ---- mapped files ---- */
+
+typedef struct mapping {
+    char *_Atomic bytes; /* NULL if this element is unused */
+    size_t size;
+    bool is_protected;
+    char path[PATH_MAX];
+} mapping;
+
+static mapping mappings[MAPPINGS_MAX];
+static size_t n_mappings; /* no later element has been used */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct sigaction previous_action;
+
+void *mmap(void *at, size_t size, int protection, int flags, int fd, off_t offset)
+{
+    static sick_symbol real;
+    void *bytes = SICK_REAL(mmap)(at, size, protection, flags, fd, offset);
+    if (bytes == MAP_FAILED || fd < 0 || protection != PROT_READ) {
+        return bytes;
+    }
+    pthread_mutex_lock(&lock);
+    for (size_t i = 0; i < MAPPINGS_MAX; i++) {
+        if (mappings[i].bytes == NULL) {
+            resolve(fd, "", mappings[i].path);
+            mappings[i].size = size;
+            mappings[i].is_protected = false;
+            mappings[i].bytes = bytes;
+            n_mappings += i == n_mappings;
+            break;
+        }
+    }
+    pthread_mutex_unlock(&lock);
+    return bytes;
+}
+
+int munmap(void *bytes, size_t size)
+{
+    static sick_symbol real;
+    pthread_mutex_lock(&lock);
+    for (mapping *m = mappings; m < mappings + n_mappings; m++) {
+        if (m->bytes == bytes) {
+            m->bytes = NULL;
+        }
+    }
+    pthread_mutex_unlock(&lock);
+    return SICK_REAL(munmap)(bytes, size);
+}
+
+static void on_page_fault(int number, siginfo_t *info, void *context)
+{
+    (void)context;
+    const int saved = errno;
+    char *address = info->si_addr;
+    for (const mapping *m = mappings; m < mappings + MAPPINGS_MAX; m++) {
+        const char *bytes = m->bytes;
+        if (bytes != NULL && address >= bytes && address < bytes + m->size) {
+            stall();
+            mprotect(address - (address - bytes) % getpagesize(), 1, PROT_READ);
+            errno = saved;
+            return;
+        }
+    }
+    sigaction(number, &previous_action, NULL); /* a real crash, which now recurs */
+}
+
+static void handle_page_faults(void)
+{
+    const struct sigaction action = { .sa_sigaction = on_page_fault, .sa_flags = SA_SIGINFO };
+    sigaction(SIGSEGV, &action, &previous_action);
+}
+
+void sick_disk_poll(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_mutex_lock(&lock);
+    for (mapping *m = mappings; m < mappings + n_mappings; m++) {
+        const bool protects = is_sick(SICK_READ) && matches(m->path);
+        if (m->bytes != NULL && protects != m->is_protected) {
+            pthread_once(&once, handle_page_faults);
+            mprotect(m->bytes, m->size, protects ? PROT_NONE : PROT_READ);
+            m->is_protected = protects;
+        }
+    }
+    pthread_mutex_unlock(&lock);
+}
