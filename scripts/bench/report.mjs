@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Writes benchmark results into the tables of the performance page and the README, and draws the page's plot. Run it
-// from the repository root. Each table row on the page contains the name of the result that it shows. If no input file
-// has that result, the row keeps its value.
+// from the repository root. A table cell on the page names its result in a comment, as in `| 5 ms<!--name--> |`. If no
+// input file has that result, the cell keeps its value.
 //
 // usage: report.mjs [FILE...]        (default: build/bench.json and build/bench-compare.json, if they exist)
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { FIGURES, formatRatio, RATIO, withRange } from './figures.mjs';
 const PAGE = 'docs/operations/performance.md';
 const PLOT = 'docs/images/performance.svg';
 const PLOT_BLOCK = /(<!-- bench-plot: start -->\n).*?(<!-- bench-plot: end -->)/s;
-const ROW = /^(\| [^|]+ \| `(\w+)` \| )([^|]+)( \|.*)$/gm;
+const CELL = /(?<=\| )([^|\n]+)<!--(\w+)-->/g;
 const NUMBER = /\d[\d,]*(?:\.\d+)?/;
 const RANGE = / \([\d,.]+–[\d,.]+\)/;
 const EMPTY_RANGE = / \(([\d,.]+)–\1\)/; // all rounds of a count can be equal
@@ -88,7 +88,7 @@ function format(results, name, cell) {
   if (RATIO.test(name)) return formatRatio(results[name]);
   const plain = cell.replace(RANGE, '');
   if (plain.match(new RegExp(NUMBER, 'g'))?.length === 1) return plain.replace(NUMBER, value);
-  console.error(`${name} is now ${value}: update its row by hand, because the row does not have exactly one number`);
+  console.error(`${name} is now ${value}: update its cell by hand, because that does not have exactly one number`);
   return cell;
 }
 
@@ -97,7 +97,7 @@ function format(results, name, cell) {
  * @param {string} page
  */
 function plot(page) {
-  const shown = new Map([...page.matchAll(ROW)].map(([, , name, cell]) => [name, cell.match(NUMBER)?.[0]]));
+  const shown = new Map([...page.matchAll(CELL)].map(([, cell, name]) => [name, cell.match(NUMBER)?.[0]]));
   const charts = CHARTS.flatMap(({ title, unit, bars }) => {
     const labels = Object.keys(bars).filter((label) => shown.get(bars[label]));
     const values = labels.map((label) => Number(shown.get(bars[label]).replaceAll(',', '')));
@@ -109,10 +109,10 @@ function plot(page) {
 /** @param {Record<string, number[]>} results */
 function publish(results) {
   const kept = [];
-  const page = readFileSync(PAGE, 'utf8').replace(ROW, (row, start, name, cell, end) => {
-    if (results[name]) return start + format(results, name, cell) + end;
+  const page = readFileSync(PAGE, 'utf8').replace(CELL, (unchanged, cell, name) => {
+    if (results[name]) return `${format(results, name, cell)}<!--${name}-->`;
     kept.push(name);
-    return row;
+    return unchanged;
   });
   let readme = readFileSync('README.md', 'utf8');
   for (const [label, name, unit] of README_ROWS) {
@@ -124,7 +124,7 @@ function publish(results) {
   writeFileSync(PLOT, plot(page));
   writeFileSync(PAGE, page.replace(PLOT_BLOCK, `$1\n${image}\n\n$2`));
   writeFileSync('README.md', readme);
-  console.log(`updated ${PAGE}, ${PLOT} and README.md\nrows without a new result: ${kept.join(', ') || 'none'}`);
+  console.log(`updated ${PAGE}, ${PLOT} and README.md\ncells without a new result: ${kept.join(', ') || 'none'}`);
 }
 
 try {

@@ -14,6 +14,8 @@ const dir = tempDir('bench');
 for (const page of ['README.md', PAGE]) cpSync(page, join(dir, page));
 for (const folder of ['docs/images', 'a', 'b']) mkdirSync(join(dir, folder));
 const read = (path) => readFileSync(join(dir, path), 'utf8');
+const cellsOf = (page) => [...page.matchAll(/\| ([^|\n]+)<!--(\w+)-->/g)].map(([, text, name]) => [name, text]);
+const cell = (name) => new Map(cellsOf(read(PAGE))).get(name);
 const write = (path, text) => writeFileSync(join(dir, path), text, { mode: 0o755 });
 const run = (script, ...args) =>
   spawnSync('node', [resolve('scripts/bench', script), ...args], { cwd: dir, encoding: 'utf8' });
@@ -56,8 +58,8 @@ test('the comparison builds a commit once and then reuses the build', () => {
 });
 
 test('the report replaces the measured values and keeps all others', () => {
-  const row = (name) => read(PAGE).match(new RegExp(`\`${name}\` \\| ([^|]+) \\|`))[1];
-  const before = row('router_kill_p50');
+  const before = cell('main_many_serve_cpu'); // shares its row with a new result
+  assert.match(before, /µs$/);
   const results = { leader_kill_p50: 0.123, full_store_of_empty: 0.9, full_store_messages: 5000 };
   const ranges = {
     main_many_serve: { base: [1, 1, 1], new: [9000, 1000, 2000] },
@@ -69,14 +71,14 @@ test('the report replaces the measured values and keeps all others', () => {
   );
   write('2.json', JSON.stringify({ results: ranges }));
   for (let i = 0; i < 2; i++) assert.equal(run('report.mjs', '1.json', '2.json').status, 0);
-  assert.equal(row('main_many_serve'), '2,000 (1,000–9,000) messages/s');
-  assert.equal(row('leader_kill_p50'), '0.123 s');
-  assert.equal(row('catch_up_s_per_gb'), '2 (1–3) s');
+  assert.equal(cell('main_many_serve'), '2,000 (1,000–9,000) messages/s');
+  assert.equal(cell('leader_kill_p50'), '0.123 s');
+  assert.equal(cell('catch_up_s_per_gb'), '2 (1–3) s');
   write('3.json', JSON.stringify({ catch_up_s_per_gb: { value: 4 } }));
   assert.equal(run('report.mjs', '3.json').status, 0);
-  assert.equal(row('catch_up_s_per_gb'), '4 s');
-  assert.equal(row('full_store_of_empty'), '0.9 with 5,000 messages');
-  assert.equal(row('router_kill_p50'), before);
+  assert.equal(cell('catch_up_s_per_gb'), '4 s');
+  assert.equal(cell('full_store_of_empty'), '0.9 with 5,000 messages');
+  assert.equal(cell('main_many_serve_cpu'), before);
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
   assert.match(read('README.md'), /in one process \| 2,000 \(1,000–9,000\) per second \|/);
   assert.match(read('docs/images/performance.svg'), />2,000</);
@@ -85,7 +87,7 @@ test('the report replaces the measured values and keeps all others', () => {
 test('the report publishes a ratio only with a range of three rounds that excludes 1', () => {
   const report = (rounds) => {
     write('ratio.json', JSON.stringify({ http_sends_of_frames: { value: rounds[0], rounds } }));
-    return run('report.mjs', 'ratio.json').stderr || read(PAGE).match(/`http_sends_of_frames` \| ([^|]+) \|/)[1];
+    return run('report.mjs', 'ratio.json').stderr || cell('http_sends_of_frames');
   };
   assert.equal(report([0.9, 1.1, 1.2]), 'No measurable cost (0.9–1.2)');
   assert.equal(report([0.7, 0.9, 0.8]), '0.8 (0.7–0.9)');
@@ -103,20 +105,20 @@ test('a Node benchmark replaces its own results, and the report publishes them',
   measure('stream_p50', [3, 1, 2]);
   measure('stream_bytes', [5, 5, 5]);
   assert.equal(run('report.mjs', 'build/bench.json').status, 0);
-  assert.match(read(PAGE), /`stream_p50` \| 2 \(1–3\) ms \|/);
-  assert.match(read(PAGE), /`stream_p99` \| 8 \(7–9\) ms \|/);
-  assert.match(read(PAGE), /`stream_bytes` \| 5 \|/);
+  assert.equal(cell('stream_p50'), '2 (1–3) ms');
+  assert.equal(cell('stream_p99'), '8 (7–9) ms');
+  assert.equal(cell('stream_bytes'), '5');
 });
 
 test('each ratio on the performance page has a range', () => {
-  const rows = [...readFileSync(PAGE, 'utf8').matchAll(/^\| [^|]+ \| `(\w+)` \| ([^|]+) \|/gm)];
-  const ratios = rows.filter(([, name]) => RATIO.test(name) && name !== 'full_store_of_empty'); // a mean over bursts
+  const cells = cellsOf(readFileSync(PAGE, 'utf8'));
+  const ratios = cells.filter(([name]) => RATIO.test(name) && name !== 'full_store_of_empty'); // a mean over bursts
   assert.ok(ratios.length > 0);
-  for (const [row, , cell] of ratios) assert.match(cell, /^([\d.]+|No measurable cost) \([\d.]+–[\d.]+\)$/, row);
+  for (const [name, text] of ratios) assert.match(text, /^([\d.]+|No measurable cost) \([\d.]+–[\d.]+\)$/, name);
 });
 
 test('each result appears once on the performance page', () => {
-  const names = [...read(PAGE).matchAll(/^\| [^|]+ \| `(\w+)`/gm)].map(([, name]) => name);
+  const names = cellsOf(read(PAGE)).map(([name]) => name);
   assert.deepEqual(names, [...new Set(names)]);
 });
 
