@@ -3,189 +3,22 @@
  * the last step, which moves the stores into place, cannot be repeated; the mark records when that begins. */
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "command/archive/extract.h"
-#include "command/archive/point_in_time.h"
 #include "command/backup/backup_files.h"
 #include "command/backup/contents.h"
 #include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/audit.h"
 #include "command/node/data.h"
-#include "command/node/install.h"
 #include "command/node/mount_point.h"
-#include "command/node/paths.h"
-#include "command/node/roles.h"
-#include "command/restore/restore_conf.h"
-#include "command/restore/restore_report.h"
-#include "command/restore/restore_settings.h"
-#include "command/restore/restore_shared.h"
+#include "command/restore/restore_load.h"
+#include "command/restore/restore_start.h"
+#include "command/restore/restore_write.h"
 #include "mesh/log.h"
 #include "store/recovery/restore.h"
-
-#define WHY_SIZE 5000
-
-/* ---- the backup ---- */
-
-static int newer_first(const void *a, const void *b)
-{
-    return strcmp((*(store_backup *const *)b)->time, (*(store_backup *const *)a)->time);
-}
-
-/* For --newest: leaves out the shards of `part` that a newer backup has already supplied. */
-static void skip_older_shards(const store_backup *newer, store_backup *part)
-{
-    for (size_t i = 0; i < part->n_shards; i++) {
-        part->shards[i].present &= newer == NULL || i >= newer->n_shards || !newer->shards[i].present;
-        if (part->shards[i].present) {
-            printf("shard %zu: from %s of %s\n", i, part->shards[i].dir, part->time);
-        }
-    }
-}
-
-static bool check_contents(const cmd_restore_job *r, const store_backup *backup, const char *dir)
-{
-    if (dir != NULL && dir == r->files.scratch) {
-        return cmd_contents_print_missing(dir);
-    }
-    return cmd_contents_check(backup, dir);
-}
-
-/* Loads and combines the manifests of all partial backups. Also verifies the config, secrets and uploaded files, which
- * come from one of the parts. */
-static bool load(cmd_restore_job *r, const char *const *dirs, int n)
-{
-    char why[WHY_SIZE] = "";
-    store_backup *parts[MESH_NODES_MAX] = { 0 };
-    size_t n_older = 0;
-    bool ok = true;
-    for (int i = 0; i < n && ok; i++) {
-        ok = store_backup_load(dirs[i], &parts[i], why, sizeof why) == MESH_OK;
-        for (size_t shard = 0; ok && shard < parts[i]->n_shards; shard++) {
-            parts[i]->shards[shard].is_scratch = dirs[i] == r->files.scratch;
-        }
-    }
-    if (ok && r->newest) {
-        qsort(parts, (size_t)n, sizeof *parts, newer_first);
-    }
-    for (int i = 0; i < n; i++) {
-        if (ok && r->newest) {
-            skip_older_shards(r->backup, parts[i]);
-        }
-        if (ok && parts[i]->contents != NULL && r->files.dir == NULL) {
-            r->files.dir = parts[i]->shards[0].dir;
-        } else if (ok && parts[i]->contents != NULL && (r->newest || r->archive != NULL)) {
-            r->files.older[n_older++] = parts[i]->shards[0].dir;
-            ok = check_contents(r, parts[i], parts[i]->shards[0].dir);
-        }
-        ok = ok && store_backup_combine(&r->backup, &parts[i], why, sizeof why) == MESH_OK;
-        store_backup_destroy(&parts[i]);
-    }
-    if (why[0] != '\0') {
-        cmd_args_fail("restore failed: %s", why);
-    }
-    return ok && check_contents(r, r->backup, r->files.dir);
-}
-
-/* ---- command ---- */
-
-static bool succeeds(mesh_err err, const char *why)
-{
-    if (err != MESH_OK) {
-        cmd_args_fail("restore failed: %s", why[0] != '\0' ? why : mesh_err_name(err));
-    }
-    return err == MESH_OK;
-}
-
-/* For a refused restore. If the stores have data that it has not placed, they belong to a cluster that must be able to
- * start, so neither the mark nor a config that this process has generated may stay. */
-static void yield_to_stores(cmd_restore_job *r, const mesh_conf *conf)
-{
-    char why[WHY_SIZE];
-    if (!cmd_restore_mark_is_placing(&r->mark) && store_restore_check_empty(conf, why, sizeof why) == MESH_CONFLICT) {
-        r->mark.keeps = false;
-        if (!r->has_conf) {
-            (void)cmd_restore_conf_discard(r);
-        }
-    }
-}
-
-/* Moves the complete databases into place, and removes the mark. */
-static bool finish(cmd_restore_job *r, const mesh_conf *conf, bool was_interrupted)
-{
-    char why[WHY_SIZE] = "";
-    cmd_account_enter(mesh_conf_str(conf, "store.path"));
-    const mesh_err err = store_restore_place(conf, was_interrupted, why, sizeof why);
-    cmd_account_leave();
-    if (!succeeds(err, why)) {
-        return false;
-    }
-    r->mark.keeps = false;
-    if (!cmd_restore_mark_close(&r->mark)) {
-        return false;
-    }
-    cmd_restore_report(r, mesh_conf_shards(conf));
-    return true;
-}
-
-static bool write_stores(cmd_restore_job *r, const mesh_conf *conf)
-{
-    char why[WHY_SIZE] = "";
-    cmd_restore_state *state = &r->mark.state;
-    cmd_account_enter(mesh_conf_str(conf, "store.path"));
-    const mesh_err err = store_restore_write(conf, r->backup, &state->counts, why, sizeof why);
-    cmd_account_leave();
-    if (!succeeds(err, why) || (r->archive != NULL && !cmd_extract_save_undone(&r->extract))) {
-        return false;
-    }
-    state->extracted = r->extract.report;
-    memcpy(state->placing, r->command, sizeof state->placing);
-    return cmd_restore_mark_save(&r->mark);
-}
-
-static bool restore(cmd_restore_job *r, const mesh_conf *conf)
-{
-    char why[WHY_SIZE] = "";
-    const mesh_ms began = mesh_clock_now().wall;
-    if (r->trial && !cmd_restore_shared_check_trial(conf, r->data, r->files.own, r->original)) {
-        return false;
-    }
-    if (!succeeds(store_restore_verify(conf, r->backup, why, sizeof why), why)) {
-        yield_to_stores(r, conf);
-        return false;
-    }
-    if (!r->mark.is_open && !cmd_restore_mark_open(&r->mark)) {
-        return false;
-    }
-    r->files.bad_segments = (cmd_contents_lacks(r->backup, r->files.dir, true) & CMD_CONTENTS_LACKS_COLD) != 0;
-    cmd_restore_conf_print_differences(r);
-    if (r->earlier.size > 0) {
-        cmd_restore_settings_warn(conf, (const char *)r->earlier.data);
-    }
-    if (!cmd_restore_conf_can_save(r, conf)) {
-        return false;
-    }
-    r->mark.keeps = true;
-    if (!cmd_restore_files_write(&r->files, conf) || !cmd_restore_conf_save(r)) {
-        return false;
-    }
-    cmd_install_assign(r->home, began);
-    return write_stores(r, conf) && finish(r, conf, false);
-}
-
-static int run(cmd_restore_job *r)
-{
-    int code = 1;
-    mesh_conf *conf = cmd_restore_conf_draft(r);
-    if (conf != NULL && cmd_roles_set_store_path(conf, r->data) && cmd_audit(r->data, "restore", r->name, "asked")) {
-        code = cmd_audit_end(r->data, "restore", r->name, restore(r, conf) ? 0 : 1);
-    }
-    mesh_conf_destroy(&conf);
-    return code;
-}
 
 static void choose_paths(cmd_restore_job *r, const char *conf_path, const char *keys)
 {
@@ -206,10 +39,10 @@ static int restore_backups(cmd_restore_job *r, const char *const *dirs, int n)
 {
     r->source = dirs[0];
     cmd_account_limit_reads(r->source);
-    if (!load(r, dirs, n)) {
+    if (!cmd_restore_load(r, dirs, n)) {
         return 1;
     }
-    return run(r);
+    return cmd_restore_write(r);
 }
 
 /* Extracts the shards that the n backups in `dirs` lack into one more backup, and restores them all. */
@@ -234,69 +67,6 @@ static int restore_archive(cmd_restore_job *r, const char **dirs, int n)
     return code;
 }
 
-/* Returns the existing config, or NULL if it is invalid. Prints no warnings, because it is loaded again later. */
-static mesh_conf *peek_conf(const cmd_restore_job *r, char *why, size_t why_size)
-{
-    mesh_conf *conf = mesh_conf_new();
-    if (mesh_conf_load(conf, r->path, why, why_size) != MESH_OK || !cmd_paths_resolve(conf, r->path) ||
-        !cmd_roles_set_store_path(conf, r->data)) {
-        mesh_conf_destroy(&conf);
-    }
-    return conf;
-}
-
-/* Records the time to restore, or takes it from an interrupted restore with the same --at. */
-static bool begin(cmd_restore_job *r)
-{
-    char time[CMD_POINT_IN_TIME_SIZE];
-    cmd_restore_state *state = &r->mark.state;
-    if (r->at != NULL && state->at_ms != 0 && strcmp(state->at, r->at) == 0) {
-        r->extract.at_ms = state->at_ms;
-        printf("continuing the restore to %s\n", cmd_point_in_time_format(time, (mesh_ms)state->at_ms));
-    }
-    *state = (cmd_restore_state){ .at_ms = r->extract.at_ms };
-    snprintf(state->at, sizeof state->at, "%s", r->at != NULL ? r->at : "");
-    return cmd_restore_mark_save(&r->mark);
-}
-
-typedef enum start { FROM_SOURCE, FROM_PLACING, REFUSED } start;
-
-/* Marks the directory, unless its stores have data: a cluster there must still be able to start. `conf` is the existing
- * config, if that is valid. `why` has the reason if it is not. */
-static start mark_directory(cmd_restore_job *r, const mesh_conf *conf, char *why)
-{
-    if (cmd_data_exists(r->data, CMD_DATA_RESTORING) && !cmd_restore_mark_open(&r->mark)) {
-        return REFUSED;
-    }
-    if (r->mark.is_open && conf != NULL && memcmp(r->mark.state.placing, r->command, sizeof r->command) == 0 &&
-        store_restore_is_written(conf)) {
-        return FROM_PLACING;
-    }
-    bool is_empty;
-    if (r->has_conf) {
-        is_empty = conf != NULL && store_restore_check_empty(conf, why, WHY_SIZE) == MESH_OK;
-    } else {
-        is_empty =
-            (r->mark.is_open && !cmd_restore_mark_is_placing(&r->mark)) || !cmd_restore_mark_finds_store(&r->mark);
-    }
-    if (!is_empty && (r->archive == NULL || !r->has_conf)) {
-        return FROM_SOURCE; /* the verification decides, with the settings that the backup adds */
-    }
-    if (!is_empty) { /* saves the operator from waiting for an archive that could not be restored afterwards */
-        if (why[0] != '\0') {
-            cmd_args_fail("restore failed: %s", why);
-        }
-        if (conf != NULL) {
-            yield_to_stores(r, conf);
-        }
-        return REFUSED;
-    }
-    if ((!r->mark.is_open && !cmd_restore_mark_open(&r->mark)) || !cmd_restore_conf_discard(r) || !begin(r)) {
-        return REFUSED;
-    }
-    return FROM_SOURCE;
-}
-
 static int restore_sources(cmd_restore_job *r, const char **dirs, int n)
 {
     for (int i = 0; i < n; i++) {
@@ -312,19 +82,15 @@ static int restore_sources(cmd_restore_job *r, const char **dirs, int n)
 
 static int restore_all(cmd_restore_job *r, const char **dirs, int n)
 {
-    char why[WHY_SIZE] = "";
     if (!cmd_mount_point_check(r->data)) {
         return 1;
     }
     mesh_conf *conf = NULL;
-    if (r->has_conf) {
-        conf = peek_conf(r, why, sizeof why);
-    }
-    const start from = mark_directory(r, conf, why);
+    const cmd_restore_from from = cmd_restore_start(r, &conf);
     int code = 1;
-    if (from == FROM_PLACING) {
-        code = cmd_audit_end(r->data, "restore", r->name, finish(r, conf, true) ? 0 : 1);
-    } else if (from == FROM_SOURCE) {
+    if (from == CMD_RESTORE_FROM_PLACING) {
+        code = cmd_audit_end(r->data, "restore", r->name, cmd_restore_write_finish(r, conf, true) ? 0 : 1);
+    } else if (from == CMD_RESTORE_FROM_SOURCE) {
         code = restore_sources(r, dirs, n);
     }
     mesh_conf_destroy(&conf);
