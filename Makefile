@@ -110,11 +110,11 @@ $(B)/command/main.o: $(if $(GIT_COMMIT),$(B)/commit.txt)
 $(B)/commit.txt: always
 	@mkdir -p $(@D) && { echo $(GIT_COMMIT) | cmp -s - $@ || echo $(GIT_COMMIT) > $@; }
 
-$(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
+$(B)/libserver.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	@rm -f $@
 	$(call show,AR) ar rcs $@ $^
 
-$(B)/parley: $(B)/command/main.o $(B)/libparley.a
+$(B)/parley: $(B)/command/main.o $(B)/libserver.a
 	$(if $(LEVELDB_A),,$(warning warning: $(LEVELDB_WARNING)))
 	$(LINK) $(LDLIBS)
 
@@ -133,13 +133,13 @@ $(B)/libfixtures.a: $(FIXTURE_O)
 
 # tests/simulator/kv_mem.c implements store/kv/kv.h in memory. It is linked before the archive and therefore replaces
 # store/kv/kv.o in unit and simulation tests. Only tests/unit/disk uses LevelDB.
-$(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/libfixtures.a $(B)/libparley.a
+$(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/libfixtures.a $(B)/libserver.a
 	$(LINK) -lcmocka $(LDLIBS)
 
-$(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
+$(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/simulator/kv_mem.o $(B)/libserver.a
 	$(LINK) -lcmocka $(LDLIBS)
 
-$(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libparley.a
+$(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libserver.a
 	$(LINK) -lcmocka $(LDLIBS)
 
 # Fails a store test that writes below the current feature level (tests/fixtures/store/level.h).
@@ -149,10 +149,10 @@ $(B)/tests/unit/store/% $(B)/tests/unit/disk/%: private LDLIBS += -Wl,--wrap=sto
 $(B)/tests/simulation/test_costs: private LDLIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 
 # A stub store that assigns jobs to a push node, for tests/push.
-$(B)/tests/push/stand: $(B)/tests/push/stand.o $(B)/libparley.a
+$(B)/tests/push/stand: $(B)/tests/push/stand.o $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
-$(RANDOM_T): $(RANDOM_O) $(SIM_O) $(B)/libparley.a
+$(RANDOM_T): $(RANDOM_O) $(SIM_O) $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
 # ---- web app: web/app and its libraries, assembled in build/web ----

@@ -2,7 +2,7 @@
 # options to tests/bench/bench.c, for example `make bench BENCH_ARGS="--quick --only tls"`.
 BENCH_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/bench/*.c))
 
-$(B)/tests/bench/bench: $(BENCH_O) $(B)/libparley.a
+$(B)/tests/bench/bench: $(BENCH_O) $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
 build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench
@@ -76,7 +76,7 @@ bench-network: $(B)/parley page
 	scripts/npm-install.sh tests/web
 	PARLEY=$(B)/parley node tests/bench/web_app.mjs
 
-$(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libparley.a
+$(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
 # Produce the figures of docs/operations/capacity-planning.md. SIZE_ARGS=--update also writes them to that page, and

@@ -21,7 +21,7 @@ fuzz-run:
 
 # The library comes last, so that the helpers can replace its disk and its clock.
 FUZZ_O := $(patsubst %,$(B)/tests/%.o,fuzz/fuzz fuzz/response fixtures/mesh/wire_reference fixtures/edge/json_reference)
-FUZZ_LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $(filter %.o,$^) $(B)/libparley.a $(LDLIBS)
+FUZZ_LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $(filter %.o,$^) $(B)/libserver.a $(LDLIBS)
 
 FUZZ_CLUSTER := $(foreach t,edge http socket,$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t))
 $(FUZZ_CLUSTER): $(B)/tests/fuzz/cluster.o
@@ -33,14 +33,14 @@ FUZZ_KV_MEM := $(B)/tests/simulator/kv_mem.o
 $(foreach t,$(filter-out archive,$(FUZZ_T)),$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t)): $(FUZZ_KV_MEM)
 $(B)/tests/fuzz/fuzz_archive $(B)/tests/fuzz/replay_archive: private LDLIBS += -Wl,--wrap=cmd_workers_run
 
-$(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(FUZZ_O) $(B)/libparley.a
+$(B)/tests/fuzz/fuzz_%: $(B)/tests/fuzz/fuzz_%.o $(FUZZ_O) $(B)/libserver.a
 	$(FUZZ_LINK) -fsanitize=fuzzer
 
-$(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/replay.o $(FUZZ_O) $(B)/libparley.a
+$(B)/tests/fuzz/replay_%: $(B)/tests/fuzz/fuzz_%.o $(B)/tests/fuzz/replay.o $(FUZZ_O) $(B)/libserver.a
 	$(FUZZ_LINK)
 
 $(B)/tests/fuzz/seeds: $(patsubst %.c,$(B)/%.o,$(wildcard tests/fuzz/seeds*.c)) $(B)/tests/fuzz/fuzz.o $(FUZZ_KV_MEM) \
-    $(B)/libparley.a
+    $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
 fuzz-seeds: $(B)/tests/fuzz/seeds
