@@ -15,7 +15,7 @@ test('the settings and command references are up to date', () => {
     assert.equal(readFileSync(path, 'utf8'), text, `${path} is out of date; run make generate`);
 });
 
-test('the capacity plans and unit costs are up to date', () => {
+test('the capacity plans are up to date', () => {
   assert.equal(
     readFileSync(PAGE, 'utf8'),
     pageWith(generateBlocks(parley)),
