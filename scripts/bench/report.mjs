@@ -47,16 +47,7 @@ const CHARTS = [
 // the value.
 const README_ROWS = [
   ['1:1 messages with TLS', 'main_production', 'per second'],
-  ['The same without TLS, with one edge', 'main_many_replicas', 'per second'],
-  ['The same without TLS or replication', 'main_many_serve', 'per second'],
-  ['Direct and group messages', 'main_mix', 'per second'],
-  ['1:1 messages without receipts', 'main_direct', 'per second'],
-  ['Deliveries in a group of 100', 'main_group', 'per second'],
-  ['Visits of returning users', 'main_disk', 'per second'],
-  ['Latency from send to delivery', 'main_paced_p50', 'ms'],
-  ['Memory per idle connection', 'main_idle', 'bytes'],
   ['Failover after the leader', 'leader_kill_p50', 's'],
-  ['Failover after a router', 'router_kill_p50', 's'],
 ];
 
 /**

@@ -80,7 +80,7 @@ test('the report replaces the measured values and keeps all others', () => {
   assert.equal(cell('full_store_of_empty'), '0.9 with 5,000 messages');
   assert.equal(cell('main_many_serve_cpu'), before);
   assert.equal(read(PAGE).match(/performance\.svg/g).length, 1);
-  assert.match(read('README.md'), /in one process \| 2,000 \(1,000–9,000\) per second \|/);
+  assert.match(read('README.md'), /replicas is killed \| 0\.123 s \|/);
   assert.match(read('docs/images/performance.svg'), />2,000</);
 });
 
