@@ -1,4 +1,4 @@
-// Runs the code of docs/guides/team-chat.md against a real server, and checks what that page says about workspaces.
+// Runs examples/team_chat.mjs against a server, and checks what docs/guides/team-chat.md says about workspaces.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,7 +12,6 @@ import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const SECRET = randomBytes(32).toString('base64');
-const SDK = new URL('../../web/client/server/index.js', import.meta.url);
 let server, receiver, backend, moderator, guide;
 
 // The tenant `default` is set up as the guide recommends. `open` has the default policies and user search.
@@ -35,12 +34,6 @@ hook
         before_ms = 5000
 `;
 
-async function importGuide() {
-  const page = readFileSync(new URL('../../docs/guides/team-chat.md', import.meta.url), 'utf8');
-  const code = [...page.matchAll(/^```js\n(.*?)^```/gms)].map((block) => block[1]).join('\n');
-  return import(`data:text/javascript,${encodeURIComponent(code.replace('@parley/client/server', SDK))}`);
-}
-
 before(async () => {
   receiver = createServer(async (request, response) => {
     const payload = verifyWebhook(SECRET, Buffer.concat(await request.toArray()), request.headers);
@@ -58,7 +51,7 @@ before(async () => {
   await server.restart();
   Object.assign(process.env, { PARLEY_URL: server.url, PARLEY_KEY: key });
   backend = new Backend({ url: server.url, key });
-  guide = await importGuide();
+  guide = await import('../../examples/team_chat.mjs');
 });
 after(async () => {
   await server?.stop();

@@ -9,11 +9,12 @@ import { run, tempDir, until } from '../lib/cluster.mjs';
 import { assertLoginAfterRevocation } from '../lib/revocation.mjs';
 import { startServer } from '../lib/server.mjs';
 
+const TRANSCRIPTS = '../examples/protocol/README.md';
 const data = tempDir('examples');
 const key = join(data, 'token.key');
 const runners = { mjs: 'node', py: 'python3', sh: 'sh' };
 let server, url;
-let lunch; // ID of the group that the example in docs/guides/groups.md creates
+let lunch; // ID of the group that the first transcript creates
 
 const doc = (page) => readFileSync(`docs/${page}`, 'utf8');
 const section = (page, heading) => doc(page).split(`\n## ${heading}\n`)[1].split('\n## ')[0];
@@ -36,14 +37,24 @@ before(async () => {
 });
 after(() => server?.stop());
 
-test('the docs show each JavaScript example verbatim and link to the other languages', () => {
-  const guides = ['custom-clients', 'example-backend', 'encryption'].map((name) => `guides/${name}.md`);
-  const pages = ['quick-start.md', ...guides].map(doc).join('\n');
-  for (const file of readdirSync('examples').filter((name) => !/^websocket|^lib$|\.c$/.test(name))) {
-    assert.ok(pages.includes(`/examples/${file})`), `no page links to examples/${file}`);
-    if (kind(file) !== 'mjs') continue;
-    const listing = `\`\`\`js\n${readFileSync(`examples/${file}`, 'utf8')}\`\`\``;
-    assert.ok(pages.includes(listing), `no page shows the current examples/${file}`);
+test('the docs link to each example', () => {
+  const links = execFileSync('grep', ['-rhoE', '/examples/[^/)#]+', 'docs'], { encoding: 'utf8' }).split('\n');
+  for (const file of readdirSync('examples').filter((name) => !/^websocket|^lib$|\.c$/.test(name)))
+    assert.ok(links.includes(`/examples/${file}`), `no page links to examples/${file}`);
+});
+
+test('the excerpts in the docs are part of their examples', () => {
+  const withoutIndentation = (text) => text.replace(/^ +/gm, '');
+  for (const [page, file] of [
+    ['quick-start.md', 'chat.mjs'],
+    ['guides/custom-clients.md', 'talk.mjs'],
+    ['guides/encryption.md', 'encrypted.mjs'],
+    ['guides/team-chat.md', 'team_chat.mjs'],
+  ]) {
+    const source = withoutIndentation(readFileSync(`examples/${file}`, 'utf8'));
+    const excerpts = doc(page).match(/(?<=^```js\n).*?(?=^```)/gms);
+    for (const part of excerpts.flatMap((excerpt) => withoutIndentation(excerpt).split('\n\n')))
+      assert.ok(source.includes(part), `${page} shows code that examples/${file} lacks:\n${part}`);
   }
 });
 
@@ -63,11 +74,11 @@ const pattern = (shown) =>
       .join('.*')}$`,
   );
 
-// Replays a single-connection example from a guide. Sends each → frame with the real token and chat ID, and expects
+// Replays a single-connection transcript. Sends each → frame with the real token and chat ID, and expects
 // exactly the ← frames that follow it, in any order. Resolves with the chat ID.
-async function play(page, heading, user, name, least = 10) {
+async function play(heading, user, name, least = 10) {
   const { WebSocket } = await import('../../examples/websocket.mjs');
-  const text = section(`guides/${page}`, heading);
+  const text = section(TRANSCRIPTS, heading);
   const token = (await example('make_token.mjs', key, user, name)).trim();
   const socket = new WebSocket(url, ['parley.v1.json']);
   const received = [];
@@ -98,18 +109,17 @@ async function play(page, heading, user, name, least = 10) {
   return chat;
 }
 
-test('the example in the groups guide matches the server', async () => {
-  lunch = await play('groups.md', 'Example: a group', 'ann', 'Ann');
+test('the groups example matches the server', async () => {
+  lunch = await play('A group', 'ann', 'Ann');
 });
 
-test('the example in the editing guide matches the server', () =>
-  play('editing-and-reactions.md', 'Example: changing messages', 'eve', 'Eve'));
+test('the editing example matches the server', () => play('Changing messages', 'eve', 'Eve'));
 
-// Replays a multi-user example from a guide, in which each line starts with the user who sends or receives the frame.
-async function playTogether(page, heading, ...users) {
+// Replays a multi-user transcript, in which each line starts with the user who sends or receives the frame.
+async function playTogether(heading, ...users) {
   const { WebSocket } = await import('../../examples/websocket.mjs');
-  const text = section(`guides/${page}`, heading);
-  const features = page === 'channels.md' ? ['channels'] : [];
+  const text = section(TRANSCRIPTS, heading);
+  const features = heading === 'A channel' ? ['channels'] : [];
   const people = {};
   for (const user of users) {
     const token = (await example('make_token.mjs', key, user, user)).trim();
@@ -118,7 +128,7 @@ async function playTogether(page, heading, ...users) {
     people[user] = { socket, received };
     socket.onmessage = ({ data }) => received.push(...data.split('\n').filter(Boolean));
     await new Promise((done) => (socket.onopen = done));
-    socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.split(/\W+/)[1], features }));
+    socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.replace(/\W+/g, '-'), features }));
     await until(`${user} is live`, () => received.some((frame) => frame.includes('"type":"live"')));
     received.splice(0);
   }
@@ -155,25 +165,19 @@ async function playTogether(page, heading, ...users) {
   }
 }
 
-test('the typing example matches the server', () => playTogether('presence.md', 'Example: typing', 'ann', 'bob'));
+test('the typing example matches the server', () => playTogether('Typing', 'ann', 'bob'));
 
-test('the example in the blocking guide matches the server', () =>
-  playTogether('blocking.md', 'Example: report, decline and block', 'kim', 'lou'));
+test('the blocking example matches the server', () => playTogether('Report, decline and block', 'kim', 'lou'));
 
-test('the example in the channels guide matches the server', () =>
-  playTogether('channels.md', 'Example: a channel', 'oda', 'sue'));
+test('the channels example matches the server', () => playTogether('A channel', 'oda', 'sue'));
 
-test('the presence example matches the server', () =>
-  playTogether('presence.md', 'Example: watching a user', 'ivy', 'joe'));
+test('the presence example matches the server', () => playTogether('Watching a user', 'ivy', 'joe'));
 
-test('the contacts and status example matches the server', () =>
-  play('presence.md', 'Example: contacts and status', 'hal', 'Hal'));
+test('the contacts and status example matches the server', () => play('Contacts and status', 'hal', 'Hal'));
 
-test('the example in the push guide matches the server', () =>
-  play('push.md', 'Example: a server without push credentials', 'ida', 'Ida', 4));
+test('the push example matches the server', () => play('A server without push credentials', 'ida', 'Ida', 4));
 
-test('the example in the sync guide matches the server', () =>
-  play('sync-and-receipts.md', 'Example: per-user state', 'fay', 'Fay'));
+test('the sync example matches the server', () => play('Per-user state', 'fay', 'Fay'));
 
 // Runs the curl commands of a page in order, and compares each response with the line after the command.
 // Returns the number of commands.
@@ -286,8 +290,6 @@ test('every sample that signs a token without a server SDK is tested after a rev
   // A new sample must set `iat`. Test it with assertLoginAfterRevocation(), and then add it here.
   assert.deepEqual(files.sort(), [
     'docs/guides/authentication.md',
-    'docs/guides/example-backend.md', // the listing of shop.mjs
-    'docs/quick-start.md', // the listing of make_token.mjs
     'examples/make_token.mjs',
     'examples/make_token.py',
     'examples/make_token.sh',

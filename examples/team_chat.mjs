@@ -1,0 +1,125 @@
+// Backend functions for a team chat, which docs/guides/team-chat.md explains. Call them with the logged-in user's ID.
+// PARLEY_URL is the server, and PARLEY_KEY an API key with the permissions read, send, manage, as and admin.
+import { Backend } from '@parley/client/server';
+
+const backend = new Backend({ url: process.env.PARLEY_URL, key: process.env.PARLEY_KEY, strict: true });
+
+// ---- A room directory ----
+
+/**
+ * @param {string} workspace
+ * @param {string} name
+ * @param {{ listed?: boolean, history?: 'all' | 'from_join' }} [options]
+ */
+export async function createRoom(workspace, name, { listed = true, history = 'all' } = {}) {
+  const locks = { chatMetadata: true };
+  const { chat } = await backend.call('chat.create', { name, history, locks, metadata: { workspace, listed } });
+  await backend.call('chat.rules', { chat, add: 'owner', mentionAll: 'member' });
+  return chat;
+}
+
+const isListed = (room, workspace) =>
+  room.kind === 'group' && room.metadata?.workspace === workspace && room.metadata.listed;
+
+export async function directory(workspace) {
+  const rooms = [];
+  for await (const room of backend.list('chat.list', { limit: 100 })) if (isListed(room, workspace)) rooms.push(room);
+  return rooms.sort((a, b) => a.name.localeCompare(b.name));
+}
+
+// `workspace` is the user's, from your own database.
+export async function joinRoom(user, workspace, chat) {
+  if (!isListed(await backend.call('chat.get', { chat }), workspace)) throw new Error('no such room');
+  await backend.call('chat.add', { chat, members: [user] });
+}
+
+// ---- A mentions view ----
+
+const mentioned = new Map(); // `${chat} ${seq}` -> { chat, seq, users }; a table in your database
+
+// Takes the result of verifyWebhook. Repeating an event is harmless.
+export function indexMentions({ chat, events }) {
+  for (const { kind, seq: own, refSeq, mentions } of events) {
+    if (!['text', 'edited', 'deleted'].includes(kind)) continue;
+    const seq = refSeq ?? own; // a change, and the end of a stream, refer to their message
+    if (mentions) mentioned.set(`${chat} ${seq}`, { chat, seq, users: mentions });
+    else mentioned.delete(`${chat} ${seq}`);
+  }
+}
+
+// Returns undefined if the message is gone, or if the user may not read it.
+async function load(user, { chat, seq, messageId }) {
+  try {
+    const { messages = [] } = await backend.call('history', { as: user, chat, around: seq, messageId, limit: 1 });
+    return messages.find((message) => message.seq === seq && !message.deleted);
+  } catch (error) {
+    if (error.name !== 'not_found' && error.name !== 'denied') throw error;
+  }
+}
+
+export async function mentionsOf(user) {
+  const newest = [...mentioned.values()].filter(({ users }) => users.includes(user)).slice(-20);
+  const messages = await Promise.all(newest.reverse().map((reference) => load(user, reference)));
+  return messages.filter((message) => message?.mentions?.includes(user));
+}
+
+// ---- @here ----
+
+export async function sendHere(user, chat, body, clientMsgId) {
+  const online = [];
+  for await (const { members } of backend.pages('members', { as: user, chat })) {
+    const { users = [] } = await backend.call('user.presence', { users: members.map((member) => member.user) });
+    online.push(...users.filter((one) => one.state === 'online' && one.user !== user).map((one) => one.user));
+  }
+  const audience = online.length > 50 ? { mentionAll: true } : { mentions: online };
+  return backend.call('send', { as: user, moderated: true, chat, body, clientMsgId, ...audience });
+}
+
+// ---- Saved messages ----
+
+export function save(user, { chat, seq, messageId }) {
+  const metadata = { saved: { chat, seq, messageId } };
+  return backend.call('send', { as: user, moderated: true, to: user, body: 'Saved', metadata });
+}
+
+export async function savedBy(user) {
+  const { chat } = await backend.call('chat.create', { as: user, kind: 'direct', members: [user] });
+  const { messages = [] } = await backend.call('history', { as: user, chat, limit: 20, messagesOnly: true });
+  const references = messages.reverse().flatMap((note) => note.metadata?.saved ?? []);
+  return (await Promise.all(references.map((reference) => load(user, reference)))).filter(Boolean);
+}
+
+// ---- Polls ----
+
+// Polls and votes bypass moderation, mutes, bans from the tenant and the rule `post`. Check them in your own route.
+
+async function requireMember(user, chat) {
+  const { role } = await backend.call('chat.get', { as: user, chat }); // also succeeds for a former member
+  if (!['owner', 'admin', 'member'].includes(role)) throw new Error('only members can do this');
+}
+
+export async function startPoll(user, chat, question, options) {
+  await requireMember(user, chat);
+  return backend.call('send', { chat, body: question, metadata: { options } });
+}
+
+export async function vote(user, { chat, seq, messageId }, choice) {
+  await requireMember(user, chat);
+  const poll = await load(user, { chat, seq, messageId });
+  if (!poll?.metadata?.options?.includes(choice)) throw new Error('no such poll or option');
+  const metadataPatch = { [`vote:${user}`]: poll.metadata.options.indexOf(choice) };
+  await backend.call('message.edit', { chat, seq, messageId, metadataOnly: true, metadataPatch });
+}
+
+export function tally({ metadata: { options, ...votes } }) {
+  return options.map((option, i) => [option, Object.values(votes).filter((choice) => choice === i).length]);
+}
+
+// ---- Scheduled messages ----
+
+export async function sendScheduled({ id, user, chat, body }) {
+  const { unread } = await backend.call('chat.get', { as: user, chat });
+  const ack = await backend.call('send', { as: user, moderated: true, chat, body, clientMsgId: `scheduled-${id}` });
+  if (unread) await backend.call('chat.unread', { as: user, chat });
+  return ack;
+}
