@@ -1,4 +1,4 @@
-// A removed page of the manual stays as one line that links to its replacement, so that links from outside keep working.
+// A removed page of the manual stays as one line that links to its replacement, so that old links keep working.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

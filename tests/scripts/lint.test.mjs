@@ -195,6 +195,20 @@ const checks = [
     step: 'docs',
   },
   {
+    name: 'the docs check of generated references',
+    targets: ['docs/reference/metrics.md', 'docs/reference/requests.md'],
+    bug: () => '| `planted` | A row that the source lacks |\n',
+    report: '^FILE: is out of date',
+    step: 'docs',
+  },
+  {
+    name: 'the docs check of cited sections',
+    targets: inEach(['mesh', 'monitoring'], 'planted_citation.txt'),
+    bug: () => 'See docs/features.md#planted\n',
+    report: '^FILE:1: .* has no heading #planted',
+    step: 'docs',
+  },
+  {
     name: 'the docs check for test names in user pages',
     targets: matching(/^(README|docs\/(?!internals\/).*)\.md$/),
     bug: () => 'See `planted.test.mjs`.\n',
