@@ -270,7 +270,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
         phone)
             want+=("${runner_packages[@]}")
             install_from_conda nodejs=22 node -e \
-                'const [major, minor] = process.versions.node.split("."); process.exit(major * 100 + +minor < 2019 ? 1 : 0)'
+                'const [major, minor] = process.versions.node.split("."); process.exit(major * 100 + +minor < 2213 ? 1 : 0)'
             ;;
         s3) install_from_conda seaweedfs weed ;;
         ci)

@@ -78,7 +78,7 @@ export function usePush() {
   }, [unread]);
 
   useEffect(() => {
-    /** @param {string} state */
+    /** @param {string | null} [state] */
     const dismiss = (state) => state === 'active' && Notifications.dismissAllNotificationsAsync().catch(console.warn);
     dismiss(AppState.currentState);
     const subscription = AppState.addEventListener('change', dismiss);

@@ -83,7 +83,6 @@ export class Engine {
       clearTimeout: clear,
       clearInterval: clear,
       cancelAnimationFrame: clear,
-      nativePerformanceNow: () => this.now(),
     });
   }
 

@@ -10,7 +10,6 @@ const ABSENT = [
   'KeyboardObserver',
   'LinkingManager',
   'ModalManager',
-  'NativePerformanceCxx',
   'NativeUnimoduleProxy',
   'RedBox',
   'UIManager',
@@ -36,7 +35,7 @@ export default function runtime(phone) {
   });
 
   const constants = {
-    reactNativeVersion: { major: 0, minor: 86, patch: 3, prerelease: null },
+    reactNativeVersion: { major: 0, minor: 88, patch: 2, prerelease: null },
     Version: 35,
     Release: '15',
     Brand: 'bench',
@@ -52,6 +51,7 @@ export default function runtime(phone) {
       PlatformConstants: { getConstants: () => constants },
       SourceCode: { getConstants: () => ({ scriptURL: 'assets://index.android.bundle' }) },
       NativeReactNativeFeatureFlagsCxx: new Proxy({}, { get: (_, name) => () => FLAGS.includes(name) || undefined }),
+      NativePerformanceCxx: { now: () => engine.now(), timeOrigin: () => performance.timeOrigin },
       NativeMicrotasksCxx: { queueMicrotask: (call) => queueMicrotask(() => engine.guard(call)) },
       NativeIdleCallbacksCxx: {
         requestIdleCallback: (call) => global.setTimeout(call, 1, deadline),

@@ -119,7 +119,7 @@ export default function window(phone) {
         setTranslucent() {},
       },
     },
-    views: { RNCSafeAreaProvider: SafeAreaProvider, RNCSafeAreaView: SafeAreaView, RCTModalHostView: Modal },
+    views: { RNCSafeAreaProvider: SafeAreaProvider, RNCSafeAreaView: SafeAreaView, ModalHostView: Modal },
     controls: {
       modals,
       /** From the bottom of the screen. */

@@ -12,7 +12,7 @@
  * Its `onOpen…` callbacks receive the props of the screen to open, as plain data that a navigator can store.
  * @module @parley/client/react-native/ui
  */
-import type { ComponentType, ReactElement, ReactNode, Ref } from 'react';
+import type { ComponentRef, ComponentType, ReactElement, ReactNode, Ref } from 'react';
 import type { StyleProp, TextInput, TextInputProps, ViewStyle } from 'react-native';
 import type * as sdk from '../../index.js';
 import type { Client } from '../../offline/index.js';
@@ -465,7 +465,7 @@ export declare function Attachment<M = sdk.Metadata>(props: AttachmentProps<M>):
 
 /** A replacement must pass all props on to a `TextInput`, including `ref`. */
 export interface InputProps extends TextInputProps {
-  ref?: Ref<TextInput>;
+  ref?: Ref<ComponentRef<typeof TextInput>>;
 }
 /** The composer's text field. */
 export declare function Input(props: InputProps): ReactElement;

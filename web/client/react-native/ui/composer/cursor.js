@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useState } from 'react';
 
-/** @typedef {import('react-native').TextInput} TextInput */
+/** @typedef {import('react').ComponentRef<typeof import('react-native').TextInput>} TextInput */
 
 /**
  * Follows the cursor of a text field. The prop `selection` stays unset, because it would pull the cursor back whenever
