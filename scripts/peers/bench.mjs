@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Runs the same workloads against parley and ejabberd in turns, and writes the results as JSON.
-// docs/internals/benchmarks.md describes the method. PARLEY selects the binary.
+// scripts/peers/README.md describes the method. PARLEY selects the binary.
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, totalmem } from 'node:os';
 import { dirname } from 'node:path';

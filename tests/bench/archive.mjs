@@ -1,6 +1,18 @@
-// Measures continuous archiving to a directory, and restores from it. docs/internals/benchmarks.md describes the method.
+// Measures continuous archiving to a directory, and restores from it.
 // usage: PARLEY=BINARY node tests/bench/archive.mjs [--only cost|restore] [--users N] [--seconds N] [--rounds N]
 //   [--messages N]
+// example: make bench-archive ARCHIVE_ARGS="--only restore --messages 1000000"
+//
+// Both parts run `parley serve` with an archive in a directory, and the default `backup` settings.
+//
+// `cost` runs the workload `many_serve` against two new servers, one of which archives. They alternate every 0.5 s, as
+// docs/internals/benchmarks.md describes. CPU time covers the server and its archiver, in 3 rounds of 40 s after a
+// warm-up of 5 s. Bytes per message cover the whole archive, including logins and read receipts.
+//
+// `restore` imports 10 million messages while the archiver runs, and copies the archive after a tenth of them. Each
+// group gets 10,000 random lines from IRC logs, and its members never connect. It restores each archive once, and
+// checks the length of every chat. The time also depends on the age of the newest base. Memory is the peak anonymous
+// memory of the command and its workers, sampled every 50 ms. It excludes mapped files.
 import assert from 'node:assert/strict';
 import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,15 @@
-// Measures cold storage in a directory, with lines from IRC logs. docs/internals/benchmarks.md describes the method.
+// Measures cold storage in a directory, with lines from IRC logs.
 // usage: PARLEY=BINARY node tests/bench/cold.mjs [CHATS]
+//
+// `make bench-cold` imports lines from IRC logs into 4 groups of one `parley serve` and into 40 groups of another, with
+// ULIDs as message IDs. It then offloads them to a directory.
+//
+// - Local bytes are the size of LevelDB's tables after a backup is restored.
+// - Pages are read over HTTP after a restart, so they are not in parley's cache.
+// - For throughput, one Node process keeps 256 sends in flight before, during and after a pass over the 4 groups, in 3
+//   rounds.
+// - The search has a server of its own, with the default rate limits and a bucket behind a link with a round trip of
+//   50 ms. It looks for a word that 40 of 100,000 messages contain, after a restart.
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, statSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Measures a search of cold history in a distant bucket. docs/internals/benchmarks.md describes the method.
+// Measures a search of cold history in a distant bucket. tests/bench/cold.mjs describes the method.
 // usage: PARLEY=BINARY node tests/bench/cold_search.mjs
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

@@ -1,5 +1,18 @@
-// Measures end-to-end encryption in Chromium. docs/internals/benchmarks.md describes the method.
+// Measures end-to-end encryption in Chromium.
 // usage: PARLEY=BINARY node tests/bench/encryption.mjs [MEMBERS [DEVICES]]
+//
+// This runs the SDK in Chromium, with IndexedDB, against one `parley serve`. By default, the large group has 200
+// members, each with 2 devices and a dehydrated one. Creating them is not timed.
+//
+// - A send is timed from `send()` to the server's acknowledgement. The other members are offline. Each of 3 rounds has
+//   a new sender.
+// - A later session starts with the 101st message, and with the first message after a reload of the page.
+// - Traffic is the size of the WebSocket messages from `send()` until 1 s after the acknowledgement, in a group of 50
+//   whose members each have one device and a dehydrated one. The server compresses large responses. It is measured
+//   once.
+// - The added time is the median difference between 41 pairs of sends to an encrypted and an unencrypted group.
+// - Throughput is the median of 3 rounds, against plaintext of the ciphertext's length. It is measured between two
+//   browsers, and for the server alone with a client that repeats one ciphertext.
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';

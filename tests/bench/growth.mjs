@@ -1,6 +1,15 @@
 // Measures how the cost of reads, a login, an erasure and a restart grows with the stored data, and prints a table.
-// docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/growth.mjs [--quick] [--only REGEX] [--dir DIR]
+// example: make bench-growth GROWTH_ARGS="--only 'export|Erasure'"
+//
+// Each of three sets of data (growth_data.mjs) is in one `parley serve` without rate limits. The run fails if
+// growth_requests.mjs lacks a read of the request table.
+//
+// Work is the increase of `parley_store_work_total`, which does not depend on the host. CPU time covers all threads,
+// including the HTTP request. A figure is the median of 3 rounds, each on an idle server with a current search index.
+// The last five rows have one round. The store's background jobs, such as indexing, count only as CPU time.
+//
+// `store.forget_s` is 0. Otherwise each restart would begin a purge of deleted text in the background.
 //
 // The filled data stays in `build/growth`, or in the directory `--dir`, and takes about 700 MB. Each run measures a
 // copy. Delete the directory after you change tests/bench/growth_data.mjs. `--only REGEX` selects rows, and `--quick`

@@ -1,6 +1,10 @@
 // Measures each background job at two sizes that are ten times apart, and prints a table.
-// docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/jobs.mjs [--quick] [--only REGEX] [--dir DIR]
+//
+// `make bench-growth` runs this script too. It measures each job once per size, in about 15 minutes. Size 1 is the data
+// of growth_data.mjs with 40,000 messages in 400 chats, a bucket of 10,000 files, or a subdirectory of 1,000 files.
+//
+// CPU time and bytes come from /proc, and include the archiver. Most durations follow from a job's own pace.
 //
 // - The retention scan runs with `store.keep_days`, and finds nothing to delete.
 // - The purge runs with a `store.forget_s` of 48 while up to 20 messages per second are deleted, and is measured for

@@ -1,5 +1,13 @@
-// The JavaScript SDK on a slow network. docs/internals/benchmarks.md describes the method.
+// The JavaScript SDK on a slow network.
 // usage: PARLEY=BINARY node tests/bench/network.mjs
+//
+// This runs the JavaScript SDK, with file storage, against `parley serve`. A proxy adds 200 ms per round trip and one
+// round trip per TCP handshake, and allows 1 Mbit/s in each direction. It does not simulate TLS, packet loss or TCP
+// slow start. Message texts come from IRC logs. Bytes are the device's download until its connection is idle.
+//
+// It then opens the web app in Chromium through the same proxy, for a user with 20 chats: in a new profile, in a new
+// tab, and in another tab after the proxy has closed. Each time runs from the navigation to the first frame with the
+// chats, and has five rounds. The requests are those that have finished by then.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from '../../web/client/node.js';

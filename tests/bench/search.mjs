@@ -1,5 +1,15 @@
-// Measures what the search index costs and gains. docs/internals/benchmarks.md describes the method.
+// Measures what the search index costs and gains.
 // usage: PARLEY=BINARY node tests/bench/search.mjs [--messages N]
+//
+// `make bench-search` imports lines from IRC logs into 40 groups of one `parley serve`, with the index off. One old
+// message has a word of its own. The server then restarts with default settings and indexes the history.
+//
+// - The CPU time is that of the whole server until `parley_store_search_index_backlog` is 0.
+// - The bytes are the growth of the rows in a backup, with their keys and before compression.
+// - A member then searches all chats for the word, five times in a row, and waits when told to.
+// - For the filters, one more group gets as many messages, spread over a year and with the logs' authors. A member
+//   searches March for the messages of its most and its least frequent author, until there are 20 results or no more.
+//   The logs repeat, and each of their authors writes in only a part of them.
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

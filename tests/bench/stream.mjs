@@ -1,5 +1,11 @@
-// Streams one message to many viewers. docs/internals/benchmarks.md describes the method.
+// Streams one message to many viewers.
 // usage: PARLEY=BINARY node tests/bench/stream.mjs [VIEWERS]
+//
+// `make bench-stream` streams 8,000 bytes in 400 pieces, one every 40 ms, to 1,000 viewers of a public channel. It uses
+// one `parley serve` with the default settings, and one Node process for the sender and all viewers.
+//
+// - A delay runs from the time at which a piece is due until a viewer has parsed it, so it includes any backlog.
+// - The bytes stored are the growth of all keys and values in the store, before compression and without the Raft log.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Client } from '../lib/client.mjs';

@@ -1,6 +1,15 @@
 // Compares the server's CPU time for a message among many tenants of 4 users with that in one tenant, and measures the
-// cost of listing a small tenant. docs/internals/benchmarks.md describes the method.
+// cost of listing a small tenant.
 // usage: PARLEY=BINARY node tests/bench/tenants.mjs [TENANTS [ROUNDS]]
+// example: make bench-tenants TENANTS_ARGS="500 5"    (default: 5,000 tenants, 21 rounds)
+//
+// This compares the CPU time of two `parley serve` for a direct message. One has 5,000 tenants of the family `org-*`
+// with 4 users each, and the other has all 20,000 users in one tenant. Every user has logged in and has a chat. Two of
+// each four stay connected. In each round, one of them sends a message to the other, with 100 in flight in total. A
+// round ends when all messages are acknowledged and delivered. The servers take turns, and the result is the median
+// ratio of their rounds.
+//
+// The benchmark then lists one small tenant 9 times with an API key, and reports the server's CPU time for all pages.
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

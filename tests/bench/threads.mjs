@@ -1,6 +1,10 @@
 // Compares the server's CPU time for a thread-only reply with that for an ordinary message.
-// docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/threads.mjs [MESSAGES_PER_ROUND [IN_FLIGHT]]
+//
+// `make bench-threads` compares the CPU time of one `parley serve` for an ordinary message, a quote, and a thread-only
+// reply with three followers. The group has 100 connected members, who acknowledge but do not read. The three kinds
+// alternate in 21 rounds, and a round ends when every member has its last message. A round has 200 messages with 1 in
+// flight, or 1,000 messages with 16 in flight.
 import { withRange } from '../../scripts/bench/figures.mjs';
 import { cpuSeconds } from '../../scripts/size/cluster.mjs';
 import { Client } from '../lib/client.mjs';

@@ -1,4 +1,4 @@
-// The web app's start on a slow network, in Chromium. docs/internals/benchmarks.md describes the method.
+// The web app's start on a slow network, in Chromium. tests/bench/network.mjs describes the method.
 // usage: PARLEY=BINARY node tests/bench/web_app.mjs
 import { createRequire } from 'node:module';
 import { Client } from '../../web/client/node.js';
