@@ -1,6 +1,6 @@
-/* Formats, rate limits and writes logfmt lines to stderr.
+/* Formats and rate limits logfmt lines.
  *
- * Each line is built in a fixed buffer, truncated at LINE_SIZE and written with a single write(). */
+ * Each line is built in a fixed buffer, truncated at LINE_SIZE and passed to mesh/log_writer.h. */
 #include "mesh/log.h"
 
 #include <assert.h>
@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "mesh/clock.h"
+#include "mesh/log_writer.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"
 
@@ -324,6 +325,7 @@ static void put_head(line *l, mesh_ms wall, mesh_level level, const char *event)
     char stamp[32];
     (void)gmtime_r(&seconds, &tm);
     size_t n = strftime(stamp, sizeof stamp, "%Y-%m-%dT%H:%M:%S", &tm);
+    l->size = 0;
     put(l, "ts=", 3);
     put(l, stamp, n);
     (void)snprintf(stamp, sizeof stamp, ".%03dZ", (int)(wall % 1000));
@@ -336,28 +338,12 @@ static void put_head(line *l, mesh_ms wall, mesh_level level, const char *event)
     put_value(l, event, strlen(event));
 }
 
-/* Number of lines, over all threads, that could not be written completely. */
-static atomic_uint_least64_t lost;
-
-static bool write_line(int fd, mesh_ms wall, mesh_level level, const char *event, uint64_t left_out, const char *format,
-                       args *a)
+static mesh_slice put_fields(line *l, const char *format, args *a)
 {
-    line l;
-    l.size = 0;
-    put_head(&l, wall, level, event);
-    if (left_out > 0) {
-        char text[40];
-        (void)snprintf(text, sizeof text, " left_out=%" PRIu64, left_out);
-        puts_raw(&l, text);
-    }
-    put(&l, " ", 1);
-    put_format(&l, format, a);
-    l.text[l.size++] = '\n';
-    ssize_t written;
-    do {
-        written = write(fd, l.text, l.size);
-    } while (written < 0 && errno == EINTR);
-    return written == (ssize_t)l.size;
+    put(l, " ", 1);
+    put_format(l, format, a);
+    l->text[l->size++] = '\n';
+    return (mesh_slice){ (const uint8_t *)l->text, l->size };
 }
 
 void mesh_log_write(mesh_level level, const char *event, const char *format, ...)
@@ -366,11 +352,16 @@ void mesh_log_write(mesh_level level, const char *event, const char *format, ...
     mesh_time now = mesh_clock_now();
     uint64_t left_out = 0;
     if (level == MESH_DEBUG || within_rate(event, now.mono, &left_out)) {
+        line l;
         args a;
-        va_start(a.list, format);
-        if (!write_line(STDERR_FILENO, now.wall, level, event, left_out, format, &a)) {
-            atomic_fetch_add_explicit(&lost, 1, memory_order_relaxed);
+        put_head(&l, now.wall, level, event);
+        if (left_out > 0) {
+            char text[40];
+            (void)snprintf(text, sizeof text, " left_out=%" PRIu64, left_out);
+            puts_raw(&l, text);
         }
+        va_start(a.list, format);
+        (void)mesh_log_writer_put(put_fields(&l, format, &a), level == MESH_ERROR ? MESH_LOG_ERROR : MESH_LOG_ROUTINE);
         va_end(a.list);
     }
     errno = saved;
@@ -378,17 +369,23 @@ void mesh_log_write(mesh_level level, const char *event, const char *format, ...
 
 bool mesh_log_audit(int fd, const char *format, ...)
 {
+    line l;
     args a;
+    put_head(&l, mesh_clock_now().wall, MESH_INFO, "audit");
     va_start(a.list, format);
-    bool done = write_line(fd, mesh_clock_now().wall, MESH_INFO, "audit", 0, format, &a);
+    const mesh_slice record = put_fields(&l, format, &a);
     va_end(a.list);
-    if (!done && fd == STDERR_FILENO) {
-        atomic_fetch_add_explicit(&lost, 1, memory_order_relaxed);
+    if (fd == STDERR_FILENO) {
+        return mesh_log_writer_put(record, MESH_LOG_AUDIT);
     }
-    return done;
+    ssize_t written;
+    do {
+        written = write(fd, record.data, record.size);
+    } while (written < 0 && errno == EINTR);
+    return written == (ssize_t)record.size;
 }
 
 uint64_t mesh_log_lost(void)
 {
-    return atomic_load_explicit(&lost, memory_order_relaxed);
+    return mesh_log_writer_lost();
 }

@@ -36,6 +36,7 @@
 #include "command/node/archive_child.h"
 #include "command/node/args.h"
 #include "mesh/log.h"
+#include "mesh/log_writer.h"
 #include "mesh/loop.h"
 #include "mesh/thread.h"
 
@@ -112,6 +113,7 @@ static int run_watched(const char *data, bool is_supervised)
     archiver a = { .is_supervised = is_supervised };
     pthread_t watchdog;
     mesh_loop_signals();
+    mesh_log_writer_start();
     if (pthread_create(&watchdog, NULL, watch, &a) != 0) {
         cmd_args_fail("the archiver cannot start a thread");
         return 1;

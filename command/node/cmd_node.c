@@ -16,6 +16,7 @@
 #include "mesh/link/link.h"
 #include "mesh/link/link_dns.h"
 #include "mesh/log.h"
+#include "mesh/log_writer.h"
 #include "mesh/loop.h"
 
 static bool find_self(const mesh_conf *conf, const char *path, const char *node, mesh_role role, mesh_peer *self)
@@ -52,6 +53,7 @@ static int run(mesh_role role, mesh_conf *conf, mesh_peer self, const char *dir,
     const char *name = mesh_conf_node(conf, self)->name;
     mesh_log_setup(name, mesh_log_level_of(mesh_conf_str(conf, "log.level")));
     mesh_loop_signals();
+    mesh_log_writer_start();
     cmd_roles_check_memory(conf, role == MESH_STORE, role == MESH_ROUTER);
     await_own_names(conf, mesh_conf_node(conf, self));
     if (mesh_loop_stopping()) {

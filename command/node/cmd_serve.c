@@ -23,6 +23,7 @@
 #include "mesh/file.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
+#include "mesh/log_writer.h"
 #include "mesh/loop.h"
 #include "mesh/thread.h"
 #include "mesh/version.h"
@@ -392,6 +393,7 @@ int cmd_serve_run(int argc, char **argv)
         return CMD_EXIT_USAGE;
     }
     mesh_loop_signals();
+    mesh_log_writer_start();
     mesh_conf *conf = prepare(dir, number);
     if (!conf) {
         return 1;

@@ -14,6 +14,7 @@
 #include "mesh/alloc.h"
 #include "mesh/conf/pool.h"
 #include "mesh/log.h"
+#include "mesh/log_writer.h"
 #include "mesh/num.h"
 #include "mesh/permission.h"
 #include "mesh/thread.h"
@@ -185,6 +186,7 @@ static int run(prober *p, const char *admin_at)
     mesh_admin *admin = NULL;
     mesh_log_setup(p->settings.name, p->once ? MESH_ERROR : MESH_INFO);
     mesh_loop_signals();
+    mesh_log_writer_start();
     if (!p->once && mesh_admin_new(admin_at, 1, &admin) != MESH_OK) {
         return 1;
     }

@@ -25,6 +25,7 @@
 #include "edge/session/stall.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
+#include "mesh/log_writer.h"
 #include "mesh/utf8.h"
 
 void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *reply)
@@ -222,6 +223,10 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (key != NULL && !call->get && call->query.size > 0) {
         edge_session_error(turn, core, s, 0, FAULT_INVALID,
                            "A POST request must have its fields in the body, not in the URL.");
+        return;
+    }
+    if (key != NULL && mesh_log_writer_is_congested()) {
+        edge_session_error(turn, core, s, 0, FAULT_UNAVAILABLE, "This edge cannot write its audit log. Retry later.");
         return;
     }
     const Client__Request *request = key != NULL ? parse(turn, core, s, call, &as) : NULL;
