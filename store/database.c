@@ -126,6 +126,7 @@ void store_database_print_stats(const store_database *d, mesh_buf *out)
         store_core_print_group(d->core, out);
     }
     mesh_stats_print(d->stats, d->node->name, out);
+    store_cold_workers_print_stats(d->cold, d->node->name, out);
 }
 
 int store_database_status(const store_database *d)

@@ -8,6 +8,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/file.h"
+#include "mesh/io_wait.h"
 #include "mesh/log.h"
 #include "mesh/owner.h"
 #include "mesh/permission.h"
@@ -29,6 +30,7 @@ struct store_cold_workers {
     atomic_bool stopping;
     store_cold_job *waiting, *finished;
     size_t n_busy; /* jobs that are waiting or running; at most n_threads */
+    mesh_io_wait dir_wait;
 };
 
 /* ---- jobs ---- */
@@ -72,6 +74,18 @@ static void finish_job(store_cold_workers *w, store_cold_job *job)
     pthread_mutex_unlock(&w->lock);
 }
 
+static void run_in_dir(store_cold_workers *w, store_cold_job *job)
+{
+    mesh_io_wait_op op;
+    pthread_mutex_lock(&w->lock);
+    mesh_io_wait_begin(&w->dir_wait, &op, mesh_clock_now().mono);
+    pthread_mutex_unlock(&w->lock);
+    store_cold_dir_run("cold.dir", w->dir, job);
+    pthread_mutex_lock(&w->lock);
+    mesh_io_wait_end(&w->dir_wait, &op, mesh_clock_now().mono);
+    pthread_mutex_unlock(&w->lock);
+}
+
 static void *work(void *arg)
 {
     mesh_thread_name("store-cold");
@@ -81,7 +95,7 @@ static void *work(void *arg)
         if (client != NULL) {
             store_cold_s3_run(&w->bucket, client, job);
         } else {
-            store_cold_dir_run("cold.dir", w->dir, job);
+            run_in_dir(w, job);
         }
     }
     mesh_s3_client_destroy(&client);
@@ -119,6 +133,14 @@ store_cold_job *store_cold_workers_take(store_cold_workers *w)
     store_cold_job *job = pop(&w->finished);
     pthread_mutex_unlock(&w->lock);
     return job;
+}
+
+void store_cold_workers_print_stats(store_cold_workers *w, const char *node, mesh_buf *out)
+{
+    pthread_mutex_lock(&w->lock);
+    mesh_io_wait_print(&w->dir_wait, "parley_store_cold_wait_seconds",
+                       "Duration of the longest current or recent operation in cold.dir.", node, out);
+    pthread_mutex_unlock(&w->lock);
 }
 
 /* ---- creation and destruction ---- */

@@ -24,5 +24,6 @@ void store_cold_workers_destroy(store_cold_workers **workers_p);
 
 void store_cold_workers_put(store_cold_workers *workers, store_cold_job **job_p);
 store_cold_job *store_cold_workers_take(store_cold_workers *workers); /* a finished job, or NULL */
+void store_cold_workers_print_stats(store_cold_workers *workers, const char *node, mesh_buf *out);
 
 #endif
