@@ -51,6 +51,8 @@ struct edge_media_gc {
     edge_media_check *check;
     edge_core *core;
     mesh_out *out;
+    mesh_io_wait *wait; /* NULL if the jobs are not measured */
+    mesh_io_wait_op mark_op, inspect_op;
     bool is_marking, is_sweeping, stopping;
     bool clock_jumped;                     /* the system clock disagrees with the retention clock */
     mesh_ms sweep_at;                      /* start of the next cycle */
@@ -259,6 +261,20 @@ static void warn_clock_jump(edge_media_gc *gc, mesh_ms wall)
     gc->clock_jumped = clock_jumped;
 }
 
+static void begin_wait(edge_media_gc *gc, mesh_io_wait_op *op)
+{
+    if (gc->wait != NULL) {
+        mesh_io_wait_begin(gc->wait, op, mesh_clock_now().mono);
+    }
+}
+
+static void end_wait(edge_media_gc *gc, mesh_io_wait_op *op)
+{
+    if (gc->wait != NULL) {
+        mesh_io_wait_end(gc->wait, op, mesh_clock_now().mono);
+    }
+}
+
 static void start(edge_media_gc *gc, uv_work_t *request, uv_work_cb work, uv_after_work_cb done)
 {
     request->data = gc;
@@ -279,6 +295,7 @@ static void on_marked(uv_work_t *request, int status)
     edge_media_gc *gc = request->data;
     mesh_time now = mesh_clock_now();
     size_t failed = 0, last = 0;
+    end_wait(gc, &gc->mark_op);
     gc->is_marking = false;
     gc->n_writing -= gc->n_named;
     for (size_t i = 0; i < gc->n_named && !gc->stopping; i++) {
@@ -306,6 +323,7 @@ static void start_marks(edge_media_gc *gc)
     gc->n_writing += gc->n_named;
     if (gc->n_writing > 0) {
         gc->is_marking = true;
+        begin_wait(gc, &gc->mark_op);
         start(gc, &gc->marking, mark, on_marked);
     }
 }
@@ -420,6 +438,7 @@ static void on_inspected(uv_work_t *request, int status)
 {
     (void)status;
     edge_media_gc *gc = request->data;
+    end_wait(gc, &gc->inspect_op);
     finish_job(gc);
     if (gc->stopping) {
         return;
@@ -453,6 +472,7 @@ static void start_cycle(edge_media_gc *gc, mesh_time now)
     gc->retention_clock.mono = now.mono;
     gc->has_ownership = edge_handle_media_has_ownership(gc->core);
     gc->is_fast = edge_handle_media_has_shedding(gc->core);
+    begin_wait(gc, &gc->inspect_op);
     start_step(gc, inspect, on_inspected);
 }
 
@@ -623,6 +643,11 @@ void edge_media_gc_print_jobs(const edge_media_gc *gc, const char *node, mesh_ms
             (mesh_job_timing){ gc->round_ms[EDGE_MEDIA_S3_FULL], EDGE_MEDIA_S3_SCHEDULE_FULL_MS };
     }
     mesh_job_print(timings, node, out);
+}
+
+void edge_media_gc_measure(edge_media_gc *gc, mesh_io_wait *wait)
+{
+    gc->wait = wait;
 }
 
 edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const mesh_conf *conf, const edge_media *media, edge_media_check *check,

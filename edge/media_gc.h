@@ -21,6 +21,7 @@
 #include "edge/handler/handle_media.h"
 #include "edge/media/media.h"
 #include "edge/media_check.h"
+#include "mesh/io_wait.h"
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
@@ -45,5 +46,8 @@ void edge_media_gc_destroy(edge_media_gc **gc_p); /* waits for running jobs */
 mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now);
 /* Exports the timing of the edge's background jobs (mesh/job.h). gc may be NULL. */
 void edge_media_gc_print_jobs(const edge_media_gc *gc, const char *node, mesh_ms now, mesh_buf *out);
+/* Adds the short jobs to a gauge, which must outlive gc. One of them runs in every cycle, also on an idle edge. Call
+ * this before the first turn. */
+void edge_media_gc_measure(edge_media_gc *gc, mesh_io_wait *wait);
 
 #endif

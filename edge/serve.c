@@ -32,6 +32,7 @@
 #include "mesh/conf/family_limits.h"
 #include "mesh/fault.h"
 #include "mesh/file.h"
+#include "mesh/file_guard.h"
 #include "mesh/link/hint_socket.h"
 #include "mesh/link/link.h"
 #include "mesh/link/pool_members.h"
@@ -207,6 +208,12 @@ static void on_file(void *arg, int fd, edge_conn_limit *address, mesh_slice requ
 {
     serve *s = arg;
     edge_media_conns_add(s->files, fd, address, request);
+}
+
+static bool are_files_stuck(void *arg)
+{
+    const serve *s = arg;
+    return edge_media_conns_are_stuck(s->files, mesh_clock_now().mono);
 }
 
 /* Returns the size limit for a request body: EDGE_FRAME_MAX with a valid token, and otherwise the size limit of a hello
@@ -429,6 +436,7 @@ static void start_files(serve *s)
                                        .max_transfers = max_transfers,
                                        .on_record = on_damage_record };
         s->files = edge_media_conns_new(&conf);
+        edge_media_gc_measure(s->media_gc, edge_media_conns_dir_wait(s->files));
         s->sharing = edge_media_sharing_new(uv, edge_media_get_dir(s->media), s->name);
     }
 }
@@ -442,7 +450,8 @@ static mesh_err start_sockets(serve *s)
                                            .submit = on_api_request,
                                            .disconnected = on_gone,
                                            .metrics = print_stats,
-                                           .ready = is_ready };
+                                           .ready = is_ready,
+                                           .files_stuck = are_files_stuck };
     uv_loop_t *uv = mesh_loop_uv(s->loop);
     size_t files = raise_file_limit();
     edge_ws_conf ws_conf = { .uv = uv, .core = s->core, .out = s->out, .release = on_release, .release_arg = s };
@@ -584,7 +593,9 @@ int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin, con
     if (err == MESH_OK) {
         mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s, NULL };
         mesh_admin_join(admin, &node);
+        mesh_file_guard_enter();
         mesh_loop_run(s.loop);
+        mesh_file_guard_leave();
         mesh_admin_leave(admin, s.loop);
         mesh_log(MESH_INFO, "edge_stopped", "sockets=%zu", edge_ws_sockets(s.ws));
     } else {

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mesh/file_guard.h"
 #include "mesh/num.h"
 
 #define READ_MIN 4096u /* size of the first read; small because most files are small */
@@ -62,7 +63,7 @@ static mesh_err read_all(int fd, size_t max, mesh_buf *out)
     }
 }
 
-mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out)
+static mesh_err read_path(const char *path, size_t max, mesh_buf *out)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
@@ -75,6 +76,11 @@ mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out)
     }
     close_quietly(fd);
     return err;
+}
+
+mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out)
+{
+    return mesh_file_guard_read(read_path, path, max, out);
 }
 
 static bool write_all(int fd, mesh_slice bytes)
@@ -229,8 +235,7 @@ bool mesh_file_changed(const char *path, mesh_file_stamp *stamp)
 {
     const mesh_file_stamp was = *stamp;
     struct stat st;
-    *stamp = (mesh_file_stamp){ 0 };
-    if (stat(path, &st) == 0) {
+    if (mesh_file_guard_stat(path, &st)) {
         *stamp = (mesh_file_stamp){ st.st_dev, st.st_ino, st.st_size, st.st_ctim };
     }
     return was.device != stamp->device || was.inode != stamp->inode || was.size != stamp->size ||

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "mesh/fault.h"
+#include "mesh/file_guard.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -154,7 +155,9 @@ int push_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     if (err == MESH_OK) {
         mesh_admin_node node = { s.name, s.loop, print_stats, not_ready_reason, &s, NULL };
         mesh_admin_join(admin, &node);
+        mesh_file_guard_enter();
         mesh_loop_run(s.loop);
+        mesh_file_guard_leave();
         mesh_admin_leave(admin, s.loop);
         mesh_log(MESH_INFO, "push_stopped", "quiet=%d", is_quiet(&s));
     } else {

@@ -2,18 +2,18 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <jwt.h>
 #include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "edge/auth/jwt.h"
 #include "edge/auth/permissions.h"
 #include "mesh/alloc.h"
+#include "mesh/file.h"
+#include "mesh/num.h"
 #include "mesh/utf8.h"
 
 static bool has(const uint8_t *bytes, size_t n, const char *word)
@@ -29,27 +29,34 @@ static bool is_public(const uint8_t *bytes, size_t n)
            has(bytes, n, "-----BEGIN CERTIFICATE") || has(bytes, n, "\"kty\"");
 }
 
-mesh_err edge_jwt_read_key(const char *path, mesh_buf *key)
+static mesh_err parse_key(const uint8_t *bytes, size_t n, mesh_buf *key)
 {
-    uint8_t bytes[4096];
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, bytes, sizeof bytes) : -1;
-    if (fd >= 0) {
-        int reason = errno;
-        close(fd);
-        errno = reason;
-    }
-    if (n < 0) {
-        return MESH_IO;
-    }
     while (n > 0 && isspace(bytes[n - 1])) {
         n--;
     }
-    mesh_err err = n < EDGE_JWT_KEY_MIN ? MESH_MALFORMED : is_public(bytes, (size_t)n) ? MESH_UNSUPPORTED : MESH_OK;
-    if (err == MESH_OK) {
-        mesh_buf_put(key, bytes, (size_t)n);
+    if (n < EDGE_JWT_KEY_MIN) {
+        return MESH_MALFORMED;
     }
-    sodium_memzero(bytes, sizeof bytes);
+    if (is_public(bytes, n)) {
+        return MESH_UNSUPPORTED;
+    }
+    mesh_buf_put(key, bytes, n);
+    return MESH_OK;
+}
+
+mesh_err edge_jwt_read_key(const char *path, mesh_buf *key)
+{
+    enum { KEY_MAX = 4096, FILE_MAX = 64 << 20 }; /* the bytes after KEY_MAX are ignored */
+    mesh_buf file = { 0 };
+    mesh_buf_reserve(&file, 4 * KEY_MAX); /* a reallocation would leave a copy of the key */
+    mesh_err err = MESH_IO;
+    if (mesh_file_read(path, FILE_MAX, &file) == MESH_OK) {
+        err = parse_key(file.data, mesh_min(file.size, KEY_MAX), key);
+    }
+    const int reason = errno;
+    sodium_memzero(file.data, file.size);
+    mesh_buf_fini(&file);
+    errno = reason;
     return err;
 }
 

@@ -239,8 +239,10 @@ static void hand_over(edge_http_conn *c, const edge_http_head *head, mesh_slice 
 static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_slice bytes)
 {
     edge_http_conns *set = c->set;
-    if (set->draining || c->refuse || set->conf.handler->file == NULL) {
-        reply(c, head, set->conf.handler->file == NULL ? 404 : 503, false);
+    const edge_http_conn_handler *handler = set->conf.handler;
+    const bool is_stuck = handler->files_stuck != NULL && handler->files_stuck(set->conf.handler_arg);
+    if (set->draining || c->refuse || is_stuck || handler->file == NULL) {
+        reply(c, head, handler->file == NULL ? 404 : 503, false);
         return;
     }
     mesh_buf request = { 0 };
@@ -248,7 +250,7 @@ static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_s
     edge_conn_limit *address = c->address;
     int fd = c->fd;
     end(c); /* stop polling fd before the file handler registers it with libuv again */
-    set->conf.handler->file(set->conf.handler_arg, fd, address, mesh_buf_slice(&request));
+    handler->file(set->conf.handler_arg, fd, address, mesh_buf_slice(&request));
     mesh_buf_fini(&request);
 }
 

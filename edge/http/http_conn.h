@@ -63,6 +63,7 @@ typedef struct edge_http_conn_handler {
     void (*disconnected)(void *arg, uint64_t caller);
     void (*metrics)(void *arg, mesh_buf *out); /* prints the /metrics page */
     bool (*ready)(void *arg);                  /* false makes /healthz return 503; NULL means always ready */
+    bool (*files_stuck)(void *arg);            /* true rejects file transfers with 503; may be NULL */
 } edge_http_conn_handler;
 
 typedef struct edge_http_conn_conf {

@@ -33,6 +33,7 @@ static const mesh_stat_info STAT_INFOS[STATS] = {
 
 typedef struct transfer {
     uv_work_t work;
+    mesh_io_wait_op step;
     uv_poll_t poll;
     edge_media_conns *set;
     TAILQ_ENTRY(transfer) all;
@@ -62,6 +63,8 @@ struct edge_media_conns {
     size_t held;     /* transfers with is_held */
     bool stopping;
     mesh_ms scan_at;
+    mesh_ms job_started_at; /* of the latest job */
+    mesh_io_wait dir_wait;
     mesh_stats *stats;
     edge_media_reservations *reservations;
     edge_media_verified *recent;
@@ -84,6 +87,8 @@ static void start_jobs(edge_media_conns *set)
     transfer *t;
     while (mesh_fair_queue_running(set->shares) < EDGE_MEDIA_JOBS && (t = mesh_fair_queue_next(set->shares)) != NULL) {
         mesh_fair_queue_set(&t->share, MESH_FAIR_RUNNING);
+        set->job_started_at = mesh_clock_now().mono;
+        mesh_io_wait_begin(&set->dir_wait, &t->step, set->job_started_at);
         t->work.data = t;
         int rc = uv_queue_work(set->conf.uv, &t->work, work, on_worked);
         assert(rc == 0);
@@ -345,6 +350,7 @@ static void on_worked(uv_work_t *job, int status)
     (void)status;
     transfer *t = job->data;
     edge_media_conns *set = t->set;
+    mesh_io_wait_end(&set->dir_wait, &t->step, mesh_clock_now().mono);
     mesh_fair_queue_set(&t->share, MESH_FAIR_IDLE);
     if (t->m.is_resumable && t->m.part.fd >= 0) {
         edge_media_reservations_renew(set->reservations, t->m.link.id, t->m.span.from, mesh_clock_now().mono);
@@ -560,6 +566,17 @@ size_t edge_media_conns_count(const edge_media_conns *set)
     return set != NULL ? set->count : 0;
 }
 
+bool edge_media_conns_are_stuck(const edge_media_conns *set, mesh_ms now)
+{
+    return set != NULL && mesh_fair_queue_running(set->shares) == EDGE_MEDIA_JOBS &&
+           now - set->job_started_at >= EDGE_MEDIA_STUCK_MS;
+}
+
+mesh_io_wait *edge_media_conns_dir_wait(edge_media_conns *set)
+{
+    return set != NULL ? &set->dir_wait : NULL;
+}
+
 /* The status is 503 and not 408, because tus clients retry a lost connection and a 5xx status, but not a 408. */
 static void time_out(transfer *t)
 {
@@ -606,5 +623,7 @@ void edge_media_conns_print_stats(edge_media_conns *set, const char *node, mesh_
     if (set != NULL) {
         mesh_stats_set(set->stats, STAT_TRANSFERS, set->count);
         mesh_stats_print(set->stats, node, out);
+        mesh_io_wait_print(&set->dir_wait, "parley_edge_media_wait_seconds",
+                           "Duration of the longest current or recent operation in media.dir.", node, out);
     }
 }

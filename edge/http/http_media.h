@@ -22,6 +22,7 @@
 #include "edge/http/http_media_io.h"
 #include "edge/media/media.h"
 #include "edge/net/conn_limit.h"
+#include "mesh/io_wait.h"
 #include "mesh/wire.h"
 
 #define EDGE_MEDIA_JOBS 2            /* maximum concurrent I/O jobs; leaves two of libuv's four threads free */
@@ -34,6 +35,7 @@
 /* Maximum time that a request for an upload's offset waits until the bytes that have already arrived are written. */
 #define EDGE_MEDIA_OFFSET_MS 1000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */
+#define EDGE_MEDIA_STUCK_MS 15000
 
 typedef struct edge_media_conns edge_media_conns;
 
@@ -63,6 +65,11 @@ size_t edge_media_conns_count(const edge_media_conns *conns);
 /* Handles a store's response to a ban check that the check_user callback sent, and starts or rejects the waiting
  * transfer. Returns false if msg is not such a response. */
 bool edge_media_conns_on_response(edge_media_conns *conns, const Mesh__Msg *msg);
+/* Returns true if every I/O job has been running for EDGE_MEDIA_STUCK_MS. The caller must then reject further
+ * transfers, which would use up the edge's sockets. */
+bool edge_media_conns_are_stuck(const edge_media_conns *conns, mesh_ms now);
+/* Returns the gauge of `media.dir`, to which other jobs in that directory may add their operations. */
+mesh_io_wait *edge_media_conns_dir_wait(edge_media_conns *conns);
 mesh_ms edge_media_conns_tick(edge_media_conns *conns, mesh_ms now);
 void edge_media_conns_print_stats(edge_media_conns *conns, const char *node, mesh_buf *out);
 

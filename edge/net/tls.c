@@ -138,8 +138,9 @@ typedef struct pem_file {
 static mesh_err open_pem(const char *path, pem_file *pem, edge_tls_problem *problem)
 {
     if (mesh_text_file_read(path, PEM_MAX, &pem->text) != MESH_OK) {
-        (void)refuse(problem, path, strerror(errno), "the edge cannot read this file");
-        return access(path, R_OK) != 0 ? MESH_IO : MESH_MALFORMED;
+        const int reason = errno;
+        (void)refuse(problem, path, strerror(reason), "the edge cannot read this file");
+        return reason == ETIMEDOUT || access(path, R_OK) != 0 ? MESH_IO : MESH_MALFORMED;
     }
     pem->bio = BIO_new_mem_buf(pem->text.data, (int)pem->text.size);
     return MESH_OK;

@@ -1,6 +1,7 @@
 /* Adds nodes to a running node's config and links, after SIGHUP or `parley cluster reload`. */
 #include <string.h>
 
+#include "mesh/file_guard.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
@@ -52,7 +53,9 @@ bool mesh_link_reload(mesh_link *link)
         return false;
     }
     size_t before = link->n_nodes;
+    mesh_file_guard_enter();
     read_nodes(reloadable);
+    mesh_file_guard_leave();
     while (link->n_nodes < mesh_conf_nodes(link->conf)) {
         mesh_link_peer *peer = &link->peers[link->n_nodes];
         peer->index = (mesh_peer)link->n_nodes++;
