@@ -12,9 +12,11 @@
 
 #include "mesh/alloc.h"
 #include "mesh/commit.h"
+#include "mesh/file_guard.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/link/missing.h"
 #include "mesh/log.h"
+#include "mesh/log_writer.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
 
@@ -148,11 +150,8 @@ static mesh_ms tick_up(mesh_link *link, mesh_link_peer *peer, mesh_time now)
         return now.mono;
     }
     postpone_ping(peer, now);
-    if (now.mono >= peer->next_ping) {
-        Mesh__NodePing ping = MESH__NODE_PING__INIT;
-        ping.n = (uint64_t)now.mono;
-        MESH_MSG(msg, NODE_PING, node_ping, &ping);
-        mesh_link_peer_send(link, peer, &msg);
+    if (now.mono >= mesh_earlier(peer->next_ping, peer->measure_at)) {
+        mesh_link_ping_send(link, peer, now);
         peer->next_ping = ping_time(peer, now);
         peer->sent = false;
     }
@@ -163,6 +162,7 @@ static mesh_ms tick_up(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
 {
     link->urgent = false;
+    mesh_cpu_wait_tick(&link->cpu_wait, now.mono);
     mesh_ms next = MESH_NEVER;
     for (size_t i = 0; i < link->n_peers; i = mesh_link_after(link, i)) {
         mesh_link_peer *peer = &link->peers[i];
@@ -346,4 +346,8 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
                     "# TYPE parley_supported_level gauge\n"
                     "parley_supported_level{node=\"%s\"} %d\n",
                     node, STORE_GROUP_LEVEL);
+    mesh_log_writer_print_stats(node, out);
+    mesh_file_guard_print_stats(node, out);
+    mesh_cpu_wait_print(&link->cpu_wait, node, out);
+    mesh_link_ping_print_stats(link, node, out);
 }

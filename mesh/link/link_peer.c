@@ -160,6 +160,8 @@ static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello
     peer->boot = boot;
     peer->received_at = now.mono;
     peer->next_ping = now.mono + LINK_PING_MS;
+    peer->measure_at = now.mono + LINK_MEASURE_MS;
+    peer->n_round_trips = 0;
     mesh_stats_add(link->stats, LINK_STAT_UPS, 1);
     mesh_stats_set(link->stats, LINK_STAT_PEERS_UP, mesh_stats_get(link->stats, LINK_STAT_PEERS_UP) + 1);
     mesh_log(log_level_of(link, peer), "peer_up", "peer=%s boot=%016" PRIx64, peer->node->name, boot);

@@ -2,6 +2,7 @@
 #ifndef MESH_LINK_PRIV_H
 #define MESH_LINK_PRIV_H
 
+#include "mesh/cpu_wait.h"
 #include "mesh/link/link.h"
 #include "mesh/link/link_sock.h"
 #include "mesh/msg/control.h"
@@ -14,6 +15,8 @@
 /* A peer gets a new boot ID on each restart. This many old IDs are remembered, to reject delayed hellos. */
 #define LINK_OLD_BOOTS 4
 #define LINK_AUDIT_TARGET_MAX 200 /* longer targets are truncated in the audit log */
+#define LINK_MEASURE_MS 4000      /* each end pings at least this often, to measure the round-trip time */
+#define LINK_ROUND_TRIPS 3
 
 typedef enum mesh_link_state {
     LINK_DOWN,  /* down; waiting for the peer's hello */
@@ -70,7 +73,10 @@ typedef struct mesh_link_peer {
     mesh_link_sock *socket;                    /* DEALER; NULL if the peer is not dialed or socket creation failed */
     mesh_ms received_at;                       /* time of the last received message */
     mesh_ms next_ping;
-    bool sent; /* ZeroMQ has accepted a frame since next_ping was set */
+    bool sent;                                 /* ZeroMQ has accepted a frame since next_ping was set */
+    mesh_ms measure_at;                        /* from this time on, a ping is due even if other frames were sent */
+    uint64_t round_trips_us[LINK_ROUND_TRIPS]; /* a ring */
+    size_t n_round_trips;                      /* since the peer came up */
     mesh_ms next_hello;
     mesh_ms down_at;    /* time at which the state became LINK_HELLO */
     mesh_ms dialed_at;  /* time at which the socket was created */
@@ -140,6 +146,7 @@ struct mesh_link {
     } * inbox; /* unpacked messages of the current frame */
     size_t inbox_cap;
     mesh_stats *stats;
+    mesh_cpu_wait cpu_wait;
 };
 
 /* Returns the index of the peer after peer i, skipping the reserved entries, or n_peers after the last one. */
@@ -171,6 +178,12 @@ bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello);
 /* Validates the hello with which a dialed peer responds. If the hello is rejected, counts and logs it and returns
  * false. */
 bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const Mesh__NodeHello *hello);
+
+/* ---- link_ping.c: round-trip times ---- */
+
+void mesh_link_ping_send(mesh_link *link, mesh_link_peer *peer, mesh_time now);
+void mesh_link_ping_handle_pong(mesh_link_peer *peer, const Mesh__NodePong *pong);
+void mesh_link_ping_print_stats(const mesh_link *link, const char *node, mesh_buf *out);
 
 /* ---- link_list.c: frame lists ---- */
 

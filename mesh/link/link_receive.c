@@ -11,6 +11,7 @@
 
 #include "mesh/array.h"
 #include "mesh/conf/facts.h"
+#include "mesh/file_guard.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
@@ -74,7 +75,9 @@ static void answer_stats(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
 {
     mesh_buf text = { 0 }, facts = { 0 };
     if (ask->stats->facts) {
+        mesh_file_guard_enter();
         print_facts(link, &facts);
+        mesh_file_guard_leave();
     }
     if (link->handler.stats != NULL) {
         link->handler.stats(link->arg, &text);
@@ -108,7 +111,8 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
         mesh_link_peer_send(link, peer, &answer);
         return true;
     }
-    case MESH__MSG__BODY_NODE_PONG: /* nothing to do: any received frame already marks the peer as alive */
+    case MESH__MSG__BODY_NODE_PONG:
+        mesh_link_ping_handle_pong(peer, msg->node_pong);
         return true;
     case MESH__MSG__BODY_STATS:
         answer_stats(link, peer, msg);

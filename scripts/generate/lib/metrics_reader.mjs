@@ -34,7 +34,8 @@ function expand(file) {
 
 /** Returns the metrics in the order of their definitions. @returns {Metric[]} */
 export function readMetrics() {
-  const search = ['grep', '--untracked', '-lE', '# HELP |MESH_(COUNTER|GAUGE|HISTOGRAM)', '--', '*.c', ':!tests'];
+  const definition = '# HELP |MESH_(COUNTER|GAUGE|HISTOGRAM)|mesh_io_wait_print';
+  const search = ['grep', '--untracked', '-lE', definition, '--', '*.c', ':!tests'];
   /** @type {Map<string, Metric>} */
   const metrics = new Map();
   for (const file of execFileSync('git', search, { encoding: 'utf8' }).trim().split('\n')) {

@@ -69,6 +69,26 @@ TEST(an_idle_link_stays_up_with_one_ping_and_one_pong_per_interval)
     stop(&router);
 }
 
+TEST(both_ends_measure_the_round_trip_of_a_link_that_is_never_idle)
+{
+    static node edge, router;
+    pair(&edge, &router);
+    const mesh_link_peer *dialed = &edge.link->peers[ROUTER1], *accepted = &router.link->peers[EDGE1];
+    for (uint64_t i = 0; dialed->n_round_trips < 2 || accepted->n_round_trips < 2; i++) {
+        assert_in_range(edge.skew, 0, 3 * LINK_MEASURE_MS);
+        edge.skew = router.skew += LINK_PING_MS / 2;
+        put_deliver(edge.out, ROUTER1, i);
+        put_deliver(router.out, EDGE1, i);
+        mesh_link_send(edge.link, edge.out, now_of(&edge));
+        mesh_link_send(router.link, router.out, now_of(&router));
+        TURN_UNTIL(&edge, &router, edge.got > i && router.got > i);
+    }
+    assert_in_range(dialed->round_trips_us[1], 1, WAIT_MS * 1000);
+    assert_in_range(accepted->round_trips_us[1], 1, WAIT_MS * 1000);
+    stop(&edge);
+    stop(&router);
+}
+
 TEST(a_full_queue_takes_the_peer_down)
 {
     static node edge, router;
