@@ -236,6 +236,34 @@ groups:
         annotations:
           summary: '{{ $labels.node }} cannot reach the hint port of {{ or $labels.peer "more than 64 nodes" }}'
           next: "Check the firewall rules between the hosts; see docs/operations/troubleshooting.md"
+      - alert: ParleyNetworkSlow
+        expr: min by (node) (parley_link_round_trip_seconds) > 0.1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Every link of {{ $labels.node }} has a round-trip time above 100 ms"
+          next: "Run parley cluster status, and check the network and the load of the node that it names"
+      - alert: ParleyCpuStarved
+        expr: parley_cpu_wait_ratio > 0.5
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} waits for a core more than half of the time"
+          next: "Check the host's load and the CPU limit"
+      - alert: ParleyLogBlocked
+        expr: parley_log_wait_seconds > 5 or increase(parley_log_lost_total[10m]) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.node }} cannot write its log"
+          next: "Check the log's reader or disk; killing the node would lose its queued audit records"
+      - alert: ParleyDirectoryHangs
+        expr: max by (node) ({__name__=~"parley_(config|edge_media|store_cold)_wait_seconds"}) > 5
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.node }} waits for media.dir, cold.dir or its key files"
+          next: "Run parley cluster status, which names the directory, and check its disk"
       - alert: ParleyLinksFlap
         # The links that a shrinking edge pool has closed do not count.
         expr: >-

@@ -68,8 +68,13 @@ uint64_t cmd_metrics_sum(const char *text, const char *name, const char *label)
     return sum;
 }
 
+double cmd_metrics_real_value(const cmd_sample *sample)
+{
+    return strtod(sample->labels + sample->size + 1, NULL);
+}
+
 double cmd_metrics_real(const char *text, const char *name)
 {
     cmd_sample sample;
-    return cmd_metrics_next(&text, name, &sample) ? strtod(sample.labels + sample.size + 1, NULL) : 0;
+    return cmd_metrics_next(&text, name, &sample) ? cmd_metrics_real_value(&sample) : 0;
 }

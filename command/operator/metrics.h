@@ -21,6 +21,7 @@ const char *cmd_metrics_label(const cmd_sample *sample, const char *label, char 
  * example `way="in"`. */
 uint64_t cmd_metrics_sum(const char *text, const char *name, const char *label);
 
+double cmd_metrics_real_value(const cmd_sample *sample); /* including its fraction */
 /* Returns the first sample of a metric that may have a fraction, or 0 if there is none. */
 double cmd_metrics_real(const char *text, const char *name);
 

@@ -23,6 +23,7 @@ struct cmd_view {
     bool others; /* at least one node's config differs from the operator's */
     cmd_node_view *nodes;
     cmd_shard_view *shards;
+    cmd_slowness slowness;
     uint64_t epoch; /* version (epoch) of the router hash ring, read from the store that ring_source() selects */
     uint64_t level; /* the cluster level, read from the same store */
     uint32_t map[MESH_SLOTS];
@@ -468,6 +469,7 @@ cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts)
         read_ring(view, texts[source]);
         read_map(view, texts[source]);
     }
+    cmd_slowness_init(&view->slowness, conf, texts);
     check_pool(view, texts);
     check_vanished(view, texts);
     check_cluster(view, texts);
@@ -478,6 +480,7 @@ void cmd_view_destroy(cmd_view **view_p)
 {
     cmd_view *view = *view_p;
     if (view != NULL) {
+        cmd_slowness_fini(&view->slowness);
         free(view->nodes);
         free(view->shards);
         free(view->problems);
@@ -524,6 +527,11 @@ size_t cmd_view_absent(const cmd_view *view)
 size_t cmd_view_vanished(const cmd_view *view)
 {
     return view->n_vanished;
+}
+
+const cmd_slowness *cmd_view_slowness(const cmd_view *view)
+{
+    return &view->slowness;
 }
 
 size_t cmd_view_edges_up(const cmd_view *view)

@@ -2,6 +2,7 @@
 #ifndef CMD_VIEW_H
 #define CMD_VIEW_H
 
+#include "command/operator/slowness.h"
 #include "mesh/buf.h"
 #include "mesh/conf/conf.h"
 
@@ -70,6 +71,7 @@ bool cmd_view_awaits_finalize(const cmd_view *view);
 size_t cmd_view_absent(const cmd_view *view); /* number of absent members of the edge pool that have not vanished */
 size_t
 cmd_view_vanished(const cmd_view *view); /* number of vanished members; each is one problem, which is not serious */
+const cmd_slowness *cmd_view_slowness(const cmd_view *view);
 size_t cmd_view_edges_up(const cmd_view *view);
 size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);

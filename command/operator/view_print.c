@@ -1,5 +1,6 @@
 /* Formats a cluster view for `parley cluster status`, as text or as JSON. */
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -81,6 +82,10 @@ static void text_verdict(const cmd_view *view, mesh_buf *out)
     for (size_t i = 0; i < n; i++) {
         mesh_buf_printf(out, "! %s\n", cmd_view_problem(view, i));
     }
+    const cmd_slowness *slowness = cmd_view_slowness(view);
+    for (size_t i = 0; i < slowness->n_warnings; i++) {
+        mesh_buf_printf(out, "warning: %s\n", slowness->warnings[i]);
+    }
     char upgrade[CMD_VIEW_UPGRADE_SIZE];
     if (cmd_view_upgrade(view, upgrade) != NULL) {
         mesh_buf_printf(out, "%s\n", upgrade);
@@ -137,6 +142,20 @@ static void text_shard(const cmd_view *view, uint32_t shard, mesh_buf *out)
     }
 }
 
+static void text_links(const cmd_view *view, mesh_buf *out)
+{
+    const cmd_slowness *slowness = cmd_view_slowness(view);
+    for (size_t i = 0; i < slowness->n_links; i++) {
+        const cmd_slowness_link *link = &slowness->links[i];
+        if (i == 0 || link[-1].from != link->from) {
+            mesh_buf_printf(out, "round trips from %s: ", cmd_view_node(view, link->from)->node->name);
+        }
+        const bool is_last = i + 1 == slowness->n_links || link[1].from != link->from;
+        mesh_buf_printf(out, "%s %.1f ms%s", cmd_view_node(view, link->to)->node->name, link->round_trip_ms,
+                        is_last ? "\n" : ", ");
+    }
+}
+
 void cmd_view_text(const cmd_view *view, mesh_buf *out)
 {
     text_verdict(view, out);
@@ -153,6 +172,7 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
     for (size_t i = 0; i < cmd_view_shards(view); i++) {
         text_shard(view, (uint32_t)i, out);
     }
+    text_links(view, out);
     mesh_buf_printf(out, "ring: epoch %" PRIu64 "\n", cmd_view_epoch(view));
     /* If the cluster is healthy, print "green" as the last line, because scripts check that line. */
     mesh_buf_puts(out, cmd_view_problems(view) == 0 ? "green\n" : "");
@@ -191,6 +211,28 @@ static json_t *shard_to_json(const cmd_view *view, uint32_t shard)
                      (json_int_t)s->generation, "members", members);
 }
 
+static json_t *links_to_json(const cmd_view *view)
+{
+    const cmd_slowness *slowness = cmd_view_slowness(view);
+    json_t *links = json_array();
+    for (size_t i = 0; i < slowness->n_links; i++) {
+        const cmd_slowness_link *link = &slowness->links[i];
+        json_array_append_new(links, json_pack("{ss ss sI}", "from", cmd_view_node(view, link->from)->node->name, "to",
+                                               cmd_view_node(view, link->to)->node->name, "round_trip_us",
+                                               (json_int_t)llround(link->round_trip_ms * 1000)));
+    }
+    return links;
+}
+
+static json_t *warnings_to_json(const cmd_slowness *slowness)
+{
+    json_t *warnings = json_array();
+    for (size_t i = 0; i < slowness->n_warnings; i++) {
+        json_array_append_new(warnings, cmd_json_string(slowness->warnings[i]));
+    }
+    return warnings;
+}
+
 void cmd_view_json(const cmd_view *view, mesh_buf *out)
 {
     json_t *nodes = json_array(), *shards = json_array(), *problems = json_array();
@@ -206,9 +248,10 @@ void cmd_view_json(const cmd_view *view, mesh_buf *out)
     for (size_t i = 0; i < cmd_view_problems(view); i++) {
         json_array_append_new(problems, cmd_json_string(cmd_view_problem(view, i)));
     }
-    json_t *root = json_pack("{sb sI so so sI sb so}", "green", cmd_view_problems(view) == 0, "epoch",
-                             (json_int_t)cmd_view_epoch(view), "nodes", nodes, "shards", shards, "level",
-                             (json_int_t)cmd_view_level(view), "awaits_finalize", cmd_view_awaits_finalize(view),
-                             "problems", problems);
+    json_t *root =
+        json_pack("{sb sI so so sI sb so so so}", "green", cmd_view_problems(view) == 0, "epoch",
+                  (json_int_t)cmd_view_epoch(view), "nodes", nodes, "shards", shards, "level",
+                  (json_int_t)cmd_view_level(view), "awaits_finalize", cmd_view_awaits_finalize(view), "links",
+                  links_to_json(view), "warnings", warnings_to_json(cmd_view_slowness(view)), "problems", problems);
     cmd_json_put(&root, out);
 }

@@ -124,7 +124,8 @@ test('every alert query has data, and no alert fires on a healthy cluster', { sk
   // instead.
   await expectData(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
   // A busy machine makes alerts pending: briefly after a missed scrape, and for minutes if they measure latency.
-  const isLatency = ({ labels }) => ['ParleyAnswersSlowly', 'ParleyProbeSlow'].includes(labels.alertname);
+  const isLatency = ({ labels }) =>
+    ['ParleyAnswersSlowly', 'ParleyProbeSlow', 'ParleyCpuStarved'].includes(labels.alertname);
   let alerts;
   const isQuiet = async () => {
     ({ alerts } = await get('alerts'));
@@ -191,6 +192,41 @@ test('alerts name the missing links to running nodes only', { skip }, () => {
   const input = series.map((name) => ({ series: name, values: '60+60x3' }));
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
   const file = join(cluster.data, 'prometheus/links.json');
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  assert.equal(status, 0, stdout + stderr);
+});
+
+test('alerts name slow nodes, but not their peers', { skip }, () => {
+  const input = Object.entries({
+    'link_round_trip_seconds{node="far",peer="fine"}': '0.3',
+    'link_round_trip_seconds{node="fine",peer="far"}': '0.3',
+    'link_round_trip_seconds{node="fine",peer="near"}': '0.001',
+    'cpu_wait_ratio{node="starved"}': '0.9',
+    'cpu_wait_ratio{node="fine"}': '0.3',
+    'log_wait_seconds{node="unread"}': '0+60',
+    'log_lost_total{node="lossy"}': '0+1',
+    'log_lost_total{node="fine"}': '7',
+    'config_wait_seconds{node="keys"}': '0+60',
+    'config_wait_seconds{node="files"}': '0',
+    'edge_media_wait_seconds{node="files"}': '0+60',
+    'store_cold_wait_seconds{node="cold"}': '0+60',
+  }).map(([series, values]) => ({ series: `parley_${series}`, values: `${values}x8` }));
+  const expected = {
+    NetworkSlow: ['far'],
+    CpuStarved: ['starved'],
+    LogBlocked: ['unread', 'lossy'],
+    DirectoryHangs: ['keys', 'files', 'cold'],
+  };
+  const firing = {
+    expr: 'sum by (alertname, node) (ALERTS{alertstate="firing"})',
+    eval_time: '7m',
+    exp_samples: Object.entries(expected).flatMap(([name, nodes]) =>
+      nodes.map((node) => ({ labels: `{alertname="Parley${name}",node="${node}"}`, value: 1 })),
+    ),
+  };
+  const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
+  const file = join(cluster.data, 'prometheus/slow.json');
   writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
   const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
   assert.equal(status, 0, stdout + stderr);

@@ -62,7 +62,7 @@ int cmd_doctor_run(int argc, char **argv)
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
         { "strict", NULL,
-          "also exit with status 1 after a warning, except about disk reads, jobs, paths or the web app", &strict },
+          "exit with status 1 on warnings too, except for disk reads, jobs, paths, slow nodes and web app", &strict },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {

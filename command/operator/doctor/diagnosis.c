@@ -120,6 +120,17 @@ static void check_cluster(cmd_diagnosis *d)
     cmd_view_destroy(&view);
 }
 
+static void check_slowness(cmd_diagnosis *d)
+{
+    cmd_slowness slowness;
+    cmd_slowness_init(&slowness, d->in->conf, d->in->metrics);
+    for (size_t i = 0; i < slowness.n_warnings; i++) {
+        cmd_diagnosis_add(d, CMD_WARNING, "%s", slowness.warnings[i]);
+        d->advisories++;
+    }
+    cmd_slowness_fini(&slowness);
+}
+
 static void check_cold(cmd_diagnosis *d)
 {
     const Mesh__ColdReport *cold = d->in->cold;
@@ -186,6 +197,7 @@ static const struct {
     { "file limits", cmd_check_file_limits, "every node can open enough files" },
     { "fsync", cmd_check_fsync, NULL },
     { "disk reads", cmd_check_disk_reads, NULL },
+    { "slow nodes", check_slowness, NULL },
     { "clocks", cmd_check_clocks, NULL },
     { "certificates", cmd_check_certificates, NULL },
     { "web app", cmd_check_web_app, NULL },
