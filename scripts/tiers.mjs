@@ -71,7 +71,8 @@ const DISASTERS = matching(/^live\/long\/(archive|drill)/);
 const LONG = {
   'long-mixed-versions': UPGRADES,
   'long-disasters': DISASTERS,
-  'long-live': without(matching(/^live\/long\//), ...UPGRADES, ...DISASTERS),
+  'long-live': without(matching(/^live\/long\//), ...UPGRADES, ...DISASTERS, 'live/long/sick_nodes'),
+  'long-sick': ['live/long/sick_nodes'],
   'long-client': matching(/^client\/long\//),
   'long-mutants': ['sdk/long/mutants'],
   'long-releases': ['sdk/long/releases'],

@@ -5,7 +5,7 @@ LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
 LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swift python)
 
 # The three lists of docs/internals/testing.md.
-LONG_FEATURE := long-helm long-recovery $(LONG_AGREEMENT) long-random
+LONG_FEATURE := long-helm long-recovery long-sick $(LONG_AGREEMENT) long-random
 LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
     long-fuzz long-debian12 long-debian13
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
@@ -113,6 +113,11 @@ $(LONG_NODE):
 long-upgrade: $(LONG_UPGRADES)
 $(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade
+
+# Without sanitizers, because the test limits the length of pauses.
+long-sick:
+	$(MAKE) -s -j$(JOBS) MODE=plain build/plain/parley
+	FILE_SECONDS=1800 $(RUN) build/plain $@
 
 long-phone:
 	+$(TEST_MAKE) build-phone build-crypto
