@@ -17,7 +17,7 @@ typedef struct mesh_io_wait_op { /* must not move between its begin and its end 
 } mesh_io_wait_op;
 
 typedef struct mesh_io_wait {
-    LIST_HEAD(, mesh_io_wait_op) running;
+    LIST_HEAD(mesh_io_wait_ops, mesh_io_wait_op) running;
     struct mesh_io_wait_window {
         int64_t number;
         mesh_ms longest_ms;

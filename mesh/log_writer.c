@@ -54,6 +54,7 @@ static bool write_blocking(const uint8_t *bytes, size_t size)
 static size_t write_at_once(mesh_slice line)
 {
     const struct iovec part = { (void *)(uintptr_t)line.data, line.size };
+    /* cppcheck-suppress invalidFunctionArg ; the offset -1 means the current position */
     const ssize_t n = writer.is_stream ? pwritev2(STDERR_FILENO, &part, 1, -1, RWF_NOWAIT) : 0;
     return n > 0 ? (size_t)n : 0;
 }

@@ -20,7 +20,7 @@ typedef struct packet {
     char bytes[];
 } packet;
 
-static STAILQ_HEAD(, packet) packets = STAILQ_HEAD_INITIALIZER(packets);
+static STAILQ_HEAD(packet_queue, packet) packets = STAILQ_HEAD_INITIALIZER(packets);
 static atomic_int in_flight;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t queued = PTHREAD_COND_INITIALIZER;
