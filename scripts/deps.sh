@@ -10,6 +10,7 @@
 #   rust           Rust, from conda-forge, for the encryption library of the phone and Python SDKs
 #   rust-src       the same, with the sources of its standard library, for builds for Android and iOS
 #   phone          Node from conda-forge if the installed one is too old for Expo, which bundles examples/phone
+#   hermes         a JDK, Maven, clang and ICU, to run Android's Hermes in `make long-phone`
 #   s3             SeaweedFS, without which the tests against a real S3 server are skipped
 #   ci             for .ci/run: s3 and ccache
 #   helm           Helm and a Kubernetes API server, for `make long-helm`
@@ -272,6 +273,10 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             install_from_conda nodejs=22 node -e \
                 'const [major, minor] = process.versions.node.split("."); process.exit(major * 100 + +minor < 2213 ? 1 : 0)'
             ;;
+        hermes)
+            add_groups phone kotlin # for the JDK and Maven
+            want+=(clang libc++-dev libicu4j-java unzip)
+            ;;
         s3) install_from_conda seaweedfs weed ;;
         ci)
             add_groups s3
@@ -292,7 +297,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;
         long)
-            add_groups test dart kotlin swift python rust phone ci helm openapi docs
+            add_groups test dart kotlin swift python rust hermes ci helm openapi docs
             want+=("${long_packages[@]}")
             install_from_conda geckodriver geckodriver                    # drives Firefox
             install_from_conda nodejs=22 node -e 'require("node:sqlite")' # the SDK's SQLite example
@@ -303,7 +308,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|rust|rust-src|phone|s3|ci|helm|openapi|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|rust|rust-src|phone|hermes|s3|ci|helm|openapi|docs|long|peers]…" >&2
             exit 2
             ;;
         esac

@@ -4,9 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
-import { bundle, ROOT } from './lib/bundle.mjs';
-
-const HERMESC = join(ROOT, 'examples/phone/node_modules/hermes-compiler/hermesc/linux64-bin/hermesc');
+import { bundle, HERMESC } from './lib/bundle.mjs';
 
 test('Hermes compiles the bundle', { skip: process.arch !== 'x64' && 'hermesc exists only for x86-64' }, () => {
   // The optimizer takes most of the time, and rejects nothing.

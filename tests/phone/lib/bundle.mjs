@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 const SCRIPT = fileURLToPath(import.meta.url);
 export const ROOT = join(SCRIPT, '../../../..');
+export const HERMESC = join(ROOT, 'examples/phone/node_modules/hermes-compiler/hermesc/linux64-bin/hermesc');
 const OUTPUT = join(ROOT, 'build/phone');
 const CONFIG = 'tests/phone/lib/metro.config.cjs';
 const SOURCES = ['web/client', 'examples/phone', 'tests/phone/scenes', 'tests/phone/lib/app', CONFIG];

@@ -1,80 +1,25 @@
-// A V8 context in the role of Hermes: its globals, its timers, and the passage of values and errors to and from it.
-import { types } from 'node:util';
-import vm from 'node:vm';
+// The JavaScript runtime of a phone: its tasks, timers and errors, on V8 or on the real Hermes.
+import { HermesRealm } from '../hermes/realm.mjs';
+import { V8Realm } from './v8.mjs';
 
 export const FRAME_MS = 16;
-
-// Runs inside the engine.
-function becomeHermes(locale, host) {
-  for (const name of ['WebAssembly', 'FinalizationRegistry', 'SharedArrayBuffer', 'Atomics', 'Iterator', 'console'])
-    delete globalThis[name];
-  const kept = ['Collator', 'DateTimeFormat', 'NumberFormat', 'getCanonicalLocales'];
-  for (const name of Object.getOwnPropertyNames(Intl)) if (!kept.includes(name)) delete Intl[name];
-  delete Array.prototype.toSorted;
-  delete Array.fromAsync;
-  delete Object.groupBy;
-  delete Map.groupBy;
-
-  // The default locale is the phone's, and not that of this process.
-  const localized = ([locales = locale, ...rest]) => [locales, ...rest];
-  const withLocale = {
-    apply: (target, self, args) => target.apply(self, localized(args)),
-    construct: (Target, args) => new Target(...localized(args)),
-  };
-  for (const name of ['Collator', 'DateTimeFormat', 'NumberFormat']) Intl[name] = new Proxy(Intl[name], withLocale);
-  for (const name of ['toLocaleString', 'toLocaleDateString', 'toLocaleTimeString'])
-    Date.prototype[name] = new Proxy(Date.prototype[name], withLocale);
-  Number.prototype.toLocaleString = new Proxy(Number.prototype.toLocaleString, withLocale);
-
-  Object.assign(globalThis, {
-    HermesInternal: { hasPromise: () => true },
-    atob: host.atob,
-    btoa: host.btoa,
-    TextEncoder: class TextEncoder {
-      encoding = 'utf-8';
-      encode(text = '') {
-        return new Uint8Array(host.encoder.encode(text));
-      }
-      encodeInto(text, bytes) {
-        return host.encoder.encodeInto(text, bytes);
-      }
-    },
-  });
-}
-
-// node:test fails a file for any unhandled rejection. Those of an engine go to its phone, which may expect them.
-const engines = new WeakMap();
-let isRouting = false;
-function routeRejections() {
-  if (isRouting) return;
-  isRouting = true;
-  const others = process.listeners('unhandledRejection');
-  process.removeAllListeners('unhandledRejection');
-  process.on('unhandledRejection', (reason, promise) => {
-    const engine = engines.get(Object.getPrototypeOf(promise));
-    if (engine) engine.report(`unhandled rejection: ${reason?.stack ?? reason}`);
-    else if (others.length === 0) throw reason;
-    else for (const listener of others) listener(reason, promise);
-  });
-}
+const REALMS = { v8: V8Realm, hermes: HermesRealm };
 
 export class Engine {
   isStopped = false;
   /** Counts the tasks other than timers. It stops growing when the phone is idle. */
   activity = 0;
   #onProblem;
-  #context = vm.createContext(vm.constants?.DONT_CONTEXTIFY ?? {}); // the former makes globals much faster
   #timers = new Map();
   #lastTimer = 0;
   #origin = performance.now();
   #arePaused = false;
 
-  constructor(locale, onProblem) {
+  constructor({ engine = process.env.PHONE_ENGINE ?? 'v8', locale, timeZone }, onProblem) {
     this.#onProblem = onProblem;
-    this.global = this.evaluate('globalThis');
-    this.evaluate(`(${becomeHermes})`)(locale, { atob, btoa, encoder: new TextEncoder() });
-    engines.set(this.global.Promise.prototype, this);
-    routeRejections();
+    this.realm = new REALMS[engine](locale, (reason) => this.report(`unhandled rejection: ${reason?.stack ?? reason}`));
+    this.global = this.realm.global;
+    if (timeZone) this.realm.setTimeZone(timeZone);
     const clear = (id) => this.#clearTimer(id);
     Object.assign(this.global, {
       setTimeout: (call, ms, ...args) => this.#setTimer(() => call(...args), ms, false),
@@ -86,9 +31,13 @@ export class Engine {
     });
   }
 
-  /** Runs source text or a vm.Script. */
-  evaluate(code) {
-    return (typeof code === 'string' ? new vm.Script(code) : code).runInContext(this.#context);
+  evaluate(source) {
+    return this.realm.evaluate(source);
+  }
+
+  /** Only for Hermes. */
+  cpuMs() {
+    return this.realm.cpuMs();
   }
 
   report(problem) {
@@ -112,13 +61,7 @@ export class Engine {
 
   /** Copies data into the engine, so that `instanceof` works there. Functions and instances are passed as they are. */
   copyIn(value) {
-    const { global } = this;
-    if (value instanceof Uint8Array) return new global.Uint8Array(value);
-    if (value instanceof ArrayBuffer) return new global.Uint8Array(new Uint8Array(value)).buffer;
-    if (Array.isArray(value)) return global.Array.from(value, (item) => this.copyIn(item));
-    if (value instanceof Error) return Object.assign(new global.Error(value.message), { code: value.code });
-    if (!value || types.isProxy(value) || Object.getPrototypeOf(value) !== Object.prototype) return value;
-    return global.Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.copyIn(item)]));
+    return this.realm.copyIn(value);
   }
 
   now() {
@@ -152,6 +95,7 @@ export class Engine {
 
   stop() {
     this.isStopped = true;
+    this.realm.stop?.();
     for (const id of this.#timers.keys()) this.#clearTimer(id);
   }
 

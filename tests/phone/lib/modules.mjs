@@ -5,7 +5,8 @@
 //   expoModules   the same for Expo's modules, which may also contain subclasses of SharedObject
 //   views         subclasses of View by the name of the native component
 //   controls      methods and fields to add to the phone, for tests
-//   stop()        releases sockets and files when the app is killed
+//   stop()        releases sockets and files when the runtime ends
+//   kill()        releases what lasts until the process ends
 //
 // An `async` method runs in a later task, as if on a native thread. Results and errors are copied into the engine.
 import { randomUUID } from 'node:crypto';
@@ -81,7 +82,7 @@ function registry(engine, substitutes, newModule) {
   });
 }
 
-/** Returns the view classes, and the function that stops all substitutes. */
+/** Returns the view classes, and the functions that stop all substitutes. */
 export function installModules(phone) {
   const { engine } = phone;
   const parts = SUBSTITUTES.map((substitute) => substitute.default(phone));
@@ -106,5 +107,6 @@ export function installModules(phone) {
     cacheDir: `${pathToFileURL(phone.folder)}/cache/`,
     documentsDir: `${pathToFileURL(phone.folder)}/files/`,
   };
-  return { views: merged('views'), stop: () => parts.forEach((part) => part.stop?.()) };
+  const callAll = (name) => () => parts.forEach((part) => part[name]?.());
+  return { views: merged('views'), stop: callAll('stop'), kill: callAll('kill') };
 }

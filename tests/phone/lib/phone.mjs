@@ -1,10 +1,8 @@
-// An Android phone that runs the release bundle. docs/internals/phone-bench.md describes it, including the controls
+// An Android phone that runs the release bundle. ../README.md describes it, including the controls
 // that the files in native/ add to this class.
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { Script } from 'node:vm';
 import { LONG_MS, tempDir, until, within } from '../../lib/cluster.mjs';
-import { bundle } from './bundle.mjs';
 import { Engine, FRAME_MS } from './engine.mjs';
 import { Fabric, ROOT_TAG } from './fabric.mjs';
 import { installModules } from './modules.mjs';
@@ -18,9 +16,6 @@ const LONG_PRESS_MS = 600;
 // Lists finish their scrolling with timeouts of up to this length.
 const SHORT_TIMER_MS = 120;
 const QUIET_FRAMES = 3;
-
-const filename = join(bundle('android'), 'index.js');
-const script = new Script(readFileSync(filename, 'utf8'), { filename });
 
 /** Starts the app, and kills it when the test `t` ends. The test then fails if the app has had an unexpected error. */
 export async function startPhone(t, options = {}) {
@@ -49,7 +44,7 @@ class Phone {
   #test;
   #problems = [];
   #expected = [];
-  #stopModules;
+  #modules;
 
   constructor(t, options) {
     this.#test = t;
@@ -60,13 +55,12 @@ class Phone {
     this.kept = options.kept;
     for (const name of ['files', 'cache']) mkdirSync(join(this.folder, name), { recursive: true });
 
-    this.engine = new Engine(options.locale, (problem) => this.#problems.push(problem));
+    this.engine = new Engine(options, (problem) => this.#problems.push(problem));
     this.fabric = new Fabric(this);
     /** Returns an object that from now on counts the renders of each component by its name. */
     this.countRenders = installRenderCounter(this.engine);
-    const { views, stop } = installModules(this);
-    this.fabric.classes = views;
-    this.#stopModules = stop;
+    this.#modules = installModules(this);
+    this.fabric.classes = this.#modules.views;
     finishWith(t, this);
     this.engine.guard(() => this.#launch());
   }
@@ -74,7 +68,7 @@ class Phone {
   #launch() {
     const { engine, options } = this;
     const { app, scene, props } = options;
-    engine.evaluate(script);
+    engine.realm.runBundle();
     engine.global.bench.start(engine.copyIn({ app, scene, props, login: loginOf(options) }));
     const parameters = engine.copyIn({ rootTag: ROOT_TAG, initialProps: {}, fabric: true });
     if ((app || scene) && !options.isHeadless) engine.global.RN$AppRegistry.runApplication('main', parameters);
@@ -84,15 +78,21 @@ class Phone {
 
   /** Ends the process without notice. Open transactions are lost, and the disk stays. */
   kill() {
+    this.endRuntime();
+    this.#modules.kill();
+  }
+
+  /** Ends the JavaScript without notice, as after a background task or at a reload. The process stays. */
+  endRuntime() {
     if (this.engine.isStopped) return;
     this.engine.stop();
-    this.#stopModules();
+    this.#modules.stop();
     this.fabric.stop();
   }
 
-  /** Kills the app, and returns a new Phone with the same disk and settings, apart from `changes`. */
+  /** Kills the app if it runs, and returns a new Phone with the same disk and settings, apart from `changes`. */
   restart(changes) {
-    this.kill();
+    if (!this.engine.isStopped) this.kill();
     return startPhone(this.#test, { ...this.options, appState: 'active', isHeadless: false, ...changes });
   }
 

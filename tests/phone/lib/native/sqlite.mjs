@@ -1,4 +1,5 @@
 // expo-sqlite's SQLiteModule.kt, on real SQLite files. Only the asynchronous methods have substitutes.
+// As before version 58.0.11, the connections of a runtime that has ended stay open, with their locks.
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,6 +10,9 @@ const MEMORY = ':memory:';
 
 export default function sqlite(phone) {
   const connections = new Map();
+  /** The open connections and statements of all runtimes of the process. */
+  const process = (phone.kept.sqlite ??= { connections: new Set(), statements: new Set() });
+  let remainingCalls = Infinity;
 
   /** Accepts a path or a file URI, and creates the folder. */
   function ensurePath(location) {
@@ -21,6 +25,7 @@ export default function sqlite(phone) {
 
   function connectionOf(database) {
     if (!connections.has(database)) throw new Error('Access to closed resource');
+    if (--remainingCalls === 0) queueMicrotask(() => phone.endRuntime());
     return connections.get(database);
   }
 
@@ -38,6 +43,7 @@ export default function sqlite(phone) {
         return shared;
       }
       connections.set(this, new Database(ensurePath(location)));
+      process.connections.add(connections.get(this));
     }
 
     async initAsync() {
@@ -53,14 +59,15 @@ export default function sqlite(phone) {
     }
 
     async prepareAsync(statement, sql) {
-      connectionOf(this).prepare(sql).finalize(); // for its syntax errors
-      statement.sql = sql;
+      statement.prepared = connectionOf(this).prepare(sql);
+      process.statements.add(statement.prepared);
     }
 
     async closeAsync() {
       const connection = connectionOf(this);
       if (--this.#references > 0) return;
       connections.delete(this);
+      process.connections.delete(connection);
       connection.close();
     }
   }
@@ -68,25 +75,27 @@ export default function sqlite(phone) {
   class NativeStatement extends SharedObject {
     static missing = ['runSync', 'stepSync', 'getAllSync', 'resetSync', 'getColumnNamesSync', 'finalizeSync'];
     #columns = [];
-    #rows = [];
+    #rows = [].values();
 
+    /** Stops at the first row, so a query keeps its lock until another call has read the rest. */
     async runAsync(database, values, blobs, isArray) {
       const connection = connectionOf(database);
       const named = { ...values };
       for (const [key, bytes] of Object.entries(blobs)) named[key] = new Uint8Array(bytes);
-      const rows = connection.all(this.sql, isArray ? Object.values(named) : named);
-      this.#columns = Object.keys(rows[0] ?? {});
-      this.#rows = rows.map(Object.values);
+      this.#rows = this.prepared.iterate(isArray ? Object.values(named) : named);
+      const { value: first = {} } = this.#rows.next();
+      this.#columns = Object.keys(first);
       const counts = connection.get('SELECT last_insert_rowid() AS lastInsertRowId, changes() AS changes');
-      return { ...counts, firstRowValues: this.#rows.shift() ?? [] };
+      return { ...counts, firstRowValues: Object.values(first) };
     }
 
     async stepAsync() {
-      return this.#rows.shift() ?? null;
+      const { value } = this.#rows.next();
+      return value ? Object.values(value) : null;
     }
 
     async getAllAsync() {
-      return this.#rows.splice(0);
+      return Array.from(this.#rows, Object.values);
     }
 
     async getColumnNamesAsync() {
@@ -94,11 +103,13 @@ export default function sqlite(phone) {
     }
 
     async resetAsync() {
-      this.#rows = [];
+      Array.from(this.#rows); // the library can end a query only by reading it
     }
 
     async finalizeAsync(database) {
       connectionOf(database);
+      process.statements.delete(this.prepared);
+      this.prepared.finalize();
     }
   }
 
@@ -120,5 +131,17 @@ export default function sqlite(phone) {
     NativeStatement,
   };
   // Closing rolls an open transaction back, as the next start would after a kill.
-  return { expoModules: { ExpoSQLite }, stop: () => connections.forEach((connection) => connection.close()) };
+  function kill() {
+    for (const statement of process.statements) statement.finalize();
+    for (const connection of process.connections) connection.close();
+    process.statements.clear();
+    process.connections.clear();
+  }
+  const controls = {
+    /** The last of these calls completes, but the app does not get its result. */
+    endRuntimeAfterSqliteCalls(count) {
+      remainingCalls = count;
+    },
+  };
+  return { expoModules: { ExpoSQLite }, controls, kill };
 }

@@ -74,7 +74,10 @@ export default function system(phone) {
   const [languageCode, regionCode = null] = options.locale.split('-');
   const textDirection = options.isRtl ? 'rtl' : 'ltr';
   const expoModules = {
-    ExpoLocalization: { getLocales: () => [{ languageTag: options.locale, languageCode, regionCode, textDirection }] },
+    ExpoLocalization: {
+      getLocales: () => [{ languageTag: options.locale, languageCode, regionCode, textDirection }],
+      getCalendars: () => [{ uses24hourClock: options.uses24HourClock ?? null }],
+    },
     ExpoCrypto: { randomUUID: () => randomUUID(), getRandomValues: (array) => randomFillSync(array) },
   };
 
@@ -101,6 +104,11 @@ export default function system(phone) {
       options.appState = state;
       engine.pauseTimers(pausesTimers);
       return announce('appStateDidChange', { app_state: state });
+    },
+    /** The app gets no event. */
+    setClock({ timeZone = options.timeZone, uses24HourClock = options.uses24HourClock }) {
+      Object.assign(options, { timeZone, uses24HourClock });
+      if (timeZone) engine.realm.setTimeZone(timeZone);
     },
     setColorScheme(scheme) {
       options.colorScheme = scheme;
