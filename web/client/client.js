@@ -87,6 +87,8 @@ export class BaseClient extends RequestMethods {
   #files;
   #attachments;
   #conversions = new SeenConversions();
+  /** @type {import('./index.js').ErrorData | undefined} Why the client has closed itself. */
+  #failure;
   /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
   /**
@@ -197,6 +199,7 @@ export class BaseClient extends RequestMethods {
       hasTabs() && this.#options.file !== null ? new SharedEngine(owner, name, this.#tab) : new LocalEngine(owner);
     this.#link = link;
     this.#wasConnected = true;
+    this.#failure = undefined;
     await this.#stopped; // wait for a previous close()
     if (isPage()) this.#followPage(true);
     try {
@@ -213,15 +216,21 @@ export class BaseClient extends RequestMethods {
   /** Leaves a storage of another tenant that this tab has no engine for. @param {import('./index.js').ErrorData} error */
   #refuse({ name, message, code }) {
     this.tenantRefusal = { name, message, code };
-    if (isPage()) this.#followPage(false);
-    this.#stopped = this.#link?.stop(true) ?? this.#stopped;
-    this.#link = null;
-    this.#onEvent('connection', { state: 'closed', live: false, error: this.tenantRefusal });
+    this.#fail(this.tenantRefusal);
     emitState(this.#onEvent.bind(this), emptyState());
   }
 
+  /** Closes the client without sending anything more. @param {import('./index.js').ErrorData} error */
+  #fail(error) {
+    this.#failure = error;
+    if (isPage()) this.#followPage(false);
+    this.#stopped = (this.#link ?? this.#stoppingLink)?.stop(true) ?? this.#stopped;
+    this.#link = null;
+    this.#onEvent('connection', { state: 'closed', live: false, error });
+  }
+
   #notConnected() {
-    return new ParleyError(this.tenantRefusal ?? { name: 'closed', message: 'call connect() first' });
+    return new ParleyError(this.tenantRefusal ?? this.#failure ?? { name: 'closed', message: 'call connect() first' });
   }
 
   async live() {
@@ -300,6 +309,7 @@ export class BaseClient extends RequestMethods {
       randomBytes: this.#platform.randomBytes,
       idle: this.#platform.idle,
       broken: async (error) => {
+        if ('isFinal' in error) return this.#fail({ name: error.name, message: error.message, code: 0 });
         if (error.name !== 'replaced') {
           this.#rescued = await engine.rescue();
           this.#listeners.warn(error);
@@ -335,7 +345,7 @@ export class BaseClient extends RequestMethods {
     const link = this.#link ?? this.#stoppingLink;
     if (!link) throw this.#notConnected();
     return link.call(method, plain).catch((error) => {
-      const isRefused = error?.name === 'closed' && this.tenantRefusal;
+      const isRefused = error?.name === 'closed' && (this.tenantRefusal ?? this.#failure);
       throw withStackOf(isRefused ? this.#notConnected() : error, call);
     });
   }

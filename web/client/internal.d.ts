@@ -319,6 +319,8 @@ export interface EngineOwner {
 /** The functions that differ between browsers and Node. */
 export interface Platform {
   createEngine?: (options: EngineOptions) => Engine;
+  /** Changes the options of the offline client's engine. */
+  adaptEngine?: (options: EngineOptions) => EngineOptions;
   /** Creates IDs for queries, files, devices and tabs. */
   newId: () => string;
   /** For message IDs. The default is the global `crypto`, which Node 18 lacks. */

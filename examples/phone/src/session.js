@@ -122,6 +122,7 @@ class Session {
   async #open(login) {
     const client = createClient(login);
     const stop = client.on('connection', ({ error }) => {
+      if (error?.name === 'storage') return this.#show({ failure: error }); // another runtime has the database
       if (!error || !TOKEN_ERRORS.includes(error.name)) return;
       stop();
       this.#enqueue(async () => {

@@ -1,4 +1,4 @@
-// The encrypted example of docs/clients/react-native.md, bundled with Metro, with only React Native's globals.
+// examples/react-native/encryption.js, bundled with Metro, with only React Native's globals.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';

@@ -334,40 +334,6 @@ test('only the member lists of the 50 chats that were used last are stored', asy
   assert.deepEqual([stored.size, stored.has('g/c0'), stored.has('g/c1')], [51, true, false]);
 });
 
-test("the guide's task shows a data message, and a reply that is reported twice is sent once", async (t) => {
-  const { phone, client, shows } = await launch(t, 'quin');
-  const { 'expo-notifications': notifications, 'expo-task-manager': tasks } = phone.globals.nativeModules;
-  let task, listener, shown;
-  const atDismissal = [];
-  tasks.defineTask = (_, given) => (task = given);
-  Object.assign(notifications, {
-    registerTaskAsync() {},
-    getLastNotificationResponse: () => null,
-    clearLastNotificationResponse() {},
-    dismissNotificationAsync: () => atDismissal.push(client.chat(chat)?.last?.body === 'answer'),
-    dismissAllNotificationsAsync: () => (shown = undefined),
-    addNotificationResponseReceivedListener: (given) => (listener = given),
-    scheduleNotificationAsync: (given) => (shown = given),
-  });
-  phone.app.handleNotifications(() => client, assert.fail);
-  await client.live();
-  const { chat } = await bob.send({ to: 'quin', body: 'question' });
-  await task({ data: { data: { ...payloadOf(client.connection.device, chat), tag: 't', body: 'question' } } });
-  assert.deepEqual([shown.identifier, shown.content.body], ['t', 'question']);
-  const responseWith = (content) => ({
-    actionIdentifier: 'reply',
-    userText: 'answer',
-    notification: { date: 1.5, request: { identifier: 't', trigger: null, content } },
-  });
-  await task({ data: responseWith({ dataString: JSON.stringify(shown.content.data) }) });
-  await listener(responseWith({ data: shown.content.data }));
-  await client.send({ chat, body: 'end' });
-  await shows('question', 'answer', 'end');
-  assert.equal(atDismissal[0], false, 'the notification is dismissed before the reply is sent');
-  await task({ data: { data: { read: '1', badge: '0' } } });
-  assert.equal(shown, undefined);
-});
-
 test("the user's activity follows the app's state until the client is closed", async (t) => {
   const { phone, client } = await launch(t, 'cat', { state: 'background' });
   await client.live();
@@ -390,13 +356,68 @@ test("uploads and streams work with React Native's signals and async iterators",
   await shows('ab');
 });
 
-test('a second client cannot open the database until the first has closed', async (t) => {
+test('a second client in the runtime cannot open the database until the first has closed', async (t) => {
   const { phone, client } = await launch(t, 'eve');
-  await assert.rejects(launch(t, 'eve'), { name: 'storage', message: /another client/ });
+  const logIn = async () => phone.app.logIn(real.wsUrl, 'eve', () => real.token('eve'));
+  await assert.rejects(logIn, { name: 'storage', message: /another client/ });
+  await client.send({ to: 'bob', body: 'still the owner' });
   await client.close();
-  await launch(t, 'eve');
+  const opened = (await Promise.allSettled([logIn(), logIn()])).flatMap(({ value }) => value ?? []);
+  assert.equal(opened.length, 1);
   await assert.rejects(async () => client.connect(), { name: 'storage' });
+  await opened[0].close();
   assert.deepEqual(phone.events.eventNames(), []);
+});
+
+const FENCED = { name: 'storage', message: /newer client/ };
+const DISCOVERIES = {
+  sends: ({ client }) => assert.rejects(async () => client.send({ to: 'bob', body: 'late' }), FENCED),
+  reads: ({ client }) => assert.rejects(async () => client.localDrafts.load().then(() => client.live()), FENCED),
+  reconnects: ({ phone }) => phone.setOnline(true),
+};
+
+for (const [user, discover] of Object.entries(DISCOVERIES)) {
+  test(`a client that another runtime has fenced closes when it ${user}, and sends nothing`, async (t) => {
+    const old = await launch(t, user, { isOnline: false });
+    const waiting = assert.rejects(async () => old.client.send({ to: 'bob', body: 'waiting' }), FENCED);
+    await old.shows('waiting (sending)');
+    const { client, shows } = await launch(t, user);
+    await shows('waiting');
+
+    await discover(old);
+    await waiting;
+    assert.deepEqual([old.client.connection.state, old.client.connection.error.name], ['closed', 'storage']);
+    await DISCOVERIES.sends(old);
+    await client.send({ to: 'bob', body: 'new' });
+    await shows('waiting', 'new');
+    assert.deepEqual([...old.phone.frames, ...old.phone.warnings], []);
+  });
+}
+
+test('a fenced client that is online sends no message, and connect() takes the database back', async (t) => {
+  const old = await launch(t, 'uma');
+  await old.client.live();
+  const newer = await launch(t, 'uma', { isOnline: false });
+  await DISCOVERIES.sends(old);
+  assert.ok(!old.phone.frames.some(({ type }) => type === 'send'));
+
+  newer.phone.setOnline(true);
+  await newer.client.live();
+  await old.client.connect();
+  await old.client.send({ to: 'bob', body: 'back' });
+  await until('the other one has closed', () => newer.client.connection.state === 'closed');
+  assert.equal(newer.client.connection.error.name, 'storage');
+});
+
+test('the rows of a failed write are not part of the next one', async () => {
+  let remaining = Infinity;
+  const sqlite = expoSqlite(folder, () => (remaining-- === 0 ? Promise.reject(new Error('disk full')) : undefined));
+  const storage = await sqliteStorage(sqlite, 'full.db')();
+  remaining = 1;
+  await assert.rejects(storage.write({ clear: [], put: [['a', 1]] }), /disk full/);
+  await storage.write({ clear: [], put: [['b', 2]] });
+  assert.deepEqual(await storage.range('', '~'), [2]);
+  await storage.close();
 });
 
 test('a write that is cut off at any statement changes nothing', async () => {
@@ -407,7 +428,7 @@ test('a write that is cut off at any statement changes nothing', async () => {
   await storage.write({ clear: [], put: [['a', 'old\0']] });
   const put = Array.from({ length: 300 }, (_, i) => [`b${1000 + i}`, i]);
   const batch = { clear: [['a', 'b']], put };
-  for (let statement = 0; statement < 5; statement++) {
+  for (let statement = 0; statement < 3; statement++) {
     remaining = statement;
     await assert.rejects(storage.write(batch));
     storage = await open();
@@ -587,6 +608,7 @@ test('a repair that is cut off at any statement loses nothing', async () => {
       sqlite = expoSqlite(folder, () => (remaining-- === 0 ? new Promise(() => done(true)) : undefined));
       repair(sqlite).then(() => done(false), fail);
     });
+    remaining = Infinity;
     sqlite.closeAll();
     const storage = await repair(expoSqlite(folder));
     assert.deepEqual(await storage.get(['o/1', 'filler']), ['kept', undefined]);

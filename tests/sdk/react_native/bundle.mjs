@@ -8,13 +8,7 @@ import { tempDir } from '../../lib/cluster.mjs';
 import { unpack } from '../../lib/package.mjs';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
-const NATIVE = [
-  'react-native',
-  'expo-sqlite',
-  '@react-native-community/netinfo',
-  'expo-notifications',
-  'expo-task-manager',
-];
+const NATIVE = ['react-native', 'expo-sqlite', '@react-native-community/netinfo'];
 
 execFileSync('scripts/npm-install.sh', [here]);
 export const require = createRequire(import.meta.url);
@@ -25,6 +19,7 @@ export async function bundle() {
   const examples = readFileSync('docs/clients/react-native.md', 'utf8').matchAll(/```jsx\n(.*?)```/gs);
   writeFileSync(join(project, 'guide.js'), [...examples].map(([, code]) => code).join('\n'));
   writeFileSync(join(project, 'package.json'), '{}');
+  cpSync('examples/react-native/encryption.js', join(project, 'encryption.js'));
   cpSync(join(here, 'entry.js'), join(project, 'entry.js'));
   const substitute = (name) => join(project, `native${NATIVE.indexOf(name)}.js`);
   for (const name of NATIVE) writeFileSync(substitute(name), `module.exports = nativeModules['${name}'];`);

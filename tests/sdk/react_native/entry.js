@@ -11,6 +11,7 @@ const { App, ChatList, ...guide } = require('./guide.js');
 
 globalThis.app = {
   ...guide,
+  ...require('./encryption.js'),
   render: (client) => create(createElement(App, { client })),
   renderList: (client) => create(createElement(ParleyProvider, { client }, createElement(ChatList))),
   /** Mounts a component that calls `use(hooks)`, and returns a list that receives the result of each render. */

@@ -179,8 +179,6 @@ export class Phone {
     const AppState = { currentState, addEventListener: (event, listener) => ({ remove: listen(event, listener) }) };
     return {
       'react-native': { AppState, View: 'View', Text: 'Text', Button: 'Button', Platform: { OS: 'android' } },
-      'expo-notifications': { __esModule: true },
-      'expo-task-manager': { __esModule: true },
       'expo-sqlite': this.#sqlite,
       '@react-native-community/netinfo': {
         addEventListener: (listener) => {

@@ -105,7 +105,11 @@ export class OfflineClient extends BaseClient {
       fileCacheBytes,
       prefetchChats: prefetchChats ?? PREFETCH_CHATS,
     };
-    super(options, { ...platform, createEngine: (given) => createEngine({ ...given, ...added, pendingInList }) });
+    const { adaptEngine = (given) => given } = platform;
+    super(options, {
+      ...platform,
+      createEngine: (given) => createEngine({ ...adaptEngine(given), ...added, pendingInList }),
+    });
     this.#encryption = /** @type {import('../encryption/internal.js').Provider | undefined} */ (options.encryption);
     this.#logouts = logouts;
     this.#newId = platform.newId;

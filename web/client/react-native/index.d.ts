@@ -44,7 +44,8 @@ export interface Database {
 
 /**
  * Returns a storage in the database `name`, which belongs to one user. `sqlite` is the module `expo-sqlite`. If another
- * client has the database open, `connect()` rejects with `storage`.
+ * client of this JavaScript runtime has the database open, `connect()` rejects with `storage`. A client of another
+ * runtime loses the database: it closes with the error `storage`, and its calls reject with it until `connect()`.
  *
  * When the client finds the database damaged, the storage replaces it, and calls `onRebuilt` or logs a warning. It keeps
  * the outbox, the device ID and which chats are encrypted, as far as they are readable. The server has the rest.

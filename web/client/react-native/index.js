@@ -4,6 +4,7 @@ import { OfflineClient } from '../offline/client.js';
 import { retryIfDamaged } from '../offline/damage.js';
 import { OwnRows } from '../storage/own.js';
 import { canCreateBlobs, createBlob } from './blobs.js';
+import { withFence } from './fence.js';
 import { fetchInPieces } from './pieces.js';
 
 export { SessionEnded } from '../offline/engine.js';
@@ -34,7 +35,7 @@ export class Client extends OfflineClient {
     const { newId, open, put } = /** @type {any} */ (PlainClient).platform;
     // Unlike a browser, do not fall back to memory if the storage is locked, because messages would be lost.
     const rows = () => OwnRows.open(options.storage, options.user);
-    super(options, { newId, open, put, fetch: fetchInPieces, createBlob, rows });
+    super(options, { newId, open, put, fetch: fetchInPieces, createBlob, rows, adaptEngine: withFence });
     this.#appState = appState;
     this.#netInfo = netInfo;
   }
