@@ -212,6 +212,36 @@ test('a notification reaches a dead app, which replies, marks as read and opens 
   await phone.until('the new token is registered', async () => (await registeredMs()) > before);
 });
 
+test('the app replies and opens after a background task has ended its runtime', async (t) => {
+  let phone = await startApp(t, server, 'ned');
+  await phone.until('it is registered', () => isRegistered('ned'));
+  phone.kill();
+  await bob.send({ to: 'ned', body: 'Where?' });
+  phone = await phone.receivePush(await pushTo(phone));
+  phone.endRuntime();
+  phone = await phone.answerNotification('Reply', 'On my way');
+  phone.endRuntime();
+  phone = await phone.restart();
+  await phone.see(CHAT_LIST);
+  await phone.until('bob has the reply', () => bob.told.includes('On my way'));
+});
+
+test('the language and time zone are saved for notifications, and the other settings stay', async (t) => {
+  const laptop = await server.enter('oda');
+  t.after(() => laptop.close());
+  const quiet = [{ from: 60, to: 120 }];
+  await laptop.saveSettings({ hideRead: true, push: { quiet } });
+  const phone = await startApp(t, server, 'oda', { locale: 'en-GB', timeZone: 'Europe/London' });
+  const hasZone = (zone) => phone.until(`the zone is ${zone}`, () => laptop.me.settings.push.zone === zone);
+  await hasZone('Europe/London');
+  await phone.setAppState('background');
+  phone.setClock({ timeZone: 'Asia/Tokyo' });
+  await phone.setAppState('active');
+  await hasZone('Asia/Tokyo');
+  const { hideRead, push: saved } = laptop.me.settings;
+  assert.deepEqual([hideRead, saved.locale, saved.quiet], [true, 'en-GB', quiet]);
+});
+
 test('a logout deletes the data, ends notifications and revokes the token, also after flight mode', async (t) => {
   let phone = await startPhone(t, { app: true });
   await logIn(phone, server, server.token('fay', { jti: 'a' })); // only a token with an ID can be revoked

@@ -2,12 +2,15 @@
 import { useClient, useConnection, useUnread } from '@parley/client/react-native/hooks';
 import { useTexts } from '@parley/client/react-native/ui';
 import { isRunningInExpoGo } from 'expo';
+import * as Application from 'expo-application';
+import { getLocales } from 'expo-localization';
 import * as Notifications from 'expo-notifications';
 import * as TaskManager from 'expo-task-manager';
 import { useEffect, useState } from 'react';
 import { AppState, Platform } from 'react-native';
 import config from '../app.json';
 
+/** @typedef {import('@parley/client/react-native').Client} Client */
 /** @typedef {import('@parley/client/react-native').PushPayload} PushPayload */
 
 const hasPush = !isRunningInExpoGo();
@@ -15,9 +18,9 @@ const CHANNEL = 'messages';
 const CATEGORY = 'MESSAGE'; // for iOS, the server's styles file names it
 const TASK = 'parley';
 
-export async function clearNotifications() {
+export async function clearNotifications(badge = 0) {
   await Notifications.dismissAllNotificationsAsync();
-  if (Platform.OS === 'ios') await Notifications.setBadgeCountAsync(0);
+  if (Platform.OS === 'ios') await Notifications.setBadgeCountAsync(badge);
 }
 
 export async function deletePushToken() {
@@ -31,7 +34,8 @@ async function describeNotifications(t) {
   const importance = Notifications.AndroidImportance.HIGH;
   if (Platform.OS === 'android')
     await Notifications.setNotificationChannelAsync(CHANNEL, { name: t.messages, importance });
-  const options = { opensAppToForeground: false };
+  // On iOS, expo-notifications reports an action as finished before it has run, so a background app may be suspended.
+  const options = { opensAppToForeground: Platform.OS === 'ios' };
   await Notifications.setNotificationCategoryAsync(CATEGORY, [
     { identifier: 'reply', buttonTitle: t.reply, textInput: { submitButtonTitle: t.send, placeholder: '' }, options },
     { identifier: 'read', buttonTitle: t.markRead, options },
@@ -58,6 +62,35 @@ function usePushToken(isOnline) {
   return token;
 }
 
+/** @param {Client} client @param {string} token */
+async function register(client, token) {
+  if (Platform.OS !== 'ios') return client.registerPush({ platform: 'fcm', token });
+  // The provisioning profile decides, also in a release build. The App Store's apps and the simulator's have none.
+  const sandbox =
+    (await Application.getIosPushNotificationServiceEnvironmentAsync()) === 'development' ||
+    (await Application.getIosApplicationReleaseTypeAsync()) === Application.ApplicationReleaseType.SIMULATOR;
+  return client.registerPush({ platform: 'apns', token, app: config.expo.ios.bundleIdentifier, sandbox });
+}
+
+/** The server needs the language for the text of notifications, and the zone for quiet hours. @param {Client} client */
+async function saveLocale(client) {
+  const { settings } = client.me;
+  const [{ languageCode, regionCode }] = getLocales(); // the whole tag can have extensions
+  const locale = [languageCode, regionCode].filter(Boolean).join('-');
+  const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  if (settings.push?.locale === locale && settings.push?.zone === zone) return;
+  await client.saveSettings({ ...settings, push: { ...settings.push, locale, zone } });
+}
+
+/** Calls `work` now and at each return to the foreground. Returns the function that ends this. @param {() => Promise<void>} work */
+function whenActive(work) {
+  /** @param {string | null} [state] */
+  const onState = (state) => state === 'active' && work().catch(console.warn);
+  onState(AppState.currentState);
+  const subscription = AppState.addEventListener('change', onState);
+  return () => subscription.remove();
+}
+
 /** Keeps the device registered and the badge current, and removes the notifications when the user opens the app. */
 export function usePush() {
   const client = useClient();
@@ -67,23 +100,15 @@ export function usePush() {
 
   useEffect(() => {
     if (!token || !live) return;
-    const apple = { app: config.expo.ios.bundleIdentifier, sandbox: __DEV__ };
-    client
-      .registerPush(Platform.OS === 'ios' ? { platform: 'apns', token, ...apple } : { platform: 'fcm', token })
-      .catch((error) => console.warn('Push notifications are off:', error.message));
+    register(client, token).catch((error) => console.warn('Push notifications are off:', error.message));
+    return whenActive(() => saveLocale(client));
   }, [client, token, live]);
 
   useEffect(() => {
     if (Platform.OS === 'ios') Notifications.setBadgeCountAsync(unread).catch(console.warn);
   }, [unread]);
 
-  useEffect(() => {
-    /** @param {string | null} [state] */
-    const dismiss = (state) => state === 'active' && Notifications.dismissAllNotificationsAsync().catch(console.warn);
-    dismiss(AppState.currentState);
-    const subscription = AppState.addEventListener('change', dismiss);
-    return () => subscription.remove();
-  }, []);
+  useEffect(() => whenActive(Notifications.dismissAllNotificationsAsync), []);
 }
 
 // ---- handlers ----
@@ -128,20 +153,18 @@ export function handleNotifications(getState, open) {
   async function show(data) {
     const { client, tenant, endReason } = await getState();
     if (tenant && data.tenant && data.tenant !== tenant) return Notifications.dismissNotificationAsync(data.tag ?? '');
-    if (data.read) return Notifications.dismissAllNotificationsAsync(); // the user has read all on another device
-    if (!data.tag || AppState.currentState === 'active') return;
+    if (data.read) return clearNotifications(Number(data.badge ?? 0)); // the user has read them on another device
+    if (Platform.OS === 'ios' || !data.tag || AppState.currentState === 'active') return;
     // After a logout without a network, the server can still send some.
     if (!client && !endReason) return Notifications.dismissNotificationAsync(data.tag);
     const content = { title: data.title, body: data.body, data, ...(client && { categoryIdentifier: CATEGORY }) };
     await Notifications.scheduleNotificationAsync({ identifier: data.tag, content, trigger: { channelId: CHANNEL } });
   }
 
-  if (Platform.OS === 'android') {
-    /** @type {TaskManager.TaskManagerTaskExecutor} */
-    const task = ({ data }) => (data.actionIdentifier ? respond(data) : show(data.data)).catch(console.warn);
-    TaskManager.defineTask(TASK, task);
-    Notifications.registerTaskAsync(TASK).catch(console.warn);
-  }
+  /** @type {TaskManager.TaskManagerTaskExecutor} On iOS, it receives only silent notifications. */
+  const task = ({ data }) => (data.actionIdentifier ? respond(data) : show(data.data)).catch(console.warn);
+  TaskManager.defineTask(TASK, task);
+  Notifications.registerTaskAsync(TASK).catch(console.warn);
   Notifications.addNotificationResponseReceivedListener((response) => respond(response).catch(console.warn));
   const launch = Notifications.getLastNotificationResponse(); // the tap that has started the app
   if (launch) respond(launch).catch(console.warn);

@@ -1,0 +1,94 @@
+// The bench is an Android phone, so this runs the example's push.js by itself as on iOS, with its imports replaced.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createRequire } from 'node:module';
+import { test } from 'node:test';
+import { ROOT } from './lib/bundle.mjs';
+
+execFileSync('scripts/npm-install.sh', ['tests/client'], { cwd: ROOT });
+const { build } = createRequire(`${ROOT}/tests/client/`)('esbuild');
+const entryPoints = [`${ROOT}/examples/phone/src/push.js`];
+const { outputFiles } = await build({ entryPoints, bundle: true, packages: 'external', format: 'cjs', write: false });
+
+const RELEASE_TYPES = { SIMULATOR: 1, DEVELOPMENT: 3, AD_HOC: 4, APP_STORE: 5 };
+
+/** Runs the handlers and the effects, and returns the arguments of each function's last call, in the order of first use. */
+async function start({ environment = null, releaseType = 'APP_STORE' } = {}) {
+  const calls = new Map();
+  const recorders = (...names) =>
+    Object.fromEntries(names.map((name) => [name, async (...args) => void calls.set(name, args)]));
+  const listen = () => ({ remove() {} });
+  const client = { ...recorders('registerPush', 'reply'), encryption: {} };
+  const modules = {
+    '@parley/client/react-native/hooks': {
+      useClient: () => client,
+      useConnection: () => ({ live: true }),
+      useUnread: () => ({ unread: 7 }),
+    },
+    '@parley/client/react-native/ui': { useTexts: () => ({}) },
+    expo: { isRunningInExpoGo: () => false },
+    'expo-application': {
+      ApplicationReleaseType: RELEASE_TYPES,
+      getIosApplicationReleaseTypeAsync: async () => RELEASE_TYPES[releaseType],
+      getIosPushNotificationServiceEnvironmentAsync: async () => environment,
+    },
+    'expo-notifications': {
+      ...recorders('setNotificationCategoryAsync', 'setBadgeCountAsync', 'registerTaskAsync'),
+      ...recorders('dismissNotificationAsync', 'dismissAllNotificationsAsync'),
+      ...recorders('addNotificationResponseReceivedListener', 'clearLastNotificationResponse'),
+      AndroidImportance: {},
+      getLastNotificationResponse: () => null,
+      requestPermissionsAsync: async () => ({ granted: true }),
+    },
+    'expo-task-manager': recorders('defineTask'),
+    // The one state that is a string holds the push token.
+    react: { useEffect: (effect) => effect(), useState: (initial) => [initial === '' ? 'ab12' : initial, () => {}] },
+    'react-native': { Platform: { OS: 'ios' }, AppState: { currentState: 'background', addEventListener: listen } },
+  };
+  const module = {};
+  new Function('module', 'require', outputFiles[0].text)(module, (name) => modules[name]);
+  module.exports.handleNotifications(async () => ({ client }), assert.fail);
+  module.exports.usePush();
+  await new Promise(setImmediate);
+  return calls;
+}
+
+test("the provisioning profile selects Apple's sandbox", async () => {
+  const builds = [
+    ['DEVELOPMENT', 'development', true],
+    ['SIMULATOR', null, true],
+    ['AD_HOC', 'production', false],
+    ['APP_STORE', null, false],
+  ];
+  for (const [releaseType, environment, sandbox] of builds) {
+    const calls = await start({ releaseType, environment });
+    assert.deepEqual(calls.get('registerPush'), [
+      { platform: 'apns', token: 'ab12', app: 'com.example.chat', sandbox },
+    ]);
+  }
+});
+
+test('actions open the app, and a reply follows the dismissal of its notification', async () => {
+  const calls = await start();
+  const [, actions] = calls.get('setNotificationCategoryAsync');
+  assert.deepEqual(
+    actions.map(({ options }) => options.opensAppToForeground),
+    [true, true],
+  );
+
+  const [respond] = calls.get('addNotificationResponseReceivedListener');
+  const request = { identifier: 'n', trigger: { payload: { chat: '01' } }, content: { data: {} } };
+  await respond({ actionIdentifier: 'reply', userText: 'Yes', notification: { date: 1, request } });
+  assert.deepEqual([...calls.keys()].slice(-2), ['dismissNotificationAsync', 'reply']);
+  assert.deepEqual(calls.get('reply').slice(0, 2), [{ chat: '01' }, 'Yes']);
+});
+
+test('the silent notification removes the others, and sets the badge', async () => {
+  const calls = await start();
+  const [name, task] = calls.get('defineTask');
+  assert.deepEqual(calls.get('registerTaskAsync'), [name]);
+  // The shape is that of BackgroundEventTransformer.swift.
+  await task({ data: { aps: { 'content-available': 1 }, notification: null, data: { read: true, badge: 2 } } });
+  assert.ok(calls.has('dismissAllNotificationsAsync'));
+  assert.deepEqual(calls.get('setBadgeCountAsync'), [2]);
+});
