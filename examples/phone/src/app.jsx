@@ -1,7 +1,7 @@
 import { services } from '@parley/client/react-native/expo';
 import { ParleyUi, useTexts } from '@parley/client/react-native/ui';
 import { reloadAppAsync } from 'expo';
-import { useLocales } from 'expo-localization';
+import { getCalendars, useLocales } from 'expo-localization';
 import { StatusBar } from 'expo-status-bar';
 import { useSyncExternalStore } from 'react';
 import { SafeAreaProvider } from 'react-native-safe-area-context';
@@ -9,6 +9,8 @@ import { Button, Form, Problem } from './form.jsx';
 import { Login } from './login.jsx';
 import { Navigator } from './navigator.jsx';
 import { session } from './session.js';
+
+const uses24HourClock = () => getCalendars()[0].uses24hourClock;
 
 /** @param {import('./session.js').State} state */
 function Content({ isLoading, client, failure, previous, endReason }) {
@@ -29,7 +31,7 @@ export function App() {
   const languages = useLocales().map(({ languageTag }) => languageTag);
   return (
     <SafeAreaProvider>
-      <ParleyUi client={state.client ?? null} services={services} language={languages}>
+      <ParleyUi client={state.client ?? null} services={{ ...services, uses24HourClock }} language={languages}>
         <StatusBar style="auto" />
         <Content {...state} />
       </ParleyUi>

@@ -1,7 +1,7 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
 import { voiceOf } from './media/metadata.js';
 import { aliasOf, sanitizeName } from './names.js';
-import { intl } from './runtime.js';
+import { intl, localTime } from './runtime.js';
 import { plainText } from './text/parser.js';
 import { locale, onTextsChange, region, t } from './texts.js';
 
@@ -31,7 +31,10 @@ function regionalLocale() {
 function makeFormats() {
   const regional = regionalLocale();
   const { numberingSystem } = new Intl.DateTimeFormat(locale).resolvedOptions();
-  const { hour12, hourCycle } = new Intl.DateTimeFormat(regional, { hour: 'numeric' }).resolvedOptions();
+  const { hour12, hourCycle } = new Intl.DateTimeFormat(regional, {
+    hour: 'numeric',
+    hourCycle: localTime.hourCycle,
+  }).resolvedOptions();
   return {
     clock: new Intl.DateTimeFormat(hour12 ? locale : regional, {
       hour: 'numeric',
@@ -52,7 +55,9 @@ export function refreshTimeZone() {
 }
 
 /** @param {number} ms */
-const midnight = (ms) => new Date(ms).setHours(0, 0, 0, 0);
+const midnight = (ms) => localTime.midnight(ms);
+/** @param {number} ms */
+const yearOf = (ms) => new Date(midnight(ms)).getFullYear();
 /**
  * Returns the number of calendar days from `ms` to `now`. It rounds, because a day may have 23 or 25 hours.
  * @param {number} ms
@@ -79,7 +84,7 @@ export function formatDay(ms, now = Date.now()) {
   const ago = daysBetween(ms, now);
   if (ago === 0) return t.today;
   if (ago === 1) return t.yesterday;
-  return (new Date(ms).getFullYear() === new Date(now).getFullYear() ? formats.day : formats.dayOfYear).format(ms);
+  return (yearOf(ms) === yearOf(now) ? formats.day : formats.dayOfYear).format(ms);
 }
 /**
  * @param {number} a

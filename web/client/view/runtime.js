@@ -16,3 +16,14 @@ export let parseUrl = (address) => new URL(address);
 export function setUrlParser(substitute) {
   parseUrl = substitute;
 }
+
+/**
+ * `midnight` returns the start of a moment's calendar day, as a local time of Date. `hourCycle` overrides the region's.
+ * @type {{midnight: (ms: number) => number, hourCycle?: 'h12' | 'h23'}}
+ */
+export let localTime = { midnight: (ms) => new Date(ms).setHours(0, 0, 0, 0) };
+
+/** The formatters follow it when the language is applied again. @param {typeof localTime} substitute */
+export function setLocalTime(substitute) {
+  localTime = substitute;
+}

@@ -127,6 +127,8 @@ export interface LocalFile {
 
 /** The screens hide the controls of a missing service. If one rejects, they show the error's message. */
 export interface Services {
+  /** Returns the phone's 24-hour switch, and is called at each return to the foreground. By default, the region decides. */
+  uses24HourClock?: () => boolean | null | undefined;
   /**
    * Lets the user select up to `limit` photos. Resolves with none if the user cancels. If a picker has no limit, return
    * all, and the composer says why it leaves some out. Reject with the name `NotAllowedError` if access is denied.
@@ -219,6 +221,13 @@ export interface PhotoParams {
   file: string;
 }
 
+/** Parameters as a URL carries them: numbers are strings, and `to` replaces `chat: { to }`. The screens accept both forms. */
+export type RouteParams<Params extends { chat: ChatTarget }> = {
+  [Name in keyof Omit<Params, 'chat'>]: Name extends 'around' | 'seq' | 'thread' ? string : Params[Name];
+} & (Params['chat'] extends string ? { chat: string } : { chat: string } | { to: string });
+/** Converts the argument of a callback such as `onOpenChat` for a router that passes only strings, such as Expo Router. */
+export declare function toRouteParams<Params extends { chat: ChatTarget }>(params: Params): RouteParams<Params>;
+
 interface ScreenProps {
   /** Adds a back button to the header. */
   onBack?: () => void;
@@ -258,10 +267,12 @@ export interface ChatProps extends ChatParams, ScreenProps, ReadingProps {
   /** Passed to the `ChatInfo` in that modal. */
   onOpenChat?: (params: ChatParams) => void;
 }
+export declare function Chat(props: RouteParams<ChatProps>): ReactElement;
 /** One conversation: a header, `MessageList` and `Composer`. It needs no callback. */
 export declare function Chat(props: ChatProps): ReactElement;
 
 export interface ThreadProps extends ThreadParams, ScreenProps, ReadingProps {}
+export declare function Thread(props: RouteParams<ThreadProps>): ReactElement;
 /** A thread's root and replies, with a composer. The client needs the option `threads`. */
 export declare function Thread(props: ThreadProps): ReactElement;
 
@@ -284,10 +295,12 @@ export interface ChatInfoProps extends ChatInfoParams, ScreenProps {
   /** The user has left or deleted the chat. Default: `onBack`. */
   onLeave?: () => void;
 }
+export declare function ChatInfo(props: RouteParams<ChatInfoProps>): ReactElement;
 /** A chat's members, and its actions, such as muting, leaving, blocking and reporting. */
 export declare function ChatInfo(props: ChatInfoProps): ReactElement;
 
 export interface PhotoViewerProps extends PhotoParams, ScreenProps {}
+export declare function PhotoViewer(props: RouteParams<PhotoViewerProps>): ReactElement;
 /** A photo in its full size. */
 export declare function PhotoViewer(props: PhotoViewerProps): ReactElement;
 
@@ -298,6 +311,7 @@ export interface MessageListProps extends ChatParams, ReadingProps, Pick<ChatPro
   thread?: number;
   style?: StyleProp<ViewStyle>;
 }
+export declare function MessageList(props: RouteParams<MessageListProps>): ReactElement;
 /**
  * The messages of a chat or thread. A tap on a quote scrolls to the quoted message. The menu offers replying and
  * editing while a `Composer` for the same chat and thread is mounted anywhere in the app.
@@ -310,6 +324,7 @@ export interface ComposerProps {
   thread?: number;
   style?: StyleProp<ViewStyle>;
 }
+export declare function Composer(props: RouteParams<ComposerProps>): ReactElement;
 /**
  * Writes messages, or shows why the user cannot. Outside a screen, put it and the list into a `KeyboardView`, and keep
  * that clear of the system's bars.

@@ -2,6 +2,7 @@ import MarkdownIt from 'markdown-it';
 import { useMemo } from 'react';
 import { useColorScheme, useWindowDimensions } from 'react-native';
 import { ParleyProvider } from '../../react/index.js';
+import { setLocalTime } from '../../view/runtime.js';
 import { installParsers } from '../../view/text/install.js';
 import {
   ActionsContext,
@@ -14,6 +15,7 @@ import {
   WithoutContext,
 } from './contexts.js';
 import { applyLanguage, buildLanguage } from './language.js';
+import { useLocalTime } from './local_time.js';
 import * as defaultParts from './parts.js';
 import * as screens from './screens.js';
 import { useStable } from './stable.js';
@@ -35,16 +37,18 @@ function usePalettes({ theme = {} }) {
   return useMemo(() => palettesOf(given, { isDark, fontScale }), [given, isDark, fontScale]);
 }
 
-/** @param {ParleyUiProps} props */
-function useLanguage({ client, language = 'en', texts }) {
+/** New texts also render each date and time again. @param {ParleyUiProps} props */
+function useLanguage({ client, language = 'en', texts, services }) {
+  const localTime = useLocalTime(services?.uses24HourClock);
   const given = useStable({ language, overrides: texts });
   const canUnlock = client?.encryption.enabled;
   return useMemo(() => {
     const built = buildLanguage({ ...given, additions: TABLES });
     if (!canUnlock) built.texts.undecryptable.locked = built.texts.encryptionUnavailable;
+    setLocalTime(localTime);
     applyLanguage(built); // an effect would be too late, because the children format dates while they render
     return /** @type {AllTexts} */ (built.texts);
-  }, [given, canUnlock]);
+  }, [given, canUnlock, localTime]);
 }
 
 /** @param {ParleyUiProps} props */

@@ -17,7 +17,7 @@ Keyboard.isVisible();
 /**
  * Reports the position of a view's lower edge in the window. On Android, `measureInWindow` can subtract the status bar
  * although the app is drawn behind it. The position in the root view is then the larger one, and is correct.
- * @param {import('react').ComponentRef<typeof View>} view
+ * @param {import('react-native').HostInstance} view
  * @param {(bottom: number) => void} report
  */
 function measureBottom(view, report) {
@@ -28,7 +28,7 @@ function measureBottom(view, report) {
 
 /** @param {import('../index.js').KeyboardViewProps} props */
 export function KeyboardView({ style, children }) {
-  const view = useRef(/** @type {import('react').ComponentRef<typeof View> | null} */ (null));
+  const view = useRef(/** @type {import('react-native').HostInstance | null} */ (null));
   const keyboard = useRef(/** @type {KeyboardMetrics | undefined} */ (undefined));
   const [overlap, setOverlap] = useState(0);
 

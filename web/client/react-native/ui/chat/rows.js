@@ -144,7 +144,7 @@ export function useRows({ messages, pending, root, hasMore, isOpening }, { chat,
 
   const lines = useMemo(
     () => visibleLines(messages, me, { atStart: !hasMore, ...unread }),
-    [messages, me, hasMore, unread],
+    [messages, me, hasMore, unread, t], // the texts change with the time zone, and so do the days
   );
   const stored = useMemo(() => {
     const reader = { me, names, receipts, isChannel, hasEvents, tops };

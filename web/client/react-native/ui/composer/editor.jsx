@@ -79,7 +79,7 @@ export function Editor({ chat, thread }) {
   const t = useTexts();
   const { Input, SendButton } = useParts();
   const { client } = useViewer();
-  const input = useRef(/** @type {import('react-native').TextInput | null} */ (null));
+  const input = useRef(/** @type {import('./cursor.js').TextInput | null} */ (null));
   const cursor = useCursor(input);
   const editor = useEditor({ chat, thread }, cursor.moveTo);
   const { text, replyTo, revision, extras, members, conversion, handlers } = editor;

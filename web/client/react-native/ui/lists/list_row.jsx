@@ -1,5 +1,6 @@
 import { StyleSheet, View } from 'react-native';
 import { formatTimestamp } from '../../../view/format.js';
+import { localTime } from '../../../view/runtime.js';
 import { ChatAvatar } from '../base/avatars.jsx';
 import { Touchable } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
@@ -48,7 +49,7 @@ export function ListRow({
 }) {
   const t = useTexts();
   const isLarge = useTheme().scale >= LARGE_SCALE;
-  useClock(() => new Date().toDateString()); // at midnight, a time becomes "Yesterday"
+  useClock(() => localTime.midnight(Date.now())); // at midnight, a time becomes "Yesterday"
   const time = timeMs ? formatTimestamp(timeMs) : '';
   const stamp = (
     <View style={[common.row, styles.signs, isLarge && styles.pushesSigns]}>
