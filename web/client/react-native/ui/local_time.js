@@ -35,6 +35,7 @@ export function useLocalTime(uses24HourClock) {
     return () => subscription.remove();
   }, []);
   const read = () => ({ zone: new Intl.DateTimeFormat().resolvedOptions().timeZone, is24Hours: uses24HourClock?.() });
+  // biome-ignore lint/correctness/useExhaustiveDependencies: each return reads the settings again
   const settings = useStable(useMemo(read, [returns, uses24HourClock]));
   return useMemo(() => {
     const { is24Hours } = settings;

@@ -142,9 +142,10 @@ export function useRows({ messages, pending, root, hasMore, isOpening }, { chat,
   const isChannel = Boolean(chat?.channel);
   const showsRoot = isThread && !hasMore && !isOpening && (root !== undefined || messages.length > 0);
 
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the texts change with the time zone, and so do the days
   const lines = useMemo(
     () => visibleLines(messages, me, { atStart: !hasMore, ...unread }),
-    [messages, me, hasMore, unread, t], // the texts change with the time zone, and so do the days
+    [messages, me, hasMore, unread, t],
   );
   const stored = useMemo(() => {
     const reader = { me, names, receipts, isChannel, hasEvents, tops };
