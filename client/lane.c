@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/request_traits.h"
 #include "mesh/alloc.h"
 #include "mesh/id.h"
 
@@ -19,7 +20,18 @@ static client_lane lane(client_lane_kind kind, const char *id)
     return (client_lane){ .kind = kind, .key = hash ? hash : 1 };
 }
 
-static bool is_read_only(Client__Request__BodyCase kind)
+static bool has_low_priority(Client__Request__BodyCase kind)
+{
+    for (size_t i = 0; i < sizeof CLIENT_LOW_PRIORITY / sizeof *CLIENT_LOW_PRIORITY; i++) {
+        if (CLIENT_LOW_PRIORITY[i] == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Other reads, such as chat.get, are ordered like writes. Programs may rely on them to see an earlier change. */
+static bool is_unordered(Client__Request__BodyCase kind)
 {
     switch ((int)kind) {
     case CLIENT__REQUEST__BODY_HISTORY:
@@ -61,9 +73,9 @@ static uint64_t seq_field(const ProtobufCMessage *body)
     return field ? *(const uint64_t *)((const char *)body + field->offset) : 0;
 }
 
-client_lane client_lane_of(const Client__Request *request)
+static client_lane select_lane(const Client__Request *request)
 {
-    if (is_read_only(request->body_case)) {
+    if (is_unordered(request->body_case)) {
         return (client_lane){ .kind = CLIENT_LANE_NONE };
     }
     /* All request body pointers are members of one union, so the `send` member can be used to read any of them. */
@@ -80,6 +92,13 @@ client_lane client_lane_of(const Client__Request *request)
         return lane(CLIENT_LANE_USER, request->send->to);
     }
     return lane(CLIENT_LANE_ALL, "");
+}
+
+client_lane client_lane_of(const Client__Request *request)
+{
+    client_lane selected = select_lane(request);
+    selected.yields = has_low_priority(request->body_case);
+    return selected;
 }
 
 bool client_lane_is_group(client_lane of, const char *chat)

@@ -11,7 +11,7 @@
 #include "client.pb-c.h"
 
 typedef enum client_lane_kind {
-    CLIENT_LANE_NONE,   /* a read-only request, which never waits for other requests */
+    CLIENT_LANE_NONE,   /* neither waits for other requests nor delays them */
     CLIENT_LANE_ALL,    /* a write without a chat ID, such as creating a group; ordered with all writes */
     CLIENT_LANE_GROUP,  /* ordered within its group chat */
     CLIENT_LANE_DIRECT, /* ordered within its direct chat; also waits for any CLIENT_LANE_USER request */
@@ -28,6 +28,7 @@ typedef struct client_lane {
     bool stuck;
     bool limited; /* the request was rate limited; later ones wait, since they would be rejected too */
     bool cold;    /* it waits for cold storage; if it has a `seq`, it blocks only requests for the same message */
+    bool yields;  /* it has a low priority, and leaves its lane once the server has been too busy for it */
     uint64_t seq; /* the message that the request refers to, or 0 */
     uint64_t key; /* hash of the chat or user ID; all CLIENT_LANE_ALL requests share one key */
 } client_lane;

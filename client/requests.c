@@ -93,6 +93,9 @@ bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_
         if (r->id == id) {
             leave_wire(q, r, REQUEST_DELAYED);
             r->at = due;
+            if (why == FAULT_BUSY && r->lane.yields) {
+                r->lane.kind = CLIENT_LANE_NONE;
+            }
             r->lane.limited = why == FAULT_RATE_LIMITED && !chat_only;
             r->lane.cold = r->lane.cold || (why == FAULT_UNAVAILABLE && chat_only);
             r->lane.stuck = !r->lane.limited && (r->lane.stuck || chat_only || why == FAULT_UNAVAILABLE);

@@ -35,6 +35,10 @@ static uint64_t *era_field(Client__Request *r)
         return ERA_UNLESS_ID(r->report);
     case CLIENT__REQUEST__BODY_STREAM_STOP:
         return ERA_UNLESS_ID(r->stream_stop);
+    case CLIENT__REQUEST__BODY_THREAD_FOLLOW:
+        return ERA_UNLESS_ID(r->thread_follow);
+    case CLIENT__REQUEST__BODY_THREAD_READ:
+        return ERA_UNLESS_ID(r->thread_read);
     default:
         return NULL;
     }

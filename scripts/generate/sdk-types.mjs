@@ -85,10 +85,8 @@ class Types {
 export function generate(document) {
   const types = new Types(document);
   const requests = [];
-  const idempotent = [];
   for (const { type, post } of requestsOf(document)) {
     const { properties, required, anyOf } = flatten(types.schemas, jsonOf(post.requestBody));
-    if (properties.client_msg_id) idempotent.push(`  '${type}',`);
     const fields = types.object({ properties, required: required.filter((name) => name !== 'client_msg_id') }, false);
     const choice = anyOf ? ` & (${anyOf.map((one) => types.object(one, false)).join(' | ')})` : '';
     const request = type === 'chats' ? fields.replace('metadata?: M', 'metadata?: Partial<M>') : fields; // a filter
@@ -113,10 +111,6 @@ export function generate(document) {
       ...['', 'export interface Webhooks<M = protocol.Metadata> {', ...webhooks, '}', ''],
       `export type EventVariant = ${types.variants(event)};`,
       ...[...types.declarations.values()].sort(),
-    ),
-    'idempotent.js': file(
-      '/** The request types that have an idempotency key. */',
-      ...['export const WITH_CLIENT_MSG_ID = new Set([', ...idempotent, ']);'],
     ),
   };
 }

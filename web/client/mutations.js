@@ -8,6 +8,7 @@ import { isChange } from './optimistic.js';
 import { isOffline, ParleyError } from './errors.js';
 import { padded } from './messages.js';
 import { identityOf, Outbox } from './outbox.js';
+import { WITH_CLIENT_MSG_ID } from './request_traits.js';
 import { slowInterval } from './restrictions.js';
 import { identified, targetsOf } from './targets.js';
 
@@ -36,9 +37,6 @@ const SOON_MS = 5000;
 const KEYS_CHANGING = /^(stale_keys|stale_device|waiting|crashed|closed|replaced)$/;
 const KEYS_MISSING = /^(locked|no_keys|identity_changed)$/;
 const HOLD_BASE_MS = 20;
-
-// Request types that the server deduplicates by client_msg_id.
-const WITH_ID = /^(send|message\.\w+|chat\.(create|update|delete|add|remove|leave|role|rules|join|convert|ban))$/;
 
 /**
  * @param {OutboxItem} item
@@ -441,7 +439,7 @@ export class Mutations {
   /** @param {OutboxItem} item @param {Record<string, any>} fields @param {number} attempt */
   #transmit(item, fields, attempt) {
     const { calls, cipher, uploads, threads } = this.#context;
-    const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
+    const id = WITH_CLIENT_MSG_ID.has(item.type) ? { clientMsgId: item.id } : {};
     const predecessor = this.outbox.predecessorOf(item);
     let key = 0;
     /** @type {import('./internal.js').OnResponse} */

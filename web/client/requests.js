@@ -4,6 +4,7 @@
 // A message that names a predecessor is not retried after an error or a reconnect, because the predecessor may be
 // rejected, and the next edge may ignore the field. It ends with a temporary error, and the outbox sends it again.
 import { bytesOf, encode } from './codec.js';
+import { LOW_PRIORITY, SLOW_RESPONSE } from './request_traits.js';
 import { SEARCH_FILTERS } from './search_filters.js';
 
 /**
@@ -19,9 +20,10 @@ const LATER_MS = 30000; // delay after an error with `retry: later`
 const SLOW_MODE_MS = 30000;
 const UNANSWERED_MS = 30000; // a request without a response is resent on the same connection after this time
 const WINDOW = 64; // maximum requests in flight; the server allows 128
-// A `busy` or `rate_limited` error pauses all requests if its retry delay is at most this long. A longer delay means
+// A `busy` or `rate_limited` error pauses other requests if its retry delay is at most this long. A longer delay means
 // that a daily quota is exhausted, and applies only to the rejected request.
 const PAUSE_MS = 60000;
+const ALL_TYPES = '';
 // The rate limit counts a request as one message, plus one for every COST_BYTES bytes beyond the first COST_BYTES
 // (docs/guides/rate-limits.md).
 const COST_BYTES = 4096;
@@ -33,7 +35,6 @@ const SLOW_BYTES_PER_MS = 4; // the slowest uplink to allow for
 const DOWNLOAD_MS = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
 const FEW_CHATS = 4; // `heads` for more chats has a large response
 const INTERRUPTED = { type: 'error', name: 'unavailable', retry: 'same' }; // ends a follower when the connection is lost
-const SLOW_RESPONSE = /^(history|chats|search|members|threads|refresh|keys\..*)$/; // `refresh` holds later requests
 
 /**
  * Returns the feature that the server must have for the request. An older one would ignore a field, and so lose the
@@ -53,14 +54,15 @@ const needsWelcome = ({ frame, bytes }) =>
   bytes > EARLY_BYTES || featureOf(frame) || frame.type === 'refresh' || Boolean(frame.predecessor);
 
 /** @param {Request} request */
-const hasSlowResponse = ({ frame }) => SLOW_RESPONSE.test(frame.type) || frame.chats?.length > FEW_CHATS;
+const hasSlowResponse = ({ frame }) => SLOW_RESPONSE.has(frame.type) || frame.chats?.length > FEW_CHATS;
 
 export class Requests {
   /** @type {Map<number, Request>} */
   #all = new Map();
   #act;
   #backoff;
-  #pausedUntil = 0;
+  /** @type {Record<string, number>} The end of each pause, by request type or ALL_TYPES. */
+  #pauses = {};
   frameBytes = 512 * 1024; // maximum frame size; the server's `welcome` frame replaces this default
   /** @type {string[] | undefined} The features of the edge, which can differ after each reconnect. */
   features;
@@ -93,6 +95,11 @@ export class Requests {
    */
   #admittedAt({ cost }) {
     return this.#refilledAt + (Math.min(cost, this.#burst) - this.#burst) / this.#rate;
+  }
+
+  /** Returns the end of the request's own retry delay, and of the pauses that apply to it. @param {Request} request */
+  #readyAt({ at, frame }) {
+    return Math.max(at, this.#pauses[ALL_TYPES] ?? 0, this.#pauses[frame.type] ?? 0);
   }
 
   /** @param {number} key @param {Frame} frame @param {Attempts} [attempts] */
@@ -129,7 +136,7 @@ export class Requests {
 
   /** Marks all requests as unsent, because they may have been lost with the connection. */
   restart() {
-    this.#pausedUntil = 0;
+    this.#pauses = {};
     for (const request of this.#all.values()) {
       request.sent = false;
       if (request.at < Infinity) request.at = 0; // a held request stays held
@@ -159,7 +166,7 @@ export class Requests {
     const isFull = this.inFlight >= WINDOW;
     for (const request of this.#all.values()) {
       if (request.sent) due = Math.min(due, request.sentAt + UNANSWERED_MS);
-      else if (!isFull) due = Math.min(due, Math.max(request.at, this.#pausedUntil, this.#admittedAt(request)));
+      else if (!isFull) due = Math.min(due, Math.max(this.#readyAt(request), this.#admittedAt(request)));
     }
     return due;
   }
@@ -180,8 +187,8 @@ export class Requests {
       if (request.sent && now - request.sentAt >= UNANSWERED_MS) request.sent = false;
     let inFlight = this.inFlight;
     for (const request of [...this.#all.values()]) {
-      if (inFlight >= WINDOW || now < this.#pausedUntil) return;
-      if (request.sent || request.at > now) continue;
+      if (inFlight >= WINDOW) return;
+      if (request.sent || this.#readyAt(request) > now) continue;
       if (isEarly && (inFlight >= EARLY_WINDOW || needsWelcome(request))) return;
       if (request.bytes > this.frameBytes) {
         this.#refuse(request, `the request has ${request.bytes} bytes; the limit is ${this.frameBytes}`);
@@ -236,7 +243,8 @@ export class Requests {
     // A rate limit of one chat, such as slow mode, does not pause the other requests.
     const isLimited = frame.name === 'rate_limited' && !frame.chatLimit;
     const isPause = (frame.name === 'busy' || isLimited) && least <= PAUSE_MS;
-    if (isPause) this.#pausedUntil = Math.max(this.#pausedUntil, now + least);
+    const scope = !isLimited && LOW_PRIORITY.has(request.frame.type) ? request.frame.type : ALL_TYPES;
+    if (isPause) this.#pauses[scope] = Math.max(this.#pauses[scope] ?? 0, now + least);
     return retry === 'reauth' ? request : undefined;
   }
 }

@@ -1,12 +1,12 @@
 // A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the
 // client does not have the message, the era of the cursor. The server rejects a mismatch with `not_found`.
+import { WITH_TARGET } from './request_traits.js';
 
 /**
  * @typedef {Record<string, any>} Fields
  * @typedef {import('./protocol.js').MessageAt} MessageAt
  */
 
-const WITH_SEQ = /^((message|thread)\.\w+|read|report|stream\.stop|chat\.unread)$/;
 const WITH_REPLY = /^(send|draft)$/;
 
 /**
@@ -17,7 +17,7 @@ const WITH_REPLY = /^(send|draft)$/;
 export function targetsOf(type, fields, cache) {
   const { thread, seq = thread, messageId, replyTo, replyToId, forward, cursorEra } = fields;
   const chat = fields.chat ?? (replyTo && cache.directWith(fields.to));
-  const all = WITH_SEQ.test(type)
+  const all = WITH_TARGET.has(type)
     ? [{ chat, seq, messageId }]
     : WITH_REPLY.test(type)
       ? [{ chat, seq: replyTo, messageId: replyToId }, forward]

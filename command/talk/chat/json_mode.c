@@ -251,6 +251,8 @@ static char **msg_id_of(const Client__Request *r)
         return &r->chat_delete->client_msg_id;
     case CLIENT__REQUEST__BODY_CHAT_CONVERT:
         return &r->chat_convert->client_msg_id;
+    case CLIENT__REQUEST__BODY_ACCOUNT_CODE:
+        return &r->account_code->client_msg_id;
     default:
         return NULL;
     }

@@ -171,3 +171,38 @@ TEST_WITH(rate_limited_requests_are_retried_one_at_a_time, setup, client_teardow
     answer(f, 1);
     assert_sent(f, "2");
 }
+
+/* The request sees the message before it, but once the server is busy, it does not delay the message after it. */
+static void assert_yields(fixture *f, Client__Request *request)
+{
+    send_to(f, "a", NULL);
+    assert_int_equal(client_session_request(f->s, request, &ids[n_ids++]), MESH_OK);
+    send_to(f, "a", NULL);
+    assert_sent(f, "0");
+    answer(f, 0);
+    assert_sent(f, "1");
+    reject_for_retry(f, 1, FAULT_BUSY);
+    assert_sent(f, "2");
+    f->now += 2000;
+    client_session_turn(f->s, f->now);
+    assert_sent(f, "1");
+}
+
+TEST_WITH(busy_for_a_list_does_not_delay_messages, setup, client_teardown)
+{
+    Client__Threads threads = CLIENT__THREADS__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_THREADS;
+    request.threads = &threads;
+    assert_yields(*state, &request);
+}
+
+TEST_WITH(busy_for_a_chat_lookup_does_not_delay_its_messages, setup, client_teardown)
+{
+    Client__ChatGet get = CLIENT__CHAT_GET__INIT;
+    get.chat = "a";
+    Client__Request request = CLIENT__REQUEST__INIT;
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_GET;
+    request.chat_get = &get;
+    assert_yields(*state, &request);
+}

@@ -5,12 +5,12 @@ import { addressOf } from '../address.js';
 import { jitteredBackoff } from '../backoff.js';
 import { decode, encode } from '../codec.js';
 import { ParleyError } from '../errors.js';
+import { WITH_CLIENT_MSG_ID } from '../request_traits.js';
 import { newMessageId } from '../id.js';
 import { writeStream } from '../streams/writer.js';
 import { withTimeout } from '../timeout.js';
 import { apiUrlOf, lacksActor, requestOf, warn, warnOfOptions } from './arguments.js';
 import { eraseTenant } from './erasure.js';
-import { WITH_CLIENT_MSG_ID } from './generated/idempotent.js';
 import { cursorOf, firstRequestOf, itemsOf } from './pagination.js';
 import { checkTenantName, withTenant } from './tenants.js';
 

@@ -1,11 +1,9 @@
 // Directs a request to one tenant (docs/guides/tenants.md).
 import { invalid } from '../arguments.js';
 import { ParleyError } from '../errors.js';
+import { PUBLIC_WITH_TENANT } from '../request_traits.js';
 
 /** @typedef {Record<string, any>} Fields */
-
-// The server does not look at the key of these requests, so only their field selects the tenant.
-const PUBLIC = new Set(['account.create', 'account.login', 'chat.preview', 'push.remove']);
 
 /** @param {unknown} name */
 export function checkTenantName(name) {
@@ -30,5 +28,5 @@ export function withTenant(type, { tenant: given, ...request }, tenant, keyTenan
   const isFamily = keyTenant.endsWith('*');
   if (!(isFamily ? tenant.startsWith(keyTenant.slice(0, -1)) : tenant === keyTenant))
     throw new ParleyError({ name: 'denied', message: `the API key is for ${keyTenant}, not for the tenant ${tenant}` });
-  return isFamily || PUBLIC.has(type) ? { ...request, tenant } : request;
+  return isFamily || PUBLIC_WITH_TENANT.has(type) ? { ...request, tenant } : request;
 }

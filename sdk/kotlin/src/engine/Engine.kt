@@ -3,9 +3,6 @@ package parley.engine
 import parley.*
 import java.io.File
 
-/** The requests that put the user's content into a chat. */
-private val WITH_CONTENT = setOf("send", "message.edit", "stream.append", "draft", "upload")
-
 /** Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words. */
 private fun hasContent(frame: Json) = when (frame["type"]) {
     "search" -> frame.string("chat").isNotEmpty()

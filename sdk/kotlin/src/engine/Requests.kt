@@ -15,7 +15,6 @@ private const val EARLY_BYTES = 16_384 // an edge rejects much larger frames unt
 private const val SLOW_BYTES_PER_MS = 4 // the slowest uplink to allow for
 private const val DOWNLOAD_MS = 10_000L // for a large response, whose progress a WebSocket does not report
 private const val FEW_CHATS = 4 // `heads` for more chats has a large response
-private val SLOW_RESPONSE = setOf("history", "chats", "search", "members", "threads", "refresh")
 private val NOT_EXECUTED = setOf("out_of_order", "busy", "rate_limited", "disk_full")
 
 /** Finds NULs and lone surrogates in JSON, which the server rejects. Group 1 skips backslashes and whole pairs. */
@@ -91,7 +90,7 @@ internal class Requests(
     private var isEarly = false // between `hello` and `welcome`
     private var features: List<String>? = null // of this session's `welcome`
     private var lastId = 0L
-    private var pausedUntil = 0L
+    private val pauses = mutableMapOf<String?, Long>() // the end of each pause, by request type, or null for all types
     private var refilledAt = 0.0 // when the server's token bucket is full again
 
     val awaitsResponse get() = calls.values.any { it.inFlight }
@@ -139,7 +138,7 @@ internal class Requests(
     fun stop() {
         limits = null
         features = null
-        pausedUntil = 0
+        pauses.clear()
         calls.values.removeAll { it.frame["type"] == "refresh" } // the next `hello` has the newest token
         for (call in calls.values.toList()) {
             call.inFlight = false
@@ -190,6 +189,11 @@ internal class Requests(
         for (call in calls.values) {
             if (call.nextAt <= context.now) {
                 if (free == 0 || (call.origin == Origin.PLAIN && gate.mustWait(call.frame))) continue
+                val pauseEnd = pauses[call.frame.string("type")]
+                if (pauseEnd != null && pauseEnd > context.now) {
+                    wakeAt(pauseEnd)
+                    continue
+                }
                 if (isEarly && (call.bytes > EARLY_BYTES || call.follows || call.feature != null)) return
                 if (!admit(call, limits)) return // later requests wait too, to preserve the order
                 free--
@@ -209,7 +213,7 @@ internal class Requests(
         val messageMs = if (limits.rate == 0L) 0.0 else 1000 / (limits.rate * RATE_SHARE)
         val cost = maxOf(1.0, call.bytes / COST_BYTES)
         val burstMs = maxOf(0.0, limits.burst * RATE_SHARE - cost) * messageMs
-        val at = maxOf(pausedUntil, ceil(refilledAt - burstMs).toLong())
+        val at = maxOf(pauses[null] ?: 0L, ceil(refilledAt - burstMs).toLong())
         if (at > context.now) wakeAt(at) else refilledAt = maxOf(refilledAt, context.now.toDouble()) + cost * messageMs
         return at <= context.now
     }
@@ -247,8 +251,9 @@ internal class Requests(
         call.delay = error
         call.inDoubt = error.chatLimit != "slow_mode" // the server detects a duplicate before it applies slow mode
         if (error.retry == Retry.REAUTH) onReauth()
-        val affectsAll = error.name == "busy" || (error.name == "rate_limited" && error.chatLimit.isEmpty())
-        if (affectsAll && error.afterMs <= PAUSE_MAX_MS) pausedUntil = maxOf(pausedUntil, earliest)
+        val isPause = error.name == "busy" || (error.name == "rate_limited" && error.chatLimit.isEmpty())
+        val scope = call.frame.string("type").takeIf { error.name == "busy" && it in LOW_PRIORITY }
+        if (isPause && error.afterMs <= PAUSE_MAX_MS) pauses[scope] = maxOf(pauses[scope] ?: 0L, earliest)
         if (!call.follows) return
         call.inDoubt = call.tries > 1 || error.name !in NOT_EXECUTED
         fail(call, ServerException(error))

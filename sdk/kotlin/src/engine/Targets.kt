@@ -2,10 +2,6 @@ package parley.engine
 
 import parley.*
 
-private val WITH_SEQ =
-    "message.edit message.delete message.react message.pin read thread.read chat.unread report stream.stop"
-        .split(' ').toSet()
-
 /**
  * A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the
  * cache lacks the message, the era of the cursor. The server rejects a mismatch with `not_found`.
@@ -24,7 +20,7 @@ internal fun Json.withTargetIds(cache: Cache, era: String?): Json {
     var frame = when (string("type")) {
         "send", "draft" -> withId(this, "reply_to", "reply_to_id")
         "thread.follow" -> withId(this, "thread", "message_id")
-        in WITH_SEQ -> withId(this, "seq", "message_id")
+        in WITH_TARGET -> withId(this, "seq", "message_id")
         else -> this
     }
     childOrNull("forward")?.let { frame = frame.patch("forward" to withId(it, "seq", "message_id")) }

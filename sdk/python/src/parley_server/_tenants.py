@@ -4,9 +4,7 @@ import re
 
 from ._arguments import Fields, text_of
 from ._errors import ParleyError
-
-# The server does not look at the key of these requests, so only their field selects the tenant.
-_PUBLIC = ("account.create", "account.login", "chat.preview", "push.remove")
+from ._generated.request_traits import PUBLIC_WITH_TENANT
 
 
 def tenant_name_of(given: str) -> str:
@@ -28,4 +26,4 @@ def with_tenant(type: str, request: Fields, tenant: str, key_tenant: str) -> Fie
     is_family = key_tenant.endswith("*")
     if not (tenant.startswith(key_tenant[:-1]) if is_family else tenant == key_tenant):
         raise ParleyError("denied", f"the API key is for {key_tenant}, not for the tenant {tenant}")
-    return fields | {"tenant": tenant} if is_family or type in _PUBLIC else fields
+    return fields | {"tenant": tenant} if is_family or type in PUBLIC_WITH_TENANT else fields

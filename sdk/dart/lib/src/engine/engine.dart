@@ -22,17 +22,15 @@ import 'outbox.dart';
 import 'prefetch.dart';
 import 'push_actions.dart';
 import 'registration.dart';
+import 'request_traits.g.dart';
 import 'requests.dart';
 import 'session.dart';
 import 'streams.dart';
 import 'watched_roots.dart';
 
-/// The requests that put the user's content into a chat.
-const _withContent = {'send', 'message.edit', 'stream.append', 'draft', 'upload'};
-
 /// Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words.
 bool _hasContent(Json frame) =>
-    _withContent.contains(frame['type']) ||
+    withContent.contains(frame['type']) ||
     (frame['type'] == 'search' && (frame['chat'] ?? '') != '') ||
     (frame['type'] == 'stream.finish' && frame['metadata_patch'] != null);
 

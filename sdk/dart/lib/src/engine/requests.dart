@@ -5,6 +5,7 @@ import '../errors.dart';
 import '../model.dart';
 import '../models.g.dart';
 import 'context.dart';
+import 'request_traits.g.dart';
 
 const queryTimeoutMs = 30000;
 const _resendMs = 30000; // after no response, or an error with `retry: later`
@@ -18,7 +19,6 @@ const _earlyBytes = 16384; // an edge rejects much larger frames until it has ve
 const _slowBytesPerMs = 4; // the slowest uplink to allow for
 const _downloadMs = 10000; // the time to allow for a large response, whose progress a WebSocket does not report
 const _fewChats = 4; // `heads` for more chats has a large response
-const _slowResponse = {'history', 'chats', 'search', 'members', 'threads', 'refresh'}; // `refresh` holds later ones
 const _notExecuted = {'out_of_order', 'busy', 'rate_limited', 'disk_full'};
 
 /// Decides before each attempt whether a frame may leave the device.
@@ -83,7 +83,7 @@ final class Call {
     'chat.unread' => ChatUnreadRequest.fromJson(_frame).seq > 0 ? 'unread_seq' : null,
     final type => _frame['thread_only'] == true || '$type'.startsWith('thread') ? 'threads' : null,
   };
-  bool get _isSlow => _slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
+  bool get _isSlow => slowResponse.contains(_frame['type']) || (_frame['chats'] as List? ?? []).length > _fewChats;
 }
 
 bool _hasFilter(SearchRequest it) =>
@@ -103,7 +103,7 @@ final class Requests {
   bool _isEarly = false; // between `hello` and `welcome`
   List<String>? _features; // of this session's `welcome`
   int _lastId = 0;
-  int _pausedUntil = 0;
+  final _pauses = <Object?, int>{}; // the end of each pause, by request type, or null for all types
   double _refilledAt = 0; // when the server's token bucket is full again
 
   /// The number of the outbox's newest item, which a new request follows.
@@ -163,7 +163,7 @@ final class Requests {
   void stop() {
     _limits = null;
     _features = null;
-    _pausedUntil = 0;
+    _pauses.clear();
     _calls.removeWhere((_, call) => call._frame['type'] == 'refresh'); // the next `hello` has the newest token
     for (final call in _calls.values.toList()) {
       call._inFlight = false;
@@ -222,6 +222,10 @@ final class Requests {
     for (final call in _calls.values) {
       if (call._nextAt <= _context.now) {
         if (free == 0 || (call._origin == Origin.plain && _gate.mustWait(call._frame))) continue;
+        if (_pauses[call._frame['type']] case final end? when end > _context.now) {
+          _wakeAt(end);
+          continue;
+        }
         if (_isEarly && (call._bytes > _earlyBytes || call._follows || call._feature != null)) return;
         if (!_admit(call, limits)) return; // later requests wait too, to preserve the order
         free--;
@@ -240,7 +244,7 @@ final class Requests {
   bool _admit(Call call, Limits limits) {
     final messageMs = limits.rate == 0 ? 0 : 1000 / (limits.rate * _rateShare);
     final cost = max(1, call._bytes / _costBytes);
-    final at = max(_pausedUntil, (_refilledAt - max(0, limits.burst * _rateShare - cost) * messageMs).ceil());
+    final at = max(_pauses[null] ?? 0, (_refilledAt - max(0, limits.burst * _rateShare - cost) * messageMs).ceil());
     if (at > _context.now) {
       _wakeAt(at);
       return false;
@@ -281,8 +285,9 @@ final class Requests {
     call.delay = error;
     call.inDoubt = error.chatLimit != 'slow_mode'; // the server detects a duplicate before it applies slow mode
     if (error.retry == Retry.reauth) _onReauth();
-    final affectsAll = error.name == 'busy' || (error.name == 'rate_limited' && error.chatLimit.isEmpty);
-    if (affectsAll && error.afterMs <= _pauseMaxMs) _pausedUntil = max(_pausedUntil, earliest);
+    final isPause = error.name == 'busy' || (error.name == 'rate_limited' && error.chatLimit.isEmpty);
+    final scope = error.name == 'busy' && lowPriority.contains(call._frame['type']) ? call._frame['type'] : null;
+    if (isPause && error.afterMs <= _pauseMaxMs) _pauses[scope] = max(_pauses[scope] ?? 0, earliest);
     if (!call._follows) return;
     call.inDoubt = call.tries > 1 || !_notExecuted.contains(error.name);
     _fail(call, ServerException(error));

@@ -1,18 +1,7 @@
 import '../model.dart';
 import 'cache.dart';
 import 'chat_record.dart';
-
-const _withSeq = {
-  'chat.unread',
-  'message.edit',
-  'message.delete',
-  'message.react',
-  'message.pin',
-  'read',
-  'report',
-  'stream.stop',
-  'thread.read',
-};
+import 'request_traits.g.dart';
 
 /// A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the
 /// cache lacks the message, the era of the cursor. The server rejects a mismatch with `not_found`.
@@ -30,7 +19,7 @@ Json withTargetIds(Json frame, Cache cache, String? era) {
   var result = switch (frame['type']) {
     'send' || 'draft' => withId(frame, cache.target(frame), 'reply_to', 'reply_to_id'),
     'thread.follow' => withId(frame, cache.target(frame), 'thread', 'message_id'),
-    final type when _withSeq.contains(type) => withId(frame, cache.target(frame), 'seq', 'message_id'),
+    final type when withTarget.contains(type) => withId(frame, cache.target(frame), 'seq', 'message_id'),
     _ => frame,
   };
   if (frame['forward'] case final Json source) {

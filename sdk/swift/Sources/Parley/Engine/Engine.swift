@@ -1,8 +1,5 @@
 import struct Foundation.URL
 
-/// The requests that put the user's content into a chat.
-private let withContent: Set = ["send", "message.edit", "stream.append", "draft", "upload"]
-
 /// Whether the server must not see this request if its chat is encrypted. A search would reveal the chat's words.
 private func hasContent(_ frame: JSONObject) -> Bool {
   switch frame.type {

@@ -10,9 +10,6 @@ private let earlyBytes = 16_384  // an edge rejects much larger frames until it 
 private let slowBytesPerMs = 4  // the slowest uplink to allow for
 private let downloadMs = 10_000  // the time to allow for a large response, whose progress a WebSocket does not report
 private let fewChats = 4  // `heads` for more chats has a large response
-private let slowResponse: Set = [
-  "history", "chats", "search", "members", "threads", "refresh",  // `refresh` holds later requests
-]
 private let notExecuted: Set = ["out_of_order", "busy", "rate_limited", "disk_full"]
 
 /// A request that has no final response yet.
@@ -88,7 +85,7 @@ final class Requests {
   private var limits: Limits?  // nil while offline
   private var isEarly = false  // between `hello` and `welcome`
   private var lastId = 0
-  private var pausedUntil = 0
+  private var pauses: [String?: Int] = [:]  // the end of each pause, by request type, or nil for all types
   private var refilledAt = 0.0  // when the server's token bucket is full again
 
   init(_ context: Context, _ session: Session) {
@@ -149,7 +146,7 @@ final class Requests {
 
   func stop() {
     limits = nil
-    pausedUntil = 0
+    pauses = [:]
     for call in calls {
       call.inFlight = false
       call.nextAt = 0
@@ -203,6 +200,10 @@ final class Requests {
     for call in calls {
       if call.nextAt <= context.now {
         if free == 0 || session.delegate.mustWait(call.frame) { continue }
+        if let pauseEnd = pauses[call.frame.type], pauseEnd > context.now {
+          wake(at: pauseEnd)
+          continue
+        }
         if isEarly, call.bytes > earlyBytes || call.follows || call.feature != nil { return }
         guard admit(call, limits) else { return }  // later requests wait too, to preserve the order
         free -= 1
@@ -223,7 +224,7 @@ final class Requests {
     let messageMs = limits.rate == 0 ? 0 : 1000 / (Double(limits.rate) * rateShare)
     let cost = max(1, Double(call.bytes) / costBytes)
     let spare = max(0, Double(limits.burst) * rateShare - cost)
-    let time = max(pausedUntil, Int((refilledAt - spare * messageMs).rounded(.up)))
+    let time = max(pauses[nil] ?? 0, Int((refilledAt - spare * messageMs).rounded(.up)))
     if time > context.now {
       wake(at: time)
       return false
@@ -268,8 +269,9 @@ final class Requests {
     call.delay = error
     call.inDoubt = !isSlowMode  // the server detects a duplicate before it applies slow mode
     if error.retry == .reauth { session.tokenRejected() }
-    let affectsAll = error.name == "busy" || (error.name == "rate_limited" && error.chatLimit.isEmpty)
-    if affectsAll, error.afterMs <= pauseMaxMs { pausedUntil = max(pausedUntil, earliest) }
+    let isPause = error.name == "busy" || (error.name == "rate_limited" && error.chatLimit.isEmpty)
+    let scope = error.name == "busy" && lowPriority.contains(call.frame.type) ? call.frame.type : nil
+    if isPause, error.afterMs <= pauseMaxMs { pauses[scope] = max(pauses[scope] ?? 0, earliest) }
     guard call.follows else { return }
     call.inDoubt = call.tries > 1 || !notExecuted.contains(error.name)
     end(call, .failure(ParleyError(error)))

@@ -1,8 +1,3 @@
-private let withSeq: Set<String> = [
-  "message.edit", "message.delete", "message.react", "message.pin", "read", "report", "stream.stop", "thread.read",
-  "chat.unread",
-]
-
 /// A restore from backup reuses seqs. A request that names a message therefore also carries the message's ID or, if the
 /// cache lacks the message, the era of the cursor. The server rejects a mismatch with `not_found`.
 func withTargetIds(_ frame: JSONObject, _ cache: Cache, era: String?) -> JSONObject {
@@ -20,8 +15,9 @@ func withTargetIds(_ frame: JSONObject, _ cache: Cache, era: String?) -> JSONObj
   }
   var result = frame
   if frame.type == "send" || frame.type == "draft" { result = withId(frame, "reply_to", "reply_to_id") }
-  if frame.type == "thread.follow" { result = withId(frame, "thread", "message_id") }
-  if withSeq.contains(frame.type) { result = withId(frame, "seq", "message_id") }
+  if withTarget.contains(frame.type) {
+    result = withId(frame, frame.type == "thread.follow" ? "thread" : "seq", "message_id")
+  }
   if let source: JSONObject = frame.get("forward") { result.set("forward", withId(source, "seq", "message_id")) }
   if lacksId { result.set("cursor_era", era) }
   return result
