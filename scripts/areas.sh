@@ -6,9 +6,9 @@ areas() { # FILE
     [[ $1 != *crypt* || $1 == *.md ]] || echo encryption
     case "$1" in
     *.md | sdk/crypto/* | tests/sdk/crypto/*) ;;
-    sdk/dart* | tests/sdk/flutter/*) echo dart ;;
-    sdk/kotlin*) echo kotlin ;;
-    sdk/swift* | tests/sdk/apple/* | Package.swift) echo swift ;;
+    sdk/dart* | tests/sdk/flutter/* | examples/flutter/*) echo dart ;;
+    sdk/kotlin* | examples/android/*) echo kotlin ;;
+    sdk/swift* | tests/sdk/apple/* | examples/ios/* | Package.swift) echo swift ;;
     sdk/python/* | tests/sdk/python*) echo python ;;
     sdk/* | tests/sdk/*) echo web dart kotlin swift ;;
     examples/phone/* | tests/phone/* | web/client/react-native/ui/* | web/client/react-native/expo/*) echo phone ;;

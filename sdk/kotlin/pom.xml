@@ -126,7 +126,7 @@
               <executable>${java.home}/bin/java</executable>
               <commandlineArgs>
                 -XX:TieredStopAtLevel=1 -classpath %classpath com.pinterest.ktlint.Main ${ktlint.args}
-                **/*.kt ../kotlin_encryption/**/*.kt ../../examples/phone/modules/**/*.kt
+                **/*.kt ../kotlin_encryption/**/*.kt ../../examples/phone/modules/**/*.kt ../../examples/android/*.kt
               </commandlineArgs>
               <includePluginDependencies>true</includePluginDependencies>
             </configuration>

@@ -154,12 +154,6 @@ test('users with the longest IDs exchange messages', async (t) => {
 });
 
 test('the group example sends a raw protobuf request', async () => {
-  const page = readFileSync('docs/clients/c-library.md', 'utf8');
-  const source = readFileSync('examples/group.c', 'utf8');
-  assert.ok(
-    page.includes(`\`\`\`c\n${source}\`\`\``),
-    'docs/clients/c-library.md does not show the current examples/group.c',
-  );
   execFileSync('protoc-c', [`--c_out=${dir}`, '-I', config('--variable=protodir')[0], 'client.proto']);
   const flags = execFileSync('pkg-config', ['--cflags', '--libs', 'libprotobuf-c'], { encoding: 'utf8' })
     .trim()

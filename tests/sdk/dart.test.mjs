@@ -1,7 +1,7 @@
 // The Dart package against a real server: its own checks, the README, the terminal chat and the Flutter guide.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -14,8 +14,7 @@ import { setUp } from './lib/sandbox.mjs';
 const STUBS = resolve('tests/sdk/flutter');
 const VECTORS = resolve('sdk/conformance/vectors');
 const PHOTO = join(VECTORS, 'rotated');
-
-const [LARGE_APP, SMALL_APP] = readFileSync('docs/clients/flutter.md', 'utf8').split('\n## From an empty project');
+const EXAMPLES = resolve('examples/flutter');
 
 /** @param {string} text */
 const blocksOf = (text) => [...text.matchAll(/^```(?:dart|yaml|text)\n([^]*?)^```/gm)].map(([, code]) => code);
@@ -86,9 +85,9 @@ test("the Flutter guide's small app is installed as written, and sends an encryp
   const app = join(folder, 'hello');
   mkdirSync(join(app, 'lib'), { recursive: true });
   writeFileSync(join(app, 'pubspec.yaml'), 'name: hello\nenvironment:\n  sdk: ^3.8.0\n');
-  writeFileSync(join(app, 'lib/chat.dart'), blocksOf(SMALL_APP)[0]);
   cpSync(join(STUBS, 'small_app.dart'), join(app, 'small_app.dart'));
-  let commands = SMALL_APP.match(/^ {4}(cp -R \S+\/sdk\/|flutter pub add ).*/gm).join(' &&\n');
+  const guide = readFileSync('docs/clients/flutter.md', 'utf8');
+  let commands = guide.match(/^ {4}(cp (-R )?\S+\/(sdk|examples)\/|flutter pub add ).*/gm).join(' &&\n');
   for (const name of ['flutter_secure_storage', 'path_provider']) {
     cpSync(join(STUBS, `${name}.dart`), join(folder, name, `lib/${name}.dart`));
     writeFileSync(join(folder, name, 'pubspec.yaml'), `name: ${name}\nenvironment:\n  sdk: ^3.8.0\n`);
@@ -102,25 +101,24 @@ test("the Flutter guide's small app is installed as written, and sends an encryp
   assert.equal(stdout, 'waiting: no_keys\nann: Hello\nlocked Keychain: locked {}\nunlocked Keychain: ready\n');
 });
 
-test('the Dart code of the guides passes the analyzer, with stubs for Flutter and its plugins', () => {
+test('the Dart code of the guides and examples passes the analyzer, with stubs for Flutter and its plugins', () => {
   const app = tempDir('flutter');
-  const blocks = blocksOf(LARGE_APP);
-  const [storage, main] = [blocks.pop(), blocks.join('\n')];
-  const [, encryption] = /^```dart\n([^]*?)^```/m.exec(readFileSync('docs/clients/phone-encryption.md', 'utf8'));
-  const [chat, screen] = blocksOf(SMALL_APP);
-  writeFileSync(join(app, 'chat.dart'), chat);
-  writeFileSync(join(app, 'screen.dart'), screen);
-  writeFileSync(join(app, 'storage.dart'), storage);
-  writeFileSync(join(app, 'encryption.dart'), encryption);
+  cpSync(EXAMPLES, app, { recursive: true });
+  let source = '';
+  for (const folder of [join(app, 'app'), join(app, 'hello')]) {
+    for (const name of readdirSync(folder)) {
+      const code = readFileSync(join(folder, name), 'utf8');
+      writeFileSync(join(folder, name), code.replace("'dart:ui'", "'package:flutter/ui.dart'"));
+      source += code;
+    }
+  }
   writeFileSync(join(app, 'samples.dart'), `import 'package:parley/parley.dart';\n${guideSamples('Dart')}`);
-  writeFileSync(join(app, 'main.dart'), main.replace("'dart:ui'", "'package:flutter/ui.dart'"));
-  cpSync(join(STUBS, 'account.dart'), join(app, 'account.dart'));
-  cpSync(join(DART_SDK, 'analysis_options.yaml'), join(app, 'analysis_options.yaml'));
+  cpSync(join(STUBS, 'account.dart'), join(app, 'app/account.dart'));
   const packages = [
     { name: 'parley', rootUri: pathToFileURL(join(DART_SDK, 'lib')) },
     { name: 'parley_encryption', rootUri: pathToFileURL(join(DART_ENCRYPTION, 'lib')) },
   ];
-  for (const name of new Set(main.concat(storage, encryption).match(/(?<=package:)(?!parley)\w+/g))) {
+  for (const name of new Set(source.match(/(?<=package:)(?!parley)\w+/g))) {
     cpSync(STUBS, join(app, '.dart_tool', name), { recursive: true }); // packages cannot share a folder
     packages.push({ name, rootUri: name });
   }

@@ -103,13 +103,11 @@ const GUIDE_LIBRARIES = [
   'org.robolectric:android-all:12-robolectric-7732740',
 ];
 
-test('the guides for Android compile, and their screens work', async (t) => {
+test('the Android example and the guides compile, and the screens work', async (t) => {
   const { server, folder, run } = await setUp(t);
   install('--encryption', join(folder, 'repository'));
-  const pages = ['android', 'phone-encryption'].map((name) => readFileSync(`docs/clients/${name}.md`, 'utf8'));
-  const examples = pages.flatMap(examplesIn);
   const sources = [
-    ...examples.map((code, i) => [`Example${i}.kt`, code]),
+    ...Object.entries(readFiles('examples', 'android')).filter(([path]) => path.endsWith('.kt')),
     ['Samples.kt', `package samples\nimport parley.*\n${guideSamples('Kotlin')}`],
     ...Object.entries(readFiles(KOTLIN_SDK, 'guide')),
   ];

@@ -1,7 +1,7 @@
 // The Swift package against a real server: its own checks, the README, the guide and the terminal chat.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
@@ -75,12 +75,12 @@ test('on a Mac, ParleyEncryption needs the framework only if it is there', () =>
   assert.deepEqual(targets(true), ['ParleyEncryption', 'CParleyCrypto']);
 });
 
-test("the SDK and the iOS guides compile against stubs of Apple's frameworks", async (t) => {
+test("the SDK, the iOS example and the guides compile against stubs of Apple's frameworks", async (t) => {
   const folder = tempDir('ios');
   const control = 'import Parley\nimport SwiftUI\nlet circle: PresenceCircle = .known\nlet clock = ContinuousClock()\n';
-  const guides = ['docs/clients/ios.md', 'docs/clients/phone-encryption.md'];
+  const app = readdirSync('examples/ios').map((name) => readFileSync(join('examples/ios', name), 'utf8'));
   const samples = `import Foundation\nimport Parley\n${guideSamples('Swift')}`;
-  const files = [control, samples, ...guides.flatMap(examplesOf)].map((code, i) => {
+  const files = [control, samples, ...app].map((code, i) => {
     writeFileSync(join(folder, `Example${i}.swift`), code);
     return join(folder, `Example${i}.swift`);
   });

@@ -1,5 +1,5 @@
-// Renders the screens of docs/clients/android.md with Compose for the desktop, and uses them against a server.
-// The folder `stubs` declares what the guide needs from the libraries that exist only for Android.
+// Renders the screens of examples/android with Compose for the desktop, and uses them against a server.
+// The folder `stubs` declares what the app needs from the libraries that exist only for Android.
 @file:OptIn(ExperimentalTestApi::class)
 
 import androidx.compose.runtime.CompositionLocalProvider

@@ -1,4 +1,4 @@
-// What the Flutter guide leaves to the app.
+// What the Flutter example leaves to the app.
 import 'package:flutter/material.dart';
 
 external Future<String?> user();

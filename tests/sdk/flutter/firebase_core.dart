@@ -1,4 +1,4 @@
-// The parts of firebase_core that the Flutter guide uses.
+// The parts of firebase_core that the Flutter example uses.
 abstract class Firebase {
   external static Future<Object> initializeApp();
 }

@@ -1,4 +1,4 @@
-// The parts of firebase_messaging that the Flutter guide uses.
+// The parts of firebase_messaging that the Flutter example uses.
 abstract class FirebaseMessaging {
   external static FirebaseMessaging get instance;
   external static Stream<RemoteMessage> get onMessageOpenedApp;

@@ -1,4 +1,4 @@
-// The parts of flutter_local_notifications 22 that the Flutter guide uses.
+// The parts of flutter_local_notifications 22 that the Flutter example uses.
 
 /// It has the name of a class of the SDK.
 class Message {}

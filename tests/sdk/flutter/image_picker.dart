@@ -1,4 +1,4 @@
-// The parts of image_picker that the Flutter guide uses.
+// The parts of image_picker that the Flutter example uses.
 import 'dart:typed_data';
 
 class ImagePicker {

@@ -1,4 +1,4 @@
-// The parts of package:flutter/material.dart that the Flutter guide uses.
+// The parts of package:flutter/material.dart that the Flutter example uses.
 import 'dart:typed_data';
 
 import 'ui.dart' as ui;

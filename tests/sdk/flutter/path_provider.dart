@@ -1,4 +1,4 @@
-// The parts of path_provider that the Flutter guide uses.
+// The parts of path_provider that the Flutter example uses.
 import 'dart:io';
 
 var supportDirectory = Directory('support');

@@ -1,4 +1,4 @@
-// The parts of sqflite that the Flutter guide uses.
+// The parts of sqflite that the Flutter example uses.
 abstract class Database {
   Future<void> execute(String sql);
   Future<List<Map<String, Object?>>> query(String table);

@@ -1,4 +1,4 @@
-// The parts of dart:ui that the Flutter guide uses.
+// The parts of dart:ui that the Flutter example uses.
 import 'dart:isolate';
 import 'dart:typed_data';
 

@@ -1,4 +1,4 @@
-// The parts of workmanager 0.10 that the Flutter guide uses.
+// The parts of workmanager 0.10 that the Flutter example uses.
 class Workmanager {
   external Future<void> initialize(Function callbackDispatcher);
   external void executeTask(Future<bool> Function(String taskName, Map<String, dynamic>? inputData) handler);

@@ -18,7 +18,10 @@ export declare function ParleyProvider<M extends Metadata = Metadata>(props: {
 export declare function useClient<M extends Metadata = Metadata>(): Client<M>;
 /** Returns the current state of the connection. */
 export declare function useConnection(): Connection;
-/** Returns all chats, in the order of `client.chats`. With `pendingInList`, use `chat.peer || chat.id` as the key. */
+/**
+ * Returns all chats: pinned ones first, then by most recent message. With `pendingInList`, use `chat.peer || chat.id`
+ * as the key.
+ */
 export declare function useChats<M extends Metadata = Metadata>(): Chat<M>[];
 /** Returns one chat, or undefined if the client does not know it. */
 export declare function useChat<M extends Metadata = Metadata>(chat: ChatId): Chat<M> | undefined;
@@ -26,9 +29,15 @@ export declare function useChat<M extends Metadata = Metadata>(chat: ChatId): Ch
 export declare function useUnread(chat?: ChatId): { unread: number; mentions: number };
 
 export interface Messages<M = Metadata> {
-  /** The loaded messages, oldest first, with edits, deletions and reactions applied. */
+  /**
+   * The loaded messages, oldest first, with edits, deletions and reactions applied. Group events are included; their
+   * `kind` is not `text`. The list is empty if the user may no longer read the chat, and loads again after a rejoin.
+   */
   messages: Message<M>[];
-  /** The user's messages to this chat that are not in `messages` yet. A rejected one has an `error`. */
+  /**
+   * The user's messages to this chat that are not in `messages` yet, with their text in `fields.body`. A rejected one
+   * has an `error`, and stays until `client.cancel(id)`.
+   */
   pending: Pending[];
   /** True if `loadOlder` can load more messages. */
   hasMore: boolean;
@@ -50,7 +59,10 @@ export interface MessagesOptions {
   limit?: number;
   /** The `seq` of the message around which the list starts. Default: it starts with the newest page. */
   around?: number;
-  /** Limits the loaded messages, to no fewer than two pages. The far end is dropped. Default: no limit. */
+  /**
+   * Limits the loaded messages, to no fewer than two pages. An older page then displaces the newest messages, and sets
+   * `hasNewer`. A newer page or a new message displaces the oldest ones, and sets `hasMore`. Default: no limit.
+   */
   maxMessages?: number;
 }
 export interface ChatPosition {
@@ -78,17 +90,29 @@ export interface ThreadMessages<M = Metadata> extends PagedMessages<M> {
   /** The thread's counts, if the user follows it. */
   followed?: Thread;
 }
-/** Like `useMessages`, for the replies to the root `thread`. It does not mark the thread as read. */
+/**
+ * Like `useMessages`, for the replies to the root `thread`. If that is itself a reply, such as a message that quotes
+ * another, the hook shows the thread that contains it. It does not mark the thread as read.
+ */
 export declare function useThread<M extends Metadata = Metadata>(
   chat: ChatId,
   thread: number | null | undefined,
   options?: MessagesOptions,
 ): ThreadMessages<M> & ChatPosition;
-/** Returns the followed threads, the number of those with unread replies, and the unread mentions in them. */
+/**
+ * Returns the followed threads with the latest reply first, the number of those with unread replies, and the unread
+ * mentions in them. `available` is false if the server has no threads.
+ */
 export declare function useThreads(): { available: boolean; threads: Thread[]; unread: number; mentions: number };
-/** Returns a chat's recently active threads, the latest reply first. It is empty until the server has responded. */
+/**
+ * Returns a chat's recently active threads, followed or not, the latest reply first. The list is empty until the server
+ * has responded, and on a server without this feature.
+ */
 export declare function useActiveThreads(chat: ChatId, options?: { limit?: number }): Thread[];
-/** Returns the root of a thread once it is loaded, and keeps it current, for a row in a list of threads. */
+/**
+ * Returns the root of a thread once it is loaded, and keeps it current, for a row in a list of threads. For a
+ * subscriber, it keeps the root's channel open, or else refreshes the root every 30 s.
+ */
 export declare function useThreadRoot<M extends Metadata = Metadata>(
   chat: string,
   thread: number,
@@ -105,7 +129,11 @@ export interface Draft {
   /** Deletes the draft. Call it after sending. */
   clear(): void;
 }
-/** Returns the draft of a chat, or of one of its threads. A chat's draft is synced with the user's other devices. */
+/**
+ * Returns the draft of a chat, or with a chat ID, of one of its threads. A chat's draft is synced with the user's other
+ * devices. With `plaintextFallback: false`, text typed while encryption is being turned on stays on the device, even if
+ * that fails.
+ */
 export declare function useDraft(
   chat: ChatId | { to: string },
   options?: { thread?: number | null; plaintextFallback?: boolean },
@@ -125,7 +153,10 @@ export interface FileUrl {
 /** Returns a URL that shows a file, decrypted if necessary. If that fails offline, it tries again when online. */
 export declare function useFile(source: FileSource | null | undefined): FileUrl;
 
-/** Returns how many members have read the message `seq`. The server counts only a chat's last message; others have 0. */
+/**
+ * Returns how many members have read the message `seq`. The server counts only a chat's last message, and none in a
+ * channel; others have 0.
+ */
 export declare function useReadCount(chat: ChatId, seq: number | null | undefined): number;
 
 /** Returns the other users who are typing. Call `setTyping(true)` on every keystroke. */

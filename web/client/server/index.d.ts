@@ -11,7 +11,10 @@ export type { Requests, Webhooks };
 export interface TokenOptions {
   /** The token's lifetime in seconds. Default: 3,600. */
   expiresInS?: number;
-  /** The lifetime in seconds or with a unit, such as `'5m'`, instead of `expiresInS`. */
+  /**
+   * The lifetime in seconds or with a unit, such as `'5m'` or `'7 days'`, instead of `expiresInS`. A string without a
+   * unit means seconds and causes a warning, because jsonwebtoken reads it as milliseconds.
+   */
   expiresIn?: number | string;
   /** The expiry time in Unix seconds, instead of `expiresInS`. */
   exp?: number;
@@ -34,7 +37,13 @@ export interface TokenOptions {
   app?: boolean;
 }
 
-/** Returns a JWT with which `user` can connect. `secret` is the text of `token.key`. */
+/**
+ * Returns a JWT with which `user` can connect. `secret` is the text of `token.key`.
+ *
+ * An `nbf` or `rights` for which the server would reject the token is a `TypeError`. Other invalid claims have no
+ * effect and cause a warning: an `exp` or `iat` in milliseconds, a `sub` other than `user`, or a `device`, `jti` or
+ * `rights` that the server ignores.
+ */
 export declare function signToken(secret: string, user: string, options?: TokenOptions): string;
 
 /**
@@ -52,11 +61,11 @@ export type WebhookEvents<M = Metadata> = Omit<Webhooks<M>['events'], 'events'> 
   era: string;
   events: WebhookEvent<M>[];
 };
-/** An element of a webhook's `events`. Its `type` determines which fields are always present. */
+/** An element of a webhook's `events`. The `type` `message` always has `sender`, and the others have `user`. */
 export type WebhookEvent<M = Metadata> = Webhooks<M>['events']['events'][number] & EventVariant;
 
 export interface BackendOptions {
-  /** The server, such as `https://chat.example`. */
+  /** The server, such as `https://chat.example`, or `https://example.com/chat` behind a proxy. */
   url: string;
   /** An API key from `parley key make`. */
   key: string;

@@ -10,9 +10,11 @@ export interface LauncherAttributes {
   preload?: boolean;
   /** Opens the panel again on the tab's next page, if it was open. */
   remember?: boolean;
-  /** Shows the newest unread message above the button while the panel is closed. */
+  /** Shows the newest unread message above the closed launcher, until the visitor opens or dismisses it. */
   preview?: boolean;
-  /** Plays a sound for a message that the visitor does not see. */
+  /**
+   * Plays a sound in one tab for a message that the visitor does not see. Browsers allow it only after a click or a key.
+   */
   sound?: boolean;
   /** The panel's title, and the button's accessible name. */
   label?: string;
