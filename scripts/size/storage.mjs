@@ -1,4 +1,12 @@
 // Measures the bytes of messages, chats and users, in a store and in cold storage.
+//
+// - `message_bytes` counts entries and deduplication rows before the offload, with ULIDs. A second run with IDs of 24
+//   hex digits gives `untimed_bytes` and `hash_bytes`.
+// - `chat_bytes` counts the rows of a direct chat and its members after the offload.
+// - `user_bytes` counts a profile, one device and an inbox whose entries are all acknowledged.
+// - `search_bytes` is one filter, divided by its 128 messages.
+// - `block_bytes` is one row of the cold index. `cold_bytes` counts the segments' live bytes, without the filters.
+// - `index_share` counts the tables' uncompressed indexes and filters, and `row_factor` their keys and values.
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { Client } from '../../tests/lib/client.mjs';
