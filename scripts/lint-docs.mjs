@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { budgetProblems } from './docs/budgets.mjs';
 import { movedPages } from './docs/moved.mjs';
 import { generateReferences } from './generate/references.mjs';
 
@@ -79,6 +80,10 @@ const index = read(INDEX);
 for (const page of docs) {
   if (!index.includes(`](${page.replace('docs/', '')})`)) problems.push(`${page}: is not linked from ${INDEX}`);
 }
+
+// ---- word budgets ----
+
+problems.push(...budgetProblems(pages.map((page) => [page, read(page)])));
 
 // ---- test names ----
 

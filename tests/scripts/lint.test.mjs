@@ -202,6 +202,13 @@ const checks = [
     step: 'docs',
   },
   {
+    name: 'the docs check of word budgets',
+    targets: ['README.md'],
+    bug: () => 'planted\n'.repeat(600),
+    report: '^FILE: has \\d+ words',
+    step: 'docs',
+  },
+  {
     name: 'the docs check of cited sections',
     targets: inEach(['mesh', 'monitoring'], 'planted_citation.txt'),
     bug: () => 'See docs/features.md#planted\n',

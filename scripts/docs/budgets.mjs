@@ -1,0 +1,34 @@
+// The word budgets that keep the README and the manual short. The manual's add up to 170,000.
+import { dirname } from 'node:path';
+
+/** The most words in a page, or in all pages directly in a folder. @type {Record<string, number>} */
+export const BUDGETS = {
+  'README.md': 600,
+  docs: 4_500,
+  'docs/guides': 33_500,
+  'docs/clients': 20_500,
+  'docs/operations': 38_500,
+  'docs/reference': 40_200,
+  'docs/internals': 32_800,
+};
+
+/**
+ * Returns a message for each exceeded budget. Words are counted as by `wc -w`.
+ * An unlisted folder of docs/ has a budget of 0.
+ * @param {[path: string, text: string][]} pages
+ */
+export function budgetProblems(pages) {
+  /** @type {Map<string, number>} */
+  const totals = new Map();
+  for (const [path, text] of pages) {
+    const isManual = path.startsWith('docs/');
+    if (!isManual && !(path in BUDGETS)) continue;
+    const section = isManual ? dirname(path) : path;
+    totals.set(section, (totals.get(section) ?? 0) + (text.match(/\S+/g)?.length ?? 0));
+  }
+  return [...totals].flatMap(([section, words]) => {
+    const budget = BUDGETS[section] ?? 0;
+    if (words <= budget) return [];
+    return `${section}: has ${words} words; shorten it to ${budget}, or raise its budget in scripts/docs/budgets.mjs`;
+  });
+}
