@@ -75,13 +75,14 @@ typedef struct listing {
 
 static edge_on_response on_page;
 
-static void ask(const edge_ctx *ctx, listing list, const Mesh__TenantPage *page)
+static void ask(const edge_ctx *ctx, listing list, const Mesh__TenantPage *page, bool follow_up)
 {
     Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
     scan.reports = list.reports != 0;
     scan.after = page->after;
     scan.limit = list.limit - (uint32_t)(page->n_bans + page->n_reports);
     MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
+    msg.follow_up = follow_up;
     edge_request *r = edge_upstream(ctx, &msg, edge_upstream_key_in_slot(ctx, page->slot), MESH__MSG__BODY_TENANT_PAGE);
     if (r != NULL) {
         r->on_response = on_page;
@@ -201,7 +202,7 @@ static bool on_page(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice s
     Mesh__TenantPage page = join(ctx->turn->arena, before, response->tenant_page);
     if (!page.full && page.slot > before->slot && page.slot < MESH_SLOTS && page.n_bans + page.n_reports < list.limit &&
         mesh_wire_size(&page) < PAGE_BYTES) {
-        ask(ctx, list, &page);
+        ask(ctx, list, &page, true);
     } else if (list.reports != 0) {
         put_reports(ctx, &page);
     } else {
@@ -224,7 +225,7 @@ static void begin_list(const edge_ctx *ctx, bool reports, const char *after, uin
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", limit, EDGE_PAGE_MAX));
     } else {
         page.after = (ProtobufCBinaryData){ size - 2, cursor + 2 };
-        ask(ctx, (listing){ limit == 0 ? EDGE_PAGE_MAX : limit, reports }, &page);
+        ask(ctx, (listing){ limit == 0 ? EDGE_PAGE_MAX : limit, reports }, &page, false);
     }
 }
 

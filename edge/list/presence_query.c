@@ -29,6 +29,7 @@ static void send_step(const edge_ctx *ctx, const Mesh__PresenceQuery *all)
         }
     }
     MESH_MSG(msg, PRESENCE_QUERY, presence_query, &part);
+    msg.follow_up = all->n_found > 0;
     edge_request *r =
         (all->n_found == 0 ? edge_upstream : edge_upstream_send)(ctx, &msg, first, MESH__MSG__BODY_PRESENCE_QUERY);
     if (r != NULL) {

@@ -38,7 +38,9 @@
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
 #include "store/apply/ownership.h"
+#include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_chat.h"
+#include "store/apply/predict/predict_keys.h"
 #include "store/apply/predict/predict_read.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read.h"
@@ -386,7 +388,7 @@ static const store_message_type types[] = {
         .body_level = state_set_level, .purpose = store_purpose_state_set, .predict = store_predict_user_state_set },
     [MESH__MSG__BODY_LAST_SEEN] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_last_seen, .keyed = true, .validate = store_validate_last_seen,
-        .level = STORE_GROUP_LEVEL_CONVERSATION },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .predict = store_predict_account_last_seen },
     [MESH__MSG__BODY_PUSH_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_push_set, .keyed = true, .validate = store_validate_push_set,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = push_set_level, .purpose = store_purpose_push_set },
@@ -395,7 +397,7 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level, .purpose = store_purpose_revoke },
     [MESH__MSG__BODY_TENANT_SCAN] = {
         .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_read_tenant_validate,
-        .from_operator = true },
+        .from_operator = true, .predict = store_predict_read_tenant, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_CODE_USE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_code_use, .keyed = true, .validate = store_validate_code_use,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .purpose = store_purpose_removal },
@@ -422,23 +424,29 @@ static const store_message_type types[] = {
         .content = store_validate_content_chat_join, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always,
         .predict = store_predict_chat_entry },
     [MESH__MSG__BODY_CHAT_PEEK] = {
-        .kind = STORE_KIND_READ, .read = store_join_peek, .validate = store_validate_chat_peek },
+        .kind = STORE_KIND_READ, .read = store_join_peek, .validate = store_validate_chat_peek,
+        .predict = store_predict_read_peek, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_INVITE_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_invites_apply, .keyed = true, .validate = store_validate_invite_set,
         .level = STORE_GROUP_LEVEL_CHANNELS, .purpose = store_purpose_invite_set },
     [MESH__MSG__BODY_INVITES] = {
-        .kind = STORE_KIND_READ, .read = store_invites_read, .validate = store_validate_invites },
+        .kind = STORE_KIND_READ, .read = store_invites_read, .validate = store_validate_invites,
+        .predict = store_predict_read_invites, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_BAN_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_ban, .keyed = true, .validate = store_validate_ban_set,
         .content = store_validate_content_ban_set, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always,
         .purpose = store_purpose_ban_set },
-    [MESH__MSG__BODY_BANS] = { .kind = STORE_KIND_READ, .read = store_apply_ban_list, .validate = store_validate_bans },
+    [MESH__MSG__BODY_BANS] = {
+        .kind = STORE_KIND_READ, .read = store_apply_ban_list, .validate = store_validate_bans,
+        .predict = store_predict_read_bans, .priority = STORE_PRIORITY_READ },
 
     /* Encryption keys */
     [MESH__MSG__BODY_KEYS_MEMBERS] = {
-        .kind = STORE_KIND_READ, .read = store_read_key_members, .validate = store_validate_keys_members },
+        .kind = STORE_KIND_READ, .read = store_read_key_members, .validate = store_validate_keys_members,
+        .predict = store_predict_read_access, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_KEYS_READ] = {
-        .kind = STORE_KIND_READ, .read = store_key_requests_read, .validate = store_key_requests_validate },
+        .kind = STORE_KIND_READ, .read = store_key_requests_read, .validate = store_key_requests_validate,
+        .predict = store_predict_keys_read, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_KEYS_WRITE] = {
         .kind = STORE_KIND_WRITE, .apply = store_key_requests_apply, .keyed = true,
         .validate = store_key_requests_validate, .level = STORE_GROUP_LEVEL_V1, .uses_outbox = changes_directory,
@@ -463,20 +471,23 @@ static const store_message_type types[] = {
 
     /* Reads */
     [MESH__MSG__BODY_ACCOUNT_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_account_read, .validate = store_validate_account_ask },
+        .kind = STORE_KIND_READ, .read = store_account_read, .validate = store_validate_account_ask,
+        .predict = store_predict_account_ask, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_BLOCKS] = {
-        .kind = STORE_KIND_READ, .read = store_blocks_read, .validate = store_validate_blocks },
+        .kind = STORE_KIND_READ, .read = store_blocks_read, .validate = store_validate_blocks,
+        .predict = store_predict_account_blocks, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_CARDS] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards,
-        .predict = store_predict_read_cards },
+        .predict = store_predict_read_cards, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_CARD_ASK] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask,
-        .from_operator = true },
+        .from_operator = true, .predict = store_predict_account_card, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_CHANNEL_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_channel, .validate = store_validate_channel_read,
-        .predict = store_predict_read_channel },
+        .predict = store_predict_read_channel, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_CONTACTS] = {
-        .kind = STORE_KIND_READ, .read = store_read_contacts, .validate = store_validate_contacts },
+        .kind = STORE_KIND_READ, .read = store_read_contacts, .validate = store_validate_contacts,
+        .predict = store_predict_account_contacts, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_FILE_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask,
         .predict = store_predict_read_file, .priority = STORE_PRIORITY_BACKGROUND },
@@ -487,27 +498,29 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_READ, .read = store_read_heads, .validate = store_validate_heads, .from_operator = true,
         .predict = store_predict_read_heads, .priority = STORE_PRIORITY_LIST },
     [MESH__MSG__BODY_CHAT_EVENT] = {
-        .kind = STORE_KIND_READ, .read = store_read_chat_event, .validate = store_validate_chat_event },
+        .kind = STORE_KIND_READ, .read = store_read_chat_event, .validate = store_validate_chat_event,
+        .predict = store_predict_read_access, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_HISTORY] = {
         .kind = STORE_KIND_READ, .read = store_read_history, .validate = store_validate_history,
         .from_operator = true, .predict = store_predict_read_history, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_INBOX_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_inbox, .validate = store_validate_inbox_read,
-        .predict = store_predict_user_inbox },
+        .predict = store_predict_user_inbox, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_MEMBERS] = {
         .kind = STORE_KIND_READ, .read = store_read_members, .validate = store_validate_members,
-        .predict = store_predict_read_members },
+        .predict = store_predict_read_members, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_PERMIT] = {
         .kind = STORE_KIND_READ, .read = store_read_permit, .validate = store_validate_permit,
-        .predict = store_predict_read_permit },
+        .predict = store_predict_read_permit, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_PUSH_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_read_push_ask, .validate = store_validate_push_ask },
+        .kind = STORE_KIND_READ, .read = store_read_push_ask, .validate = store_validate_push_ask,
+        .predict = store_predict_account_push_log, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_ROOM_ASK] = {
         .kind = STORE_KIND_READ, .read = store_chat_quota_read, .validate = store_validate_room_ask,
-        .predict = store_predict_read_quota },
+        .predict = store_predict_read_quota, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_STATE_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_state, .validate = store_validate_state_read,
-        .from_operator = true, .predict = store_predict_read_state },
+        .from_operator = true, .predict = store_predict_read_state, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_THREADS] = {
         .kind = STORE_KIND_READ, .read = store_read_threads, .validate = store_validate_threads,
         .predict = store_predict_read_threads, .priority = STORE_PRIORITY_READ },
@@ -519,14 +532,16 @@ static const store_message_type types[] = {
         .predict = store_predict_read_unread, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_DIRECTORY_SCAN] = {
         .kind = STORE_KIND_READ, .read = store_read_directory, .validate = store_validate_directory_scan,
-        .from_operator = true, .priority = STORE_PRIORITY_READ },
+        .from_operator = true, .predict = store_predict_read_directory, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_PRESENCE_QUERY] = {
-        .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query },
+        .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query,
+        .predict = store_predict_account_presence, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_USER_CHATS] = {
         .kind = STORE_KIND_READ, .read = store_read_user_chats, .validate = store_validate_user_chats,
         .from_operator = true, .predict = store_predict_read_user_chats, .priority = STORE_PRIORITY_LIST },
     [MESH__MSG__BODY_PUSH_LOOKUP] = {
-        .kind = STORE_KIND_READ, .read = store_read_preview, .validate = store_read_preview_validate },
+        .kind = STORE_KIND_READ, .read = store_read_preview, .validate = store_read_preview_validate,
+        .predict = store_predict_read_push_preview, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_WHO] = {
         .kind = STORE_KIND_READ, .read = store_read_who, .validate = store_validate_who,
         .predict = store_predict_read_who, .priority = STORE_PRIORITY_READ },
@@ -638,13 +653,27 @@ size_t store_message_type_extra_count(const Mesh__Msg *msg)
     return msg->body_case == MESH__MSG__BODY_SEND_MANY && msg->send_many->n_sends > 0 ? msg->send_many->n_sends - 1 : 0;
 }
 
+/* Returns true for the uses of a sheddable type that online users depend on. */
+static bool is_essential_use(const Mesh__Msg *msg)
+{
+    switch (msg->body_case) {
+    case MESH__MSG__BODY_ATTACH:
+        return !msg->attach->fresh;
+    case MESH__MSG__BODY_HISTORY: /* forwarding, drafts, unread marks and downloads look up one message */
+        return msg->history->limit == 1 && !store_search_criteria_is_search(msg->history);
+    case MESH__MSG__BODY_MEMBERS: /* uploads and typing indicators check the membership */
+        return msg->members->limit == 1;
+    case MESH__MSG__BODY_BLOCKS: /* every HTTP request checks its token */
+        return msg->blocks->token != NULL;
+    default:
+        return false;
+    }
+}
+
 store_priority store_message_type_priority(const Mesh__Msg *msg)
 {
-    bool is_running_session = msg->body_case == MESH__MSG__BODY_ATTACH && !msg->attach->fresh;
-    /* Forwarding, drafts, unread marks and downloads look up one message. */
-    bool is_lookup = msg->body_case == MESH__MSG__BODY_HISTORY && msg->history->limit == 1 &&
-                     !store_search_criteria_is_search(msg->history);
-    return is_running_session || is_lookup ? STORE_PRIORITY_ESSENTIAL : store_message_type_of(msg)->priority;
+    const store_priority stated = store_message_type_of(msg)->priority;
+    return stated == STORE_PRIORITY_UNSTATED || is_essential_use(msg) ? STORE_PRIORITY_ESSENTIAL : stated;
 }
 
 void store_message_type_predict(store_prediction *p, const Mesh__Msg *msg)

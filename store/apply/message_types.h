@@ -16,9 +16,10 @@ typedef enum store_kind {
     STORE_KIND_RESPONSE /* response to a request that this store sent to another shard (store/leader/slot_move.h) */
 } store_kind;
 
-/* The order in which waiting requests continue. Under overload, all but the first are rejected, starting with the last
- * (store/core/overload.h). */
+/* The order in which waiting requests continue. Under overload, all but the essential ones are rejected, starting
+ * with the last (store/core/overload.h). */
 typedef enum store_priority {
+    STORE_PRIORITY_UNSTATED,  /* only in the table of types: means essential, and is not allowed for a read */
     STORE_PRIORITY_ESSENTIAL, /* writes, and the reads that serve online users */
     STORE_PRIORITY_READ,
     STORE_PRIORITY_LIST,
@@ -37,7 +38,7 @@ typedef struct store_message_type {
     /* Returns true if the write must be rejected while the outbox backlog is full. NULL means never. */
     bool (*uses_outbox)(const Mesh__Msg *msg);
     store_purpose (*purpose)(const Mesh__Msg *msg); /* NULL means STORE_PURPOSE_OTHER */
-    store_predictor *predict;                       /* the rows beyond the message's chat or user; may be NULL */
+    store_predictor *predict; /* the rows beyond the message's chat or user; required for a read */
     store_priority priority;
     uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */
     bool keyed;         /* applied only if this shard owns the slot of the message's key */

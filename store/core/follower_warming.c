@@ -76,7 +76,9 @@ static void begin(store_follower_warming *w, uint64_t index)
 {
     entry *e = &w->entries[index % STORE_FOLLOWER_WARMING_ENTRIES];
     store_warming_cancel(w->core->warming, &e->task);
-    *e = (entry){ .task = { .until = MESH_NEVER, .on_round = run_round, .arg = w }, .index = index };
+    *e =
+        (entry){ .task = { .priority = STORE_PRIORITY_ESSENTIAL, .until = MESH_NEVER, .on_round = run_round, .arg = w },
+                 .index = index };
     w->last_begun = index;
     run_round(&e->task, w);
 }

@@ -7,7 +7,8 @@
 #include "mesh/table.h"
 #include "store/kv/kv_warm.h"
 
-_Static_assert(2 * STORE_PRIORITIES <= STORE_KV_JOB_PRIORITIES, "each priority has first rounds and later ones");
+_Static_assert(2 * (STORE_PRIORITIES - STORE_PRIORITY_ESSENTIAL) <= STORE_KV_JOB_PRIORITIES,
+               "each priority has first rounds and later ones");
 
 struct store_warming {
     store_fsm *fsm;
@@ -68,7 +69,7 @@ void store_warming_submit(store_warming *w, store_warming_task *task, store_pred
         job->tag = task->tag;
         job->until = task->until;
         /* Later rounds go first, or the blocks of the earlier ones could be evicted before they are used. */
-        job->priority = 2 * (unsigned)task->priority + (task->rounds == 1 ? 1 : 0);
+        job->priority = 2 * (unsigned)(task->priority - STORE_PRIORITY_ESSENTIAL) + (task->rounds == 1 ? 1 : 0);
     }
     w->jobs += p->n_jobs;
     store_kv_warm_submit(w->fsm->kv, p->jobs);

@@ -1,5 +1,7 @@
 /* A store whose data is not in memory: threads warm the rows of each request, and the event loop does not wait. */
+#include "edge/codec/json.h"
 #include "edge/handler/handle_media.h"
+#include "edge/upstream/pending.h"
 #include "mesh/num.h"
 #include "scenario.h"
 #include "tests/simulator/cold.h"
@@ -267,6 +269,135 @@ static void check_channel(world w)
 TEST(channels_make_no_loop_wait_for_the_disk)
 {
     on_each_shape(check_channel);
+}
+
+static sim_op *ask_json(sim_client *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static sim_op *ask_json(sim_client *c, const char *format, ...)
+{
+    char line[400];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(line, sizeof line, format, args);
+    va_end(args);
+    ProtobufCMessage *request;
+    uint64_t id;
+    edge_json_error error;
+    assert_int_equal(
+        edge_json_parse(mesh_table_str(line), &client__request__descriptor, c->arena, &request, &id, NULL, &error),
+        MESH_OK);
+    return sim_ask(c, (Client__Request *)request, false);
+}
+
+TEST(the_lists_of_users_and_moderators_make_no_loop_wait_for_the_disk)
+{
+    world w = world_new(1, 1);
+    const char *group = chat_with_messages(w, 4);
+    const char *invite = done(w.s, sim_invite(w.ann, group, 0))->answer->invite->invite;
+    done(w.s, sim_ban(w.ann, group, "eve", false));
+    done(w.s, sim_block(w.ann, "eve", true));
+    done(w.s, sim_contact(w.ann, "bob", true));
+    sim_client *dan = connect_user(w.s, "dan");
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"blocks\"}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"contacts\"}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"pushes\"}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"chat.invites\",\"chat\":\"%s\"}", group));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"chat.bans\",\"chat\":\"%s\"}", group));
+    COLD(w.s, ask_json(w.bob, "{\"type\":\"chat.peek\",\"chat\":\"%s\"}", group));
+    COLD(w.s, ask_json(dan, "{\"type\":\"chat.peek\",\"invite\":\"%s\"}", invite));
+    world_end(w);
+}
+
+TEST(reading_keys_makes_no_loop_wait_for_the_disk)
+{
+    world w = world_new(1, 1);
+    done(w.s, ask_json(w.ann, "{\"type\":\"keys.set\",\"identity\":\"i\",\"put\":[{\"id\":\"D\",\"keys\":\"k\"}]}"));
+    done(w.s, ask_json(w.ann, "{\"type\":\"keys.backup\",\"keys\":[{\"session\":\"s\",\"data\":\"d\"}]}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"keys.query\"}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"keys.sync\",\"device\":\"D\"}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"keys.restore\",\"sessions\":[\"s\"]}"));
+    COLD(w.s, ask_json(w.ann, "{\"type\":\"keys.restore\",\"list\":true}"));
+    world_end(w);
+}
+
+/* Like COLD, for a message that no simulated client can cause. The router sends it, and ignores the response. */
+static void send_cold(sim *s, Mesh__Msg *msg, const char *key)
+{
+    sim_node *router = sim_node_find(s, "router1");
+    evict(s);
+    edge_pending_stamp(sim_node_find(s, "edge1")->edge, msg, key);
+    msg->corr = UINT64_MAX;
+    msg->term = scenario_store_metric(s, "store1", "parley_store_term");
+    mesh_out_put(router->out, sim_node_find(s, "store1")->self, msg);
+    sim_node_wake(router, s->now);
+    WITHIN(s, 100, scenario_store_metric(s, "store1", "parley_store_held_requests") == 1);
+    sim_run(s, 900);
+    check_loop_reads(s, mesh_msg_kind_name(msg));
+}
+
+TEST(accounts_and_presence_make_no_loop_wait_for_the_disk)
+{
+    static char ann[] = "default/ann";
+    world w = world_new(1, 1);
+    Mesh__LastSeen seen = MESH__LAST_SEEN__INIT;
+    seen.user = ann;
+    seen.ms = UINT64_MAX;
+    MESH_MSG(last_seen, LAST_SEEN, last_seen, &seen);
+    send_cold(w.s, &last_seen, ann);
+
+    Mesh__AccountAsk account = MESH__ACCOUNT_ASK__INIT;
+    account.user = ann;
+    MESH_MSG(account_ask, ACCOUNT_ASK, account_ask, &account);
+    send_cold(w.s, &account_ask, ann);
+
+    Mesh__CardAsk card = MESH__CARD_ASK__INIT;
+    card.user = ann;
+    card.known = card.large = true;
+    MESH_MSG(card_ask, CARD_ASK, card_ask, &card);
+    send_cold(w.s, &card_ask, ann);
+
+    Mesh__Token token = MESH__TOKEN__INIT;
+    Mesh__Blocks check = MESH__BLOCKS__INIT;
+    check.user = ann;
+    check.token = &token;
+    check.check_registered = true;
+    MESH_MSG(token_check, BLOCKS, blocks, &check);
+    send_cold(w.s, &token_check, ann);
+
+    Mesh__PersonNow person = MESH__PERSON_NOW__INIT, *people = &person;
+    Mesh__PresenceQuery query = MESH__PRESENCE_QUERY__INIT;
+    person.user = ann;
+    query.users = &people;
+    query.n_users = 1;
+    MESH_MSG(presence, PRESENCE_QUERY, presence_query, &query);
+    send_cold(w.s, &presence, ann);
+    world_end(w);
+}
+
+TEST(push_previews_and_a_tenants_lists_make_no_loop_wait_for_the_disk)
+{
+    static char ann[] = "default/ann";
+    world w = world_new(1, 1);
+    mesh_qid chat;
+    assert_int_equal(mesh_qid_make("default", chat_with_messages(w, 4), &chat), MESH_OK);
+    Mesh__PushLookup lookup = MESH__PUSH_LOOKUP__INIT;
+    lookup.user = ann;
+    lookup.chat = chat.s;
+    lookup.seq = 3;
+    MESH_MSG(preview, PUSH_LOOKUP, push_lookup, &lookup);
+    send_cold(w.s, &preview, chat.s);
+
+    Mesh__DirectoryScan directory = MESH__DIRECTORY_SCAN__INIT;
+    directory.tenant = (char *)"default/";
+    directory.target = MESH__SCAN_TARGET__SCAN_CHATS;
+    directory.limit = 10;
+    MESH_MSG(chats, DIRECTORY_SCAN, directory_scan, &directory);
+    send_cold(w.s, &chats, ann);
+
+    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    MESH_MSG(bans, TENANT_SCAN, tenant_scan, &scan);
+    send_cold(w.s, &bans, ann);
+    world_end(w);
 }
 
 TEST(without_threads_the_loop_reads_the_disk)

@@ -9,6 +9,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/read_tenant.h"
 #include "store/apply/read/search_criteria.h"
 #include "store/apply/read/search_skipper.h"
 
@@ -351,6 +352,60 @@ void store_predict_read_file(store_prediction *p, const Mesh__Msg *msg)
     }
 }
 
+void store_predict_read_access(store_prediction *p, const Mesh__Msg *msg)
+{
+    (void)p; /* store_message_type_predict covers these rows for every message */
+    (void)msg;
+}
+
+/* A link is invalid while its creator is muted. */
+static void invites(store_prediction *p, const store_chat *chat)
+{
+    store_key key;
+    store_key_invites(&key, chat->slot, chat->id);
+    const Mesh__InviteList *list = store_prediction_load(p, &key, &mesh__invite_list__descriptor);
+    for (size_t i = 0; list != NULL && i < list->n_invites; i++) {
+        store_predict_member_access(p, chat, list->invites[i]->creator);
+    }
+}
+
+void store_predict_read_peek(store_prediction *p, const Mesh__Msg *msg)
+{
+    const reader r = { p, store_prediction_chat(p, msg->chat_peek->chat), msg->chat_peek->user };
+    if (r.chat != NULL) {
+        invites(p, r.chat);
+        summary(&r);
+    }
+}
+
+void store_predict_read_invites(store_prediction *p, const Mesh__Msg *msg)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->invites->chat);
+    if (chat != NULL) {
+        invites(p, chat);
+    }
+}
+
+void store_predict_read_bans(store_prediction *p, const Mesh__Msg *msg)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->bans->chat);
+    if (chat != NULL) {
+        store_key prefix, from;
+        store_key_bans(&prefix, chat->slot, chat->id);
+        store_key_ban(&from, chat->slot, chat->id, msg->bans->after);
+        store_prediction_range(p, &prefix, &from, page_rows(msg->bans->limit, STORE_PAGE_ROWS) + 3);
+    }
+}
+
+void store_predict_read_push_preview(store_prediction *p, const Mesh__Msg *msg)
+{
+    const store_chat *chat = store_prediction_chat(p, msg->push_lookup->chat);
+    const Mesh__Entry *entry = chat != NULL ? store_prediction_entry(p, chat, msg->push_lookup->seq) : NULL;
+    if (entry != NULL && entry->ends_stream) {
+        store_prediction_entries(p, chat, entry->ref_seq, 1);
+    }
+}
+
 /* ---- reads of a user ---- */
 
 /* A user's rows in one table are adjacent, so one scan is cheaper than looking up those that the request needs. */
@@ -419,4 +474,29 @@ void store_predict_read_quota(store_prediction *p, const Mesh__Msg *msg)
     for (size_t i = 0; i < msg->room_ask->n_users; i++) {
         store_prediction_user(p, msg->room_ask->users[i]);
     }
+}
+
+/* ---- scans of a tenant ---- */
+
+/* The rows of a table from the start of a slot on. The handlers then look up some rows for each result, which are not
+ * covered. */
+static void table_from(store_prediction *p, char table, mesh_slot slot, uint64_t rows)
+{
+    const store_key prefix = { 1, { (uint8_t)table } };
+    store_key from;
+    store_key_slot_rows(&from, table, slot);
+    store_prediction_range(p, &prefix, &from, rows);
+}
+
+void store_predict_read_directory(store_prediction *p, const Mesh__Msg *msg)
+{
+    for (const char *table = store_read_directory_tables(msg->directory_scan); *table != '\0'; table++) {
+        table_from(p, *table, (mesh_slot)msg->directory_scan->slot, STORE_PREDICTION_ROWS);
+    }
+}
+
+void store_predict_read_tenant(store_prediction *p, const Mesh__Msg *msg)
+{
+    const char table = msg->tenant_scan->reports ? STORE_TABLE_REPORT : STORE_TABLE_USER_BAN;
+    table_from(p, table, mesh_id_slot(p->fsm->hash_key, msg->key), STORE_READ_TENANT_STEPS);
 }

@@ -11,6 +11,11 @@ store_predictor store_predict_read_members;
 store_predictor store_predict_read_who;
 store_predictor store_predict_read_chat_threads;
 store_predictor store_predict_read_file;
+store_predictor store_predict_read_access; /* for a read that needs only its chat and its user's rights there */
+store_predictor store_predict_read_peek;
+store_predictor store_predict_read_invites;
+store_predictor store_predict_read_bans;
+store_predictor store_predict_read_push_preview;
 store_predictor store_predict_read_user_chats;
 store_predictor store_predict_read_state;
 store_predictor store_predict_read_unread;
@@ -18,5 +23,7 @@ store_predictor store_predict_read_threads;
 store_predictor store_predict_read_permit;
 store_predictor store_predict_read_cards;
 store_predictor store_predict_read_quota;
+store_predictor store_predict_read_directory;
+store_predictor store_predict_read_tenant;
 
 #endif

@@ -13,7 +13,7 @@
 #include "store/apply/user/inbox_tail.h"
 
 /* Returns the user with the devices loaded, or NULL. */
-static store_user *user_with_devices(store_prediction *p, const char *id)
+store_user *store_predict_user_devices(store_prediction *p, const char *id)
 {
     mesh_slot slot;
     store_key prefix;
@@ -180,7 +180,7 @@ static void delivered(store_prediction *p, const store_user *user, uint64_t upto
 void store_predict_user_ack(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__InboxAck *ack = msg->inbox_ack;
-    store_user *user = user_with_devices(p, ack->user);
+    store_user *user = store_predict_user_devices(p, ack->user);
     const store_device *device = user != NULL ? store_user_device(user, ack->device) : NULL;
     if (device == NULL || ack->inbox_seq <= device->cursor) {
         return;
@@ -201,7 +201,7 @@ void store_predict_user_attach(store_prediction *p, const Mesh__Msg *msg)
     if (!store_prediction_owns(p, attach->user, &slot)) {
         return;
     }
-    const store_user *user = user_with_devices(p, attach->user);
+    const store_user *user = store_predict_user_devices(p, attach->user);
     store_predict_member_feed_head(p, slot, attach->user);
     store_predict_member_profile(p, attach->user, false);
     store_key_state(&key, slot, attach->user, STORE_STATE_AUDIENCE);

@@ -11,4 +11,7 @@ store_predictor store_predict_user_inbox;
 store_predictor store_predict_user_append; /* an entry or notices from another shard */
 store_predictor store_predict_user_state_set;
 
+/* Like store_prediction_user, and also loads the user's devices. */
+store_user *store_predict_user_devices(store_prediction *p, const char *id);
+
 #endif

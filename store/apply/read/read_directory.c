@@ -29,6 +29,12 @@ static const char all_user_tables[TABLES_MAX + 1] = {
     STORE_TABLE_USER_CHAT, STORE_TABLE_USER_BAN, STORE_TABLE_KEYRING
 };
 
+const char *store_read_directory_tables(const Mesh__DirectoryScan *scan)
+{
+    bool lists_all = scan->target == MESH__SCAN_TARGET__SCAN_USERS && scan->include_erased;
+    return lists_all ? all_user_tables : tables[scan->target];
+}
+
 typedef struct scanner {
     store_fsm *fsm;
     mesh_arena *arena;
@@ -208,8 +214,7 @@ void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *ms
     Mesh__DirectoryScan *scan = begin_response(arena, msg->directory_scan);
     store_search_text search;
     bool can_match = store_search_text_init_name(&search, scan->prefix);
-    bool lists_all = scan->target == MESH__SCAN_TARGET__SCAN_USERS && scan->include_erased;
-    const char *letters = lists_all ? all_user_tables : tables[scan->target];
+    const char *letters = store_read_directory_tables(scan);
     scanner s = { fsm, arena, scan, &search, letters, strlen(letters), { { 0 } } };
     mesh_err err = MESH_OK;
     if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && !can_match) {

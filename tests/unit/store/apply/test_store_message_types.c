@@ -30,6 +30,33 @@ TEST(every_accepted_type_has_a_validator_and_the_handler_for_its_kind)
     }
 }
 
+/* Without a priority, a read would never be shed. Without a predictor, it would make the loop wait for the disk. */
+TEST(every_read_states_its_priority_and_its_predictor)
+{
+    for (unsigned i = 0; i < mesh__msg__descriptor.n_fields; i++) {
+        const unsigned n = mesh__msg__descriptor.fields[i].id;
+        const store_message_type *type = type_of(n);
+        CHECK(n, type->kind != STORE_KIND_READ || type->priority != STORE_PRIORITY_UNSTATED);
+        CHECK(n, type->kind != STORE_KIND_READ || type->predict != NULL);
+    }
+}
+
+TEST(lists_can_be_shed_but_the_checks_that_share_their_types_cannot)
+{
+    Mesh__Token token = MESH__TOKEN__INIT;
+    Mesh__Blocks blocks = MESH__BLOCKS__INIT;
+    MESH_MSG(of_blocks, BLOCKS, blocks, &blocks);
+    assert_int_equal(store_message_type_priority(&of_blocks), STORE_PRIORITY_READ);
+    blocks.token = &token;
+    assert_int_equal(store_message_type_priority(&of_blocks), STORE_PRIORITY_ESSENTIAL);
+
+    Mesh__Members members = MESH__MEMBERS__INIT;
+    MESH_MSG(of_members, MEMBERS, members, &members);
+    assert_int_equal(store_message_type_priority(&of_members), STORE_PRIORITY_READ);
+    members.limit = 1;
+    assert_int_equal(store_message_type_priority(&of_members), STORE_PRIORITY_ESSENTIAL);
+}
+
 TEST(columns_are_set_only_where_they_have_an_effect)
 {
     for (unsigned n = 0; n < BODY_CASES; n++) {
