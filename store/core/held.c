@@ -47,6 +47,7 @@ struct store_held {
     mesh_table *queues; /* by user */
     items ready[STORE_PRIORITIES];
     size_t n, n_ready, bytes;
+    uint64_t steps;
     mesh_arena *arena; /* for the request of the current step */
 };
 
@@ -135,11 +136,25 @@ static void make_ready(store_warming_task *task, void *arg)
     held->n_ready++;
 }
 
+/* Returns the list whose first request expires soonest. `list` is the first one that is not empty. */
+static items *earliest_deadline(store_held *held, items *list)
+{
+    for (items *other = list + 1; other < held->ready + STORE_PRIORITIES; other++) {
+        if (!STAILQ_EMPTY(other) && STAILQ_FIRST(other)->task.until < STAILQ_FIRST(list)->task.until) {
+            list = other;
+        }
+    }
+    return list;
+}
+
 static item *take_ready(store_held *held)
 {
     items *list = held->ready;
     while (STAILQ_EMPTY(list)) {
         list++;
+    }
+    if (++held->steps % STORE_HELD_OLDEST_EVERY == 0) {
+        list = earliest_deadline(held, list);
     }
     item *it = STAILQ_FIRST(list);
     STAILQ_REMOVE_HEAD(list, in_ready);

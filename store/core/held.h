@@ -10,6 +10,7 @@
 
 #define STORE_HELD_MAX (16u * 1024 * 1024) /* bytes of held requests; one user may fill a quarter */
 #define STORE_HELD_JOBS_MAX 65536          /* beyond this many warming jobs, no further request is held */
+#define STORE_HELD_OLDEST_EVERY 4          /* every Nth step ignores the priorities, so that a low one cannot starve */
 
 typedef struct store_held store_held;
 

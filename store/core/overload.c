@@ -12,6 +12,7 @@
  * up to two windows, each therefore counts as this many warming jobs. */
 #define START_JOBS 8
 #define START_WINDOW_MS 25
+#define LOGIN_REQUESTS 3   /* the attach, and the two steps of a chat list */
 #define LOGIN_AGE_SHARE 20 /* a login's limit grows by 1/N of the time for which it has waited */
 #define CONTENDED_MS 1000
 #define RETRY_MS 1000 /* with 50% jitter */
@@ -78,8 +79,27 @@ uint64_t store_overload_backlog_ms(const store_core *core)
 /* A later step of a request is never rejected, because that would waste the earlier ones. */
 static bool is_later_step(const Mesh__Msg *msg)
 {
-    const bool is_resync = msg->body_case != MESH__MSG__BODY_ATTACH && msg->payer != NULL && msg->payer->login;
-    return msg->follow_up || is_resync;
+    const bool is_resync = msg->payer != NULL && msg->payer->login;
+    return msg->body_case != MESH__MSG__BODY_ATTACH && (msg->follow_up || is_resync);
+}
+
+/* Estimates the time of a login and its first chat list. */
+static uint64_t login_cost_ns(const store_core *core)
+{
+    const uint64_t *cost_ns = core->overload.cost_ns;
+    uint64_t ns = LOGIN_REQUESTS * (cost_ns[STORE_COST_REQUEST] + cost_ns[STORE_COST_READ]) + cost_ns[STORE_COST_APPLY];
+    if (store_kv_warm_is_on(core->kv)) {
+        ns += store_kv_warm_job_ns(core->kv) * 2 * START_JOBS;
+    }
+    return ns;
+}
+
+/* An edge sets `follow_up` on the attaches of its oldest waiting logins. */
+static bool takes_login_share(store_core *core, const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_ATTACH && msg->follow_up &&
+           store_login_share_take(&core->overload.login_share, msg->attach->age_ms, login_cost_ns(core),
+                                  core->now.mono);
 }
 
 static uint64_t limit_ms(store_priority priority, const Mesh__Msg *msg)
@@ -111,13 +131,19 @@ static void reject(store_core *core, mesh_peer from, const Mesh__Msg *msg, store
 bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const store_priority priority = store_message_type_priority(msg);
-    if (priority == STORE_PRIORITY_ESSENTIAL || is_later_step(msg) ||
-        mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
+    if (priority == STORE_PRIORITY_ESSENTIAL || mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
+        return true;
+    }
+    if (is_later_step(msg)) {
+        if (msg->follow_up && msg->body_case == MESH__MSG__BODY_USER_CHATS) { /* such as a session's first list */
+            count_start(&core->overload, core->now.mono);
+        }
         return true;
     }
     const bool yields = priority == STORE_PRIORITY_LOGIN || priority == STORE_PRIORITY_BACKGROUND;
-    if (store_overload_backlog_ms(core) > limit_ms(priority, msg) ||
-        (yields && core->now.mono < core->overload.crowded_until)) {
+    const bool is_over_limit = store_overload_backlog_ms(core) > limit_ms(priority, msg) ||
+                               (yields && core->now.mono < core->overload.crowded_until);
+    if (is_over_limit && !takes_login_share(core, msg)) {
         if (!yields) {
             core->overload.crowded_until = core->now.mono + STORE_OVERLOAD_LIST_MS;
         }

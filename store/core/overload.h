@@ -5,18 +5,20 @@
  * STORE_OVERLOAD_PHASE_US. Responses and heartbeats therefore leave regularly, and the excess work waits in queues.
  *
  * The backlog is the time that those queues will take, estimated from their lengths and the recent time per item. While
- * it is long, background queries, new logins, chat lists and history pages are rejected, in that order. */
+ * it is long, background queries, new logins, chat lists and history pages are rejected, in that order. Logins keep a
+ * reserved share (store/core/login_share.h). */
 #ifndef STORE_OVERLOAD_H
 #define STORE_OVERLOAD_H
 
 #include "store/apply/message_types.h"
 #include "store/core/core.h"
+#include "store/core/login_share.h"
 
 #define STORE_OVERLOAD_PHASE_US 5000
 /* The backlogs beyond which a request is rejected. The earlier a visit is stopped, the less work is lost. */
 #define STORE_OVERLOAD_BACKGROUND_MS 50
 #define STORE_OVERLOAD_LOGIN_MS 100
-#define STORE_OVERLOAD_RETRIED_LOGIN_MS 175 /* approached as a login waits, so that new ones cannot starve it */
+#define STORE_OVERLOAD_RETRIED_LOGIN_MS 175 /* approached as a login waits, so that it precedes new ones */
 #define STORE_OVERLOAD_LIST_MS 250
 #define STORE_OVERLOAD_READ_MS 600
 
@@ -32,6 +34,7 @@ typedef struct store_overload {
     mesh_ms window_end;
     mesh_ms crowded_until; /* after a rejected read, new logins must not overtake its retry */
     mesh_ms contended_until;
+    store_login_share login_share;
 } store_overload;
 
 void store_overload_next_phase(store_overload *overload);

@@ -56,6 +56,7 @@ void store_kv_job_destroy_all(store_kv_jobs *jobs)
 
 void store_kv_job_queue_init(store_kv_job_queue *queue)
 {
+    queue->taken = 0;
     for (size_t i = 0; i < STORE_KV_JOB_PRIORITIES; i++) {
         STAILQ_INIT(&queue->by_priority[i]);
     }
@@ -78,12 +79,17 @@ void store_kv_job_queue_put(store_kv_job_queue *queue, store_kv_job **job_p)
 
 store_kv_job *store_kv_job_queue_take(store_kv_job_queue *queue, mesh_ms now)
 {
+    const bool by_deadline = (queue->taken + 1) % STORE_KV_JOB_OLDEST_EVERY == 0;
     store_kv_jobs *next = NULL;
     for (size_t i = 0; i < STORE_KV_JOB_PRIORITIES; i++) {
         const store_kv_job *first = STAILQ_FIRST(&queue->by_priority[i]);
-        if (first != NULL && (next == NULL || first->until <= now)) {
+        if (first == NULL) {
+            continue;
+        }
+        if (next == NULL || first->until <= now || (by_deadline && first->until < STAILQ_FIRST(next)->until)) {
             next = &queue->by_priority[i];
         }
     }
+    queue->taken += next != NULL;
     return next != NULL ? store_kv_job_take(next) : NULL;
 }

@@ -9,6 +9,8 @@
 #include "mesh/clock.h"
 
 #define STORE_KV_JOB_PRIORITIES 10
+#define STORE_KV_JOB_OLDEST_EVERY 4 /* every Nth job is chosen by its deadline, so that a low priority cannot starve   \
+                                     */
 
 typedef enum store_kv_probe_kind {
     STORE_KV_GET,     /* the row with the key */
@@ -38,6 +40,7 @@ typedef STAILQ_HEAD(store_kv_jobs, store_kv_job) store_kv_jobs;
 
 typedef struct store_kv_job_queue {
     store_kv_jobs by_priority[STORE_KV_JOB_PRIORITIES];
+    uint64_t taken;
 } store_kv_job_queue;
 
 store_kv_job *store_kv_job_new(void);
