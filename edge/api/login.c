@@ -257,6 +257,7 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
     typed = qid;
     in->typed_id = to_lower(qid.s) ? typed.s : NULL;
     ctx->session->user = mesh_strdup(qid.s);
+    ctx->session->login_steps.asks_for_token = true;
     edge_session_move(ctx->session, EDGE_SINGLE_REQUEST);
     edge_session_schedule(ctx->core, ctx->session);
     begin(ctx, in);
@@ -324,6 +325,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
         return;
     }
     s->user = mesh_strdup(qid.s);
+    s->login_steps.asks_for_token = true;
     edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);

@@ -93,6 +93,8 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     G(EDGE_METRIC_WATCHED, "watched", "Distinct users whose presence clients subscribe to."),
     C(EDGE_METRIC_WATCHES, "watches_total", "Presence subscription requests sent to routers."),
     C(EDGE_METRIC_PRESENCE, "presence_total", "Presence updates sent to clients, counted per user."),
+    G(EDGE_METRIC_WAITING_LOGINS, "waiting_logins", "Users whose login waits for an overloaded shard."),
+    G(EDGE_METRIC_LOGIN_WAIT, "login_wait_seconds", "How long the oldest waiting login has waited."),
     G(EDGE_METRIC_CUT_OFF, "cut_off", "1 if missing links keep the edge from serving its clients."),
     G(EDGE_METRIC_EPOCH, "ring_epoch",
       "Version number (epoch) of the current ring, which assigns slots to routers and shards."),

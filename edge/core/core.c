@@ -19,6 +19,7 @@
 #include "edge/inbox/attach.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/load_shed.h"
+#include "edge/limit/login_share.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/limit/rate_user.h"
 #include "edge/media/media_marks.h"
@@ -80,6 +81,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->last_corr = mesh_rand_next(&core->rand);
     core->on_close = edge_session_cleanup_closed;
     edge_login_init(core, now);
+    edge_login_share_init(core);
     edge_token_cache_init(core);
     edge_key_wait_init(core);
     edge_moderation_init(core);
@@ -130,6 +132,7 @@ void edge_core_destroy(edge_core **core_p)
     }
     edge_rate_user_fini(core);
     edge_login_fini(core);
+    edge_login_share_fini(core);
     edge_token_cache_fini(core);
     edge_key_wait_fini(core);
     edge_moderation_fini(core);

@@ -11,6 +11,8 @@
 #include "edge/common/metrics.h"
 #include "edge/inbox/state_feed.h"
 #include "edge/limit/daily_quota.h"
+#include "edge/limit/load_shed.h"
+#include "edge/limit/login_share.h"
 #include "edge/limit/rate_user.h"
 #include "edge/limit/tenant_policy.h"
 #include "edge/media/media.h"
@@ -41,6 +43,8 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
     s->attach_state = to;
     if (to == EDGE_ATTACH_QUEUED) {
         TAILQ_INSERT_TAIL(&core->attach_queue, s, attach);
+    } else if (to == EDGE_ATTACH_DONE || to == EDGE_ATTACH_NONE) {
+        edge_login_share_leave(core, s);
     }
 }
 
@@ -80,7 +84,8 @@ static void retry_in(const mesh_turn *turn, edge_core *core, edge_session *s, me
 /* Returns the delay before the next try: exponential backoff with 50% jitter. */
 static mesh_ms next_pause(edge_core *core, edge_session *s)
 {
-    mesh_ms pause = mesh_backoff(EDGE_ATTACH_RETRY_MS, EDGE_ATTACH_MS, s->attach_retry);
+    mesh_ms longest = edge_login_share_has_place(s) ? EDGE_BUSY_MS : EDGE_ATTACH_MS;
+    mesh_ms pause = mesh_backoff(EDGE_ATTACH_RETRY_MS, longest, s->attach_retry);
     if (s->attach_retry < UINT8_MAX) {
         s->attach_retry++;
     }
@@ -134,6 +139,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     if (r == NULL) {
+        edge_login_share_leave(core, s); /* the users of other routers can use its place */
         s->router = MESH_NO_PEER;
         retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);
         return;
@@ -154,6 +160,7 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
 
 void edge_attach_turn(const mesh_turn *turn, edge_core *core)
 {
+    edge_login_share_turn(core, turn->now.mono, edge_attach_again);
     edge_session *s;
     for (unsigned n = 0; n < EDGE_ATTACH_PER_TURN && (s = TAILQ_FIRST(&core->attach_queue)) != NULL; n++) {
         edge_attach_send(turn, core, s);
@@ -366,6 +373,11 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         /* report disk_full only once; the attach is retried, and `welcome` follows when there is space */
         s->disk_full_sent = true;
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
+    }
+    if (fault == FAULT_BUSY && !s->attached_once) {
+        edge_login_share_join(core, s, turn->now.mono);
+    } else if (fault == FAULT_RATE_LIMITED || fault == FAULT_DISK_FULL) { /* a place would not help this login */
+        edge_login_share_leave(core, s);
     }
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);
     if (fault == FAULT_NONE) { /* the attach timed out after EDGE_ATTACH_MS, so retry without further delay */

@@ -99,6 +99,11 @@ bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t number, mesh_ms 
     return now >= find(shed, number)->crowded_until && !is_full(shed, number, 2, now);
 }
 
+size_t edge_load_shed_reserved(edge_load_shed *shed, uint32_t number)
+{
+    return mesh_max(limit_of(shed, find(shed, number)) / EDGE_LOAD_SHED_LOGIN_SHARE, 1);
+}
+
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
     const shard *s = find(shed, number);

@@ -24,7 +24,8 @@
 /* If every edge could always have EDGE_LOAD_SHED_MIN requests in flight, many edges together could queue seconds of
  * work at a shard. An edge's lower bound is therefore at most this value divided by the number of edges. */
 #define EDGE_LOAD_SHED_MIN_TOTAL 1024
-#define EDGE_BUSY_MS 500 /* mean retry delay for FAULT_BUSY, with 50% jitter */
+#define EDGE_LOAD_SHED_LOGIN_SHARE 8 /* logins have 1/N as many places as the limit, in addition to it */
+#define EDGE_BUSY_MS 500             /* mean retry delay for FAULT_BUSY, with 50% jitter */
 
 typedef struct edge_load_shed edge_load_shed;
 
@@ -38,6 +39,8 @@ bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, bool is_list, mes
 /* Returns false if a chat list would be rejected, or a request has just been. Logins do not count toward the limit, so
  * they would otherwise overtake the retries of users who are already logged in. */
 bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+/* Returns the number of places that are reserved for logins (edge/limit/login_share.h), which is at least 1. */
+size_t edge_load_shed_reserved(edge_load_shed *shed, uint32_t shard);
 /* Returns true if requests to the shard are queueing. This is an early signal: it can be true while edge_load_shed_open
  * still accepts requests. */
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);

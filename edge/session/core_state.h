@@ -79,6 +79,7 @@ struct edge_core {
     struct edge_watches *watches;     /* presence subscriptions: edge/presence/watch.h */
     /* The state of each router's stream of presence, typing and read count updates, indexed by peer. */
     edge_hint_source *hint_sources;
+    struct edge_login_share *login_share; /* logins that wait for an overloaded shard: edge/limit/login_share.h */
     uint64_t last_corr;
     bool draining;
     struct edge_health *health; /* edge/core/health.h */

@@ -99,6 +99,11 @@ typedef struct edge_auth_gate { /* requests held during a token check; see edge/
     mesh_ms deadline;
 } edge_auth_gate;
 
+typedef struct edge_login_steps {  /* see edge/limit/login_share.h */
+    uint8_t tried, placed, served; /* one bit per edge_login_step */
+    bool asks_for_token;           /* the session is a sign-up, or a login with a password or a code */
+} edge_login_steps;
+
 typedef struct edge_request edge_request;
 typedef struct edge_rate_user edge_rate_user;
 TAILQ_HEAD(edge_request_list, edge_request);
@@ -173,6 +178,8 @@ struct edge_session {
     bool has_cursor; /* the inbox position is known, from the client's hello or the router's response */
     bool attached_once;
     bool disk_full_sent; /* the client got disk_full in response to hello */
+    edge_login_steps login_steps;
+    struct edge_waiting_login *waiting_login; /* NULL unless the login is queued: edge/limit/login_share.h */
     uint64_t era;
     uint64_t forwarded; /* last inbox entry sent to the client */
     uint64_t acked;     /* last inbox entry that the client has stored */

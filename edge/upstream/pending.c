@@ -147,13 +147,24 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
     }
 }
 
+/* Stops counting r as in flight to its shard. */
+static void release_load(edge_core *core, edge_request *r)
+{
+    if (r->has_place) {
+        r->has_place = false;
+        edge_login_share_release(core, r->session, r->shard, r->login_step);
+    } else {
+        edge_load_shed_close(core->load_shed, r->shard);
+    }
+}
+
 /* A request that waits for the file storage is no load on its shard. If it counted as such, a slow bucket would make
  * the edge shed the requests of all users. */
 static void set_unsent(edge_core *core, edge_request *r)
 {
     r->unsent = true;
     r->session->n_unsent++;
-    edge_load_shed_close(core->load_shed, r->shard);
+    release_load(core, r);
 }
 
 static void set_postponed(edge_core *core, edge_request *r)
@@ -177,22 +188,44 @@ static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_req
     put(turn, core, r, &msg, copied->chat);
 }
 
-/* Returns false if load shedding rejects the request. Inbox subscriptions (attaches) do not count toward the limit.
- * That of a running session is never rejected, because the session can do nothing without one. */
-static bool admit(const mesh_turn *turn, edge_core *core, uint32_t shard, const Mesh__Msg *msg)
+/* Inbox subscriptions (attaches) do not count toward the limit. That of a running session is never rejected, because
+ * the session can do nothing without one. */
+static bool admit_attach(const mesh_turn *turn, edge_core *core, const edge_request *r, Mesh__Msg *msg)
 {
-    if (msg->body_case == MESH__MSG__BODY_ATTACH) {
-        return !msg->attach->fresh || edge_load_shed_admits_login(core->load_shed, shard, turn->now.mono);
+    const bool is_shed = msg->attach->fresh && !edge_load_shed_admits_login(core->load_shed, r->shard, turn->now.mono);
+    if (is_shed) {
+        edge_login_share_join(core, r->session, turn->now.mono);
     }
-    bool is_list = msg->body_case == MESH__MSG__BODY_CHATS && !msg->follow_up;
-    return edge_load_shed_open(core->load_shed, shard, is_list, turn->now.mono);
+    const bool has_place = edge_login_share_has_place(r->session);
+    msg->follow_up = has_place; /* lets it use the store's share */
+    return has_place || !is_shed;
+}
+
+/* Returns false if load shedding rejects the request. */
+static bool admit(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__Msg *msg)
+{
+    if (edge_pending_is_attach(r)) {
+        return admit_attach(turn, core, r, msg);
+    }
+    const bool is_list = msg->body_case == MESH__MSG__BODY_CHATS && !msg->follow_up;
+    const bool is_shed = !edge_load_shed_open(core->load_shed, r->shard, is_list, turn->now.mono);
+    r->has_place = edge_login_share_take(core, r->session, r->shard, r->login_step, is_shed);
+    if (!r->has_place) {
+        return !is_shed;
+    }
+    if (!is_shed) {
+        edge_load_shed_close(core->load_shed, r->shard); /* a place is outside the limit */
+    }
+    if (is_list) {
+        msg->follow_up = true; /* the store has admitted the login, and must not reject its list */
+    }
+    return true;
 }
 
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p)
 {
     mesh_peer peer = edge_pending_router(core, key);
-    uint32_t shard = mesh_ring_shard_of(core->ring, key);
     bool is_read = edge_pending_is_read(answer);
     bool waits = is_read && edge_pending_must_wait(s);
     bool is_write = !is_read && answer != MESH__MSG__BODY_ATTACHED;
@@ -206,8 +239,8 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     if (copied != NULL) {
         peer = peer != MESH_NO_PEER ? edge_pending_router(core, copied->chat) : peer;
     }
-    if (peer == MESH_NO_PEER || (!waits && !admit(turn, core, shard, msg))) {
-        *refused_p = peer == MESH_NO_PEER ? FAULT_UNAVAILABLE : FAULT_BUSY;
+    if (peer == MESH_NO_PEER) {
+        *refused_p = FAULT_UNAVAILABLE;
         return NULL;
     }
     edge_request *r = mesh_alloc(sizeof *r);
@@ -216,7 +249,13 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     r->read_seq = msg->body_case == MESH__MSG__BODY_READ ? msg->read->seq : 0;
     r->response_type = answer;
     r->peer = peer;
-    r->shard = shard;
+    r->shard = mesh_ring_shard_of(core->ring, key);
+    r->login_step = edge_login_share_step(s, msg);
+    if (!waits && !admit(turn, core, r, msg)) {
+        free(r);
+        *refused_p = FAULT_BUSY;
+        return NULL;
+    }
     if (!edge_pending_is_attach(r)) {
         TAILQ_INSERT_TAIL(&s->requests, r, of_session);
         s->n_requests++;
@@ -258,7 +297,7 @@ static void stop_waiting(edge_core *core, edge_request *r)
     TAILQ_REMOVE(&core->waiting, r, age);
     count_waiting(core, false);
     if (!r->unsent) {
-        edge_load_shed_close(core->load_shed, r->shard);
+        release_load(core, r);
     }
     if (r->resumed) {
         r->resumed = r->session->read_resumed = false;
@@ -290,10 +329,15 @@ bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r
 
 void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r)
 {
-    if (!edge_pending_is_attach(r)) {
-        edge_load_shed_served(core->load_shed, r->shard, r->sent_at, turn->now.mono);
-        edge_metrics_record_response(core->stats, turn->now.mono - r->sent_at);
+    if (edge_pending_is_attach(r)) {
+        return;
     }
+    /* A login's read can be fast while writes queue for the disk, and must not lift the limit on those. */
+    if (!r->has_place) {
+        edge_load_shed_served(core->load_shed, r->shard, r->sent_at, turn->now.mono);
+    }
+    edge_login_share_served(r->session, r->login_step);
+    edge_metrics_record_response(core->stats, turn->now.mono - r->sent_at);
 }
 
 void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault)

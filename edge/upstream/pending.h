@@ -2,6 +2,7 @@
 #ifndef EDGE_PENDING_H
 #define EDGE_PENDING_H
 
+#include "edge/limit/login_share.h"
 #include "edge/session/ctx.h"
 #include "mesh/fault.h"
 
@@ -22,6 +23,8 @@ struct edge_request {
     Mesh__Msg__BodyCase response_type; /* expected type of a successful response */
     mesh_peer peer;
     uint32_t shard; /* the shard that the request was sent to, for load shedding */
+    edge_login_step login_step;
+    bool has_place; /* it uses a place that is reserved for that step */
     mesh_ms sent_at, deadline;
     edge_on_response *on_response; /* NULL: the response is converted to a client event */
     mesh_buf saved;                /* data for on_response */
@@ -48,7 +51,8 @@ struct edge_request {
  * Returns NULL if the request is rejected, and sets *refused_p to the reason:
  * - FAULT_UNAVAILABLE: the router is down, msg is a write and the edge has just stalled (edge/session/stall.h), or too
  *   many attachments wait to be marked as in use (edge/media/media_marks.h).
- * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). A running session's attach is exempt.
+ * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). A running session's attach is exempt. Logins have
+ *   a reserved share (edge/limit/login_share.h).
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits
  * until they are marked as in use (edge/handler/handle_media.h), and the session's later writes wait behind it. */

@@ -40,16 +40,16 @@ EDGE_TEST(added_edges_lower_the_load_shedding_minimum)
     edge_core_nodes_added(w->core, w->now, w->out);
     send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     w->now.mono += EDGE_LOAD_SHED_SLOW + 1;
-    for (int i = 1; i < MINIMUM / 2; i++) {
+    for (int i = 1; i < MINIMUM / 2 + 1; i++) { /* the session's first list may use a reserved place */
         send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     }
-    assert_int_equal(edge_collect(w), MINIMUM / 2);
+    assert_int_equal(edge_collect(w), MINIMUM / 2 + 1);
 
-    /* The other half is reserved for users who are online. */
+    /* The other half is reserved for users who are online. Logins have one place. */
     send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     assert_error(w, id, 2, FAULT_BUSY);
     send_json(w, open_socket(w, EDGE_JSON, w->token), "{\"type\":\"hello\",\"device\":\"tablet\"}");
-    assert_mesh_idle(w);
+    assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->follow_up);
     for (int i = 0; i < MINIMUM / 2; i++) {
         send_json(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m%d\",\"body\":\"hi\"}", i);
     }
@@ -65,11 +65,14 @@ EDGE_TEST(a_session_whose_attach_retry_was_shed_is_detached)
     edge_session_id busy = login(w), late = open_socket(w, EDGE_JSON, w->token);
     send_json(w, late, "{\"type\":\"hello\",\"device\":\"tablet\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
-    for (int i = 0; i < EDGE_LOAD_SHED_MIN / 2; i++) {
+    for (int i = 0; i < EDGE_LOAD_SHED_MIN / 2 + 1; i++) {
         send_json(w, busy, "{\"type\":\"chats\",\"id\":1}");
     }
-    assert_int_equal(edge_collect(w), EDGE_LOAD_SHED_MIN / 2);
-    advance_clock(w, EDGE_ATTACH_MS + 1);
+    assert_int_equal(edge_collect(w), EDGE_LOAD_SHED_MIN / 2 + 1);
+    advance_clock(w, EDGE_ATTACH_MS / 2);
+    send_json(w, open_socket(w, EDGE_JSON, w->token), "{\"type\":\"hello\",\"device\":\"watch\"}");
+    edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH); /* takes the user's reserved place */
+    advance_clock(w, EDGE_ATTACH_MS / 2 + 1);
     advance_clock(w, 1);
     assert_mesh_idle(w);
     edge_core_closed(w->core, late, w->now, w->out);
