@@ -52,6 +52,8 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     char level[48];
     snprintf(level, sizeof level, "parley_%s_cluster_level", mesh_role_name(n->node->role));
     n->level = cmd_metrics_sum(text, level, NULL);
+    n->waiting_logins = cmd_metrics_sum(text, "parley_edge_waiting_logins", NULL);
+    n->login_wait_s = cmd_metrics_sum(text, "parley_edge_login_wait_seconds", NULL);
     n->supported_level = cmd_metrics_sum(text, "parley_supported_level", NULL);
     if (n->node->role == MESH_STORE) {
         n->leader = cmd_metrics_sum(text, "parley_store_leader", NULL) != 0;
@@ -290,6 +292,15 @@ static void check_ring(cmd_view *view, const cmd_node_view *n)
     }
 }
 
+/* This is not serious, because overload must not block the rolling restart that may cure it. */
+static void check_logins(cmd_view *view, const cmd_node_view *n)
+{
+    if (n->login_wait_s >= CMD_VIEW_LOGIN_WAIT_S) {
+        add_problem(view, false, "%s has logins that have waited up to %" PRIu64 " s for an overloaded shard",
+                    n->node->name, n->login_wait_s);
+    }
+}
+
 static void check_node(cmd_view *view, cmd_node_view *n)
 {
     n->newly_added = is_fresh(view, n);
@@ -307,6 +318,7 @@ static void check_node(cmd_view *view, cmd_node_view *n)
     if (n->up && n->node->role != MESH_PUSH && view->shards[0].leader != MESH_NO_PEER) {
         check_ring(view, n);
     }
+    check_logins(view, n);
 }
 
 /* Reports the node links or hint connections that `n` lacks to running nodes. A missing link is not serious if it

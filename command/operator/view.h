@@ -10,6 +10,8 @@
 #define CMD_VIEW_LAG_MAX 2000 /* A replica that lags by more log entries than this is reported as a problem. */
 /* A link is reported once it has been missing this long while both nodes ran. Redialing takes up to LINK_DEAD_MS. */
 #define CMD_VIEW_LINK_S 3
+/* A login that has waited this long is a problem, because the SDKs abandon it after 10 s. */
+#define CMD_VIEW_LOGIN_WAIT_S 8
 
 typedef enum cmd_member_role {
     CMD_NO_MEMBER,      /* the shard's leader does not list this store as a member, or the shard has no leader */
@@ -33,6 +35,8 @@ typedef struct cmd_node_view {
     bool listed;              /* routers only: this router is in the config that the leader of shard 0 runs with */
     bool config_differs;      /* runs with a config that differs from the operator's */
     bool newly_added;         /* newly added to the config, while other nodes still run with an older one */
+    /* edges only: the logins that wait for an overloaded shard, and the longest wait */
+    uint64_t waiting_logins, login_wait_s;
     /* stores only */
     bool leader, open, space_low;
     bool outdated;       /* serves nothing, because its history has been replaced */

@@ -156,6 +156,17 @@ static void text_links(const cmd_view *view, mesh_buf *out)
     }
 }
 
+static void text_logins(const cmd_view *view, mesh_buf *out)
+{
+    for (size_t i = 0; i < cmd_view_nodes(view); i++) {
+        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
+        if (n->waiting_logins > 0) {
+            mesh_buf_printf(out, "logins: %" PRIu64 " waiting at %s, the oldest for %" PRIu64 " s\n", n->waiting_logins,
+                            n->node->name, n->login_wait_s);
+        }
+    }
+}
+
 void cmd_view_text(const cmd_view *view, mesh_buf *out)
 {
     text_verdict(view, out);
@@ -166,6 +177,7 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
             text_node(n, out);
         }
     }
+    text_logins(view, out);
     if (cmd_view_absent(view) > 0) {
         mesh_buf_printf(out, "edge pool: %zu absent\n", cmd_view_absent(view));
     }
@@ -180,15 +192,25 @@ void cmd_view_text(const cmd_view *view, mesh_buf *out)
 
 /* ---- JSON ---- */
 
+/* Returns NULL if no login waits at this node. */
+static json_t *logins_to_json(const cmd_node_view *n)
+{
+    if (n->waiting_logins == 0) {
+        return NULL;
+    }
+    return json_pack("{sI sI}", "waiting", (json_int_t)n->waiting_logins, "oldest_s", (json_int_t)n->login_wait_s);
+}
+
 static json_t *node_to_json(const cmd_node_view *n)
 {
     char at[MESH_ADMIN_MAX + 16];
     json_t *live = n->node->role == MESH_ROUTER ? json_boolean(n->in_ring) : NULL;
     json_t *address = n->node->admin[0] != '\0' ? cmd_json_string(admin(n->node, at)) : NULL;
-    return json_pack("{ss ss sb so sI sI sI so so* so*}", "name", n->node->name, "role", mesh_role_name(n->node->role),
-                     "up", n->up, "version", cmd_json_string(n->version), "uptime_s", (json_int_t)n->uptime_s,
-                     "started_ms", (json_int_t)n->started_ms, "epoch", (json_int_t)n->epoch, "commit",
-                     cmd_json_string(n->commit_id), "live", live, "admin", address);
+    return json_pack("{ss ss sb so sI sI sI so so* so* so*}", "name", n->node->name, "role",
+                     mesh_role_name(n->node->role), "up", n->up, "version", cmd_json_string(n->version), "uptime_s",
+                     (json_int_t)n->uptime_s, "started_ms", (json_int_t)n->started_ms, "epoch", (json_int_t)n->epoch,
+                     "commit", cmd_json_string(n->commit_id), "live", live, "admin", address, "logins",
+                     logins_to_json(n));
 }
 
 static json_t *shard_to_json(const cmd_view *view, uint32_t shard)

@@ -123,6 +123,35 @@ static const char *text_of(world *w, void (*print)(const cmd_view *, mesh_buf *)
     return (const char *)w->out.data;
 }
 
+static world *world_with_waiting_logins(unsigned seconds)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    line(w, EDGE1, "parley_edge_waiting_logins{node=\"edge1\"} 12\n");
+    line(w, EDGE1, "parley_edge_login_wait_seconds{node=\"edge1\"} %u\n", seconds);
+    look(w);
+    return w;
+}
+
+TEST(briefly_waiting_logins_are_shown_and_leave_the_status_green)
+{
+    world *w = world_with_waiting_logins(CMD_VIEW_LOGIN_WAIT_S - 1);
+    assert_int_equal(cmd_view_problems(w->view), 0);
+    assert_non_null(strstr(text_of(w, cmd_view_text), "logins: 12 waiting at edge1, the oldest for 7 s\n"));
+    assert_non_null(strstr(text_of(w, cmd_view_json), "\"logins\":{\"waiting\":12,\"oldest_s\":7}"));
+    world_destroy(w);
+}
+
+TEST(a_long_wait_for_a_login_is_a_problem_that_is_not_serious)
+{
+    world *w = world_with_waiting_logins(CMD_VIEW_LOGIN_WAIT_S);
+    assert_int_equal(cmd_view_problems(w->view), 1);
+    assert_int_equal(cmd_view_serious(w->view), 0);
+    assert_string_equal(cmd_view_problem(w->view, 0),
+                        "edge1 has logins that have waited up to 8 s for an overloaded shard");
+    world_destroy(w);
+}
+
 TEST(metrics_are_parsed)
 {
     static const char text[] =
