@@ -9,8 +9,8 @@
 #include "mesh/clock.h"
 
 #define STORE_KV_JOB_PRIORITIES 10
-#define STORE_KV_JOB_OLDEST_EVERY 4 /* every Nth job is chosen by its deadline, so that a low priority cannot starve   \
-                                     */
+/* Every Nth job is chosen by its deadline, so that a low priority cannot starve. */
+#define STORE_KV_JOB_OLDEST_EVERY 4
 
 typedef enum store_kv_probe_kind {
     STORE_KV_GET,     /* the row with the key */
