@@ -55,7 +55,7 @@ TEST_WITH(a_vanished_member_is_reported_for_ten_minutes, setup, teardown)
     router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL, 7000, 0, f->out);
     router_pool_down(&f->pool, EDGE1, 60 * MINUTE_MS, f->out);
     assert_true(reports(f, 60 * MINUTE_MS, "member=\"edge1\",state=\"vanished\"} 7\n"));
-    assert_true(reports(f, 70 * MINUTE_MS - 1, "vanished"));
+    assert_true(reports(f, 70 * MINUTE_MS - 1, "state=\"vanished\""));
     assert_false(reports(f, 70 * MINUTE_MS, "edge1"));
 }
 
@@ -78,7 +78,7 @@ TEST_WITH(a_drain_counts_only_for_the_process_that_drained, setup, teardown)
     router_pool_down(&f->pool, EDGE1, 4, f->out);
     assert_true(reports(f, 5, "state=\"vanished\"} 8\n"));
     router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL, 9000, 6, f->out);
-    assert_false(reports(f, 7, "vanished"));
+    assert_false(reports(f, 7, "state=\"vanished\""));
 }
 
 TEST_WITH(an_edge_of_an_older_release_is_neither_reported_nor_notified, setup, teardown)
@@ -90,5 +90,5 @@ TEST_WITH(an_edge_of_an_older_release_is_neither_reported_nor_notified, setup, t
     router_pool_up(&f->pool, EDGE2, STORE_GROUP_LEVEL, 7000, 0, f->out);
     assert_false(mesh_out_take(f->out, &to, &frame));
     router_pool_down(&f->pool, EDGE1, 1, f->out);
-    assert_false(reports(f, 2, "vanished"));
+    assert_false(reports(f, 2, "state=\"vanished\""));
 }
