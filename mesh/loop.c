@@ -20,10 +20,12 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/num.h"
 
 typedef struct watch { /* heap-allocated, because libuv uses `poll` until its close callback has run */
     uv_poll_t poll;
@@ -40,7 +42,9 @@ struct mesh_loop {
     uv_async_t async;
     uv_poll_t stop_poll;
     watch *watches;
-    mesh_ms turn_at; /* time at which the `turn` callback was last called */
+    mesh_ms turn_at;   /* time at which the `turn` callback was last called */
+    uint64_t turn_us;  /* see mesh_loop_pace */
+    uint64_t paced_us; /* when the wakeups so far would have ended at exactly that pace */
     struct {
         mesh_loop_ready *ready;
         void *arg;
@@ -180,6 +184,23 @@ static bool any_ready(const mesh_loop *loop)
     return false;
 }
 
+void mesh_loop_pace(mesh_loop *loop, uint64_t turn_us)
+{
+    loop->turn_us = turn_us;
+}
+
+static void keep_pace(mesh_loop *loop)
+{
+    const uint64_t now = mesh_clock_us();
+    const uint64_t allowed = now + MESH_LOOP_BURST * loop->turn_us;
+    loop->paced_us = mesh_max(loop->paced_us, now) + loop->turn_us;
+    if (loop->paced_us > allowed) {
+        const struct timespec pause = { .tv_nsec = (long)(loop->paced_us - allowed) * 1000 };
+        (void)nanosleep(&pause, NULL);
+        uv_update_time(&loop->uv);
+    }
+}
+
 static void on_prepare(uv_prepare_t *prepare)
 {
     mesh_loop *loop = prepare->data;
@@ -206,6 +227,9 @@ static void on_prepare(uv_prepare_t *prepare)
         /* Refresh libuv's cached time, from which timers count. A slow `turn` callback leaves that time stale. */
         uv_update_time(&loop->uv);
         uv_timer_start(&loop->timer, on_nothing_timer, (uint64_t)(deadline - now), 0);
+    }
+    if (loop->turn_us > 0) {
+        keep_pace(loop);
     }
 }
 

@@ -39,6 +39,10 @@ typedef bool mesh_loop_ready(void *arg);
 #define MESH_LOOP_READY 4
 void mesh_loop_watch_ready(mesh_loop *loop, mesh_loop_ready *ready, void *arg);
 void mesh_loop_unwatch_ready(mesh_loop *loop, void *arg);
+/* Limits the loop to one wakeup per `turn_us` on average, so that it handles several frames in each; 0 for no limit.
+ * After a quiet time, MESH_LOOP_BURST wakeups may follow each other at once. A loop with work left never pauses. */
+#define MESH_LOOP_BURST 16
+void mesh_loop_pace(mesh_loop *loop, uint64_t turn_us);
 void mesh_loop_run(mesh_loop *loop);  /* until mesh_loop_stop */
 void mesh_loop_stop(mesh_loop *loop); /* from the loop's own thread */
 void mesh_loop_wake(mesh_loop *loop); /* from any thread */

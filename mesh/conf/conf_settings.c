@@ -59,6 +59,9 @@ const mesh_setting mesh_conf_settings[] = {
     TEXT("cluster.listen_host", ALL, LOCAL, "",
          "Address on which a node listens for other nodes, such as 0.0.0.0 or ::. Empty uses the host of its "
          "endpoint."),
+    INT("cluster.turn_us", ALL, LOCAL, "0", 0, 5000,
+        "Shortest average interval between the wakeups of a node, in microseconds. 750 saves CPU in a large cluster, "
+        "but slows a client that waits for each response. No effect with 0, or with a single store."),
     TEXT("edge.host", EDGE, LOCAL, "127.0.0.1",
          "Address on which edges listen for clients. `::` stands for all IPv4 and IPv6 addresses."),
     INT("edge.port", EDGE, LOCAL, "8080", 0, 65535,
@@ -483,6 +486,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "store.read_threads", "1.2.0" },
     { "store.retention_scan_s", "1.2.0" },
     { "store.follow_addressees", "1.2.0" },
+    { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },
     { NULL, NULL },
 };

@@ -237,6 +237,14 @@ static mesh_err start(mesh_link *link)
     return MESH_OK;
 }
 
+/* With a single store, there are too few links for fuller frames to be worth a delay. */
+static uint64_t turn_us_of(const mesh_link *link)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX];
+    const bool has_stores = mesh_conf_shards(link->conf) > 1 || mesh_conf_stores(link->conf, 0, stores) > 1;
+    return has_stores && link->node->role != MESH_OPERATOR ? (uint64_t)mesh_conf_int(link->conf, "cluster.turn_us") : 0;
+}
+
 mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, uint64_t boot,
                        const mesh_link_handler *handler, void *arg, mesh_link **link_p)
 {
@@ -263,6 +271,7 @@ mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_peer self, u
     link->stats = mesh_stats_new(stat_infos, LINK_STATS);
     if (loop != NULL) {
         mesh_loop_watch_ready(loop, ready, link);
+        mesh_loop_pace(loop, turn_us_of(link));
     }
     mesh_err err = start(link);
     if (err != MESH_OK) {

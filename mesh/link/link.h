@@ -74,6 +74,12 @@ void mesh_link_allow_reload(mesh_conf *conf);
  * adds the new nodes to the running config, and dials those that this node's role connects to. Returns true if it added
  * nodes. The caller must then update its own state before it receives any more messages. */
 bool mesh_link_reload(mesh_link *link);
+/* Call from the `down` handler, for a peer that dials this node. Returns true if it has closed its connection, and
+ * false if it was silent, slow or replaced. Only a send reveals a close, so an idle link needs about LINK_PING_MS for
+ * that. */
+bool mesh_link_was_closed(const mesh_link *link, mesh_peer peer);
+/* Returns true if a dialed peer has accepted the connection. That takes a running process, but not its event loop. */
+bool mesh_link_is_connected(const mesh_link *link, mesh_peer peer);
 /* Returns the feature level (mesh/version.h) that a peer stated in its last hello. */
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer);
 /* Returns the Unix time at which a peer's process started, from its last hello. */

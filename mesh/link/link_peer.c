@@ -156,7 +156,7 @@ static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello
     peer->rival_logged = false;
     peer->level = hello->level;
     peer->cluster_level = hello->cluster_level;
-    peer->broken = false;
+    peer->broken = peer->closed = false;
     peer->boot = boot;
     peer->received_at = now.mono;
     peer->next_ping = now.mono + LINK_PING_MS;
@@ -319,6 +319,16 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
         send_to_rejected(link, rid, &msg);
     }
     return peer != NULL ? accept_hello(link, peer, rid, hello, number, now) : NULL;
+}
+
+bool mesh_link_was_closed(const mesh_link *link, mesh_peer peer)
+{
+    return link->peers[peer].closed;
+}
+
+bool mesh_link_is_connected(const mesh_link *link, mesh_peer peer)
+{
+    return link->peers[peer].connected && !link->peers[peer].broken;
 }
 
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer)

@@ -54,6 +54,7 @@ typedef struct mesh_link_peer {
     /* only for peers that we dial: the transport handshake is done, so a hello can be sent */
     bool connected;
     bool broken;                   /* the connection is lost; the next tick takes the peer down */
+    bool closed;                   /* see mesh_link_was_closed */
     uint64_t boot;                 /* boot ID from the peer's last hello */
     uint32_t level, cluster_level; /* from the peer's last hello */
     /* Last part of the routing ID `rid`. The node that dials increments this number for each new socket. */

@@ -19,6 +19,7 @@ static mesh_link_sent try_send(mesh_link *link, mesh_link_peer *peer, zmq_msg_t 
     }
     mesh_link_sent sent = mesh_link_sock_send(socket, peer->dialed ? NULL : peer->rid, frame);
     peer->sent = peer->sent || sent == MESH_LINK_SENT;
+    peer->closed = peer->closed || sent == MESH_LINK_GONE;
     return sent;
 }
 
