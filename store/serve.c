@@ -127,6 +127,9 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
     serve *s = arg;
     s->routers_up -= mesh_conf_node(s->conf, peer)->role == MESH_ROUTER;
     store_database_down(s->database, peer, now);
+    if (mesh_link_was_closed(s->link, peer) && store_database_core(s->database) != NULL) {
+        store_core_closed(store_database_core(s->database), peer, now);
+    }
 }
 
 static void print_stats(void *arg, mesh_buf *out)

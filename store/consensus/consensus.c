@@ -318,6 +318,16 @@ uint64_t store_consensus_commit(const store_consensus *cons)
     return raft_commit_index(&cons->raft);
 }
 
+uint64_t store_consensus_stored(const store_consensus *cons)
+{
+    return cons->raft.last_stored;
+}
+
+unsigned store_consensus_failed_elections(const store_consensus *cons)
+{
+    return cons->failed_elections;
+}
+
 uint64_t store_consensus_done(const store_consensus *cons)
 {
     return mesh_max(cons->applied, cons->passed);

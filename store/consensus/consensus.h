@@ -30,6 +30,9 @@
 /* Maximum number of uncommitted entries. At this limit, the leader collects further writes in its next batch. */
 #define STORE_PIPELINE 4
 #define STORE_ELECTION_MS 300 /* election timeout, randomized between one and two times this value */
+/* An election takes two syncs in a row, first the candidate's and then a voter's. So that it also ends on slow disks,
+ * the timeout doubles after each failed election, at most this often, until a term commits an entry. */
+#define STORE_ELECTION_DOUBLINGS 4
 /* Limit on the bytes of committed entries that are applied per event loop turn. Applying blocks the event loop, so a
  * long turn has two costs. The other replicas may treat this replica as dead because it stays silent. Other nodes also
  * sit idle, because their responses are sent only at the end of the turn. */
@@ -167,6 +170,9 @@ unsigned store_consensus_uncommitted(const store_consensus *cons);
 uint64_t store_consensus_term(const store_consensus *cons);
 uint64_t store_consensus_last_index(const store_consensus *cons);
 uint64_t store_consensus_commit(const store_consensus *cons);
+uint64_t store_consensus_stored(const store_consensus *cons); /* index of the last entry on this replica's disk */
+/* Returns how many terms have had no leader since the last commit, as far as this replica knows. */
+unsigned store_consensus_failed_elections(const store_consensus *cons);
 uint64_t store_consensus_first(const store_consensus *cons); /* index of the first log entry */
 /* Returns the index that another replica's log must reach for that replica to catch up from this log. A replica with a
  * shorter log needs a snapshot. */

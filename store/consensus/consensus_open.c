@@ -218,7 +218,8 @@ static void init_core(store_consensus *cons, const store_consensus_conf *conf, u
     assert(rc == 0);
     mesh_ms election_ms = conf->election_ms > 0 ? conf->election_ms : STORE_ELECTION_MS;
     raft_seed(&cons->raft, (unsigned)conf->seed);
-    raft_set_election_timeout(&cons->raft, (unsigned)election_ms);
+    cons->election_ms = (unsigned)election_ms;
+    raft_set_election_timeout(&cons->raft, cons->election_ms);
     raft_set_heartbeat_timeout(&cons->raft, (unsigned)cons->heartbeat_ms);
     /* Set a short timeout for snapshot offers. After offering a snapshot to a replica, the leader ignores that replica
      * until it reports the installation or the timeout expires. A replica that restarts without the offered snapshot

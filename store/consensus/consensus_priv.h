@@ -69,6 +69,9 @@ struct store_consensus {
     bool delivering;  /* consensus_deliver is running */
     size_t delivered; /* bytes of committed entries passed to the state machine since the last step */
     mesh_ms now, last_timeout, heartbeat_ms;
+    unsigned election_ms; /* the timeout of a first election */
+    unsigned failed_elections;
+    uint64_t won_term;      /* the last term whose leader this replica has known, or in which it started */
     mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
     uint64_t leadership;    /* increases when this replica gains or loses leadership */
     /* Leader only: when the entry at this index has been applied, all entries of earlier leaders have been applied

@@ -292,6 +292,9 @@ static mesh_err on_appended(store_consensus *cons, const Mesh__Raft *msg, mesh_t
     if (msg->rejected > 0) {
         r->last_log_index = mesh_max(msg->index, store_consensus_match(cons, msg->from));
     }
+    /* During a transfer, libraft tells the successor to start an election only once, at its first acknowledgement. The
+     * successor ignores that while it has more entries to store, so let each acknowledgement repeat it. */
+    cons->raft.leader_state.transferring = false;
     return feed(cons, msg, &m, now);
 }
 

@@ -74,6 +74,29 @@ static void note_role(store_consensus *cons)
     consensus_own_drop_all(cons);
 }
 
+/* Counts the terms without a winner, and not timeouts. Pre-vote keeps the term of an isolated replica constant, so its
+ * timeout stays short. Seeing a leader is not enough for a reset, because a slow voter can still depose that leader. */
+static void adjust_election_timeout(store_consensus *cons, uint64_t term_before)
+{
+    const uint64_t term = raft_current_term(&cons->raft);
+    if (term != term_before && term_before > cons->won_term) {
+        cons->failed_elections++;
+    }
+    if (term != cons->won_term && (term_before == 0 || store_consensus_leader_address(cons)[0] != '\0')) {
+        cons->won_term = term;
+    }
+    if (cons->failed_elections == 0 || cons->needs_snapshot) {
+        return;
+    }
+    if (consensus_term_of(cons, raft_commit_index(&cons->raft)) == term) {
+        cons->failed_elections = 0;
+    }
+    const unsigned ms = cons->election_ms << mesh_min(cons->failed_elections, STORE_ELECTION_DOUBLINGS);
+    if (ms != cons->raft.election_timeout) {
+        raft_set_election_timeout(&cons->raft, ms);
+    }
+}
+
 static mesh_err execute_update(store_consensus *cons)
 {
     if (asks(cons, RAFT_UPDATE_CURRENT_TERM | RAFT_UPDATE_VOTED_FOR)) {
@@ -97,6 +120,7 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     cons->now = mesh_later(cons->now, now.mono);
     event->time = (raft_time)cons->now;
     cons->update = (struct raft_update){ 0 };
+    const uint64_t term_before = raft_current_term(&cons->raft);
     int rc = raft_step(&cons->raft, event, &cons->update);
     /* Execute the update even if libraft rejected the event, because the event may still have raised the term. */
     mesh_err err = execute_update(cons);
@@ -109,6 +133,7 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     if (asks(cons, RAFT_UPDATE_SNAPSHOT)) {
         consensus_record_snapshot_offer(cons, &cons->update.snapshot.metadata);
     }
+    adjust_election_timeout(cons, term_before);
     return err != MESH_OK ? err : rc == 0 ? MESH_OK : MESH_STALE;
 }
 

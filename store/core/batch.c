@@ -112,6 +112,12 @@ bool store_batch_waits(const store_batch *batch)
     return zlistx_size(batch->open) > 0;
 }
 
+bool store_batch_is_small(const store_batch *batch)
+{
+    const store_batch_entry *oldest = zlistx_head(batch->open);
+    return oldest == NULL || (zlistx_size(batch->open) == 1 && oldest->n + oldest->more < STORE_ENTRY_EARLY);
+}
+
 bool store_batch_empty(const store_batch *batch)
 {
     return zlistx_size(batch->open) == 0 && zlistx_size(batch->submitted) == 0;

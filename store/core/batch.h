@@ -40,6 +40,7 @@ void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
 size_t store_batch_bytes(const store_batch *batch);               /* size of the unsubmitted messages */
 size_t store_batch_messages(const store_batch *batch);            /* number of messages that are not applied yet */
 bool store_batch_waits(const store_batch *batch);                 /* true if an entry waits to be submitted to Raft */
+bool store_batch_is_small(const store_batch *batch);              /* true unless a full entry waits */
 bool store_batch_empty(const store_batch *batch);                 /* true if there is no open or submitted entry */
 uint64_t store_batch_mark(const store_batch *batch);              /* the number of entries opened so far */
 bool store_batch_passed(const store_batch *batch, uint64_t mark); /* true if that many are committed or dropped */

@@ -29,7 +29,6 @@
 
 /* Try to compact the log each time this many additional entries have become removable. */
 #define TRIM_EVERY 64
-#define HANDOVER_EVERY_MS 500 /* retry interval of the leadership transfer during shutdown */
 
 /* ---- links ---- */
 
@@ -71,6 +70,13 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
     }
 }
 
+void store_core_closed(store_core *core, mesh_peer peer, mesh_time now)
+{
+    if (core->leases != NULL && mesh_conf_node(core->conf, peer)->role == MESH_ROUTER && has_router(core)) {
+        store_leases_shorten(core->leases, peer, now);
+    }
+}
+
 uint32_t store_core_cluster_level(const store_core *core)
 {
     /* The shard's level exceeds its ring's after the restore of a backup that overlapped `finalize`. */
@@ -103,6 +109,9 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
     }
     if (mesh_conf_node(core->conf, peer)->role != MESH_ROUTER || !core->ready) {
         return;
+    }
+    if (core->leases != NULL) {
+        store_leases_reconnected(core->leases, peer, boot);
     }
     core->now = now;
     core->out = out;
@@ -155,10 +164,11 @@ static void on_send(void *arg, uint64_t to, const char *to_address, const Mesh__
     }
 }
 
+/* A leader bounds its write queue by rejecting requests. A follower leaves the entries in its log instead. */
 static bool is_entry_ready(void *arg, uint64_t index)
 {
     const store_core *core = arg;
-    return store_follower_warming_is_ready(core->follower_warming, index);
+    return !store_kv_full(core->kv) && store_follower_warming_is_ready(core->follower_warming, index);
 }
 
 /* Starts Raft on the database. `found` means "create a group" and matters only for a new database. If it is true, this
@@ -226,34 +236,11 @@ static mesh_ms begin(store_core *core)
     return founding == STORE_FOUNDING_WAIT ? core->generation.found_at : MESH_NEVER;
 }
 
-/* Transfers leadership if there is a reason to:
- *   - The process is stopping: transfer to the best successor, or else to any voter.
- *   - The disk is low on space: transfer to a voter with enough space. If there is none, remain the leader.
- *   - The shard's preferred leader is healthy: transfer to it (store/replica/balance.h). */
-static void hand_over(store_core *core)
-{
-    if (core->now.mono < core->next_handover || store_consensus_voters(core->cons) < 2) {
-        return;
-    }
-    if (core->leaving) {
-        core->next_handover = core->now.mono + HANDOVER_EVERY_MS;
-        (void)!store_group_transfer(core->group, core->cons, "", core->now);
-        return;
-    }
-    uint64_t to = core->enough_space
-                      ? store_balance_turn(&core->balance, core->conf, core->self, core->group, core->cons, core->now)
-                      : store_group_best_successor(core->group, core->cons);
-    if (to != 0) {
-        core->next_handover = core->enough_space ? 0 : core->now.mono + STORE_SPACE_HANDOVER_MS;
-        mesh_err err = store_consensus_transfer(core->cons, to, core->now);
-        mesh_log(MESH_INFO, "handing_over", "shard=%u reason=%s to=%016llx result=%s", core->fsm->shard,
-                 core->enough_space ? "balance" : "space_low", (unsigned long long)to, mesh_err_name(err));
-    }
-}
-
 static mesh_ms turn_consensus(store_core *core)
 {
     store_warming_collect(core->warming);
+    store_disk_health_turn(&core->disk, core->kv, core->now.mono);
+    store_group_set_stalled(core->group, core->disk.is_stalled);
     store_consensus_step(core->cons, core->now);
     store_leader_check(core);
     store_generation_review(core);
@@ -262,7 +249,9 @@ static mesh_ms turn_consensus(store_core *core)
     }
     if (core->leads && core->ready) {
         store_group_lead(core->group, core->cons, core->now, core->out);
-        hand_over(core);
+    }
+    if (core->leads) {
+        store_handover_turn(core);
     }
     mesh_ms next = store_purge_turn(core);
     next = mesh_earlier(next, store_leader_turn(core));
@@ -459,7 +448,9 @@ void store_core_refuse_all(store_core *core, mesh_out *out)
 
 void store_core_leave(store_core *core)
 {
-    core->next_handover = core->leaving ? core->next_handover : 0;
+    if (!core->leaving) {
+        core->handover.tried_at = 0;
+    }
     core->leaving = true;
 }
 
@@ -542,7 +533,11 @@ static void count(store_core *core)
     mesh_stats_set(core->stats, STORE_M_FORGETTING, core->purge.pending ? 1 : 0);
     mesh_stats_set(core->stats, STORE_M_FORGET_LAG, (uint64_t)store_purge_lag(&core->purge, core->now.mono));
     mesh_stats_set(core->stats, STORE_M_FORGET_LIMIT, (uint64_t)core->forget_ms);
+    for (unsigned io = 0; io < STORE_KV_IOS; io++) {
+        mesh_stats_set(core->stats, STORE_M_WAIT_LOG + io, (uint64_t)core->disk.waited_ms[io] / 1000);
+    }
     if (core->cons != NULL) {
+        mesh_stats_set(core->stats, STORE_M_FAILED_ELECTIONS, store_consensus_failed_elections(core->cons));
         mesh_stats_set(core->stats, STORE_M_TERM, store_consensus_term(core->cons));
         mesh_stats_set(core->stats, STORE_M_VOTERS, store_consensus_voters(core->cons));
         mesh_stats_set(core->stats, STORE_M_VOTES, store_group_votes(core->cons) ? 1 : 0);

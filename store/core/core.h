@@ -37,6 +37,7 @@
 
 #define STORE_READS_MAX (4u * 1024 * 1024) /* maximum bytes of waiting reads; further reads get FAULT_BUSY */
 #define STORE_MSG_MAX (1000u * 1024)       /* maximum size of a router's message, so that it fits in a log entry */
+#define STORE_GATHER_MS 5                  /* how long a small entry waits for the previous one to commit */
 #define STORE_SPACE_HANDOVER_MS 10000      /* minimum interval between leadership transfers due to low disk space */
 
 typedef struct store_core store_core;
@@ -89,6 +90,8 @@ void store_core_set_link_delay(store_core *core, mesh_ms ms);
 uint32_t store_core_cluster_level(const store_core *core); /* the cluster's feature level, or 0 if unknown */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
+/* Call after store_core_down if the peer closed its connection, and was not merely silent. */
+void store_core_closed(store_core *core, mesh_peer peer, mesh_time now);
 /* Call after nodes were added to the config (mesh_conf_grow). */
 void store_core_nodes_added(store_core *core, mesh_time now, mesh_out *out);
 /* Call at the end of each event loop iteration. Submits the batched writes, applies committed entries, retries

@@ -11,8 +11,10 @@
 #include "store/core/archiving.h"
 #include "store/core/batch.h"
 #include "store/core/core.h"
+#include "store/core/disk_health.h"
 #include "store/core/follower_warming.h"
 #include "store/core/generation.h"
+#include "store/core/handover.h"
 #include "store/core/held.h"
 #include "store/core/leader_reads.h"
 #include "store/core/low_disk.h"
@@ -27,7 +29,6 @@
 #include "store/leader/slot_move.h"
 #include "store/outbox/outbox.h"
 #include "store/push/pusher.h"
-#include "store/replica/balance.h"
 #include "store/replica/fetch.h"
 #include "store/replica/group.h"
 #include "store/replica/log_retention.h"
@@ -80,8 +81,8 @@ struct store_core {
     store_low_disk low_disk;
     bool enough_space, leaving, lost_logged;
     bool data_missing; /* no replica has data, and the shard has existed before */
-    mesh_ms next_handover;
-    store_balance balance;
+    store_disk_health disk;
+    store_handover handover;
     /* log compaction */
     uint64_t safe_applied; /* the rows written by log entries up to this index are on disk */
     /* The next candidate for safe_applied. sample_applied is an applied log index, and sample_ticket identifies the
@@ -109,6 +110,7 @@ struct store_core {
      * pending. That work runs only when a log entry is applied (store/apply/user/inbox_sweep.h). */
     mesh_ms sweep_due;
     store_batch *batch;
+    mesh_ms submitted_at; /* when the last entry was submitted */
     store_outbox *outbox;
     store_slot_move *slot_move;
     store_pusher *pusher;

@@ -453,12 +453,20 @@ static bool has_open_entry(store_core *core)
     return store_batch_waits(core->batch);
 }
 
+/* Returns true while a small entry should grow. Each entry costs two frames per follower, and this one would only wait
+ * there for the sync of the previous one. The time limit keeps distant replicas from adding a round trip. */
+static bool gathers(const store_core *core)
+{
+    return core->now.mono < core->submitted_at + STORE_GATHER_MS && store_consensus_uncommitted(core->cons) > 0 &&
+           store_consensus_voters(core->cons) > 1 && store_batch_is_small(core->batch);
+}
+
 /* Returns true if another entry can be submitted. At most STORE_PIPELINE entries may be uncommitted. The number of
  * unapplied entries is limited too, because they would accumulate if applying is slower than committing. */
 static bool can_submit(const store_core *core)
 {
     uint64_t open = store_consensus_last_index(core->cons) - store_consensus_done(core->cons);
-    return store_consensus_uncommitted(core->cons) < STORE_PIPELINE && open < 2 * STORE_PIPELINE;
+    return store_consensus_uncommitted(core->cons) < STORE_PIPELINE && open < 2 * STORE_PIPELINE && !gathers(core);
 }
 
 static void submit(store_core *core)
@@ -478,6 +486,7 @@ static void submit(store_core *core)
             store_batch_recall(core->batch);
             break;
         }
+        core->submitted_at = core->now.mono;
         store_leader_reads_stamp(&core->reads, index);
     }
 }
@@ -518,5 +527,8 @@ mesh_ms store_leader_turn(store_core *core)
         }
     }
     submit(core);
+    if (gathers(core) && (store_batch_waits(core->batch) || store_leader_reads_unstamped(&core->reads))) {
+        next = mesh_earlier(next, core->submitted_at + STORE_GATHER_MS);
+    }
     return store_held_ready(core->held) > 0 ? core->now.mono : next;
 }

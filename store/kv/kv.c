@@ -66,7 +66,7 @@ static store_kv *new (const char *path)
     pthread_cond_init(&kv->wake, NULL);
     pthread_cond_init(&kv->flush, &attr);
     pthread_cond_init(&kv->compact_wake, &attr);
-    pthread_cond_init(&kv->progress, NULL);
+    pthread_cond_init(&kv->progress, &attr);
     pthread_condattr_destroy(&attr);
     kv->path = mesh_strdup(path);
     kv->group = leveldb_writebatch_create();

@@ -10,8 +10,8 @@
  *
  * The filter only saves work, and never changes the result of a lookup. It is used by the event loop thread alone.
  *
- * Every 64 failed lookups in a range add up to 512 of its existing keys, so a quiet chat is never scanned. New keys are
- * added as they are written. The filter is not stored, and starts again empty at STORE_KV_FILTER_BYTES_MAX. */
+ * Every 64 failed lookups in a range add up to 512 of its existing keys, so a quiet chat is hardly scanned. New keys
+ * are added as they are written. The filter is not stored, and starts again empty at STORE_KV_FILTER_BYTES_MAX. */
 #ifndef STORE_KV_FILTER_H
 #define STORE_KV_FILTER_H
 

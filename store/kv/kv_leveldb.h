@@ -195,6 +195,7 @@ void *store_kv_compact_main(void *kv);  /* kv_compact.c */
 void store_kv_wake_loop(store_kv *kv);  /* wakes the loop thread; call with the lock held */
 void store_kv_warm_start(store_kv *kv); /* does nothing if it has been called before */
 void store_kv_warm_stop(store_kv *kv);
+uint64_t store_kv_warm_step(const store_kv *kv); /* as in store_kv_progress */
 
 /* ---- kv_disk.c ---- */
 
@@ -222,6 +223,7 @@ uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes
 /* Makes LevelDB's memtable `factor` times as large as configured, for all later writes of the calling thread. */
 void store_kv_overrides_scale_memtable(uint64_t factor);
 uint64_t store_kv_overrides_tables_opened(void); /* by the calling thread */
+uint64_t store_kv_overrides_compacted(void);     /* a counter that grows while a compaction advances */
 
 /* ---- kv_purge.c ---- */
 

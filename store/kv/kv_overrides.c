@@ -40,6 +40,7 @@ __attribute__((weak)) size_t real_memtable_usage(void *memtable) __asm__("__real
 __attribute__((weak)) void real_detach(pthread_t *thread) __asm__("__real_" THREAD_DETACH);
 
 static _Atomic pthread_t compaction_thread; /* LevelDB has one per process */
+static _Atomic uint64_t compacted;
 static _Thread_local uint64_t memtable_factor = 1;
 static _Thread_local uint64_t tables_opened;
 
@@ -79,9 +80,18 @@ int store_kv_overrides_level_of_new_table(void *version, const void *smallest_ke
 uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n)
 {
     if (before == 0) { /* not a record of the write-ahead log */
-        store_kv_read_ahead_block(bytes, n, pthread_equal(pthread_self(), compaction_thread) != 0);
+        const bool is_compaction = pthread_equal(pthread_self(), compaction_thread) != 0;
+        store_kv_read_ahead_block(bytes, n, is_compaction);
+        if (is_compaction) {
+            atomic_fetch_add_explicit(&compacted, 1, memory_order_relaxed);
+        }
     }
     return store_kv_crc_of(before, bytes, n);
+}
+
+uint64_t store_kv_overrides_compacted(void)
+{
+    return atomic_load_explicit(&compacted, memory_order_relaxed);
 }
 
 void store_kv_overrides_scale_memtable(uint64_t factor)

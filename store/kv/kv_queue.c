@@ -6,14 +6,19 @@
  * progress, that buffer becomes `leaving` and is flushed as a whole, and a new buffer takes its place. LevelDB
  * therefore never holds a partial batch. */
 #include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
+#include "mesh/log.h"
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_progress.h"
 
 #define SPARE_BYTES_MAX (32u * 1024 * 1024) /* limit on batch buffers kept for reuse */
+#define BLOCKED_WARN_S 10                   /* how often a caller that waits for the disk logs a warning */
 
 /* ---- batches and parts ---- */
 
@@ -213,13 +218,34 @@ uint64_t store_kv_logged(store_kv *kv)
     return logged(kv);
 }
 
+store_kv_progress store_kv_progress_of(store_kv *kv)
+{
+    store_kv_progress progress = { .read_us = kv->disk.is_bound ? kv->disk.read_us : 0 };
+    collect(kv);
+    if (kv->entries != NULL) {
+        progress.step[STORE_KV_IO_LOG] = kv->entries->ticket;
+    }
+    if (kv->leaving != NULL) {
+        /* On a healthy but overloaded disk, LevelDB makes a flush wait for a compaction. */
+        progress.step[STORE_KV_IO_FLUSH] = kv->leaving->first + store_kv_overrides_compacted();
+    }
+    progress.step[STORE_KV_IO_READ] = store_kv_warm_step(kv);
+    return progress;
+}
+
 /* Waits until a background thread has completed a sync or flush that the function collect() has not processed yet. */
 static void wait_for_progress(store_kv *kv)
 {
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && (kv->leaving == NULL || kv->to_flush != NULL) &&
            (kv->entries == NULL || kv->synced < kv->entries->ticket)) {
-        pthread_cond_wait(&kv->progress, &kv->lock);
+        struct timespec until;
+        clock_gettime(CLOCK_MONOTONIC, &until);
+        until.tv_sec += BLOCKED_WARN_S;
+        if (pthread_cond_timedwait(&kv->progress, &kv->lock, &until) == ETIMEDOUT) {
+            mesh_log(MESH_WARN, "disk_blocks", "path=%s next=%s", kv->path,
+                     "this store responds again when a write ends; check the volume");
+        }
     }
     pthread_mutex_unlock(&kv->lock);
 }

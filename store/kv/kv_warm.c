@@ -1,6 +1,7 @@
 /* The warming threads. They use only LevelDB's handle, whose reads are thread-safe, and never the write buffers. */
 #include "store/kv/kv_warm.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -13,7 +14,13 @@
 #define SCAN_BYTES (1024u * 1024) /* ends a scan, like the limit of a response does */
 #define JOBS_AVERAGED 64
 
+typedef struct reader {
+    pthread_t thread;
+    _Atomic uint64_t began_us; /* when the thread began its current read; 0 if it is idle */
+} reader;
+
 struct kv_warm {
+    atomic_size_t n_started; /* gives each thread its element of `readers` */
     /* Used only by the event loop thread. */
     store_kv_jobs collected; /* finished jobs that store_kv_warm_finished has yet to return */
     size_t unfinished;
@@ -26,10 +33,15 @@ struct kv_warm {
     bool closing;
     /* Constant once the threads have started. */
     size_t n_threads;
-    pthread_t threads[];
+    reader readers[];
 };
 
 /* ---- the threads ---- */
+
+static void begin_read(reader *r)
+{
+    atomic_store_explicit(&r->began_us, mesh_clock_us(), memory_order_relaxed);
+}
 
 static bool is_in_range(const leveldb_iterator_t *it, const store_kv_probe *probe)
 {
@@ -40,7 +52,7 @@ static bool is_in_range(const leveldb_iterator_t *it, const store_kv_probe *prob
     return key.size >= probe->prefix && memcmp(key.data, probe->key.data, probe->prefix) == 0;
 }
 
-static void scan(leveldb_iterator_t *it, const store_kv_probe *probe)
+static void scan(reader *r, leveldb_iterator_t *it, const store_kv_probe *probe)
 {
     const bool backward = probe->kind == STORE_KV_BACKWARD;
     size_t bytes = 0;
@@ -49,6 +61,7 @@ static void scan(leveldb_iterator_t *it, const store_kv_probe *probe)
         size_t size;
         (void)leveldb_iter_value(it, &size);
         bytes += size;
+        begin_read(r);
         (backward ? leveldb_iter_prev : leveldb_iter_next)(it);
     }
 }
@@ -61,11 +74,12 @@ static void get(const kv_database *base, mesh_slice key)
     leveldb_free(error);
 }
 
-static void run_probes(const kv_database *base, const store_kv_job *job)
+static void run_probes(reader *r, const kv_database *base, const store_kv_job *job)
 {
     leveldb_iterator_t *it = NULL;
     store_kv_probe probe;
     for (size_t at = 0; store_kv_job_next(job, &at, &probe);) {
+        begin_read(r);
         if (probe.kind == STORE_KV_GET) {
             get(base, probe.key);
             continue;
@@ -73,19 +87,20 @@ static void run_probes(const kv_database *base, const store_kv_job *job)
         if (it == NULL) {
             it = leveldb_create_iterator(base->db, base->read);
         }
-        scan(it, &probe);
+        scan(r, it, &probe);
     }
     if (it != NULL) {
         leveldb_iter_destroy(it);
     }
+    atomic_store_explicit(&r->began_us, 0, memory_order_relaxed);
 }
 
-static void run(const kv_database *base, store_kv_job *job, kv_disk_meter *meter)
+static void run(reader *r, const kv_database *base, store_kv_job *job, kv_disk_meter *meter)
 {
     const uint64_t began = mesh_clock_us();
     job->ran = (mesh_ms)(began / 1000) < job->until;
     if (job->ran) {
-        run_probes(base, job);
+        run_probes(r, base, job);
         const kv_disk_use use = store_kv_disk_measure(meter);
         job->us = mesh_clock_us() - began;
         job->disk_reads = use.reads;
@@ -110,9 +125,10 @@ static void *warm_main(void *arg)
     mesh_thread_name("store-warm");
     store_kv *kv = arg;
     kv_warm *w = kv->warm;
+    reader *r = &w->readers[atomic_fetch_add(&w->n_started, 1)];
     kv_disk_meter meter = { 0 };
     for (store_kv_job *job; (job = await_job(w)) != NULL;) {
-        run(&kv->base, job, &meter);
+        run(r, &kv->base, job, &meter);
         pthread_mutex_lock(&w->lock);
         const bool is_first = STAILQ_EMPTY(&w->finished);
         STAILQ_INSERT_TAIL(&w->finished, job, link);
@@ -131,13 +147,13 @@ void store_kv_warm_start(store_kv *kv)
     if (kv->warm != NULL) {
         return;
     }
-    kv_warm *w = kv->warm = mesh_alloc(sizeof *w + kv->read_threads * sizeof *w->threads);
+    kv_warm *w = kv->warm = mesh_alloc(sizeof *w + kv->read_threads * sizeof *w->readers);
     pthread_mutex_init(&w->lock, NULL);
     pthread_cond_init(&w->wake, NULL);
     store_kv_job_queue_init(&w->waiting);
     STAILQ_INIT(&w->finished);
     STAILQ_INIT(&w->collected);
-    while (w->n_threads < kv->read_threads && store_kv_start_thread(kv, warm_main, &w->threads[w->n_threads])) {
+    while (w->n_threads < kv->read_threads && store_kv_start_thread(kv, warm_main, &w->readers[w->n_threads].thread)) {
         w->n_threads++;
     }
 }
@@ -153,7 +169,7 @@ void store_kv_warm_stop(store_kv *kv)
     pthread_cond_broadcast(&w->wake);
     pthread_mutex_unlock(&w->lock);
     for (size_t i = 0; i < w->n_threads; i++) {
-        pthread_join(w->threads[i], NULL);
+        pthread_join(w->readers[i].thread, NULL);
     }
     store_kv_job_queue_fini(&w->waiting);
     store_kv_job_destroy_all(&w->finished);
@@ -222,4 +238,16 @@ store_kv_job *store_kv_warm_finished(store_kv *kv)
 uint64_t store_kv_warm_job_ns(const store_kv *kv)
 {
     return kv->warm != NULL ? kv->warm->job_ns : 0;
+}
+
+uint64_t store_kv_warm_step(const store_kv *kv)
+{
+    uint64_t oldest = 0;
+    for (size_t i = 0; kv->warm != NULL && i < kv->warm->n_threads; i++) {
+        const uint64_t began = atomic_load_explicit(&kv->warm->readers[i].began_us, memory_order_relaxed);
+        if (began != 0 && (oldest == 0 || began < oldest)) {
+            oldest = began;
+        }
+    }
+    return oldest;
 }

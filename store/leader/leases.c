@@ -16,6 +16,7 @@ typedef struct lease {
     bool live;
     uint64_t boot;
     mesh_ms until;
+    mesh_ms shortened_ms; /* the time that store_leases_shorten has taken off */
     /* `reported` is true once the router has reported its feature level, which is stored in `level`. `incomplete` is
      * true if, at the time of that report, the router did not yet know the level of one of its peers. */
     bool reported, incomplete;
@@ -100,6 +101,24 @@ mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Le
     }
     leases->first_lease_at = mesh_earlier(leases->first_lease_at, now.mono);
     return MESH_OK;
+}
+
+void store_leases_shorten(store_leases *leases, mesh_peer router, mesh_time now)
+{
+    store_leases_tick(leases, now);
+    lease *of = &leases->of[router];
+    const mesh_ms until = mesh_earlier(of->until, now.mono + leases->length / STORE_LEASES_CLOSED_SHARE);
+    of->shortened_ms += of->until - until;
+    of->until = until;
+}
+
+void store_leases_reconnected(store_leases *leases, mesh_peer router, uint64_t boot)
+{
+    lease *of = &leases->of[router];
+    if (of->boot == boot) {
+        of->until += of->shortened_ms;
+        of->shortened_ms = 0;
+    }
 }
 
 /* Ends the leases that have expired, and returns the routers that belong in the ring. */

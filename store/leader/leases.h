@@ -22,6 +22,7 @@
 #include "mesh/msg/ring.h"
 
 #define STORE_LEASES_FIRST_RING_MS 2000
+#define STORE_LEASES_CLOSED_SHARE 10
 
 typedef struct store_leases store_leases;
 
@@ -37,6 +38,11 @@ void store_leases_start(store_leases *leases, mesh_time now);
 void store_leases_tick(store_leases *leases, mesh_time now);
 /* Renews a router's lease. Errors: MESH_MALFORMED if from is not a router or the lease names another node. */
 MESH_MUST mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
+/* Call when a router has closed its connection, and another one can take its slots. It has probably crashed, so it
+ * keeps only 1/STORE_LEASES_CLOSED_SHARE of a lease. If the same process reconnects in that time, it regains the rest.
+ */
+void store_leases_shorten(store_leases *leases, mesh_peer router, mesh_time now);
+void store_leases_reconnected(store_leases *leases, mesh_peer router, uint64_t boot);
 /* Returns true if the ring must change. In that case, *set receives the live routers, sorted by name and allocated from
  * `arena`. For the first ring, *set also receives a slot map that divides the slots evenly among the configured
  * shards. The cluster level rises to at least `min_level`. */

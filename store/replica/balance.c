@@ -51,32 +51,54 @@ mesh_peer store_balance_preferred(const mesh_conf *conf, uint32_t shard)
     return preferred;
 }
 
-uint64_t store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_peer self, const store_group *group,
-                            const store_consensus *cons, mesh_time now)
+/* `match` is the last entry that the preferred replica has stored, and `last` the leader's. */
+static bool keeps_up(store_balance *balance, uint64_t match, uint64_t last, mesh_ms now)
+{
+    if (match >= balance->awaited) {
+        balance->awaited = last;
+        balance->awaited_since = now;
+    }
+    return last - match <= STORE_BALANCE_LAG && now - balance->awaited_since < balance->election_ms;
+}
+
+static void restart_wait(store_balance *balance, mesh_ms now)
+{
+    balance->healthy_since = now;
+    balance->probe = 0;
+}
+
+store_balance_step store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_peer self,
+                                      const store_group *group, const store_consensus *cons, mesh_time now)
 {
     const mesh_node_conf *node = mesh_conf_node(conf, self);
     if (node->zone[0] == '\0') {
-        return 0;
+        return STORE_BALANCE_WAIT;
     }
     if (balance->leadership != store_consensus_leadership(cons) || balance->nodes != mesh_conf_nodes(conf)) {
         *balance = (store_balance){ .leadership = store_consensus_leadership(cons),
                                     .nodes = mesh_conf_nodes(conf),
                                     .preferred = store_balance_preferred(conf, node->shard),
+                                    .wait_ms = mesh_conf_int(conf, "store.balance_leaders_s") * 1000,
+                                    .election_ms = mesh_conf_int(conf, "store.election_ms"),
                                     .healthy_since = now.mono };
     }
-    uint64_t id = store_group_successor(group, cons, balance->preferred);
-    uint64_t lag = id != 0 ? store_consensus_last_index(cons) - store_consensus_match(cons, id) : UINT64_MAX;
-    if (lag > STORE_BALANCE_LAG) {
-        balance->healthy_since = now.mono;
-        return 0;
+    const uint64_t id = store_group_successor(group, cons, balance->preferred);
+    const uint64_t match = store_consensus_match(cons, id), last = store_consensus_last_index(cons);
+    if (id == 0 || !keeps_up(balance, match, last, now.mono)) {
+        restart_wait(balance, now.mono);
+    }
+    if (balance->wait_ms == 0 || now.mono - balance->healthy_since < balance->wait_ms) {
+        return STORE_BALANCE_WAIT;
+    }
+    if (balance->probe == 0) {
+        balance->probe = last + 1;
+        return STORE_BALANCE_PROBE;
     }
     /* A leadership transfer pauses writes until the new leader has the whole log. To keep the pause short, wait until
      * the intended leader is at most STORE_PIPELINE log entries behind. */
-    mesh_ms wait = mesh_conf_int(conf, "store.balance_leaders_s") * 1000;
-    if (wait == 0 || now.mono - balance->healthy_since < wait || lag > STORE_PIPELINE ||
-        store_consensus_changing(cons)) {
-        return 0;
+    if (match < balance->probe || last - match > STORE_PIPELINE || store_consensus_changing(cons)) {
+        return STORE_BALANCE_WAIT;
     }
-    balance->healthy_since = now.mono; /* if the transfer fails, try again after the same waiting time */
-    return id;
+    restart_wait(balance, now.mono); /* in case the transfer fails */
+    return STORE_BALANCE_TRANSFER;
 }

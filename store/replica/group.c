@@ -60,6 +60,14 @@ void store_group_set_space(store_group *group, bool enough)
     }
 }
 
+void store_group_set_stalled(store_group *group, bool stalled)
+{
+    if (group->disk_stalled != stalled) {
+        group->disk_stalled = stalled;
+        group->sent = false;
+    }
+}
+
 void store_group_set_routed(store_group *group, bool has_router)
 {
     if (group->no_router == has_router) {
@@ -130,6 +138,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
         r->boots[i] = msg->n_boots == group->n && i < group->n ? msg->boots[i] : 0;
     }
     r->low_space = msg->low_space;
+    r->disk_stalled = msg->disk_stalled;
     r->no_router = msg->no_router;
     r->has_router = !msg->no_router && msg->level >= STORE_GROUP_LEVEL_V1_3;
     r->bootstrap = msg->bootstrap;
@@ -382,7 +391,7 @@ uint64_t store_group_successor(const store_group *group, const store_consensus *
     for (size_t i = 0; i < group->n; i++) {
         const replica *r = &group->replicas[i];
         bool is_cut_off = r->no_router && any_store_has_router(group);
-        if (group->peers[i] == peer && r->up && r->known && !r->low_space && !is_cut_off) {
+        if (group->peers[i] == peer && r->up && r->known && !r->low_space && !r->disk_stalled && !is_cut_off) {
             const store_replica_role *member = member_of(list, members(cons, list), r->raft_id);
             return member != NULL && member->role == STORE_VOTER ? r->raft_id : 0;
         }

@@ -104,6 +104,8 @@ char *store_group_node(const char *address, char out[MESH_NODE_NAME_MAX + 1]);
 
 /* Sets whether the local disk has enough free space. The next status message reports this to the peers. */
 void store_group_set_space(store_group *group, bool enough);
+/* Sets whether the local disk has stalled, and reports it likewise. */
+void store_group_set_stalled(store_group *group, bool stalled);
 /* Sets whether any router has a link to this store, and reports it likewise. */
 void store_group_set_routed(store_group *group, bool has_router);
 /* Returns true if no router reaches this store, although one reaches another store of the shard. As the leader, it
@@ -156,8 +158,8 @@ bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_
 bool store_group_all_lost(const store_group *group, const store_consensus *cons);
 /* Returns the Raft ID of the store_group_successor with the longest log, or 0 if there is none. */
 uint64_t store_group_best_successor(const store_group *group, const store_consensus *cons);
-/* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter, has enough disk
- * space and is not cut off from the routers. Otherwise returns 0. */
+/* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter, has a working disk
+ * with enough space, and is not cut off from the routers. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
 /* Lists the other stores that are up and have reported their status. Returns their number. */
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX]);

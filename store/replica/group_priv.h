@@ -12,7 +12,7 @@ typedef struct replica { /* the last known status of another store of the shard 
     uint64_t boot;       /* of the process at its other end */
     mesh_ms agreed_at;   /* when the other stores last agreed on that; MESH_NEVER for a confirmed duplicate */
     bool known;          /* a status has arrived on this link; the following fields come from it */
-    bool lost, low_space, bootstrap;
+    bool lost, low_space, disk_stalled, bootstrap;
     bool no_router, has_router; /* both are false for a release that does not report its routers */
     Mesh__ReplicaState state;
     uint64_t raft_id, term;
@@ -33,6 +33,7 @@ struct store_group {
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one, in config order */
     replica replicas[MESH_REPLICAS_MAX];
     bool lost, low_space; /* lost: this replica's data was quarantined. low_space: its disk is nearly full. */
+    bool disk_stalled;    /* see store/core/disk_health.h */
     bool no_router;       /* this replica has no link to any router */
     bool bootstrap;       /* see store_group_set_bootstrap */
     /* The next four fields track the status messages that this replica sends. */

@@ -42,6 +42,7 @@ static void describe(const store_group *group, const store_consensus *cons, stat
     self->lost = group->lost;
     self->level = STORE_GROUP_LEVEL;
     self->low_space = group->low_space;
+    self->disk_stalled = group->disk_stalled;
     self->no_router = group->no_router;
     self->bootstrap = group->bootstrap && cons == NULL;
     for (self->boots = s->boots; self->n_boots < group->n; self->n_boots++) {

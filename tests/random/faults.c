@@ -160,6 +160,23 @@ static bool slow_link(plan *p)
     return true;
 }
 
+static bool slow_one_way(plan *p)
+{
+    char ends[2][32];
+    any_pair(p, ends[0], ends[1]);
+    const unsigned from = plan_pick(p, 2);
+    sim_link_delay(p->s, ends[from], ends[!from], 1 + plan_pick(p, 500));
+    return true;
+}
+
+static bool close_link(plan *p)
+{
+    char a[32], b[32];
+    any_pair(p, a, b);
+    sim_link_close(p->s, a, b);
+    return true;
+}
+
 static bool heal(plan *p)
 {
     char a[32], b[32];
@@ -219,6 +236,16 @@ static bool stuck_disk(plan *p)
     char store[32];
     any_store(p, store);
     sim_disk_hold_at(p->s, store, true);
+    return true;
+}
+
+static bool sick_disk(plan *p)
+{
+    char store[32];
+    any_store(p, store);
+    const store_kv_io io = (store_kv_io)plan_pick(p, STORE_KV_IOS);
+    const mesh_ms lasts = 1 + plan_pick(p, 6000);
+    sim_disk_delay_at(p->s, store, io, plan_pick(p, 2) ? lasts : 1 + plan_pick(p, 800), lasts);
     return true;
 }
 
@@ -339,12 +366,15 @@ static const struct {
     { "cut", 60, cut, false },
     { "one-way", 110, cut_one_way, false },
     { "slow-link", 30, slow_link, false },
+    { "slow-one-way", 25, slow_one_way, false },
+    { "close", 30, close_link, false },
     { "heal", 90, heal, false },
     { "noise", 20, noise, false },
     { "disk-full", 15, full_disk, false },
     { "low-space", 15, low_space, false },
     { "slow-disk", 25, slow_disk, false },
     { "stuck-disk", 15, stuck_disk, false },
+    { "sick-disk", 45, sick_disk, false },
     { "failed-write", 15, failed_write, false },
     { "mended-disk", 15, better_disk, false },
     { "flip-at-open", 12, flip_at_open, true },

@@ -7,7 +7,7 @@
 
 #define USERS_MAX 5
 #define DEVICES_MAX 3
-#define PLAN_FAULTS 24 /* number of fault types in faults.c */
+#define PLAN_FAULTS 27 /* number of fault types in faults.c */
 
 typedef struct plan {
     sim *s;
@@ -22,6 +22,7 @@ typedef struct plan {
     bool keeps;                   /* messages expire after a day */
     unsigned aged, erased;        /* number of retention phases and of erased users */
     unsigned restored;            /* number of restores from a backup */
+    unsigned sickened;            /* number of calls of plan_sickness */
     unsigned emptied, returned;   /* number of emptied shards, and of old replicas that returned */
     bool spares_data;             /* no fault damages a replica or removes it from its group */
     bool spares_routers;          /* no fault makes a router forget what it knows */
@@ -48,6 +49,9 @@ void plan_encryption(plan *p); /* creates the users, runs the encryption workloa
 
 /* ---- recovery.c ---- */
 void plan_recovery(plan *p); /* runs the workload for disasters; the users must exist */
+
+/* ---- sickness.c ---- */
+void plan_sickness(plan *p); /* makes one store of a healthy cluster sick, and checks that sends still succeed */
 
 /* ---- faults.c ---- */
 void plan_fault(plan *p); /* injects one random fault */

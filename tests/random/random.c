@@ -16,17 +16,21 @@
  *   pause        stop: no turn for up to 300 ms or up to 5 s; drain: SIGTERM to an edge or a router
  *   clock        clock-jump: all wall clocks move forward or back by up to 10 minutes
  *   network      cut, one-way, heal: between two linked nodes; slow-link: 2 to 150 times the latency; in a third
- *                of the runs all links have up to 30 times the latency
+ *                of the runs all links have up to 30 times the latency; slow-one-way: up to 500 ms more in one
+ *                direction; close: a connection closes
  *   messages     noise: per 10,000 messages, up to 150 are lost, 200 duplicated and 400 delayed by up to 30 ms,
  *                100 ms or 4 s (tests/simulator/noise.c); 5 times as many in one run of 8, and none in a third
  *   disk         slow-disk: syncs take 2 to 41 times as long; stuck-disk: syncs never finish; failed-write: the
- *                next write fails and the node exits; disk-full, low-space; mended-disk ends all of these
+ *                next write fails and the node exits; disk-full, low-space; mended-disk ends all of these;
+ *                sick-disk: for up to 6 s, log syncs, flushes or reads hang or take up to 800 ms
  *   corruption   flip-at-open, flip-in-use: a corrupt row; copy-disk, old-disk: an old disk image is restored.
  *                Only a minority of 3 or 5 replicas is affected, and only while no store is out of the group
  *   membership   remove-store: a store leaves its Raft group for up to 6 s and rejoins with its data;
  *                remove-wipe: it rejoins without data; transfer: leadership moves to any store of the shard
  *
  * One run in RESTORE_ONE_IN takes a backup and later restores it, which undoes everything in between.
+ *
+ * After the ordinary workload, a replicated cluster must keep serving with one sick store (sickness.c).
  *
  * One run in UPGRADE_ONE_IN starts at the level of an earlier release, and is finalized during the workload.
  *
@@ -118,7 +122,8 @@ static const shape shapes[] = {
 
 static bool again; /* set while a seed is being rerun, so that it is not counted twice */
 static struct {
-    uint64_t acked, received, restored, emptied, returned, aged, erased, segments, cold_reads, faults[PLAN_FAULTS];
+    uint64_t acked, received, restored, sickened, emptied, returned, aged, erased, segments, cold_reads,
+        faults[PLAN_FAULTS];
     uint64_t bases, gaps, adoptions, compared; /* of the archives */
     sim_noise_counts noise;
     uint64_t done[ASKS_MAX];                          /* successful requests, by field number in Client__Request */
@@ -327,6 +332,7 @@ static void count_up(const plan *p)
 {
     sim_noise_counts noise = sim_noise_counted(p->s);
     total.restored += p->restored;
+    total.sickened += p->sickened;
     total.emptied += p->emptied;
     total.returned += p->returned;
     total.aged += p->aged;
@@ -438,6 +444,9 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         populate(&p);
         recovery ? plan_recovery(&p) : run_workload(&p);
         sim_settle(p.s);
+        if (!recovery && !p.keeps && p.replicas >= 3) {
+            plan_sickness(&p);
+        }
         sim_check(p.s);
     }
     if (p.keeps && !channels && *sim_violations(p.s) == 0) {
@@ -555,6 +564,7 @@ static void summarize(void)
     }
     printf("\nrandom: restored %" PRIu64 ", days passed %" PRIu64 ", erased %" PRIu64 "\n", total.restored, total.aged,
            total.erased);
+    printf("random: progress checked with a sick store %" PRIu64 "\n", total.sickened);
     printf("random: shards emptied %" PRIu64 ", old replicas returned %" PRIu64 "\n", total.emptied, total.returned);
     printf("random: cold store writes %" PRIu64 ", reads %" PRIu64 "\n", total.segments, total.cold_reads);
     printf("random: archived bases %" PRIu64 ", gaps %" PRIu64 ", adoptions %" PRIu64 ", replays compared %" PRIu64

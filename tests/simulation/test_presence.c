@@ -152,9 +152,10 @@ TEST(users_of_a_crashed_edge_go_offline)
 TEST(users_of_a_paused_edge_return_online_when_it_resumes)
 {
     fixture c = setup_cluster(706, 2);
+    const mesh_ms resumes = sim_now(c.s) + 30000;
     sim_pause(c.s, "edge1", 30000);
     expect_offline_within(&c, EDGE_DEAD_MS);
-    sim_run(c.s, 10000);
+    sim_run(c.s, resumes - sim_now(c.s));
     WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
     sim_pause(c.s, "edge1", 5000); /* a pause this short must not make ann appear offline */
     sim_saw(c.bob);

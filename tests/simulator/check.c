@@ -112,6 +112,9 @@ static void heal_everything(sim *s)
     s->settling = true;
     sim_disk_free(s);
     sim_disk_slow(s, 1);
+    for (store_kv_io io = 0; io < STORE_KV_IOS; io++) {
+        sim_disk_delay_at(s, NULL, io, 0, 0);
+    }
     sim_net_slow(s, 1);
     sim_disk_hold(s, false);
     sim_space(s, true);

@@ -93,11 +93,13 @@ typedef struct sim_input {
     uint64_t boot;
     struct sim_socket *socket;
     mesh_buf bytes;
+    bool closed;        /* IN_DOWN: see sim_side */
     sim_us received_at; /* the first turn that saw it; 0 before that */
 } sim_input;
 
 typedef struct sim_side {
     bool up, timer;
+    bool closed; /* it goes down because the connection was closed, and not after a silence */
     uint64_t span, tag;
 } sim_side;
 /* A frame in flight with updates that may be lost, such as typing indicators. Defined in net.c. */
@@ -108,6 +110,7 @@ typedef struct sim_link {
     sim_node *end[2]; /* end[0] is the dialer and end[1] the listener */
     bool cut[2];      /* cut[i] blocks the frames that end i sends */
     unsigned times;   /* latency multiplier */
+    sim_us delay[2];  /* delay[i] is added to the frames that end i sends */
     sim_side side[2];
     sim_pipe pipe[2]; /* pipe[i] carries the frames that end i sends */
     uint64_t span;    /* ID of the latest connection attempt */

@@ -55,6 +55,7 @@ struct sim_disk {
     mesh_rand rand;
     store_omap *rows; /* the `tag` field of each map node points to the `row` struct */
     queued *oldest, *newest;
+    uint64_t flushing; /* the newest ticket at sim_disk_begin_flush */
     store_kv *open;
     mesh_err fail, refuse;
     uint64_t free_bytes;
@@ -82,6 +83,10 @@ struct sim_disk {
     unsigned evictions;
     char loop_reads[256];
     int64_t loop_us;
+    int64_t now_us; /* the time of the event loop */
+    struct {
+        int64_t us, until_us;
+    } delays[STORE_KV_IOS];
 };
 
 typedef struct warm_thread {
@@ -101,7 +106,7 @@ struct store_kv {
     store_kv_job_queue waiting;
     warm_thread threads[SIM_DISK_THREADS];
     store_kv_jobs finished;
-    uint64_t job_ns;
+    uint64_t job_ns, read_us;
 };
 
 static sim_disk *registry; /* all disks, because store_kv_open receives only a path */
@@ -116,6 +121,8 @@ static sim_disk *find_disk(const char *path)
 }
 
 #include "tests/simulator/kv_mem_rows.h"
+
+#include "tests/simulator/kv_mem_sick.h"
 
 #include "tests/simulator/kv_mem_warm.h"
 
@@ -245,10 +252,23 @@ bool sim_disk_flush_all(sim_disk *disk)
     return flush_to(disk, UINT64_MAX);
 }
 
+void sim_disk_begin_flush(sim_disk *disk)
+{
+    disk->flushing = disk->newest != NULL ? disk->newest->ticket : 0;
+}
+
+bool sim_disk_end_flush(sim_disk *disk)
+{
+    return flush_to(disk, disk->flushing);
+}
+
 /* Returns the ticket (sequence number) of the last queued batch that requested a sync and writes rows other than Raft
- * log entries. Returns 0 if there is no such batch. */
+ * log entries. Returns 0 if there is no such batch, or while flushes are delayed. */
 static uint64_t last_wanted(const sim_disk *disk)
 {
+    if (sim_disk_delay_us(disk, STORE_KV_IO_FLUSH, disk->now_us) > 0) {
+        return 0;
+    }
     const queued *q = disk->newest;
     while (q != NULL && (!q->sync || q->log)) {
         q = q->prev;
@@ -492,7 +512,9 @@ mesh_err store_kv_wait(store_kv *kv, uint64_t ticket)
     if (kv->disk == NULL) {
         return MESH_IO;
     }
-    (void)flush_to(kv->disk, ticket);
+    if (flush_to(kv->disk, ticket)) {
+        delay_loop(kv->disk, STORE_KV_IO_FLUSH);
+    }
     return kv->durable >= ticket ? MESH_OK : kv->error;
 }
 

@@ -11,6 +11,7 @@
 #define TESTS_KV_MEM_H
 
 #include "mesh/rand.h"
+#include "store/kv/kv_progress.h"
 #include "store/kv/kv_warm.h"
 
 typedef struct sim_disk sim_disk;
@@ -29,6 +30,9 @@ bool sim_disk_flush(sim_disk *disk);
 bool sim_disk_flush_log(sim_disk *disk);
 /* Like sim_disk_flush, but for all queued batches, whether or not they requested a sync. */
 bool sim_disk_flush_all(sim_disk *disk);
+/* A flush that takes time. It covers only the batches that were queued at its beginning. */
+void sim_disk_begin_flush(sim_disk *disk);
+bool sim_disk_end_flush(sim_disk *disk);
 bool sim_disk_is_queued(const sim_disk *disk); /* whether any batch is not yet durable */
 /* Returns true if a batch that requested a sync is still waiting for it. */
 bool sim_disk_has_pending(const sim_disk *disk);
@@ -100,5 +104,12 @@ const char *sim_disk_take_loop_reads(sim_disk *disk);
 int64_t sim_disk_take_loop_us(sim_disk *disk); /* the time of the loop's reads and work since the last call */
 /* Advances the warming threads to now_us. Returns the time at which the next job finishes, or INT64_MAX. */
 int64_t sim_disk_run_threads(sim_disk *disk, int64_t now_us);
+
+/* ---- a disk that is slow or hangs (kv_mem_sick.h) ---- */
+
+/* Until until_us, each I/O of this kind takes delay_us longer. A longer delay ends then too, so it makes the disk hang.
+ * A flush also waits for the log, and store_kv_wait makes the event loop wait for both. */
+void sim_disk_delay(sim_disk *disk, store_kv_io io, int64_t delay_us, int64_t until_us);
+int64_t sim_disk_delay_us(const sim_disk *disk, store_kv_io io, int64_t now_us); /* for an I/O that starts now */
 
 #endif

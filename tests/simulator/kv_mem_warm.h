@@ -60,6 +60,7 @@ static bool load_on_loop(sim_disk *disk, const store_omap_node *node, bool has_w
         disk->loop_reads[n] = (char)node->key.data[0];
     }
     disk->loop_us += disk->speed.read_us;
+    delay_loop(disk, STORE_KV_IO_READ);
     return true;
 }
 
@@ -101,7 +102,11 @@ static void start_job(store_kv *kv, warm_thread *thread, int64_t now_us)
         return;
     }
     job->ran = now_us / 1000 < job->until;
-    int64_t us = JOB_US + run_job(disk, job, false) * disk->speed.read_us;
+    job->disk_reads = (uint64_t)run_job(disk, job, false);
+    int64_t us = JOB_US;
+    for (uint64_t i = 0; i < job->disk_reads; i++) {
+        us += disk->speed.read_us + sim_disk_delay_us(disk, STORE_KV_IO_READ, now_us + us);
+    }
     if (disk->speed.late_us > 0 && mesh_rand_below(&disk->rand, LATE_ONE_IN) == 0) {
         us += (int64_t)mesh_rand_below(&disk->rand, (uint64_t)disk->speed.late_us);
     }
@@ -124,12 +129,16 @@ int64_t sim_disk_run_threads(sim_disk *disk, int64_t now_us)
 {
     store_kv *kv = disk->open;
     warm_thread *t;
+    disk->now_us = now_us;
     if (kv == NULL) {
         return INT64_MAX;
     }
     while ((t = first_to_finish(kv)) != NULL && t->done_us <= now_us) {
         (void)run_job(disk, t->job, true);
         kv->job_ns = mesh_average(kv->job_ns, t->job->us * 1000 / SIM_DISK_THREADS, 16);
+        if (t->job->disk_reads > 0) {
+            kv->read_us = mesh_average(kv->read_us, t->job->us / t->job->disk_reads, 16);
+        }
         STAILQ_INSERT_TAIL(&kv->finished, t->job, link);
         start_job(kv, t, t->done_us);
     }

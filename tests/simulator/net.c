@@ -101,7 +101,9 @@ static void go_down(sim_link *l, int i)
     if (l->pipe[i].held) {
         sim_pipe_clear(&l->pipe[i]);
     }
-    sim_node_input(l->end[i], IN_DOWN)->peer = l->end[!i]->self;
+    sim_input *in = sim_node_input(l->end[i], IN_DOWN);
+    in->peer = l->end[!i]->self;
+    in->closed = l->side[i].closed;
     sim_trace(s, "%s: %s is down", l->end[i]->name, l->end[!i]->name);
     sim_mix(s, 11, l->end[i]->self);
     if (i == 0) {
@@ -198,7 +200,9 @@ static void update_liveness(sim_link *l)
             side->timer = true;
             side->tag++;
             sim_us least = l->end[!i]->alive ? (LINK_DEAD_MS - 500) * 1000 : 1000;
-            sim_at(s, s->now + sim_between(s, least, LINK_DEAD_MS * 1000), on_timeout, l, side->tag * 2 + (uint64_t)i);
+            sim_us wait = sim_between(s, least, LINK_DEAD_MS * 1000);
+            side->closed = wait <= LINK_PING_MS * 1000; /* a process has crashed, but not its host */
+            sim_at(s, s->now + wait, on_timeout, l, side->tag * 2 + (uint64_t)i);
         } else if (receiving && side->timer) {
             side->timer = false;
             side->tag++;
@@ -231,6 +235,7 @@ void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame)
             sim_us slow = latency * (sim_us)l->times;
             latency = slow < SLOWEST_US ? slow : SLOWEST_US;
         }
+        latency += l->delay[d];
         /* the frame leaves when the sender's turn ends */
         latency += from->busy_until > s->now ? from->busy_until - s->now : 0;
         sim_item *item = sim_pipe_put(s, &l->pipe[d], DATA, latency, deliver, l, (uint64_t)d);
@@ -370,33 +375,57 @@ void sim_heal_all(sim *s)
 {
     for (size_t i = 0; i < s->n_links; i++) {
         s->links[i].times = 1;
+        s->links[i].delay[0] = s->links[i].delay[1] = 0;
         if (s->links[i].cut[0] || s->links[i].cut[1]) {
             sim_heal(s, s->links[i].end[0]->name, s->links[i].end[1]->name);
         }
     }
 }
 
+/* Returns NULL if the two nodes have no link. */
+static sim_link *find_link(sim *s, const char *a, const char *b)
+{
+    for (sim_link *l = s->links; l < s->links + s->n_links; l++) {
+        const int e = strcmp(l->end[1]->name, a) == 0;
+        if (strcmp(l->end[e]->name, a) == 0 && strcmp(l->end[!e]->name, b) == 0) {
+            return l;
+        }
+    }
+    return NULL;
+}
+
 void sim_link_slow(sim *s, const char *a, const char *b, unsigned times)
 {
-    for (size_t i = 0; i < s->n_links; i++) {
-        sim_link *l = &s->links[i];
-        for (int e = 0; e < 2; e++) {
-            if (strcmp(l->end[e]->name, a) == 0 && strcmp(l->end[!e]->name, b) == 0) {
-                l->times = times;
-            }
-        }
+    sim_link *l = find_link(s, a, b);
+    if (l != NULL) {
+        l->times = times;
     }
     sim_trace(s, "latency between %s and %s is multiplied by %u", a, b, times);
 }
 
-bool sim_linked(sim *s, const char *a, const char *b)
+void sim_link_delay(sim *s, const char *from, const char *to, mesh_ms ms)
 {
-    for (size_t i = 0; i < s->n_links; i++) {
-        sim_link *l = &s->links[i];
-        if ((strcmp(l->end[0]->name, a) == 0 && strcmp(l->end[1]->name, b) == 0) ||
-            (strcmp(l->end[0]->name, b) == 0 && strcmp(l->end[1]->name, a) == 0)) {
-            return l->side[0].up && l->side[1].up && l->side[0].span == l->side[1].span;
+    sim_link *l = find_link(s, from, to);
+    if (l != NULL) {
+        l->delay[strcmp(l->end[1]->name, from) == 0] = ms * 1000;
+    }
+    sim_trace(s, "frames from %s to %s take %lld ms longer", from, to, (long long)ms);
+}
+
+void sim_link_close(sim *s, const char *a, const char *b)
+{
+    sim_link *l = find_link(s, a, b);
+    sim_trace(s, "the connection between %s and %s closes", a, b);
+    for (int e = 0; l != NULL && e < 2; e++) {
+        if (l->side[e].up) {
+            l->side[e].closed = true;
+            go_down(l, e);
         }
     }
-    return false;
+}
+
+bool sim_linked(sim *s, const char *a, const char *b)
+{
+    const sim_link *l = find_link(s, a, b);
+    return l != NULL && l->side[0].up && l->side[1].up && l->side[0].span == l->side[1].span;
 }

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/link/link.h"
+
 /* After SPINS_MAX back-to-back turns without input, a node is considered stuck in a busy loop. */
 #define SPINS_MAX 2000
 #define REOPEN_MS 1000
@@ -220,8 +222,23 @@ static void flush_queued(sim *s, void *arg, uint64_t boot)
         return;
     }
     n->holding = false;
-    if (!n->disk_held && sim_disk_flush_all(n->disk)) {
+    if (!n->disk_held && (sim_disk_end_flush(n->disk) || sim_disk_is_queued(n->disk))) {
         sim_node_wake(n, s->now);
+    }
+}
+
+static void begin_flush(sim *s, void *arg, uint64_t boot)
+{
+    const sim_node *n = arg;
+    if (!n->alive || n->boot != boot) {
+        return;
+    }
+    const sim_us delay = sim_disk_delay_us(n->disk, STORE_KV_IO_FLUSH, s->now);
+    sim_disk_begin_flush(n->disk);
+    if (delay > 0) {
+        sim_at(s, s->now + delay, flush_queued, arg, boot);
+    } else {
+        flush_queued(s, arg, boot);
     }
 }
 
@@ -231,20 +248,28 @@ void sim_node_plan_sync(sim_node *n)
     if (!n->flushing && !n->disk_held && sim_disk_has_pending(n->disk)) {
         n->flushing = true;
         sim_us takes = sim_between(s, 200, 1500) * (sim_us)n->disk_times;
-        sim_at(s, s->now + takes, synced, n, n->boot);
+        sim_at(s, s->now + takes + sim_disk_delay_us(n->disk, STORE_KV_IO_LOG, s->now), synced, n, n->boot);
     }
     if (!n->holding && sim_disk_is_queued(n->disk)) {
         n->holding = true;
-        sim_at(s, s->now + sim_between(s, 1, STORE_KV_HOLD_MS) * 1000, flush_queued, n, n->boot);
+        sim_at(s, s->now + sim_between(s, 1, STORE_KV_HOLD_MS) * 1000, begin_flush, n, n->boot);
     }
 }
 
 static void plan_warming(sim_node *n)
 {
-    (void)store_now_us(n);
     sim_us next = sim_disk_run_threads(n->disk, n->s->now);
     if (next != SIM_NEVER) {
         sim_node_wake(n, next);
+    }
+}
+
+/* Extends the turn by the time for which the loop has waited for the disk. A long wait also silences its links. */
+static void wait_for_disk(sim_node *n)
+{
+    const mesh_ms ms = ((sim_us)store_now_us(n) - n->s->now) / 1000;
+    if (ms >= LINK_DEAD_MS) {
+        sim_pause(n->s, n->name, ms);
     }
 }
 
@@ -324,6 +349,9 @@ static void turn(sim *s, void *arg, uint64_t tag)
     if (n->store && (store_core_error(n->store) || store_core_verdict(n->store) == STORE_QUARANTINE)) {
         mesh_out_destroy(&n->out); /* discards the output, which may be based on a failed read */
         n->out = mesh_out_new(s->n_nodes);
+    }
+    if (n->store) {
+        wait_for_disk(n);
     }
     send_out(n);
     if (n->router) {

@@ -137,6 +137,9 @@ static void take_in(sim_node *n, sim_input *in)
         break;
     case IN_DOWN:
         peer_down(n, in->peer);
+        if (in->closed && n->store) {
+            store_core_closed(n->store, in->peer, sim_time(n->s));
+        }
         break;
     default:
         sim_socket_input(n, in, sim_time(n->s));

@@ -127,6 +127,9 @@ void sim_clock_jump(sim *s, mesh_ms by);
 void sim_net_slow(sim *s, unsigned times); /* multiplies all latencies; 1 is normal */
 /* Multiplies the latency between two nodes in both directions; 1 is normal. */
 void sim_link_slow(sim *s, const char *a, const char *b, unsigned times);
+void sim_link_delay(sim *s, const char *from, const char *to, mesh_ms ms); /* adds latency in one direction */
+/* Closes the connection between two nodes, and both notice that. A dialer that is running reconnects. */
+void sim_link_close(sim *s, const char *a, const char *b);
 /* How many of every 10,000 messages are lost, duplicated, or delayed by up to late_ms (and thereby reordered). Noise
  * applies only to the message types that tolerate it; see noise.c. All zero turns it off. */
 typedef struct sim_noise {
@@ -141,6 +144,9 @@ sim_noise_counts sim_noise_counted(const sim *s); /* since sim_new */
 /* Disk faults. They apply to one store, or to all stores if `store` is NULL. */
 void sim_disk_slow_at(sim *s, const char *store, unsigned times);        /* multiplies the sync time; 1 is normal */
 void sim_disk_speed_at(sim *s, const char *store, sim_disk_speed speed); /* makes reads take time */
+/* During the next for_ms, each I/O of this kind takes delay_ms longer. With a delay of for_ms, the disk hangs. Only a
+ * store with sim_disk_speed.read_us reads its disk. */
+void sim_disk_delay_at(sim *s, const char *store, store_kv_io io, mesh_ms delay_ms, mesh_ms for_ms);
 void sim_disk_evict_at(sim *s, const char *store); /* empties the page cache, and the store's own caches */
 /* Returns the tables of the disk reads on the store's event loop since the last call; see sim_disk_take_loop_reads. */
 const char *sim_loop_reads_at(sim *s, const char *store);

@@ -22,6 +22,17 @@ void sim_disk_slow_at(sim *s, const char *store, unsigned times)
     }
 }
 
+void sim_disk_delay_at(sim *s, const char *store, store_kv_io io, mesh_ms delay_ms, mesh_ms for_ms)
+{
+    sim_trace(s, "%s: I/O of kind %d takes %lld ms, for %lld ms", store ? store : "every store", (int)io,
+              (long long)delay_ms, (long long)for_ms);
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        if (is_meant(&s->nodes[i], store)) {
+            sim_disk_delay(s->nodes[i].disk, io, delay_ms * 1000, s->now + for_ms * 1000);
+        }
+    }
+}
+
 void sim_disk_speed_at(sim *s, const char *store, sim_disk_speed speed)
 {
     for (size_t i = 0; i < s->n_nodes; i++) {

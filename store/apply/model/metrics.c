@@ -13,6 +13,11 @@
                  .help = "Requests rejected because of the backlog",                                                   \
                  .type = MESH_COUNTER,                                                                                 \
                  .labels = "request=\"" r "\"" }
+#define DISK_WAIT(metric, io)                                                                                          \
+    [metric] = { .name = "parley_store_disk_wait_seconds",                                                             \
+                 .help = "How long a running log write, flush or read has made no progress",                           \
+                 .type = MESH_GAUGE,                                                                                   \
+                 .labels = "io=\"" io "\"" }
 #define UNOWNED(metric, s)                                                                                             \
     [metric] = { .name = "parley_store_deletion_stopped",                                                              \
                  .help = "1 while the cluster cannot prove that it owns the cold store or the file store",             \
@@ -138,6 +143,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
             "Batches of a moving slot's rows that were sent or deleted. It stops increasing if a move is stuck."),
     COUNTER(STORE_M_REIGNS, "reigns_total", "Times this replica became the leader"),
     GAUGE(STORE_M_TERM, "term", "Raft term"),
+    GAUGE(STORE_M_FAILED_ELECTIONS, "failed_elections", "Terms without a leader since the last commit"),
     GAUGE(STORE_M_VOTERS, "voters", "Voters in the shard's Raft group"),
     GAUGE(STORE_M_VOTES, "votes", "1 when this replica is a voter"),
     GAUGE(STORE_M_LEVEL, "level", "Feature level of the shard"),
@@ -217,6 +223,9 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_KV_SYNCS, "kv_syncs_total", "Synced writes"),
     GAUGE(STORE_M_LOG_SYNC_US, "log_sync_microseconds",
           "Time to write and sync a group of log entries, as a moving average of about 32 writes"),
+    DISK_WAIT(STORE_M_WAIT_LOG, "log"),
+    DISK_WAIT(STORE_M_WAIT_FLUSH, "flush"),
+    DISK_WAIT(STORE_M_WAIT_READ, "read"),
     COUNTER(STORE_M_KV_BATCHES, "kv_batches_total", "Batches written to LevelDB"),
     GAUGE(STORE_M_KV_QUEUED, "kv_queued_bytes", "Bytes not yet on disk, or held in memory for LevelDB"),
 };

@@ -84,6 +84,7 @@ enum store_metric {
     STORE_M_SLOT_STEPS,
     STORE_M_REIGNS,
     STORE_M_TERM,
+    STORE_M_FAILED_ELECTIONS,
     STORE_M_VOTERS,
     STORE_M_VOTES,
     STORE_M_LEVEL,
@@ -154,6 +155,9 @@ enum store_metric {
     STORE_M_KV_BYTES,
     STORE_M_KV_SYNCS,
     STORE_M_LOG_SYNC_US,
+    STORE_M_WAIT_LOG, /* one for each store_kv_io */
+    STORE_M_WAIT_FLUSH,
+    STORE_M_WAIT_READ,
     STORE_M_KV_BATCHES,
     STORE_M_KV_QUEUED,
     STORE_METRICS

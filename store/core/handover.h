@@ -1,0 +1,31 @@
+/* Decides when a leader transfers its leadership. The first reason that applies counts:
+ *
+ *   (stopping)    The process is stopping. Any voter will do.
+ *   disk_stalled  The other replicas committed an entry STORE_DISK_STALLED_MS ago that is still not on this disk. Or a
+ *                 flush or read has stalled (store/core/disk_health.h).
+ *   no_router     For STORE_HANDOVER_CUT_OFF_MS, routers have reached another replica, but not this one.
+ *   space_low     The disk is low on space.
+ *   balance       The shard's preferred leader is healthy (store/replica/balance.h).
+ *
+ * A leader that keeps running hands over only to a replica without these faults (store_group_successor). */
+#ifndef STORE_HANDOVER_H
+#define STORE_HANDOVER_H
+
+#include "store/core/core.h"
+#include "store/replica/balance.h"
+
+/* Longer than the stores of a shard can disagree on a router that starts or stops. */
+#define STORE_HANDOVER_CUT_OFF_MS 3000
+
+typedef struct store_handover { /* all zeros before the first use */
+    mesh_ms tried_at;           /* the time of the last transfer, except for balancing */
+    uint64_t leadership;        /* the next fields belong to this value of store_consensus_leadership */
+    uint64_t committed;         /* the commit index at committed_at */
+    mesh_ms committed_at;
+    mesh_ms routed_at; /* when this replica was last not cut off */
+    store_balance balance;
+} store_handover;
+
+void store_handover_turn(store_core *core); /* call in every turn of a leader, whether or not it is ready */
+
+#endif
