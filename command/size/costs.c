@@ -85,6 +85,13 @@ static bool parse_storage(const json_t *object, size_storage_costs *out, char *e
            number(object, "storage", "archive_bytes", &out->archive_bytes, error);
 }
 
+static bool parse_links(const json_t *object, size_link_costs *out, char *error)
+{
+    return number(object, "links", "edge_frames", &out->edge_frames, error) &&
+           number(object, "links", "store_frames", &out->store_frames, error) &&
+           number(object, "links", "frame_seconds", &out->frame_seconds, error);
+}
+
 static bool parse_tls(const json_t *object, size_tls_costs *out, char *error)
 {
     return number(object, "tls", "message_cpu_factor", &out->message_cpu_factor, error) &&
@@ -107,12 +114,13 @@ static bool parse_root(const json_t *root, size_costs *out, char *error)
         }
     }
     const json_t *disk = json_object_get(root, "disk"), *tls = json_object_get(root, "tls");
-    const json_t *storage = json_object_get(root, "storage");
+    const json_t *storage = json_object_get(root, "storage"), *links = json_object_get(root, "links");
     out->has_tls = tls != NULL;
     return number(disk, "disk", "body_bytes", &out->body_bytes, error) &&
            number(disk, "disk", "message_bytes", &out->disk_message_bytes, error) &&
            number(disk, "disk", "user_bytes", &out->disk_user_bytes, error) &&
            (storage == NULL || parse_storage(storage, &out->storage, error)) &&
+           (links == NULL || parse_links(links, &out->links, error)) &&
            (tls == NULL || parse_tls(tls, &out->tls, error));
 }
 
@@ -131,6 +139,6 @@ static bool parse_file(mesh_slice json, size_costs *out, char *error)
 
 bool size_costs_parse(mesh_slice json, size_costs *out, char error[SIZE_ERROR_MAX])
 {
-    /* The built-in storage costs remain if the file has none. */
+    /* The built-in costs of storage and links remain if the file has none. */
     return parse_file(size_costs_default(), out, error) && parse_file(json, out, error);
 }

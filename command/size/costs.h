@@ -37,6 +37,13 @@ typedef struct size_tls_costs {
     double socket_bytes, network_bytes;           /* are added */
 } size_tls_costs;
 
+/* What it costs that a router's traffic is spread over many links. Fitted to clusters with simulated cores. */
+typedef struct size_link_costs {
+    /* Frames per message between edges and routers, and between routers and leaders, if no two messages share one. */
+    double edge_frames, store_frames;
+    double frame_seconds; /* CPU time of one frame, at each end */
+} size_link_costs;
+
 /* Sizes are in one replica, except those of cold storage and the archive. */
 typedef struct size_storage_costs {
     double untimed_bytes;               /* added to a local message whose ID does not contain its time */
@@ -57,6 +64,7 @@ typedef struct size_costs {
     double body_bytes;                          /* mean size of the measured messages */
     double disk_message_bytes, disk_user_bytes; /* in one replica */
     size_storage_costs storage;                 /* the built-in ones, if a file has none */
+    size_link_costs links;                      /* likewise */
     bool has_tls;                               /* the TLS costs are optional in a file */
     size_tls_costs tls;
 } size_costs;

@@ -81,6 +81,25 @@ static double large_store_bytes(const size_costs *costs, double replica_bytes)
     return replica_bytes * costs->storage.index_share + 2 * fmax(0, write_buffer - WRITE_BUFFER_MIN);
 }
 
+/* Returns the frames per second on a router's links to `peers` nodes. `unshared` is that rate if no two messages share
+ * a frame. A turn sends one frame on each link for which it has anything, and messages choose their links at random. */
+static double frames_to(double peers, double unshared)
+{
+    const double most = 2 * peers * 1e6 / SIZE_TURN_US;
+    return most * (1 - exp(-unshared / most));
+}
+
+/* The unit costs include the frames of one link to each role. */
+static void add_frames(const size_costs *costs, size_role peer, double per_message, size_plan *p)
+{
+    size_tier *routers = &p->tiers[SIZE_ROUTER], *peers = &p->tiers[peer];
+    const double unshared = per_message * p->delivery_rate / routers->nodes;
+    const double extra = routers->nodes * (frames_to(peers->nodes, unshared) - frames_to(1, unshared));
+    p->extra_frames += extra;
+    routers->frame_cores += extra * costs->links.frame_seconds;
+    peers->frame_cores += extra * costs->links.frame_seconds;
+}
+
 static void add_resources(const size_input *in, const size_costs *costs, size_plan *p)
 {
     const double edges = p->tiers[SIZE_EDGE].nodes, routers = p->tiers[SIZE_ROUTER].nodes,
@@ -93,7 +112,7 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
         /* Divide the load among the nodes of this role. For followers, divide it among the shards instead, because
          * each follower handles all of its shard's load. */
         const double parts = r == SIZE_FOLLOWER ? shards : t->nodes;
-        t->cores = t->nodes * (node_cores(c, p, parts, shards) + c->link_cores * links[r]);
+        t->cores = t->nodes * (node_cores(c, p, parts, shards) + c->link_cores * links[r]) + t->frame_cores;
         t->memory_bytes = t->nodes * (c->base_bytes + c->socket_bytes * p->sockets / parts +
                                       fmin(c->buffer_bytes, c->message_bytes * p->history.stored / parts));
         if (r == SIZE_LEADER || r == SIZE_FOLLOWER) {
@@ -101,6 +120,7 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
         }
         t->network_bytes_s = t->nodes * c->network_bytes * work_rate(c, p, shards) / parts;
         p->total.nodes += t->nodes;
+        p->total.frame_cores += t->frame_cores;
         p->total.cores += t->cores;
         p->total.memory_bytes += t->memory_bytes;
         p->total.network_bytes_s += t->network_bytes_s;
@@ -168,6 +188,8 @@ size_plan size_model_plan(const size_input *in, const size_costs *costs)
     }
     const size_costs node_costs = in->tls ? with_tls(costs) : *costs;
     count_nodes(in, &node_costs, &p);
+    add_frames(costs, SIZE_EDGE, costs->links.edge_frames, &p);
+    add_frames(costs, SIZE_LEADER, costs->links.store_frames, &p);
     add_resources(in, &node_costs, &p);
     count_machines(in, &p);
     count_reads(in, costs, &p);

@@ -6,10 +6,12 @@
 
 #define SIZE_DAY_S 86400.0
 #define SIZE_MIB 1048576.0
+#define SIZE_TURN_US 750 /* the value of cluster.turn_us that a large plan assumes */
 
 /* The totals of all nodes of one role. */
 typedef struct size_tier {
     double nodes, cores, memory_bytes, network_bytes_s;
+    double frame_cores; /* the part of `cores` for size_plan.extra_frames, which ZeroMQ's I/O thread mostly handles */
     /* for_cpu is the number of nodes that the message rate requires. for_capacity is the number of edges or routers
      * that the connections require, or the number of shard leaders that the stored data requires. */
     double for_cpu, for_capacity;
@@ -25,6 +27,7 @@ typedef struct size_plan {
     size_history history;
     double replica_bytes, disk_bytes; /* disk space of one replica of one shard, and of all stores together */
     double index_bytes;               /* memory for the indexes and filters of all stores' tables */
+    double extra_frames;              /* per second, beyond those of routers with one edge and one shard */
     size_archive archive;
     size_tier tiers[SIZE_ROLES], total;
     double machines, for_cores, for_memory, for_disk;

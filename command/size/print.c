@@ -8,6 +8,7 @@
 #include "mesh/id.h"
 
 #define AMOUNT_MAX 32
+#define LINK_CORES_SHOWN 0.1
 
 /* Formats `value` with three significant digits and an SI prefix, such as "1.23 GB". Returns `text`. */
 static const char *scaled(char text[AMOUNT_MAX], double value, const char *unit)
@@ -83,6 +84,19 @@ static void put_reads(const size_input *in, const size_costs *costs, const size_
                     "disk reads %s visits/s x %g reads x %g replicas x %.0f%% uncached = %s/s, or %s/s per machine\n",
                     COUNT(p->visit_rate), costs->storage.visit_reads, in->replicas, 100 * p->uncached,
                     COUNT(p->disk_reads), COUNT(p->disk_reads / fmin(p->machines, stores)));
+}
+
+static void put_links(const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    if (p->total.frame_cores < LINK_CORES_SHOWN) {
+        return;
+    }
+    mesh_buf_printf(out, "links      %s more frames/s x 2 ends x %g us = %.1f cores, fitted to simulated cores\n",
+                    COUNT(p->extra_frames), 1e6 * costs->links.frame_seconds, p->total.frame_cores);
+    if (p->tiers[SIZE_LEADER].nodes > 1) {
+        mesh_buf_printf(out, "           Set cluster.turn_us to %d, or the nodes need more cores than this plan.\n",
+                        SIZE_TURN_US);
+    }
 }
 
 static void put_cold(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
@@ -165,7 +179,7 @@ static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out
         if (t->nodes < t->for_cpu || t->nodes < t->for_capacity) {
             mesh_buf_printf(out, "warning    The fixed number of %ss is too small for this workload.\n",
                             r == SIZE_LEADER ? "shard" : size_costs_roles[r]);
-        } else if (t->cores > t->nodes) {
+        } else if (fmax(t->cores - t->frame_cores, t->frame_cores) > t->nodes) {
             mesh_buf_printf(out, "warning    With its links to other nodes, each %s needs %.1f cores.\n",
                             size_costs_roles[r], t->cores / t->nodes);
         }
@@ -202,6 +216,7 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
     }
     put_counts(in, p, out);
     put_reads(in, costs, p, out);
+    put_links(costs, p, out);
     mesh_buf_printf(out, "\n%-10s %7s %9s %10s %17s\n", "at peak", "nodes", "cores", "memory", "network in+out");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_tier(size_costs_roles[r], &p->tiers[r], out);
@@ -245,6 +260,7 @@ void size_print_json(const size_input *in, const size_costs *costs, const size_p
     mesh_buf_printf(out, ",\"fewest_machines\":{\"count\":%.0f,\"memory_bytes_each\":%.0f}", p->fewest_machines,
                     p->machine_memory_bytes);
     mesh_buf_printf(out, ",\"disk_reads_per_s\":%.0f,\"archive_bytes\":%.0f", p->disk_reads, p->archive.bytes);
+    mesh_buf_printf(out, ",\"frame_cores\":%.6g", p->total.frame_cores);
     const size_ceilings ceilings = size_ceilings_of(in, costs, p);
     put_json_ceilings(&ceilings, out);
     mesh_buf_puts(out, "}\n");

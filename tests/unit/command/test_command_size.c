@@ -450,3 +450,38 @@ TEST(invalid_costs_are_rejected_with_the_reason)
     assert_true(size_costs_parse(size_costs_default(), &costs, error));
     assert_true(costs.disk_message_bytes > costs.body_bytes);
 }
+
+static size_plan plan_with_links(const char *line, mesh_buf *text)
+{
+    size_options o;
+    size_costs costs = round_costs();
+    costs.links = (size_link_costs){ .edge_frames = 6, .store_frames = 12, .frame_seconds = 1e-5 };
+    assert_true(parse(line, &o));
+    const size_plan p = size_model_plan(&o.input, &costs);
+    mesh_buf_clear(text);
+    size_print_text(&o.input, &costs, &p, text);
+    mesh_buf_put(text, "", 1);
+    costs.links.frame_seconds = 0;
+    assert_near(p.total.cores, size_model_plan(&o.input, &costs).total.cores + p.total.frame_cores);
+    return p;
+}
+
+TEST(more_links_cost_more_frames_at_both_ends_and_the_plan_recommends_pacing)
+{
+    mesh_buf text = { 0 };
+    size_plan p = plan_with_links("--users 1 --rate 1e6 --edges 1 --routers 1 --shards 1", &text);
+    assert_true(p.extra_frames == 0);
+    assert_null(strstr((const char *)text.data, "turn_us"));
+
+    /* At this rate, every link has a frame in each direction in every turn. */
+    p = plan_with_links("--users 1 --rate 1e6 --edges 7 --routers 2 --shards 4", &text);
+    assert_near(p.extra_frames, 2 * (6 + 3) * 2 / 750e-6);
+    assert_near(p.tiers[SIZE_ROUTER].frame_cores, 0.48);
+    assert_near(p.tiers[SIZE_EDGE].frame_cores, 0.32);
+    assert_near(p.tiers[SIZE_LEADER].frame_cores, 0.16);
+    assert_non_null(strstr((const char *)text.data, "Set cluster.turn_us to 750"));
+
+    p = plan_with_links("--users 1 --rate 10000 --edges 5000 --routers 1 --shards 5000", &text);
+    assert_in_range((unsigned)p.extra_frames, 17 * 10000, 18 * 10000);
+    mesh_buf_fini(&text);
+}
