@@ -35,6 +35,16 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is running but not ready"
           next: "GET /health/ready on the node's admin port shows the reason"
+      # A store whose event loop waits for the disk reports none of its own metrics.
+      - alert: ParleyDiskHangs
+        expr: >-
+          max by (node) (parley_store_disk_wait_seconds > 4
+          or (parley_blocked == 1 and on (node) last_over_time(parley_store_open[1d])))
+        for: 10s
+        labels: { severity: page }
+        annotations:
+          summary: "The disk of {{ $labels.node }} does not respond"
+          next: "Check its volume; parley cluster status shows whether another replica has taken over"
       - alert: ParleyShardWithoutLeader
         expr: max by (shard) (parley_router_leader_known) == 0
         for: 10s

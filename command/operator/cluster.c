@@ -36,6 +36,7 @@ void cmd_cluster_poll(cmd_cluster *c)
 {
     cmd_view_destroy(&c->view);
     c->view = cmd_view_new(c->conf, cmd_operator_poll(c->op));
+    cmd_view_add_blocked(c->view, cmd_operator_blocked(c->op));
 }
 
 mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role role)

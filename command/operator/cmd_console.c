@@ -98,6 +98,7 @@ static void put_cluster(console *c, mesh_buf *out)
 {
     c->texts = cmd_operator_poll(c->op);
     cmd_view *view = cmd_view_new(cmd_operator_conf(c->op), c->texts);
+    cmd_view_add_blocked(view, cmd_operator_blocked(c->op));
     cmd_view_json(view, out);
     cmd_view_destroy(&view);
 }

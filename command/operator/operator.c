@@ -42,6 +42,7 @@ struct cmd_operator {
     uint64_t round;          /* incremented for each poll and each command */
     bool polling, is_idle, ignores_stop;
     bool *up;       /* whether the link to each node is connected */
+    bool *blocked;  /* see cmd_operator_blocked */
     char **texts;   /* metrics text of each node */
     size_t *relays; /* for each edge, the number of routers that may still relay its response in this poll */
     /* each node's report for `parley doctor`; NULL unless cmd_operator_request_facts was called */
@@ -250,7 +251,15 @@ const char *const *cmd_operator_poll(cmd_operator *op)
     }
     drive(op, mesh_clock_now().mono + CMD_OPERATOR_POLL_TIMEOUT_MS, all_responded);
     op->polling = false;
+    for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
+        op->blocked[i] = op->texts[i] == NULL && mesh_link_is_connected(op->link, (mesh_peer)i);
+    }
     return (const char *const *)op->texts;
+}
+
+const bool *cmd_operator_blocked(const cmd_operator *op)
+{
+    return op->blocked;
 }
 
 const cmd_operator_facts *cmd_operator_request_facts(cmd_operator *op)
@@ -385,6 +394,7 @@ static cmd_operator *open_for(const char *dir, int64_t shard)
     op->shard = shard;
     op->out = mesh_out_new(mesh_conf_nodes(conf));
     op->up = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->up + 1);
+    op->blocked = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->blocked + 1);
     op->texts = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->texts + 1);
     op->relays = mesh_alloc(mesh_conf_nodes(conf) * sizeof *op->relays + 1);
     op->opened = op->serviced_at = mesh_clock_now().mono;
@@ -443,6 +453,7 @@ void cmd_operator_close(cmd_operator **op_p)
     mesh_conf_destroy(&op->conf);
     free(op->texts);
     free(op->relays);
+    free(op->blocked);
     free(op->up);
     free(op);
     *op_p = NULL;

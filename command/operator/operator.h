@@ -33,6 +33,8 @@ const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
 /* Polls the metrics of every node. Returns an array indexed by node, with NULL for nodes that are absent or timed
  * out. The array is valid until the next poll. */
 const char *const *cmd_operator_poll(cmd_operator *op);
+/* Returns an array indexed by node, which each poll updates: the node accepted a connection, but did not respond. */
+const bool *cmd_operator_blocked(const cmd_operator *op);
 typedef struct cmd_operator_facts {
     /* See mesh/conf/facts.h. NULL if the node did not respond. Empty if the node's release is too old to report
      * facts. */

@@ -63,6 +63,9 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->replaced = cmd_metrics_sum(text, "parley_store_replaced", NULL) != 0;
         n->generation = cmd_metrics_sum(text, "parley_store_generation", NULL);
         n->voters = (unsigned)cmd_metrics_sum(text, "parley_store_voters", NULL);
+        at = text;
+        n->votes = !cmd_metrics_next(&at, "parley_store_votes", &sample) || sample.value != 0;
+        n->failed_elections = (unsigned)cmd_metrics_sum(text, "parley_store_failed_elections", NULL);
         n->term = cmd_metrics_sum(text, "parley_store_term", NULL);
         n->last = cmd_metrics_sum(text, "parley_store_last_index", NULL);
         n->commit = cmd_metrics_sum(text, "parley_store_commit_index", NULL);
@@ -146,12 +149,19 @@ uint32_t cmd_view_shard_of(const cmd_view *view, mesh_slot slot)
     return view->map[slot];
 }
 
+/* A leader that has lost its majority can still copy its log to an empty store, but cannot make that store a voter. */
+static bool is_better_survivor(const cmd_node_view *n, const cmd_node_view *than)
+{
+    return n->votes != than->votes ? n->votes : n->last > than->last;
+}
+
 /* A store that is cut off from the others may not know yet that it is outdated. */
 static void find_generation(cmd_view *view, uint32_t shard, const char *const *texts)
 {
     cmd_shard_view *s = &view->shards[shard];
     mesh_peer stores[MESH_REPLICAS_MAX];
     size_t n_stores = mesh_conf_stores(view->conf, shard, stores);
+    s->survivor = MESH_NO_PEER;
     for (size_t i = 0; i < n_stores; i++) {
         s->generation =
             mesh_max(s->generation, cmd_metrics_sum(texts[stores[i]], "parley_store_shard_generation", NULL));
@@ -159,8 +169,14 @@ static void find_generation(cmd_view *view, uint32_t shard, const char *const *t
     for (size_t i = 0; i < n_stores; i++) {
         cmd_node_view *n = &view->nodes[stores[i]];
         n->outdated = n->outdated || (n->generation != 0 && n->generation < s->generation);
-        s->with_data += !n->outdated && (n->generation != 0 || n->last != 0);
+        const bool has_data = !n->outdated && (n->generation != 0 || n->last != 0);
+        n->votes = n->votes && has_data;
+        s->with_data += has_data;
+        s->voting += n->votes;
         s->down += !n->open;
+        if (has_data && (s->survivor == MESH_NO_PEER || is_better_survivor(n, &view->nodes[s->survivor]))) {
+            s->survivor = stores[i];
+        }
     }
 }
 
@@ -401,6 +417,50 @@ bool cmd_view_is_lost(const cmd_shard_view *shard)
     return shard->leader == MESH_NO_PEER && shard->generation != 0 && shard->with_data == 0 && shard->down == 0;
 }
 
+bool cmd_view_lacks_majority(const cmd_view *view, uint32_t shard)
+{
+    const cmd_shard_view *s = &view->shards[shard];
+    return s->leader == MESH_NO_PEER && s->survivor != MESH_NO_PEER && view->nodes[s->survivor].voters > 0 &&
+           2 * s->voting <= view->nodes[s->survivor].voters;
+}
+
+/* Says why a shard has no leader. check_links reports a third cause. */
+static void check_election(cmd_view *view, uint32_t shard)
+{
+    const cmd_shard_view *s = &view->shards[shard];
+    if (cmd_view_lacks_majority(view, shard)) {
+        add_problem(view, false, "shard %u cannot elect a leader with only %u of its %u voters (run parley doctor)",
+                    shard, s->voting, view->nodes[s->survivor].voters);
+    } else if (s->survivor != MESH_NO_PEER && view->nodes[s->survivor].failed_elections > 1) {
+        add_problem(view, false,
+                    "shard %u has failed %u elections in a row: its disks or links are too slow for store.election_ms",
+                    shard, view->nodes[s->survivor].failed_elections);
+    }
+}
+
+static void check_disk(cmd_view *view, const cmd_node_view *n, const char *text)
+{
+    cmd_sample sample;
+    while (cmd_metrics_next(&text, "parley_store_disk_wait_seconds", &sample)) {
+        char io[16];
+        if (sample.value >= CMD_VIEW_DISK_S) {
+            add_problem(view, true, "%s has waited %" PRIu64 " s for its disk (%s)", n->node->name, sample.value,
+                        cmd_metrics_label(&sample, "io", io, sizeof io));
+            return;
+        }
+    }
+}
+
+void cmd_view_add_blocked(cmd_view *view, const bool *blocked)
+{
+    for (size_t i = 0; blocked != NULL && i < view->n_nodes; i++) {
+        if (blocked[i] && view->nodes[i].node->role == MESH_STORE) {
+            add_problem(view, false, "%s accepts connections but does not respond, so its disk may hang (see its log)",
+                        view->nodes[i].node->name);
+        }
+    }
+}
+
 static void check_cluster(cmd_view *view, const char *const *texts)
 {
     for (size_t i = 0; i < view->n_nodes; i++) {
@@ -412,6 +472,7 @@ static void check_cluster(cmd_view *view, const char *const *texts)
             add_problem(view, true, "shard %zu has no leader: it has existed before, but no store has its data", i);
         } else if (s->leader == MESH_NO_PEER) {
             add_problem(view, !is_new_shard(view, (uint32_t)i), "shard %zu has no leader", i);
+            check_election(view, (uint32_t)i);
         } else if (s->voters > s->stores) {
             add_problem(view, true, "shard %zu has %u voters, but the config lists %u stores", i, s->voters, s->stores);
         }
@@ -419,6 +480,7 @@ static void check_cluster(cmd_view *view, const char *const *texts)
     for (size_t i = 0; i < view->n_nodes && view->n_shards > 0; i++) {
         if (view->nodes[i].node->role != MESH_OPERATOR && !view->nodes[i].absent) {
             check_node(view, &view->nodes[i]);
+            check_disk(view, &view->nodes[i], texts[i]);
         }
     }
     for (size_t i = 0; i < view->n_nodes; i++) {

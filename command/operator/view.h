@@ -12,6 +12,7 @@
 #define CMD_VIEW_LINK_S 3
 /* A login that has waited this long is a problem, because the SDKs abandon it after 10 s. */
 #define CMD_VIEW_LOGIN_WAIT_S 8
+#define CMD_VIEW_DISK_S 5 /* a disk is reported once an I/O has made no progress for this long */
 
 typedef enum cmd_member_role {
     CMD_NO_MEMBER,      /* the shard's leader does not list this store as a member, or the shard has no leader */
@@ -43,6 +44,8 @@ typedef struct cmd_node_view {
     bool replaced;       /* a later copy of the cluster has adopted the cold store or the file store */
     uint64_t generation; /* of its data; 0 if it has none, or if its release reports none */
     unsigned voters;     /* in its own Raft configuration */
+    bool votes;          /* it is one of these voters, and has current data */
+    unsigned failed_elections;
     cmd_member_role role;
     uint64_t term, last, commit;
     uint64_t applied; /* index of the last applied log entry, even if that entry changed no row */
@@ -57,6 +60,8 @@ typedef struct cmd_shard_view {
     uint64_t slots, term;
     uint64_t generation;      /* the newest that any of its stores knows of, or 0 */
     unsigned with_data, down; /* how many stores have data of that generation, and how many did not respond */
+    unsigned voting;          /* how many of the stores with data are voters */
+    mesh_peer survivor;       /* the store with data whose log is longest, preferably a voter; or MESH_NO_PEER */
 } cmd_shard_view;
 
 typedef struct cmd_view cmd_view;
@@ -64,6 +69,8 @@ typedef struct cmd_view cmd_view;
 /* Builds a view. texts holds the metrics of each node in the config, or NULL for a node that did not respond, and is
  * needed only during the call. conf must outlive the view. */
 cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts);
+/* Adds a problem for each store whose event loop is blocked. `blocked` is from cmd_operator_blocked, or NULL. */
+void cmd_view_add_blocked(cmd_view *view, const bool *blocked);
 void cmd_view_destroy(cmd_view **view_p);
 
 size_t cmd_view_nodes(const cmd_view *view); /* number of nodes in the config */
@@ -80,6 +87,7 @@ size_t cmd_view_edges_up(const cmd_view *view);
 size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);
 bool cmd_view_is_lost(const cmd_shard_view *shard); /* it has existed, all stores respond, and none has its data */
+bool cmd_view_lacks_majority(const cmd_view *view, uint32_t shard); /* it has data, but too few voters for a leader */
 /* Returns the shard that owns a slot according to the slot map of shard 0's leader, or CMD_VIEW_NO_SHARD if unknown. */
 uint32_t cmd_view_shard_of(const cmd_view *view, mesh_slot slot);
 /* These two functions return the number of health problems and the one-line text of problem i. A problem is a

@@ -47,18 +47,24 @@ struct mesh_admin {
 
 /* ---- called in the nodes' threads ---- */
 
+/* The callbacks run without the lock. One that waits for a disk would otherwise block the HTTP thread too. */
 static void report_status(void *arg)
 {
     member *m = arg;
     pthread_mutex_lock(&m->admin->lock);
-    if (m->asked) {
-        m->metrics.size = 0;
-        m->node.metrics(m->node.arg, &m->metrics);
-        m->missing = m->node.missing(m->node.arg);
-        m->blocks_rollout = !m->missing && m->node.blocks_rollout ? m->node.blocks_rollout(m->node.arg) : NULL;
-        m->asked = false;
-        pthread_cond_signal(&m->admin->answered);
+    const bool asked = m->asked;
+    pthread_mutex_unlock(&m->admin->lock);
+    if (!asked) {
+        return;
     }
+    /* The HTTP thread reads these fields only after `asked` is cleared. */
+    m->metrics.size = 0;
+    m->node.metrics(m->node.arg, &m->metrics);
+    m->missing = m->node.missing(m->node.arg);
+    m->blocks_rollout = !m->missing && m->node.blocks_rollout ? m->node.blocks_rollout(m->node.arg) : NULL;
+    pthread_mutex_lock(&m->admin->lock);
+    m->asked = false;
+    pthread_cond_signal(&m->admin->answered);
     pthread_mutex_unlock(&m->admin->lock);
 }
 
@@ -187,6 +193,11 @@ static unsigned print_metrics(const mesh_admin *admin, mesh_buf *out)
                        "# TYPE parley_draining gauge\n");
     for (size_t i = 0; i < admin->n; i++) {
         mesh_buf_printf(out, "parley_draining{node=\"%s\"} %d\n", admin->members[i].node.name, mesh_loop_stopping());
+    }
+    mesh_buf_puts(out, "# HELP parley_blocked 1 if the node's event loop does not respond.\n"
+                       "# TYPE parley_blocked gauge\n");
+    for (size_t i = 0; i < admin->n; i++) {
+        mesh_buf_printf(out, "parley_blocked{node=\"%s\"} %d\n", admin->members[i].node.name, admin->members[i].asked);
     }
     mesh_admin_merge(pages, n, out);
     return 200;

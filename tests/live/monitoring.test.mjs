@@ -174,6 +174,13 @@ test('released metrics keep their names, and all others follow the Prometheus co
   assert.deepEqual([...new Set(found)].sort(), RELEASED);
 });
 
+function assertRules(tests) {
+  const file = join(cluster.data, 'prometheus/rules.json');
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  assert.equal(status, 0, stdout + stderr);
+}
+
 test('alerts name the missing links to running nodes only', { skip }, () => {
   const series = [
     'parley_uptime_seconds{node="router1"}',
@@ -191,10 +198,7 @@ test('alerts name the missing links to running nodes only', { skip }, () => {
   };
   const input = series.map((name) => ({ series: name, values: '60+60x3' }));
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
-  const file = join(cluster.data, 'prometheus/links.json');
-  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  assert.equal(status, 0, stdout + stderr);
+  assertRules(tests);
 });
 
 test('alerts name slow nodes, but not their peers', { skip }, () => {
@@ -226,10 +230,24 @@ test('alerts name slow nodes, but not their peers', { skip }, () => {
     ),
   };
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
-  const file = join(cluster.data, 'prometheus/slow.json');
-  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  assert.equal(status, 0, stdout + stderr);
+  assertRules(tests);
+});
+
+test('an alert names a store whose disk hangs, even if that blocks its event loop', { skip }, () => {
+  const input = [
+    { series: 'parley_store_disk_wait_seconds{node="waits",io="flush"}', values: '0+60x20' },
+    { series: 'parley_store_disk_wait_seconds{node="busy",io="flush"}', values: '2x20' },
+    { series: 'parley_store_open{node="blocked"}', values: '1 stale' },
+    { series: 'parley_blocked{node="blocked"}', values: '0 1x19' },
+    { series: 'parley_blocked{node="edge1"}', values: '0 1x19' },
+  ];
+  const firing = {
+    expr: 'sum by (node) (ALERTS{alertstate="firing",alertname="ParleyDiskHangs"})',
+    eval_time: '20m',
+    exp_samples: ['waits', 'blocked'].map((node) => ({ labels: `{node="${node}"}`, value: 1 })),
+  };
+  const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
+  assertRules(tests);
 });
 
 test('a shrinking edge pool raises no alert until it is empty', { skip }, () => {
@@ -247,10 +265,7 @@ test('a shrinking edge pool raises no alert until it is empty', { skip }, () => 
   });
   const expected = [firing('15m'), firing('19m', '{alertname="ParleyNoEdge"}')];
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: expected }];
-  const file = join(cluster.data, 'prometheus/pool.json');
-  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  assert.equal(status, 0, stdout + stderr);
+  assertRules(tests);
 });
 
 test('an alert names a vanished member of the pool, unless another node knows better', { skip }, () => {
@@ -272,10 +287,7 @@ test('an alert names a vanished member of the pool, unless another node knows be
     exp_samples: ['frozen', 'killed'].map((member) => ({ labels: `{member="${member}"}`, value: 1 })),
   };
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
-  const file = join(cluster.data, 'prometheus/vanished.json');
-  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }));
-  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
-  assert.equal(status, 0, stdout + stderr);
+  assertRules(tests);
 });
 
 test('alerts report a lag, damage and a recent gap of the archive, but not the old figures of one replica', {

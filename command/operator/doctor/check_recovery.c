@@ -21,20 +21,6 @@ static void check_store(cmd_diagnosis *d, const cmd_view *view, const cmd_node_v
     }
 }
 
-/* Returns the store with the shard's longest log. At least one store must have data. */
-static const cmd_node_view *best_survivor(const cmd_view *view, uint32_t shard)
-{
-    const cmd_node_view *best = NULL;
-    for (size_t i = 0; i < cmd_view_nodes(view); i++) {
-        const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
-        if (n->node->role == MESH_STORE && n->node->shard == shard && !n->outdated &&
-            (best == NULL || n->last > best->last)) {
-            best = n;
-        }
-    }
-    return best;
-}
-
 static void check_shard(cmd_diagnosis *d, const cmd_view *view, uint32_t shard)
 {
     const cmd_shard_view *s = cmd_view_shard(view, shard);
@@ -48,11 +34,11 @@ static void check_shard(cmd_diagnosis *d, const cmd_view *view, uint32_t shard)
                               : "run `parley restore`",
                           "A shard has no data");
     }
-    const cmd_node_view *survivor = s->leader == MESH_NO_PEER && s->with_data > 0 ? best_survivor(view, shard) : NULL;
-    if (survivor != NULL && 2 * s->with_data <= survivor->voters) {
+    if (cmd_view_lacks_majority(view, shard)) {
+        const cmd_node_view *survivor = cmd_view_node(view, s->survivor);
         cmd_diagnosis_add(d, CMD_PROBLEM,
                           "Only %u of the %u replicas of shard %u %s. %s run `parley store salvage` on %s. " SEE,
-                          s->with_data, survivor->voters, shard, s->down > 0 ? "can be reached with data" : "have data",
+                          s->voting, survivor->voters, shard, s->down > 0 ? "can be reached with data" : "have data",
                           s->down > 0 ? "Start the others. If their disks are lost," : "If the other disks are lost,",
                           survivor->node->name, "A majority of the disks is lost");
     }

@@ -43,6 +43,7 @@ static cmd_severity diagnose(cmd_operator *op, bool json)
         cmd_operator_sleep(op, FIRST_PAUSE_MS << (polls - 1));
         in.metrics = cmd_operator_poll(op);
     }
+    in.blocked = cmd_operator_blocked(op);
     Mesh__ColdReport cold;
     in.cold = read_cold(op, in.metrics, &cold) ? &cold : NULL;
     cmd_severity worst = CMD_PROBLEM;

@@ -91,6 +91,7 @@ static void check_cluster(cmd_diagnosis *d)
 {
     cmd_view *view = cmd_view_new(d->in->conf, d->in->metrics);
     const cmd_node_view *first = NULL, *other = NULL;
+    cmd_view_add_blocked(view, d->in->blocked);
     for (size_t i = 0; i < cmd_view_problems(view); i++) {
         cmd_diagnosis_add(d, CMD_PROBLEM, "%s", cmd_view_problem(view, i));
     }

@@ -273,6 +273,41 @@ static void expect(world *w, const char *problem, size_t n)
     assert_non_null(strstr(text_of(w, cmd_view_json), "{\"green\":false,"));
 }
 
+TEST(a_store_whose_disk_hangs_is_named)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    line(w, STORE2, "parley_store_disk_wait_seconds{node=\"store2\",io=\"log\"} %d\n", CMD_VIEW_DISK_S - 1);
+    look(w);
+    assert_int_equal(cmd_view_problems(w->view), 0);
+    line(w, STORE2, "parley_store_disk_wait_seconds{node=\"store2\",io=\"flush\"} 7\n");
+    expect(w, "store2 has waited 7 s for its disk (flush)", 1);
+
+    w->seen[STORE2] = NULL;
+    expect(w, "store2 is down", 1);
+    cmd_view_add_blocked(w->view, (bool[NODES]){ [STORE2] = true });
+    assert_non_null(strstr(cmd_view_problem(w->view, 1), "store2 accepts connections but does not respond"));
+    world_destroy(w);
+}
+
+TEST(a_shard_that_cannot_elect_says_why)
+{
+    world *w = world_new();
+    for (size_t i = STORE1; i <= STORE3; i++) {
+        line(w, i, "parley_store_voters{node=\"x\"} 3\nparley_store_failed_elections{node=\"x\"} 6\n");
+    }
+    look(w);
+    assert_non_null(strstr(cmd_view_problem(w->view, 1), "shard 0 has failed 6 elections in a row"));
+
+    /* Two stores have lost their disks, and have received the log as standbys. */
+    line(w, STORE1, "parley_store_votes{node=\"x\"} 0\n");
+    line(w, STORE3, "parley_store_votes{node=\"x\"} 0\n");
+    look(w);
+    assert_non_null(strstr(cmd_view_problem(w->view, 1), "cannot elect a leader with only 1 of its 3 voters"));
+    assert_int_equal(cmd_view_shard(w->view, 0)->survivor, STORE2);
+    world_destroy(w);
+}
+
 TEST(cluster_problems_are_reported)
 {
     world *w = world_new();
