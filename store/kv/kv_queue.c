@@ -239,9 +239,7 @@ static void wait_for_progress(store_kv *kv)
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && (kv->leaving == NULL || kv->to_flush != NULL) &&
            (kv->entries == NULL || kv->synced < kv->entries->ticket)) {
-        struct timespec until;
-        clock_gettime(CLOCK_MONOTONIC, &until);
-        until.tv_sec += BLOCKED_WARN_S;
+        const struct timespec until = { .tv_sec = (time_t)(mesh_clock_us() / 1000000) + BLOCKED_WARN_S };
         if (pthread_cond_timedwait(&kv->progress, &kv->lock, &until) == ETIMEDOUT) {
             mesh_log(MESH_WARN, "disk_blocks", "path=%s next=%s", kv->path,
                      "this store responds again when a write ends; check the volume");
