@@ -4,19 +4,18 @@
 #define C(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_COUNTER, NULL }
 #define G(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_GAUGE, NULL }
 #define CLOSED(stat, why)                                                                                              \
-    [stat] = { "parley_edge_closed_total", "Connections closed by this edge, by reason.", MESH_COUNTER,                \
-               "reason=\"" why "\"" }
+    [stat] = { "parley_edge_closed_total", "Connections closed by this edge.", MESH_COUNTER, "reason=\"" why "\"" }
 
 #define ADDRESS(stat, what)                                                                                            \
-    [stat] = { "parley_edge_address_limited_total", "Requests rejected by a per-IP rate limit, by reason.",            \
-               MESH_COUNTER, "reason=\"" what "\"" }
+    [stat] = { "parley_edge_address_limited_total", "Requests rejected by a per-IP rate limit.", MESH_COUNTER,         \
+               "reason=\"" what "\"" }
 
 #define TENANT(stat, what)                                                                                             \
-    [stat] = { "parley_edge_tenant_limited_total", "Requests rejected by a per-tenant limit, by reason.",              \
-               MESH_COUNTER, "reason=\"" what "\"" }
+    [stat] = { "parley_edge_tenant_limited_total", "Requests rejected by a per-tenant limit.", MESH_COUNTER,           \
+               "reason=\"" what "\"" }
 
 #define DAY(stat, what)                                                                                                \
-    [stat] = { "parley_edge_day_limited_total", "Requests rejected by a daily quota, by reason.", MESH_COUNTER,        \
+    [stat] = { "parley_edge_day_limited_total", "Requests rejected by a daily quota.", MESH_COUNTER,                   \
                "reason=\"" what "\"" }
 
 #define TOOK(i, ms)                                                                                                    \
@@ -77,7 +76,8 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     C(EDGE_METRIC_STATE_READS, "state_reads_total", "Pages of user state read to recover missing updates."),
     C(EDGE_METRIC_HINTS, "hints_total", "Hints (typing indicators and read counts) sent to clients."),
     C(EDGE_METRIC_HINTS_DROPPED, "hints_dropped_total",
-      "Hints dropped because more than 64 KiB were queued for the client."),
+      "Hints, custom events and stream pieces dropped because more than 64 KiB were queued for the client, or by the "
+      "edge's delivery limit."),
     C(EDGE_METRIC_HINTS_LATE, "hints_late_total",
       "Hint frames that were duplicates, out of order, or from before a router restart."),
     C(EDGE_METRIC_HINTS_MISSED, "hints_missed_total",

@@ -102,9 +102,9 @@ void store_archiving_print(const store_core *core, mesh_buf *out)
     print_gauge(core, out, "parley_store_archive_gap_timestamp_seconds",
                 "Unix time at which the latest gap in the shard's archive ended; 0 if there is none.",
                 a->gap_ms / 1000);
-    print_gauge(
-        core, out, "parley_store_archive_problem",
-        "What the archiver last reported: 0 nothing, 1 no complete base, 2 the archive is not writable, 3 a file "
-        "is not readable, 4 the archive is damaged, 5 another archiver holds it, 6 it has another history.",
-        (uint64_t)a->problem);
+    print_gauge(core, out, "parley_store_archive_problem",
+                "What the archiver last reported: 0 nothing, 1 no complete base, 2 the archive or its key is unusable, "
+                "3 a file is not readable, 4 the archive is damaged, 5 another archiver holds it, "
+                "6 it has another history.",
+                (uint64_t)a->problem);
 }
