@@ -6,7 +6,7 @@ import { setImmediate as settle } from 'node:timers/promises';
 import { FileHistory, PAGES_MAX } from '../../web/app/media/file_history.js';
 import { isEdited, linkPreviewOf, voiceOf } from '../../web/client/view/media/metadata.js';
 import { PHOTO_BYTES_MAX, PhotoCache } from '../../web/app/media/photo_cache.js';
-import { waveformOf } from '../../web/app/media/recording.js';
+import { waveformOf } from '../../web/client/view/media/waveform.js';
 import { Unsent } from '../../web/app/unsent.js';
 
 test('a message waits for the earlier uploads of its own chat, whichever ends first', async () => {

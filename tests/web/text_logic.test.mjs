@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { test } from 'node:test';
 import { createDocumentParser } from '../../web/client/view/text/document.js';
-import { searchEmoji, withTone } from '../../web/app/text/emoji_search.js';
+import { searchEmoji, withTone } from '../../web/client/view/text/emoji_search.js';
 import { isSendKey } from '../../web/app/text/keys.js';
 import { COLORED_MAX, countNodes, NODES_MAX, TEX_MAX } from '../../web/client/view/text/limits.js';
 import { createParser } from '../../web/client/view/text/markdown.js';

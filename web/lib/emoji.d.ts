@@ -1,3 +1,3 @@
 // Types for a module that the build generates.
-declare const all: import('../app/text/emoji_search.js').Emoji[];
+declare const all: import('../client/view/text/emoji_search.js').Emoji[];
 export default all;

@@ -5,6 +5,7 @@ import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { openChat } from '../open.js';
 import { t } from '../../client/view/texts.js';
+import { formatClock } from '../../client/view/media/clock.js';
 import { BARS } from '../../client/view/media/metadata.js';
 import { Playback } from './playback.js';
 
@@ -13,10 +14,6 @@ import { Playback } from './playback.js';
 
 /** @param {Model} model */
 export const audioOf = (model) => model.state(Playback).audio;
-
-/** Formats a time as 1:05. */
-const formatClock = (/** @type {number} */ seconds) =>
-  `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, '0')}`;
 
 /**
  * @param {string} waveform

@@ -1,27 +1,11 @@
 // Records a voice message from the microphone, and measures its volume for the waveform.
-import { BARS } from '../../client/view/media/metadata.js';
+import { BITS_PER_SECOND, SAMPLE_MS, SECONDS_MAX, waveformOf } from '../../client/view/media/waveform.js';
 
-const BITS_PER_SECOND = 48000;
-const SAMPLE_MS = 100;
-const SECONDS_MAX = 1800;
 const EXTENSIONS = /** @type {Record<string, string>} */ ({
   'audio/mp4': 'm4a',
   'audio/ogg': 'ogg',
   'audio/webm': 'webm',
 });
-
-/**
- * Reduces any number of volume samples to a waveform.
- * @param {number[]} levels
- */
-export function waveformOf(levels) {
-  const step = levels.length / BARS;
-  const peaks = Array.from({ length: BARS }, (_, i) =>
-    Math.max(0, ...levels.slice(Math.floor(i * step), Math.ceil((i + 1) * step))),
-  );
-  const loudest = Math.max(...peaks) || 1;
-  return peaks.map((peak) => Math.round((9 * peak) / loudest)).join('');
-}
 
 export class Recording {
   /** @type {number[]} The peak of each sample so far, from 0 to 1. */

@@ -4,7 +4,7 @@ import { html } from '../lit.js';
 import { openChat } from '../open.js';
 import { avatarOf } from '../text.js';
 import { t } from '../../client/view/texts.js';
-import { MessageSearch } from '../threads/message_search.js';
+import { MessageSearch } from '../../client/view/message_search.js';
 import { openSearch } from '../threads/open_search.js';
 import { foundMessage, marked } from '../threads/search.js';
 

@@ -7,10 +7,10 @@ import { browserStorage } from '../storage.js';
 import { ownerIn } from '../tenant_storages.js';
 import { isComposing } from './keys.js';
 import { direction, t } from '../../client/view/texts.js';
-import { searchEmoji, withTone } from './emoji_search.js';
+import { searchEmoji, withTone } from '../../client/view/text/emoji_search.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
-/** @typedef {import('./emoji_search.js').Emoji} Emoji */
+/** @typedef {import('../../client/view/text/emoji_search.js').Emoji} Emoji */
 /** @typedef {{title: string, entries: Emoji[], symbol?: unknown}} Section */
 
 const STYLES = `

@@ -10,7 +10,7 @@ import { avatarOf, withSender } from '../text.js';
 import { plainText } from '../../client/view/text/parser.js';
 import { t } from '../../client/view/texts.js';
 import { authorLabel, formatTimestamp } from '../../client/view/format.js';
-import { MessageSearch } from './message_search.js';
+import { MessageSearch } from '../../client/view/message_search.js';
 import { SearchFilters } from './search_filters.js';
 
 /** @typedef {import('../view_model.js').Model} Model */

@@ -1,5 +1,5 @@
 // Types of the shared view logic, for use in JSDoc comments.
-import type { Client, Message, Pending } from '../index.js';
+import type { Chat, Client, Message, Pending } from '../index.js';
 import type { Names } from './names.js';
 import type { Policies } from './policies.js';
 
@@ -16,6 +16,15 @@ export interface Viewer {
   policies?: Policies;
   /** Returns false for a feature that the application has turned off, such as 'reactions'. */
   has(feature: string): boolean;
+}
+
+/** What a `MessageSearch` needs from its view. */
+export interface SearchOwner {
+  client: Client;
+  names: Pick<Names, 'learnFrom'>;
+  titleOf(chat: Chat): string;
+  changed(): void;
+  onClose(stop: () => void): void;
 }
 
 /** Why the user cannot post in a chat, and what the user can do about it. */

@@ -1,12 +1,12 @@
 // One search for chats by name, and for messages by text and file name. Results from data on this device appear at once,
 // even offline. The server's results are merged in when the user stops typing.
-import { fold, matchesQuery, termsOf } from '../../client/matching.js';
-import { truncate } from '../../client/text.js';
-import { errorMessage } from '../../client/view/format.js';
-import { isDeletedFromList } from '../../client/view/deleted_chats.js';
+import { fold, matchesQuery, termsOf } from '../matching.js';
+import { truncate } from '../text.js';
+import { errorMessage } from './format.js';
+import { isDeletedFromList } from './deleted_chats.js';
 
-/** @typedef {import('../../client/index.js').Chat} Chat */
-/** @typedef {import('../../client/index.js').Message} Message */
+/** @typedef {import('../index.js').Chat} Chat */
+/** @typedef {import('../index.js').Message} Message */
 
 const LOOKED = 1000; // only this many characters of each chat's last message are searched
 const TYPING_MS = 250; // the server is asked after this pause in typing
@@ -26,7 +26,7 @@ export class MessageSearch {
   words = '';
   /** The ID of the only chat to search, or ''. */
   scope = '';
-  /** @type {import('../../client/index.js').SearchFilters} Has only the filters that are set. */
+  /** @type {import('../index.js').SearchFilters} Has only the filters that are set. */
   filters = {};
   /** @type {Message[]} Newest first. There can be more than `limit`. */
   found = [];
@@ -38,13 +38,14 @@ export class MessageSearch {
   #firstPage;
   /** @type {Promise<void> | undefined} */
   #onDevice;
-  #timer = 0;
+  /** @type {any} */
+  #timer;
   #model;
   #page;
   #isShown;
 
   /**
-   * @param {import('../view_model.js').Model} model
+   * @param {import('./types.js').SearchOwner} model
    * @param {number} page Messages per page.
    * @param {() => boolean} [isShown] The search pauses when this is false.
    */
@@ -77,7 +78,7 @@ export class MessageSearch {
     this.#firstPage = undefined;
     if (isFiltered ? !canMatch : !words) this.found = [];
     else this.#onDevice = this.#searchDevice(true);
-    if (this.remote.isBusy) this.#timer = window.setTimeout(() => this.finish(), TYPING_MS);
+    if (this.remote.isBusy) this.#timer = setTimeout(() => this.finish(), TYPING_MS);
   }
 
   /** Asks the server without waiting for a pause in typing. Resolves when the first page is complete. */

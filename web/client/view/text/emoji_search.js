@@ -1,7 +1,7 @@
 // Searches the emoji data and applies skin tones. Does not use the DOM.
 
 /**
- * An entry of lib/emoji.js. `version` is the Unicode Emoji version that introduced it.
+ * An entry of emoji-picker-element-data. `version` is the Unicode Emoji version that introduced it.
  * @typedef {object} Emoji
  * @property {string} emoji
  * @property {string} annotation
