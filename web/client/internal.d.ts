@@ -333,6 +333,8 @@ export interface Platform {
   fetch?: typeof fetch;
   /** For the files of the offline client, if the constructor of Blob does not accept bytes. */
   createBlob?: (bytes: Uint8Array<ArrayBuffer>, type: string) => Promise<Blob>;
+  /** Where the offline client keeps the bytes of files, instead of in rows. */
+  disk?: Disk;
   rows: (name: string, options: Options) => Promise<Rows>;
   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
 }
@@ -445,10 +447,34 @@ export interface LocalFile extends Partial<Attachment> {
     sealed?: Copy & { key: string };
   };
 }
-/** The rows `f/ID/0` and so on. */
+export type Disk = import('./react-native/disk.js').Disk;
+/** The first segment of a path on the disk. The system may delete the files of all areas but `outbox`. */
+export type Area = 'outbox' | 'cache' | 'temporary';
+/** What `fileStore()` returns. A method that creates a file also creates its folder. */
+export interface FileSystem {
+  uriOf(path: string): string;
+  /** Returns paths. All other methods take URIs. */
+  list(area: Area): string[];
+  sizeOf(uri: string): number | undefined;
+  read(uri: string): Promise<Uint8Array>;
+  readNow(uri: string): Uint8Array;
+  readRange(uri: string, from: number, length: number): Promise<Uint8Array>;
+  readBase64(uri: string): Promise<string>;
+  createFolderOf(uri: string): void;
+  /** A string is base64. */
+  append(uri: string, content: Uint8Array | string): void;
+  copy(from: string, to: string): void;
+  move(from: string, to: string): void;
+  /** Ignores a missing file. */
+  delete(uri: string): void;
+  erase(): void;
+}
+/** The rows `f/ID/0` and so on, or a file on the disk. */
 export interface Copy {
   id: string;
+  /** 1 for a file on the disk. A client without that disk then misses a row, and sends no empty file. */
   chunks: number;
+  path?: string;
 }
 /** A message that has a cached file. With `isAhead`, the server has confirmed it, and its entry has yet to arrive. */
 export interface Holder extends MessageAt {
@@ -472,6 +498,7 @@ export interface CachedFile extends Copy {
 export interface OfflineOptions extends EngineOptions {
   put: PutFile;
   fetch?: typeof fetch;
+  disk?: Disk;
   fileCacheBytes: number;
   prefetchChats: number;
   pendingInList?: boolean;

@@ -5,7 +5,7 @@ export const FILE_BYTES = 25 * 1024 * 1024;
 // A blob URL has the page's origin, so a type that can run scripts, such as SVG or HTML, must not reach a Blob.
 const SAFE_TYPE = /^(image\/(png|jpeg|gif|webp|avif|bmp)|(audio|video)\/[a-z0-9.-]+)(?=;|$)/i;
 
-/** @param {Blob | Uint8Array} file */
+/** @param {{size: number} | Uint8Array} file */
 export function checkFileSize(file) {
   const size = file instanceof Uint8Array ? file.byteLength : file.size;
   if (size <= FILE_BYTES) return;

@@ -13,6 +13,8 @@ type Fields = Record<string, Json>;
 export type Rewrite = (fields: Fields) => Promise<void>;
 
 export interface Provider {
+  /** Only the native library has it. */
+  diskFiles?: DiskFiles;
   required: boolean;
   attach(context: Context, login: string): Promise<Cipher>;
   files(): Promise<typeof import('./files.js')>;
@@ -207,4 +209,12 @@ export interface Decrypted {
   reason?: Message['undecryptable'];
   /** True if fetchKeys() may improve the result. */
   needsKeys?: boolean;
+}
+
+/** `from` and `to` are absolute paths. */
+export interface DiskFiles {
+  /** Resolves with the file's key. */
+  encrypt(from: string, to: string): Promise<string>;
+  decrypt(from: string, to: string, key: string): Promise<unknown>;
+  decryptBase64(data: string, key: string): Promise<string>;
 }

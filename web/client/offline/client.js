@@ -10,46 +10,23 @@ import {
   id,
   invalid,
   is,
-  list,
   object,
-  optional,
   text,
 } from '../arguments.js';
 import { BaseClient } from '../client.js';
 import { noOption } from '../encrypted.js';
-import { toAttachments, toChunks } from './copies.js';
+import { toChunks } from './copies.js';
 import { createEngine } from './engine.js';
 import { LocalDrafts } from './local_drafts.js';
 import { Logouts } from './logout.js';
 import { HANDLER_MS, subjectOf } from './notifications.js';
+import { withFiles } from './outgoing_files.js';
 import { rowsWithPending } from './pending_rows.js';
 
 /** @typedef {import('../index.js').FallbackOptions} FallbackOptions */
 
 const PREFETCH_CHATS = 20;
 const FILE_CACHE_BYTES = 64 * 1024 * 1024;
-const FILES_BYTES_MAX = 32 * 1024 * 1024; // a message's files pass through memory
-
-const bytes = is(
-  'a Uint8Array or an ArrayBuffer',
-  (value) => ArrayBuffer.isView(value) || value instanceof ArrayBuffer,
-);
-const content = { bytes, contentType: text, width: count, height: count };
-const thumbnail = optional(object(content, { some: ['bytes'] }));
-const checkFiles = list(
-  object({ ...content, name: text, preview: flag, thumbnail, stripMetadata: flag }, { some: ['bytes'] }),
-);
-
-/** @param {Record<string, any>} message */
-function withFiles({ files: given, ...message }) {
-  /** @type {import('./index.js').OutgoingFile[]} */
-  const files = checkFiles(given, 'send: message.files');
-  if (files.length === 0) return message;
-  const size = files.reduce((sum, file) => sum + file.bytes.byteLength + (file.thumbnail?.bytes.byteLength ?? 0), 0);
-  if (size > FILES_BYTES_MAX)
-    throw invalid(`send: the files have ${size} bytes; the limit is ${FILES_BYTES_MAX}. Use upload() instead.`);
-  return { ...message, attachments: [...(message.attachments ?? []), ...files.flatMap(toAttachments)] };
-}
 
 const payload = is('an object', (value) => Boolean(value) && typeof value === 'object');
 /** @param {Record<string, import('../arguments.js').Check>} fields @returns {import('../arguments.js').Check} */
@@ -81,6 +58,7 @@ export class OfflineClient extends BaseClient {
   #logouts;
   #newId;
   #createBlob;
+  #disk;
   #pendingInList;
   /** @type {{sources: unknown[], rows: import('../index.js').Chat[]}} */
   #list = { sources: [], rows: [] };
@@ -102,6 +80,7 @@ export class OfflineClient extends BaseClient {
       isMessageAwaited,
       put: platform.put,
       fetch: platform.fetch,
+      disk: platform.disk,
       fileCacheBytes,
       prefetchChats: prefetchChats ?? PREFETCH_CHATS,
     };
@@ -114,6 +93,7 @@ export class OfflineClient extends BaseClient {
     this.#logouts = logouts;
     this.#newId = platform.newId;
     this.#createBlob = platform.createBlob;
+    this.#disk = platform.disk;
     this.#pendingInList = pendingInList;
   }
 
@@ -204,11 +184,21 @@ export class OfflineClient extends BaseClient {
   /** @param {import('../index.js').NewMessage & {files?: import('./index.js').OutgoingFile[]}} message */
   send(message) {
     if (message?.clientMsgId === '') message = { ...message, clientMsgId: undefined };
+    /** @type {string[]} */
+    const held = [];
     try {
-      return super.send(message?.files ? withFiles(message) : message);
+      const result = super.send(message?.files ? withFiles(message, this.#disk, held) : message);
+      if (held.length > 0) result.catch(() => {}).then(() => this.#release(held));
+      return result;
     } catch (error) {
+      for (const path of held) this.#disk?.delete(path);
       return Promise.reject(error);
     }
+  }
+  /** From now on, these files stay only if the outbox has their message. @param {string[]} paths */
+  #release(paths) {
+    for (const path of paths) this.#disk?.release(path);
+    BaseClient.callEngine(this, 'sweepOutbox').catch(() => {}); // a closed client sweeps at its next start
   }
   /** @param {string} id @param {FallbackOptions} [options] @returns {Promise<boolean>} */
   retry(id, options) {

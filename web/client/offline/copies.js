@@ -1,9 +1,9 @@
-// The copies of files that wait for their upload. A storage holds JSON, so the rows `f/` have chunks in base64.
+// The copies of files that wait for their upload. A storage holds JSON, so the rows `f/` have chunks in base64. A
+// client with a disk keeps new copies there instead.
 //
 // In the outbox, such a file is an attachment without a `ref`. If the plain client opens the storage, the server
 // therefore rejects the message instead of storing it without the file.
 import { ParleyError } from '../errors.js';
-import { stripMetadata } from '../metadata/index.js';
 
 /**
  * @typedef {import('../internal.js').Copy} Copy
@@ -47,27 +47,6 @@ export const keysOf = ({ id, chunks }, table = 'f') => Array.from({ length: chun
 export const copiesOf = ({ local }) => (local.sealed ? [local, local.sealed] : [local]);
 
 /**
- * Returns a file and its thumbnail in a form that can pass to the engine, even in another tab.
- * @param {import('./index.js').OutgoingFile} file
- * @returns {Record<string, any>[]}
- */
-export function toAttachments({ bytes, contentType, thumbnail, stripMetadata: strips, ...rest }) {
-  const given =
-    'buffer' in bytes ? new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength) : new Uint8Array(bytes);
-  const view = strips ? stripMetadata(given) : given;
-  const file = {
-    ...rest,
-    contentType: contentType || 'application/octet-stream',
-    size: view.length,
-    base64: toChunks(view),
-  };
-  return [
-    file,
-    ...(thumbnail ? toAttachments({ ...thumbnail, name: rest.name, stripMetadata: strips, preview: true }) : []),
-  ];
-}
-
-/**
  * Moves the bytes out of a request's attachments into rows.
  * @param {Record<string, any>} fields @param {() => string} newId
  */
@@ -96,11 +75,25 @@ export async function readCopies(rows, items) {
   return (await rows.get(keys)).map((chunk, i) => [keys[i], chunk]);
 }
 
+/** @param {LocalFile} file */
+const lost = ({ name = '' }) =>
+  new ParleyError({ name: 'storage', message: `the storage no longer has the file "${name}"` });
+
 /** @param {import('../internal.js').Rows} rows @param {LocalFile} file @param {Copy} copy @returns {Promise<string[]>} */
 export async function readChunks(rows, file, copy = file.local) {
   const chunks = await rows.get(keysOf(copy));
-  if (!chunks.includes(undefined)) return chunks;
-  throw new ParleyError({ name: 'storage', message: `the storage no longer has the file "${file.name ?? ''}"` });
+  if (chunks.includes(undefined)) throw lost(file);
+  return chunks;
+}
+
+/**
+ * Returns the size of a copy on the disk. Throws if it is missing, or a power failure has truncated it.
+ * @param {import('../internal.js').Disk} disk @param {LocalFile} file @param {string} path
+ */
+export function checkedSize(disk, file, path) {
+  const size = disk.sizeOf(path);
+  if (size === undefined || size < (file.size ?? 0)) throw lost(file);
+  return size;
 }
 
 /** Returns an item whose files are uploaded as the server must see it. @param {import('../internal.js').OutboxItem} item */

@@ -3,11 +3,12 @@ import { httpUrlOf } from '../address.js';
 import { isNoAccess, ParleyError } from '../errors.js';
 import { joined } from '../metadata/bytes.js';
 import { receiveRest } from '../transfer.js';
-import { CHUNK_BYTES, fromChunks, toChunks } from './copies.js';
+import { CHUNK_BYTES, fromChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').CachedFile} CachedFile
- * @typedef {{type: string} & ({bytes: Uint8Array} | {chunks: string[]})} Content A cached file is left in base64.
+ * @typedef {{type: string} & ({bytes: Uint8Array} | {chunks: string[]} | {path: string})} Content A cached file is
+ *   left in base64, or on the disk.
  */
 
 const notFound = (/** @type {string} */ ref) =>
@@ -72,7 +73,7 @@ class CacheSink {
     const bytes = joined(parts);
     const end = bytes.length - held;
     if (held > 0) this.#unsaved.push(bytes.slice(end));
-    this.saved = this.#cache.append(this.#file, toChunks(bytes.subarray(0, end)), {
+    this.saved = this.#cache.append(this.#file, bytes.subarray(0, end), {
       size: this.size - held,
       type: this.type,
       isComplete,
@@ -129,15 +130,19 @@ export class Downloads {
   /** @param {CachedFile} file @param {number | undefined} size @param {AbortSignal} signal @returns {Promise<Content>} */
   async #fetch(file, size, signal) {
     const { files } = this.#context;
+    const { disk } = this.#options;
     try {
       const { isComplete } = file; // an eviction during the read resets it
-      const chunks = await files.read(file);
-      if (isComplete && chunks.length > 0) return { chunks, type: file.type };
-      const sink = new CacheSink(files, file, fromChunks(chunks), size);
+      const cached = await files.read(file);
+      if (isComplete && cached) return { ...cached, type: file.type };
+      const begun = cached && ('path' in cached ? await disk?.read(cached.path) : fromChunks(cached.chunks));
+      const sink = new CacheSink(files, file, begun ?? new Uint8Array(), size);
       let url = '';
       const urlOf = async (/** @type {boolean} */ isExpired) => (url = (!isExpired && url) || (await this.#url(file)));
       await receiveRest(sink, urlOf, { fetch: this.#options.fetch, signal });
       await sink.saved;
+      // The system may have emptied the cache's folder during the download.
+      if (file.path && disk?.sizeOf(file.path) === sink.size) return { path: file.path, type: sink.type };
       return { bytes: sink.bytes, type: sink.type };
     } catch (error) {
       if (this.#isClosed) throw new ParleyError({ name: 'closed', message: 'the client was closed' });

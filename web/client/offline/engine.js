@@ -59,13 +59,16 @@ const REOPEN = new ParleyError({ name: 'replaced' });
 
 export class SessionEnded extends Error {}
 
-/** @param {Rows} rows @param {Rows['write']} write @returns {Rows} */
-const withWrite = (rows, write) => ({
+/** @param {Rows} rows @param {Rows['write']} write @param {import('../internal.js').Disk} [disk] @returns {Rows} */
+const withWrite = (rows, write, disk) => ({
   database: rows.database,
   get: (keys) => rows.get(keys),
   range: (from, to, limit) => rows.range(from, to, limit),
   close: () => rows.close(),
-  erase: () => rows.erase(),
+  erase() {
+    disk?.erase();
+    return rows.erase();
+  },
   write,
 });
 
@@ -111,7 +114,7 @@ export function createEngine(options) {
     ...options,
     token,
     emit,
-    rows: withWrite(options.rows, write),
+    rows: withWrite(options.rows, write, options.disk),
     broken: (error) => options.broken(error instanceof Damaged ? REOPEN : error),
     confirmedMs: CONFIRMED_MS,
     cancelsDelayed: true,
@@ -120,7 +123,7 @@ export function createEngine(options) {
     parts: (context, engine) => ({
       gate: new Gate(context, options),
       uploads: new Uploads(context, options),
-      files: new FileCache(context, options.fileCacheBytes),
+      files: new FileCache(context, options.fileCacheBytes, options.disk),
       downloads: new Downloads(context, options),
       changes: new Changes(context),
       overlay: new Overlay(context),

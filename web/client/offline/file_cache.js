@@ -4,12 +4,13 @@
 // member. That one rule covers deletion, expiry, retention, loss of access and a resync. It is checked at the start,
 // and after each write that touches a holder.
 import { padded } from '../messages.js';
-import { keysOf } from './copies.js';
+import { keysOf, toChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').Batch} Batch
  * @typedef {import('../internal.js').CachedFile} CachedFile
  * @typedef {import('../internal.js').Holder} Holder
+ * @typedef {Partial<CachedFile> & {size: number}} Growth
  */
 
 const FILES_MAX = 2000;
@@ -21,6 +22,7 @@ const rowOf = (file) => [`i/${file.id}`, { ...file }];
 export class FileCache {
   #context;
   #bytesMax;
+  #disk;
   /** @type {Map<string, CachedFile>} */
   #files = new Map();
   /** @type {Promise<void> | undefined} */
@@ -28,8 +30,12 @@ export class FileCache {
   #used = 0;
   #isClosed = false;
 
-  /** @param {import('../internal.js').OfflineContext} context @param {number} bytesMax */
-  constructor(context, bytesMax) {
+  /**
+   * @param {import('../internal.js').OfflineContext} context @param {number} bytesMax
+   * @param {import('../internal.js').Disk} [disk]
+   */
+  constructor(context, bytesMax, disk) {
+    this.#disk = disk;
     this.#context = context;
     this.#bytesMax = bytesMax;
   }
@@ -52,6 +58,7 @@ export class FileCache {
         this.#files.set(file.ref, { ...file });
         this.#used = Math.max(this.#used, file.used);
       }
+      this.#disk?.sweep('cache', async () => files.map(({ path }) => path)).catch(() => {});
       this.#evict();
       return this.#check([...this.#files.values()]);
     });
@@ -78,30 +85,62 @@ export class FileCache {
    */
   adopt({ ref = '', size = 0, contentType = '' }, copy, { chat, seq }) {
     if (!this.#fits(size)) return;
-    const reading = this.#context.rows.get(keysOf(copy)).catch(() => /** @type {any[]} */ ([undefined]));
-    this.#loaded = Promise.all([reading, this.ready()]).then(([chunks]) => {
-      if (chunks.includes(undefined) || this.#files.has(ref) || this.#isFormerMember({ chat, seq })) return;
-      const file = this.use(ref, { chat, seq, isAhead: true }, size);
-      this.append(file, chunks, { size, type: contentType.split(';')[0], isComplete: true });
+    const path = copy.path && this.#disk?.hold(copy.path);
+    const reading = path ? [] : this.#context.rows.get(keysOf(copy)).catch(() => [undefined]);
+    this.#loaded = Promise.all([reading, this.ready()]).then((/** @type {[any[], unknown]} */ [chunks]) => {
+      const isWanted = !chunks.includes(undefined) && !this.#files.has(ref) && !this.#isFormerMember({ chat, seq });
+      if (isWanted) {
+        const file = this.use(ref, { chat, seq, isAhead: true }, size);
+        const change = { size, type: contentType.split(';')[0], isComplete: true };
+        if (path) this.#growOnDisk(file, change, (to) => this.#disk?.move(path, to));
+        else this.#growInRows(file, change, chunks);
+      }
+      if (path) this.#disk?.delete(path);
     });
   }
 
-  /** Returns the file's chunks. If the storage has lost one, the file starts again. @param {CachedFile} file */
+  /**
+   * Returns what the cache has of a file. If the storage has lost a part, the file starts again.
+   * @param {CachedFile} file @returns {Promise<{chunks: string[]} | {path: string} | undefined>}
+   */
   async read(file) {
-    /** @type {string[]} */
-    const chunks = await this.#context.rows.get(keysOf(file, 'b'));
-    if (chunks.every((chunk) => typeof chunk === 'string')) return chunks;
+    const { path } = file;
+    if (path) {
+      const size = this.#disk?.sizeOf(path) ?? -1;
+      if (size >= file.size) {
+        file.size = size; // a kill may have kept the row from following the file
+        return { path };
+      }
+    } else {
+      /** @type {string[]} */
+      const chunks = await this.#context.rows.get(keysOf(file, 'b'));
+      if (chunks.length > 0 && chunks.every((chunk) => typeof chunk === 'string')) return { chunks };
+    }
     this.empty(file);
-    return [];
   }
 
-  /** @param {CachedFile} file @param {string[]} chunks @param {Partial<CachedFile> & {size: number}} change */
-  append(file, chunks, change) {
-    if (file.isTransient || !this.has(file)) return;
-    if (!this.#fits(change.size)) return void this.#release(file);
-    Object.assign(file, change, { chunks: file.chunks + chunks.length, used: ++this.#used });
-    this.#evict();
-    if (file.isTransient) return;
+  /** A file that has begun in rows continues there. @param {CachedFile} file @param {Uint8Array} bytes @param {Growth} change */
+  append(file, bytes, change) {
+    const disk = this.#disk;
+    if (!disk || (file.chunks > 0 && !file.path)) return this.#growInRows(file, change, toChunks(bytes));
+    return this.#growOnDisk(file, change, (path) => disk.append(path, bytes));
+  }
+
+  /** Makes room for a larger file. Returns false if it is not kept. @param {CachedFile} file @param {Growth} change */
+  #grow(file, change) {
+    if (file.isTransient || !this.has(file) || this.#isClosed) return false;
+    if (this.#fits(change.size)) {
+      Object.assign(file, change, { used: ++this.#used });
+      this.#evict();
+    } else {
+      this.#release(file);
+    }
+    return !file.isTransient;
+  }
+
+  /** @param {CachedFile} file @param {Growth} change @param {string[]} chunks */
+  #growInRows(file, change, chunks) {
+    if (!this.#grow(file, { ...change, chunks: file.chunks + chunks.length })) return;
     const keys = keysOf(file, 'b').slice(file.chunks - chunks.length);
     return this.#write(file, [
       ...keys.map((key, i) => /** @type {[string, string]} */ ([key, chunks[i]])),
@@ -109,9 +148,23 @@ export class FileCache {
     ]);
   }
 
-  /** Deletes the file's rows. @param {CachedFile} file */
+  /** @param {CachedFile} file @param {Growth} change @param {(path: string) => void} write */
+  #growOnDisk(file, change, write) {
+    const path = file.path ?? this.#disk?.newPath('cache', change.type);
+    if (!path || !this.#grow(file, { ...change, chunks: 1, path })) return;
+    try {
+      write(path);
+    } catch {
+      return this.#release(file); // the disk is full
+    }
+    return this.#write(file, [rowOf(file)]);
+  }
+
+  /** Deletes the file's rows and bytes. @param {CachedFile} file */
   empty(file, purge = false) {
     const put = file.size > 0 || file.isComplete ? [...keysOf(file, 'b'), `i/${file.id}`] : [];
+    if (file.path && !this.#isClosed) this.#disk?.delete(file.path);
+    delete file.path;
     Object.assign(file, { chunks: 0, size: 0, isComplete: false });
     if (put.length === 0 || this.#isClosed) return;
     return this.#context.persist({ put: put.map((key) => [key, undefined]), purge });

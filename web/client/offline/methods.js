@@ -2,7 +2,7 @@
 import { ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { emitState, emptyState } from '../state.js';
-import { areJoinable, filesOf, fromChunks, readChunks } from './copies.js';
+import { areJoinable, checkedSize, filesOf, fromChunks, readChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').Guard} Guard
@@ -40,6 +40,7 @@ export class Methods {
     const { url, user, logouts, emit } = this.#options;
     return this.#engine.erase(async ({ login }) => {
       const { registration, tenant } = this.#context;
+      this.#options.disk?.erase();
       await logouts.begin({ url, user, storageTenant: tenant.name, ...login, ...registration.removal });
       emitState(emit, emptyState());
     });
@@ -87,11 +88,32 @@ export class Methods {
     return (await actions.add({ id, type: thread ? 'thread.read' : 'read', subject, fields, atMs })) !== null;
   }
 
-  /** @param {string} id */
-  async pendingFileUrl(id) {
+  sweepOutbox() {
+    return this.#context.uploads.sweep();
+  }
+
+  /** @param {string} id @returns {Promise<{type: string} & ({path: string} | {chunks: string[]})>} */
+  async pendingContent(id) {
     const file = this.#context.mutations.items.flatMap(filesOf).find(({ local }) => local.id === id);
     if (!file) throw new ParleyError({ name: 'not_found', message: `no pending message has the file ${id}` });
-    return `data:${file.contentType};base64,${(await readChunks(this.#context.rows, file)).join('')}`;
+    const { disk } = this.#options;
+    const { contentType: type = '', local } = file;
+    if (!disk || !local.path) return { type, chunks: await readChunks(this.#context.rows, file) };
+    checkedSize(disk, file, local.path);
+    return { type, path: local.path };
+  }
+
+  /** @param {string} id */
+  async pendingFileUrl(id) {
+    const content = await this.pendingContent(id);
+    const base64 = 'path' in content ? await this.#options.disk?.readBase64(content.path) : content.chunks.join('');
+    return `data:${content.type};base64,${base64}`;
+  }
+
+  /** Returns a file in the form in which the device has it. @param {string} chat @param {number} seq @param {string} ref */
+  async fileContent(chat, seq, ref) {
+    const attachment = (await this.#engine.find(chat, seq))?.attachments?.find((one) => one.ref === ref);
+    return { attachment, ...(await this.#context.downloads.get({ chat, seq }, ref, attachment)) };
   }
 
   /**
@@ -99,11 +121,17 @@ export class Methods {
    * @param {boolean} [prefersBase64] Returns `base64` instead of `bytes`, if the cache has the plaintext in that form.
    */
   async file(chat, seq, ref, prefersBase64) {
-    const attachment = (await this.#engine.find(chat, seq))?.attachments?.find((one) => one.ref === ref);
-    const content = await this.#context.downloads.get({ chat, seq }, ref, attachment);
-    if ('bytes' in content) return { attachment, ...content };
-    const { chunks, type } = content;
-    if (prefersBase64 && !attachment?.key && areJoinable(chunks)) return { attachment, type, base64: chunks.join('') };
+    const content = await this.fileContent(chat, seq, ref);
+    if ('bytes' in content) return content;
+    const { attachment, type } = content;
+    const mayBeBase64 = prefersBase64 && !attachment?.key;
+    if ('path' in content) {
+      const { disk } = this.#options;
+      if (mayBeBase64) return { attachment, type, base64: await disk?.readBase64(content.path) };
+      return { attachment, type, bytes: await disk?.read(content.path) };
+    }
+    const { chunks } = content;
+    if (mayBeBase64 && areJoinable(chunks)) return { attachment, type, base64: chunks.join('') };
     return { attachment, type, bytes: fromChunks(chunks) };
   }
 

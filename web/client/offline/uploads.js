@@ -1,9 +1,21 @@
 // Uploads the files of outbox items, and stores each `ref` before its first byte is sent.
 import { httpUrlOf } from '../address.js';
+import { fromStored } from '../conversions.js';
+import { checkFileSize } from '../encryption/file_rules.js';
 import { isOffline, ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED, StoredOffset, TusFallback } from '../transfer.js';
-import { copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, readCopies, toChunks } from './copies.js';
+import {
+  checkedSize,
+  copiesOf,
+  extractCopies,
+  filesOf,
+  fromChunks,
+  keysOf,
+  readChunks,
+  readCopies,
+  toChunks,
+} from './copies.js';
 
 /**
  * @typedef {import('../internal.js').LocalFile} LocalFile
@@ -47,6 +59,20 @@ export class Uploads {
     this.#options = options;
   }
 
+  async load() {
+    await this.#options.disk?.sweep('temporary').catch(() => {});
+    await this.sweep();
+  }
+
+  /** Deletes the copies on the disk that the stored outbox does not name. After a failure, the next sweep does so. */
+  async sweep() {
+    const readPaths = async () => {
+      const files = (await this.#context.rows.range('o/', 'o0')).map(fromStored).flatMap(filesOf);
+      return files.flatMap(copiesOf).map(({ path }) => path);
+    };
+    await this.#options.disk?.sweep('outbox', readPaths).catch(() => {});
+  }
+
   /** Moves the bytes of a new item's files into rows, and returns these. @param {OutboxItem} item */
   added(item) {
     const { fields, rows } = extractCopies(item.fields, this.#context.newId);
@@ -59,6 +85,7 @@ export class Uploads {
    * @param {OutboxItem} item @returns {import('../internal.js').Put[]}
    */
   ended(item) {
+    if (filesOf(item).some(({ local }) => local.path)) queueMicrotask(() => this.sweep()); // after the caller's write
     return filesOf(item).flatMap((file) => {
       const uploaded = copiesOf(file).find((copy) => ('key' in copy ? copy.key : undefined) === file.key);
       if (item.sent && uploaded) this.#context.files.adopt(file, uploaded, item.sent);
@@ -200,9 +227,10 @@ export class Uploads {
   /** Stores the ciphertext of a file for an encrypted chat. @param {OutboxItem} item @param {LocalFile} file @param {() => boolean} isOver */
   async #seal(item, file, isOver) {
     const { rows, cipher, newId } = this.#context;
-    const { encryption } = this.#options;
+    const { encryption, disk } = this.#options;
     const { chat, to } = item.fields;
     if (!encryption || file.local.sealed || !(await cipher.call('destination', [{ chat, to }]))) return false;
+    if (disk && file.local.path) return this.#sealOnDisk(item, file, isOver, { disk, from: file.local.path });
     const { bytes, key = '' } = await (await encryption.files()).encryptFile(fromChunks(await readChunks(rows, file)));
     if (isOver()) return false;
     const chunks = toChunks(bytes);
@@ -218,19 +246,50 @@ export class Uploads {
   }
 
   /**
+   * @param {OutboxItem} item @param {LocalFile} file @param {() => boolean} isOver
+   * @param {{disk: import('../internal.js').Disk, from: string}} source
+   */
+  async #sealOnDisk(item, file, isOver, { disk, from }) {
+    const cipher = /** @type {import('../encryption/internal.js').DiskFiles} */ (this.#options.encryption?.diskFiles);
+    checkFileSize({ size: checkedSize(disk, file, from) });
+    const path = disk.hold(disk.newPath('outbox'));
+    let isKept = false;
+    try {
+      const key = await cipher.encrypt(disk.nativePathOf(from), disk.nativePathOf(path));
+      isKept = !isOver();
+      const sealed = { id: this.#context.newId(), chunks: 1, path, key };
+      if (isKept) await this.#change(item, file, {}, { sealed, begun: undefined });
+      return isKept;
+    } finally {
+      if (isKept) disk.release(path);
+      else disk.delete(path);
+    }
+  }
+
+  /** @param {LocalFile} file @param {import('../internal.js').Copy} copy @param {Upload} upload */
+  async #bodyOf(file, copy, upload) {
+    const { disk, put } = this.#options;
+    if (disk && copy.path) {
+      const size = checkedSize(disk, file, copy.path);
+      return { size, ...disk.uploadOf(copy.path, size, put) };
+    }
+    upload.bytes ??= fromChunks(await readChunks(this.#context.rows, file, copy));
+    return { size: upload.bytes.length, body: upload.bytes, put };
+  }
+
+  /**
    * Returns the result of sendRest(), or nothing if the attempt must be repeated.
    * @param {OutboxItem} item @param {LocalFile} file @param {Upload} upload
    * @param {{signal: AbortSignal, isOver: () => boolean}} run
    */
   async #attempt(item, file, upload, { signal, isOver }) {
-    const { rows, ask, expiry, gate, mutations } = this.#context;
+    const { ask, expiry, gate, mutations } = this.#context;
     const { chat, to } = item.fields;
     if (await this.#seal(item, file, isOver)) upload.link = upload.bytes = undefined;
     const { begun, sealed } = localOf(item, file);
-    upload.bytes ??= fromChunks(await readChunks(rows, file, sealed));
+    const { size, body, put } = await this.#bodyOf(file, sealed ?? file.local, upload);
     if (isOver()) return;
     const type = (!sealed && file.contentType) || 'application/octet-stream';
-    const size = upload.bytes.length;
     /** @type {import('../protocol.js').Link} */
     const link =
       upload.link && upload.link.untilMs > expiry.now
@@ -250,11 +309,10 @@ export class Uploads {
       if (upload.stored.growsTo(offset)) Object.assign(upload, { failures: 0, hasUnconfirmedPart: false });
       onSent(offset);
     };
-    const { put } = this.#options;
     const url = httpUrlOf(this.#options.url, link.url ?? '');
     upload.fallback ??= new TusFallback();
-    const { bytes, fallback } = upload;
-    const answer = await sendRest(bytes, { put, url, link, type, size, isNew, fallback, signal, onSent, onStored });
+    const { fallback } = upload;
+    const answer = await sendRest(body, { put, url, link, type, size, isNew, fallback, signal, onSent, onStored });
     return answer?.status === DENIED && link.untilMs <= expiry.now ? undefined : answer;
   }
 }

@@ -3,7 +3,7 @@
 import { checkOptions, ENCRYPTION_OPTIONS } from '../arguments.js';
 import { cipherContext } from '../encryption/context.js';
 import { NativeCipher } from '../encryption/native/cipher.js';
-import { nativeFiles } from '../encryption/native/files.js';
+import { diskFiles, nativeFiles } from '../encryption/native/files.js';
 import { callOnce } from '../encryption/native/library.js';
 import { recoveryKeyOf } from '../encryption/random.js';
 
@@ -22,6 +22,7 @@ export function nativeEncryption(options) {
     required: Boolean(common.required),
     attach: async (context, login) => new NativeCipher(cipherContext(context, login, common), options),
     files: async () => nativeFiles(module),
+    diskFiles: diskFiles(module),
   };
 }
 

@@ -2,8 +2,8 @@
  * The public API of @parley/client/react-native. See docs/clients/react-native.md for an overview.
  * @module @parley/client/react-native
  */
-import type { Metadata, Storage } from '../index.js';
-import { Client as OfflineClient, type Options as OfflineOptions } from '../offline/index.js';
+import type { Attachment, Metadata, NewMessage, NewReply, Sent, Storage } from '../index.js';
+import { Client as OfflineClient, type Options as OfflineOptions, type OutgoingFile } from '../offline/index.js';
 
 export {
   type LogoutResult,
@@ -16,6 +16,11 @@ export {
 export interface Options extends Omit<OfflineOptions, 'file'> {
   /** The result of `sqliteStorage()`, or a custom storage that admits one client at a time. */
   storage: () => Storage | Promise<Storage>;
+  /**
+   * The result of `fileStore()` from `@parley/client/react-native/expo`. Unsent and cached files are then kept as files,
+   * and not as base64 in `storage`, which blocks the JavaScript thread. `useFile` then returns the URIs of `localFile()`.
+   */
+  files?: FileStore;
   /** `AppState` from `react-native`. The user is active only while the app is. */
   appState: {
     currentState?: string | null;
@@ -29,9 +34,37 @@ export interface Options extends Omit<OfflineOptions, 'file'> {
   };
 }
 
+declare const fileStore: unique symbol;
+/** A folder for one client's files. */
+export interface FileStore {
+  readonly [fileStore]: true;
+}
+
+/** A file on the device. `send()` has copied it when it returns, so the app can then delete it. */
+export interface OutgoingUri extends Omit<OutgoingFile, 'bytes' | 'thumbnail'> {
+  /** A `file:` URI. */
+  uri: string;
+  thumbnail?: OutgoingFile['thumbnail'] | Pick<OutgoingUri, 'uri' | 'contentType' | 'width' | 'height'>;
+}
+
+export interface LocalUri {
+  /** A `file:` URI. It is a `data:` URL for a small encrypted image, and without the option `files`. Do not store it. */
+  uri: string;
+  /** Deletes the file if it is a temporary copy, such as the plaintext of an encrypted file. */
+  release(): void;
+}
+
 /** The client of `@parley/client/offline`. It follows the app's state and the network from `connect()` to `close()`. */
 export declare class Client<M extends Metadata = Metadata> extends OfflineClient<M> {
   constructor(options: Options);
+  /** True if the client has the option `files`. */
+  readonly hasFileStore: boolean;
+  /** With the option `files`, a file can have a `uri` instead of `bytes`. */
+  send(message: NewMessage<M> & { files?: (OutgoingFile | OutgoingUri)[] }): Promise<Sent>;
+  /** Like `send`, it accepts files with a `uri`. */
+  replyInThread(message: NewReply<M> & { files?: (OutgoingFile | OutgoingUri)[] }): Promise<Sent>;
+  /** Returns an attachment, or one of `Pending.files`, for a native view or player. It downloads as `file()` does. */
+  localFile(source: { chat: string; seq: number; attachment: Attachment } | { id: string }): Promise<LocalUri>;
 }
 
 /** The part of expo-sqlite's `SQLiteDatabase` that the storage uses. */

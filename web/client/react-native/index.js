@@ -1,10 +1,13 @@
 // Entry point of @parley/client/react-native: the offline client, which follows the app's state and the network.
+import { BaseClient } from '../client.js';
 import { Client as PlainClient } from '../index.js';
 import { OfflineClient } from '../offline/client.js';
 import { retryIfDamaged } from '../offline/damage.js';
 import { OwnRows } from '../storage/own.js';
 import { canCreateBlobs, createBlob } from './blobs.js';
 import { withFence } from './fence.js';
+import { Disk } from './disk.js';
+import { lasting, localUriOf } from './local_file.js';
 import { fetchInPieces } from './pieces.js';
 
 export { SessionEnded } from '../offline/engine.js';
@@ -23,21 +26,35 @@ const isForeignBlob = (file) => typeof file?.arrayBuffer === 'function' && !file
 export class Client extends OfflineClient {
   #appState;
   #netInfo;
+  #disk;
+  #encryption;
   /** @type {(() => void) | undefined} */
   #unfollow;
 
   /** @param {import('./index.js').Options} options */
-  constructor({ appState, netInfo, ...options }) {
+  constructor({ appState, netInfo, files, ...options }) {
     if (!appState?.addEventListener) throw new TypeError("appState: must be AppState from 'react-native'");
     if (netInfo && !netInfo.addEventListener)
       throw new TypeError("netInfo: must be the default export of '@react-native-community/netinfo'");
     if (!options.storage) throw new TypeError('storage: is required; pass the result of sqliteStorage()');
+    const store = /** @type {import('../internal.js').FileSystem | undefined} */ (files);
+    if (store && !store.uriOf) throw new TypeError('files: must be the result of fileStore()');
+    const encryption = /** @type {import('../encryption/internal.js').Provider | undefined} */ (options.encryption);
+    if (store && encryption && !encryption.diskFiles)
+      throw new TypeError('encryption: must be the result of nativeEncryption() if the client has the option files');
+    const disk = store ? new Disk(store) : undefined;
     const { newId, open, put } = /** @type {any} */ (PlainClient).platform;
     // Unlike a browser, do not fall back to memory if the storage is locked, because messages would be lost.
     const rows = () => OwnRows.open(options.storage, options.user);
-    super(options, { newId, open, put, fetch: fetchInPieces, createBlob, rows, adaptEngine: withFence });
+    super(options, { newId, open, put, fetch: fetchInPieces, createBlob, disk, rows, adaptEngine: withFence });
     this.#appState = appState;
     this.#netInfo = netInfo;
+    this.#disk = disk;
+    this.#encryption = encryption;
+  }
+
+  get hasFileStore() {
+    return Boolean(this.#disk);
   }
 
   connect() {
@@ -63,6 +80,19 @@ export class Client extends OfflineClient {
     if (await canCreateBlobs()) return super.file(chat, seq, ref);
     // Here only a response can become a Blob, so the cache is of no use.
     return PlainClient.prototype.file.call(this, chat, seq, ref);
+  }
+
+  /** @type {import('./index.js').Client['localFile']} */
+  async localFile(source) {
+    const disk = this.#disk;
+    if (!('attachment' in source)) {
+      if (!disk) return lasting(await this.pendingFileUrl(source.id));
+      return localUriOf(disk, await BaseClient.callEngine(this, 'pendingContent', source.id));
+    }
+    const { chat, seq, attachment } = source;
+    if (!disk) return lasting(await this.fileDataUrl(chat, seq, attachment.ref));
+    const content = await BaseClient.callEngine(this, 'fileContent', chat, seq, attachment.ref);
+    return localUriOf(disk, content, this.#encryption);
   }
 
   /** @type {OfflineClient['upload']} */

@@ -2,8 +2,9 @@
 import { isOffline, ParleyError } from '../errors.js';
 
 /**
- * @typedef {import('../index.js').Client & Partial<Pick<OfflineClient, 'fileDataUrl' | 'pendingFileUrl'>>} Client
- * @typedef {import('../offline/index.js').Client} OfflineClient
+ * @typedef {import('../index.js').Client & Partial<Pick<PhoneClient, FileMethod>>} Client
+ * @typedef {'fileDataUrl' | 'pendingFileUrl' | 'hasFileStore' | 'localFile'} FileMethod
+ * @typedef {import('../react-native/index.js').Client} PhoneClient
  * @typedef {import('./index.js').FileSource} Source
  * @typedef {Omit<import('./index.js').FileUrl, 'retry'>} State
  */
@@ -31,9 +32,11 @@ async function urlOf(client, source) {
   return URL.createObjectURL(await client.file(chat, seq, attachment.ref));
 }
 
-/** @param {string | undefined} url */
-function release(url) {
-  if (url?.startsWith('blob:')) URL.revokeObjectURL(url);
+/** @param {Client} client @param {Source} source @returns {Promise<{uri: string, release?: () => void}>} */
+export async function loadFile(client, source) {
+  if (client.hasFileStore && client.localFile) return client.localFile(source);
+  const uri = await urlOf(client, source);
+  return uri.startsWith('blob:') ? { uri, release: () => URL.revokeObjectURL(uri) } : { uri };
 }
 
 export class FileUrlStore {
@@ -41,6 +44,8 @@ export class FileUrlStore {
   #source;
   /** @type {State} */
   #state;
+  /** @type {(() => void) | undefined} */
+  #release;
   #changed = () => {};
   #version = 0; // a later load, or the end of the subscription, discards the result of a running load
 
@@ -80,29 +85,35 @@ export class FileUrlStore {
       if ((live && isOffline(error)) || (state !== 'closed' && error?.name === 'closed')) this.retry();
     });
     if (!this.#state.url) this.retry();
+    else if (this.#state.url.startsWith('file:')) this.#load(); // a sent file has left the outbox's folder
     return () => {
       off();
       this.#version++;
-      if (!this.#state.url?.startsWith('blob:')) return;
-      release(this.#state.url);
+      if (!this.#release) return;
+      this.#release();
+      this.#release = undefined;
       this.#state = this.initial;
     };
   };
 
   retry = async () => {
+    if (this.#source && !this.#state.loading) this.#set({ url: undefined, loading: true, error: null });
+    await this.#load();
+  };
+
+  async #load() {
     const source = this.#source;
     if (!source) return;
     const version = ++this.#version;
-    if (!this.#state.loading) this.#set({ url: undefined, loading: true, error: null });
     try {
-      const url = await urlOf(this.#client, source);
-      if (version === this.#version) this.#set({ url, loading: false, error: null });
-      else release(url);
+      const { uri, release } = await loadFile(this.#client, source);
+      if (version === this.#version) this.#set({ url: uri, loading: false, error: null }, release);
+      else release?.();
     } catch (error) {
       if (version !== this.#version || this.#isAboutToBeReplaced()) return;
       this.#set({ url: undefined, loading: false, error: /** @type {import('../index.js').ParleyError} */ (error) });
     }
-  };
+  }
 
   /** A confirmed message stays pending for a moment after its files have moved to the cache. */
   #isAboutToBeReplaced() {
@@ -110,9 +121,10 @@ export class FileUrlStore {
     return this.#client.pending.some(({ sent, files }) => sent && files?.some((file) => file.id === id));
   }
 
-  /** @param {State} state */
-  #set(state) {
-    release(this.#state.url);
+  /** @param {State} state @param {() => void} [release] */
+  #set(state, release) {
+    this.#release?.();
+    this.#release = release;
     this.#state = state;
     this.#changed();
   }

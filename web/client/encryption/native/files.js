@@ -1,4 +1,4 @@
-// Encrypts and decrypts files with the native library. The bytes cross the module's interface as base64.
+// Encrypts and decrypts files with the native library. Bytes in memory cross the module's interface as base64.
 import { createBlob } from '../../react-native/blobs.js';
 import { checkFileSize, safeTypeOf } from '../file_rules.js';
 import { callOnce } from './library.js';
@@ -50,4 +50,15 @@ export const nativeFiles = (module) => ({
     const { data } = await callOnce(module, 'decrypt_file', { data: await base64Of(file), key });
     return createBlob(bytesOf(data), safeTypeOf(contentType));
   },
+});
+
+/**
+ * The library reads and writes these files itself, on a background thread.
+ * @param {import('./library.js').CryptoModule} module
+ * @returns {import('../internal.js').DiskFiles}
+ */
+export const diskFiles = (module) => ({
+  encrypt: async (from, to) => (await callOnce(module, 'encrypt_file', { from, to })).key,
+  decrypt: (from, to, key) => callOnce(module, 'decrypt_file', { from, to, key }),
+  decryptBase64: async (data, key) => (await callOnce(module, 'decrypt_file', { data, key })).data,
 });

@@ -1,0 +1,179 @@
+// Keeps the bytes of files outside the database, so that native code can send, encrypt and show them.
+//
+// A row names a file by a path such as `outbox/ID.bin`, and never by its URI, because iOS moves an app's folders. A
+// file is written before its row and deleted after it, and sweep() removes what a kill has left in between.
+import { ParleyError } from '../errors.js';
+import { newId } from '../id.js';
+import { stripMetadata } from '../metadata/index.js';
+
+/** @typedef {import('../internal.js').Area} Area */
+
+/**
+ * The players of iOS need an extension. Images get none of their own, because React Native for iOS encodes a `.jpg` or
+ * `.png` again when it uploads one.
+ */
+const EXTENSIONS = new Map([
+  ['audio/aac', 'aac'],
+  ['audio/flac', 'flac'],
+  ['audio/mp4', 'm4a'],
+  ['audio/mpeg', 'mp3'],
+  ['audio/ogg', 'ogg'],
+  ['audio/wav', 'wav'],
+  ['audio/webm', 'webm'],
+  ['audio/x-m4a', 'm4a'],
+  ['audio/x-wav', 'wav'],
+  ['video/3gpp', '3gp'],
+  ['video/mp4', 'mp4'],
+  ['video/quicktime', 'mov'],
+  ['video/webm', 'webm'],
+]);
+
+/** A file that cannot be deleted stays until the next sweep. @param {() => void} remove */
+function tryDeleting(remove) {
+  try {
+    remove();
+  } catch (error) {
+    console.warn(`parley: cannot delete a file: ${error}`);
+  }
+}
+
+export class Disk {
+  #store;
+  /** @type {Map<string, number>} The files that are in use without a row, and their number of users. */
+  #held = new Map();
+
+  /** @param {import('../internal.js').FileSystem} store */
+  constructor(store) {
+    this.#store = store;
+  }
+
+  /** @param {Area} area */
+  newPath(area, contentType = '') {
+    return `${area}/${newId()}.${EXTENSIONS.get(contentType.split(';')[0]) ?? 'bin'}`;
+  }
+
+  /** @param {string} path */
+  uriOf(path) {
+    return this.#store.uriOf(path);
+  }
+
+  /** Returns the absolute path, for a native library that reads or creates the file. @param {string} path */
+  nativePathOf(path) {
+    this.#store.createFolderOf(this.uriOf(path));
+    return decodeURIComponent(this.uriOf(path).replace(/^file:\/\//, ''));
+  }
+
+  /** Returns undefined for a missing file. @param {string} path */
+  sizeOf(path) {
+    return this.#store.sizeOf(this.uriOf(path));
+  }
+
+  /** Returns the size of one of the app's own files. @param {string} uri */
+  sizeOfSource(uri) {
+    const size = this.#store.sizeOf(uri);
+    if (size !== undefined) return size;
+    throw new ParleyError({ name: 'invalid', message: `send: the file ${uri} does not exist, or cannot be read` });
+  }
+
+  /** @param {string} path */
+  read(path) {
+    return this.#store.read(this.uriOf(path));
+  }
+
+  /** @param {string} path */
+  readBase64(path) {
+    return this.#store.readBase64(this.uriOf(path));
+  }
+
+  /** Creates the file if necessary. @param {string} path @param {Uint8Array | string} content A string is base64. */
+  append(path, content) {
+    this.#store.append(this.uriOf(path), content);
+  }
+
+  /** @param {string} from @param {string} to */
+  move(from, to) {
+    this.#store.move(this.uriOf(from), this.uriOf(to));
+  }
+
+  /**
+   * Stores a file for the outbox, and returns its size. It is synchronous, so that messages keep the order of the calls
+   * and the app can delete its own file at once.
+   * @param {string} path @param {Uint8Array | string} source Bytes, or a URI. @param {boolean} [strips]
+   */
+  copyIn(path, source, strips) {
+    try {
+      if (typeof source !== 'string') this.append(path, strips ? stripMetadata(source) : source);
+      else if (strips) this.append(path, stripMetadata(this.#store.readNow(source)));
+      else this.#store.copy(source, this.uriOf(path));
+      return this.sizeOf(path) ?? 0;
+    } catch (error) {
+      if (error instanceof ParleyError) throw error;
+      throw new ParleyError({ name: 'storage', message: `cannot copy a file to the outbox: ${error}` });
+    }
+  }
+
+  /** Protects a file from sweep(). @param {string} path */
+  hold(path) {
+    this.#held.set(path, (this.#held.get(path) ?? 0) + 1);
+    return path;
+  }
+
+  /** @param {string} path */
+  release(path) {
+    const users = this.#held.get(path) ?? 0;
+    if (users > 1) this.#held.set(path, users - 1);
+    else this.#held.delete(path);
+  }
+
+  /** @param {string} path */
+  delete(path) {
+    this.#held.delete(path);
+    tryDeleting(() => this.#store.delete(this.uriOf(path)));
+  }
+
+  /**
+   * Deletes the files of an area that are neither held nor named by a row.
+   * @param {Area} area @param {() => Promise<(string | undefined)[]>} [readPaths]
+   */
+  async sweep(area, readPaths) {
+    // The encryption library writes to PATH.part, and then renames that.
+    const isFree = (/** @type {string} */ path) => !this.#held.has(path.replace(/\.part$/, ''));
+    const candidates = this.#store.list(area).filter(isFree);
+    if (candidates.length === 0) return;
+    const named = new Set(await readPaths?.());
+    for (const path of candidates) if (!named.has(path) && isFree(path)) this.delete(path);
+  }
+
+  erase() {
+    this.#held.clear();
+    tryDeleting(() => this.#store.erase());
+  }
+
+  /**
+   * Adapts `put` to a file. XMLHttpRequest sends only whole files, so a range goes through a temporary one.
+   * @param {string} path @param {number} size @param {import('../internal.js').PutFile} put
+   * @returns {{body: Blob, put: import('../internal.js').PutFile}} For sendRest(), which only slices the body.
+   */
+  uploadOf(path, size, put) {
+    /** @type {any} */
+    const body = { slice: (from = 0, to = size) => ({ from, length: Math.min(to, size) - from }) };
+    /** @type {(file: string) => any} */
+    const byUri = (file) => ({ uri: this.uriOf(file) });
+    return {
+      body,
+      put: async (url, /** @type {any} */ { from, length }, options) => {
+        if (length === 0) return put(url, new Uint8Array(), options);
+        if (length === size) return put(url, byUri(path), options);
+        const bytes = await this.#store.readRange(this.uriOf(path), from, length);
+        if (options.signal.aborted) throw new ParleyError({ name: 'cancelled' });
+        const range = this.hold(this.newPath('temporary'));
+        try {
+          this.append(range, bytes);
+          return await put(url, byUri(range), options);
+        } finally {
+          this.delete(range);
+        }
+      },
+    };
+  }
+}
