@@ -1,10 +1,10 @@
-import { services } from '@parley/client/react-native/expo';
 import { ParleyUi, useTexts } from '@parley/client/react-native/ui';
 import { reloadAppAsync } from 'expo';
 import { getCalendars, useLocales } from 'expo-localization';
 import { StatusBar } from 'expo-status-bar';
 import { useSyncExternalStore } from 'react';
 import { SafeAreaProvider } from 'react-native-safe-area-context';
+import { features, services } from './features.js';
 import { Button, Form, Problem } from './form.jsx';
 import { Login } from './login.jsx';
 import { Navigator } from './navigator.jsx';
@@ -31,7 +31,12 @@ export function App() {
   const languages = useLocales().map(({ languageTag }) => languageTag);
   return (
     <SafeAreaProvider>
-      <ParleyUi client={state.client ?? null} services={{ ...services, uses24HourClock }} language={languages}>
+      <ParleyUi
+        client={state.client ?? null}
+        services={{ ...services, uses24HourClock }}
+        features={features}
+        language={languages}
+      >
         <StatusBar style="auto" />
         <Content {...state} />
       </ParleyUi>

@@ -1,4 +1,5 @@
 import { Client, sqliteStorage } from '@parley/client/react-native';
+import { fileStore } from '@parley/client/react-native/expo';
 import { threads } from '@parley/client/threads';
 import NetInfo from '@react-native-community/netinfo';
 import { Paths } from 'expo-file-system';
@@ -29,6 +30,7 @@ export function createClient({ slot, url, user, token }) {
     user,
     token: () => token, // with your own backend, fetch a new token here
     storage: sqliteStorage(SQLite, nameIn(slot, DATABASE), { directory }),
+    files: fileStore(nameIn(slot, 'files'), { directory }),
     appState: AppState,
     netInfo: NetInfo,
     pendingInList: true,

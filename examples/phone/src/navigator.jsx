@@ -20,6 +20,7 @@ import { usePush } from './push';
  * @property {undefined} NewChat
  * @property {Parley.ChatInfoParams} ChatInfo
  * @property {Parley.PhotoParams} PhotoViewer
+ * @property {Parley.SearchParams} Search
  */
 /**
  * @template {keyof Routes} Name
@@ -33,6 +34,7 @@ function ChatList({ navigation }) {
       headerActions={<LogoutButton />}
       onOpenChat={(params) => navigation.navigate('Chat', params)}
       onNewChat={() => navigation.navigate('NewChat')}
+      onOpenSearch={(params) => navigation.navigate('Search', params)}
       onOpenThreads={() => navigation.navigate('ThreadList')}
     />
   );
@@ -47,6 +49,7 @@ function Chat({ navigation, route }) {
       onBack={navigation.goBack}
       onOpenInfo={(params) => navigation.navigate('ChatInfo', params)}
       onOpenPhoto={(params) => navigation.navigate('PhotoViewer', params)}
+      onOpenSearch={(params) => navigation.push('Search', params)}
       onOpenThread={(params) => navigation.navigate('Thread', params)}
       onOpenUser={({ user }) => navigation.push('Chat', { chat: { to: user } })}
     />
@@ -95,6 +98,18 @@ function PhotoViewer({ navigation, route }) {
   return <Parley.PhotoViewer {...route.params} onBack={navigation.goBack} />;
 }
 
+/** @param {Props<'Search'>} props */
+function Search({ navigation, route }) {
+  return (
+    <Parley.Search
+      {...route.params}
+      onBack={navigation.goBack}
+      onOpenChat={(params) => navigation.push('Chat', params)}
+      onOpenThread={(params) => navigation.push('Thread', params)}
+    />
+  );
+}
+
 const Stack = /** @type {typeof createNativeStackNavigator<Routes>} */ (createNativeStackNavigator)();
 const container = /** @type {typeof createNavigationContainerRef<Routes>} */ (createNavigationContainerRef)();
 
@@ -132,6 +147,7 @@ export function Navigator() {
         <Stack.Screen name="Chat" component={Chat} />
         <Stack.Screen name="Thread" component={Thread} />
         <Stack.Screen name="ThreadList" component={ThreadList} />
+        <Stack.Screen name="Search" component={Search} />
         <Stack.Screen name="NewChat" component={NewChat} />
         <Stack.Screen name="ChatInfo" component={ChatInfo} />
         <Stack.Screen name="PhotoViewer" component={PhotoViewer} options={{ animation: 'fade' }} />

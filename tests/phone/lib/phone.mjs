@@ -15,6 +15,7 @@ const WAIT_MS = Number(process.env.WAIT_MS ?? LONG_MS);
 const LONG_PRESS_MS = 600;
 // Lists finish their scrolling with timeouts of up to this length.
 const SHORT_TIMER_MS = 120;
+const SWIPE_STEPS = 10;
 const QUIET_FRAMES = 3;
 
 /** Starts the app, and kills it when the test `t` ends. The test then fails if the app has had an unexpected error. */
@@ -250,6 +251,18 @@ class Phone {
 
   longPress(query) {
     return this.#touch(query, LONG_PRESS_MS);
+  }
+
+  /** Drags a finger from the middle of the view. No scroll view takes the touch. */
+  async swipe(query, { x = 0, y = 0 }) {
+    const { point, target } = aimAt(this, await this.see(query));
+    const at = (share) => ({ target, point: { x: point.x + share * x, y: point.y + share * y } });
+    sendTouch(this, 'topTouchStart', at(0));
+    // All moves are queued at once, so that a slow host cannot turn the touch into a long press.
+    for (let step = 1; step <= SWIPE_STEPS; step++) sendTouch(this, 'topTouchMove', at(step / SWIPE_STEPS));
+    sendTouch(this, 'topTouchEnd', at(1));
+    await this.frame();
+    this.check();
   }
 
   /** Performs one of the view's `accessibilityActions`, as a screen reader does. */

@@ -40,6 +40,12 @@ export const gif = ({ width, height }) => bytesOf('GIF89a', u16(width).reverse()
 export const heic = ({ width, height }) =>
   bytesOf(u32(16), 'ftypheic', u32(0), u32(20), 'ispe', u32(0), u32(width), u32(height), LOCATION);
 
+/** The start of a sound file, as Android's recorder writes it. */
+export const m4a = (size = 2000) => bytesOf(u32(16), 'ftypM4A ', u32(0), u32(8 + size), 'mdat', Buffer.alloc(size, 7));
+
+/** Returns true for MP4, QuickTime, WebM and Ogg. ExoPlayer recognizes them by their content. */
+export const isMedia = (bytes) => /^(.{8}66747970|1a45dfa3|4f676753)/.test(bytes.toString('hex', 0, 8));
+
 /** Returns the size of an image as it is displayed. */
 export function uprightSize(bytes) {
   if (bytes.toString('latin1', 4, 12) === 'ftypheic') {

@@ -83,3 +83,20 @@ export async function playShowcase(server, language, photo) {
   await Promise.all(Object.values(clients).map((client) => client.close()));
   return { user: ann.user, chat, title: content.groups.trip, lastText: content.done };
 }
+
+/** Adds pins, an album, a video and a voice message to a showcase. Returns a word that a search finds. */
+export async function addMedia(server, language, { chat }, { photo, clip, sound }) {
+  const content = CONTENT[language];
+  const bob = await server.enter(language === 'en' ? 'bob' : `bob.${language}`);
+  const upload = (bytes, name, contentType) => bob.upload({ chat }, bytes, { name, contentType });
+  const view = { ...(await upload(photo, 'ridge.jpg', 'image/jpeg')), ...PHOTO_SIZE };
+  const video = await upload(clip, 'ridge.mp4', 'video/mp4');
+  const plan = await bob.send({ chat, body: content.answer });
+  await bob.pin(chat, plan.seq);
+  const attachments = [video, { ...view, preview: true }, view, view, view, view];
+  await bob.pin(chat, (await bob.send({ chat, body: content.photo, attachments })).seq);
+  const voice = { seconds: 14, waveform: '1246897532135798642112468975321357864210' };
+  await bob.send({ chat, attachments: [await upload(sound, 'voice.m4a', 'audio/mp4')], metadata: { voice } });
+  await bob.close();
+  return content.photo.split(' ')[0];
+}

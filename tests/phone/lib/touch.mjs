@@ -42,5 +42,5 @@ export function sendTouch(phone, name, { point, target }) {
     locationY: point.y - y,
     timestamp: phone.engine.now(),
   };
-  target.emit(name, { ...touch, changedTouches: [touch], touches: name === 'topTouchStart' ? [touch] : [] });
+  target.emit(name, { ...touch, changedTouches: [touch], touches: name === 'topTouchEnd' ? [] : [touch] });
 }

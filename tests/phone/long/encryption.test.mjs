@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { LibraryProcess } from '../../sdk/crypto/lib/process.mjs';
 import { ADDRESS, field, say, startApp, tapSettled } from '../lib/app.mjs';
 import { button, message, startServer } from '../lib/conversations.mjs';
-import { jpeg } from '../lib/photos.mjs';
+import { filesWith, play, record, storedFiles } from '../lib/media.mjs';
+import { jpeg, m4a } from '../lib/photos.mjs';
 
 const PHOTO = {
   type: 'RCTImageView',
@@ -19,7 +20,7 @@ function hasPlaintext(folder, text) {
   return files.some(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text));
 }
 
-test('an encrypted chat with a photo is locked on a second phone until it has the recovery key', async (t) => {
+test('an encrypted chat with a photo and a voice message is locked on a second phone until it has the recovery key', async (t) => {
   const server = await startServer();
   t.after(() => server.stop());
   const start = (user) => startApp(t, server, user, { height: 1400, crypto: () => new LibraryProcess() });
@@ -43,6 +44,24 @@ test('an encrypted chat with a photo is locked on a second phone until it has th
   await bob.see(message('The code is 4711'));
   await bob.see(PHOTO);
   assert.ok(!hasPlaintext(server.data, 'The code is 4711'));
+
+  // The plaintext is on the disk only while it plays.
+  await record(ann, 2);
+  await ann.tap(button('Send'));
+  for (const phone of [bob, ann]) {
+    await phone.until('the outbox is empty', () => storedFiles(phone, 'outbox').length === 0);
+    const player = await play(phone);
+    assert.deepEqual(player.bytes, m4a());
+    player.advance();
+    await phone.until('the plaintext is gone', () => filesWith(phone, m4a()).length === 0);
+    assert.equal(storedFiles(phone, 'cache').length, 2);
+    assert.ok(
+      !filesWith(phone, Buffer.alloc(100, 1)).some((path) => path.includes('parley-store')),
+      'the photo is readable',
+    );
+  }
+  assert.ok(!hasPlaintext(server.data, m4a()));
+
   await tapSettled(bob, 'Show key');
   await bob.tap('Copy');
   const recoveryKey = await bob.until('it is copied', () => bob.readClipboard());

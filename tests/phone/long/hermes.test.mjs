@@ -9,7 +9,7 @@ import { startPhone } from '../lib/phone.mjs';
 const X64 = { skip: process.arch !== 'x64' && 'the runner exists only for x86-64' };
 const HERMES = { engine: 'hermes' };
 /** The regular test files that run again in Hermes. */
-const FILES = ['app', 'routes', 'sdk_files', 'times'];
+const FILES = ['app', 'media', 'optional_features', 'routes', 'sdk_files', 'times'];
 /** The date of 4 March 2024, and the time 0:05. */
 const FORMATS = {
   'en-GB': [/4 March 2024/, /^0?0:05$/],

@@ -54,8 +54,8 @@ const bench = {
   /** Returns the exports of scenes/NAME.jsx. */
   scene: (name) => scenes(`./${name}.jsx`),
 
-  /** Creates and connects a client, as the manual does. `threads: true` adds that option of the SDK. */
-  logIn({ token, threads, ...options }) {
+  /** Creates and connects a client, as the manual does. `threads: true` and `files: true` add those options. */
+  logIn({ token, threads, files, ...options }) {
     const { Client, sqliteStorage } = bench.require('@parley/client/react-native');
     const netInfo = bench.require('@react-native-community/netinfo').default;
     // In a browser, NetInfo would poll the page's origin.
@@ -66,6 +66,7 @@ const bench = {
       appState: bench.require('react-native').AppState,
       netInfo,
       ...(threads && { threads: bench.require('@parley/client/threads').threads }),
+      ...(files && { files: bench.require('@parley/client/react-native/expo').fileStore(options.user) }),
       ...options,
     });
     bench.connected = bench.client.connect();

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { tempDir } from '../../../lib/cluster.mjs';
 import { SharedObject } from '../shared_object.mjs';
 
 const MIME_TYPES = {
@@ -11,14 +12,19 @@ const MIME_TYPES = {
   '.jpeg': 'image/jpeg',
   '.jpg': 'image/jpeg',
   '.json': 'application/json',
+  '.mov': 'video/quicktime',
   '.mp3': 'audio/mpeg',
   '.mp4': 'video/mp4',
   '.pdf': 'application/pdf',
   '.png': 'image/png',
   '.txt': 'text/plain',
+  '.webm': 'video/webm',
   '.webp': 'image/webp',
   '.zip': 'application/zip',
 };
+
+/** The types for which the phone has a viewer. */
+const VIEWED_TYPES = /^(application\/pdf$|image\/|video\/)/;
 
 export const mimeTypeOf = (path) => MIME_TYPES[extname(path).toLowerCase()] ?? null;
 const statOf = (path) => fs.statSync(path, { throwIfNoEntry: false });
@@ -27,7 +33,12 @@ const uriOf = (path) => pathToFileURL(path).href;
 export default function fileSystem(phone) {
   const handles = new Set();
   const locations = new WeakMap(); // Expo's JavaScript subclasses File and Directory, so their paths are kept apart
-  const isAllowed = (path) => path.startsWith(`${phone.folder}/`);
+  const viewedFiles = [];
+  const provided = new Map(); // the paths of other apps' documents, by their `content:` URI
+  // Expo Go limits an app to its own folders, and the document picker's copies lie outside them.
+  const isScopedOut = (path) => phone.options.hasScopedFiles && path.includes('/cache/DocumentPicker/');
+  const isAllowed = (path) =>
+    (path.startsWith(`${phone.folder}/`) && !isScopedOut(path)) || [...provided.values()].includes(path);
 
   /** Returns the path of a file or directory, after the checks that precede each access. */
   function pathOf(entry) {
@@ -52,7 +63,7 @@ export default function fileSystem(phone) {
   class FileSystemPath extends SharedObject {
     constructor(uri) {
       super();
-      locations.set(this, fileURLToPath(uri).replace(/\/$/, ''));
+      locations.set(this, provided.get(uri) ?? fileURLToPath(uri).replace(/\/$/, ''));
     }
 
     get exists() {
@@ -103,7 +114,7 @@ export default function fileSystem(phone) {
     }
 
     get size() {
-      return this.exists ? statOf(pathOf(this)).size : null;
+      return this.exists ? statOf(pathOf(this)).size : 0;
     }
 
     get type() {
@@ -137,7 +148,20 @@ export default function fileSystem(phone) {
       fs.writeFileSync(pathOf(this), '');
     }
 
-    write(content, { encoding = 'utf8', append } = {}) {
+    async canPreview({ mimeType = this.type }) {
+      return this.exists && VIEWED_TYPES.test(mimeType);
+    }
+
+    async preview({ mimeType = this.type }) {
+      if (!VIEWED_TYPES.test(mimeType)) throw new Error(`No app can preview ${mimeType}`);
+      viewedFiles.push({ name: basename(pathOf(this)), mimeType, bytes: fs.readFileSync(pathOf(this)) });
+    }
+
+    async write(content, options) {
+      this.writeSync(content, options);
+    }
+
+    writeSync(content, { encoding = 'utf8', append } = {}) {
       fs.writeFileSync(pathOf(this), content, { encoding, flag: append ? 'a' : 'w' });
     }
 
@@ -188,14 +212,14 @@ export default function fileSystem(phone) {
       return this.#descriptor === undefined ? null : fs.fstatSync(this.#descriptor).size;
     }
 
-    readBytes(length) {
+    async readBytes(length) {
       this.#require('r');
       const bytes = Buffer.alloc(Math.max(0, Math.min(length, this.size - this.offset)));
       this.offset += fs.readSync(this.#descriptor, bytes, 0, bytes.length, this.offset);
       return bytes;
     }
 
-    writeBytes(bytes) {
+    async writeBytes(bytes) {
       this.#require('w');
       this.offset += fs.writeSync(this.#descriptor, bytes, 0, bytes.length, this.offset);
     }
@@ -258,6 +282,15 @@ export default function fileSystem(phone) {
   return {
     expoModules: { FileSystem },
     controls: {
+      /** `{name, mimeType, bytes}` of each file that the app has opened in a viewer. */
+      viewedFiles,
+      /** Returns the `content:` URI of a document that another app provides. */
+      provideFile(bytes) {
+        const uri = `content://documents/document/${provided.size}`;
+        provided.set(uri, join(tempDir('provider'), 'document'));
+        fs.writeFileSync(provided.get(uri), bytes);
+        return uri;
+      },
       /** Writes a file at a path such as `cache/photo.jpg`, and returns its URI. */
       writeFile(name, bytes) {
         const path = join(phone.folder, name);

@@ -8,6 +8,7 @@ import { SharedObject } from '../shared_object.mjs';
 const BYTES_PER_PIXEL = 0.05;
 
 function load(uri) {
+  if (uri instanceof SharedObject) return uri; // a bitmap of another module
   try {
     return uprightSize(readFileSync(new URL(uri)));
   } catch {

@@ -1,9 +1,10 @@
 // expo-image-picker's ImagePickerModule.kt and expo-document-picker's DocumentPickerModule.kt. Both copy what the user
-// selects into the cache, under a random name.
+// selects into the cache, under a random name, unless the latter is told not to.
 import { randomUUID } from 'node:crypto';
 import { extname } from 'node:path';
 import { uprightSize } from '../photos.mjs';
 import { mimeTypeOf } from './file_system.mjs';
+import { VIDEO_SIZE } from './video.mjs';
 
 const CANCELED = { canceled: true, assets: null };
 // toImageFileExtension() calls any other format a JPEG, although the copy is not converted.
@@ -28,27 +29,43 @@ export default function pickers(phone) {
     return selection.slice(0, limit);
   }
 
-  async function launchImageLibraryAsync(options) {
-    const limit = options.allowsMultipleSelection ? options.selectionLimit || Infinity : 1;
-    const assets = select('photos', options, limit).map(({ bytes, name, mimeType = mimeTypeOf(name ?? '.jpg') }) => {
-      const copy = randomUUID() + (EXTENSIONS[mimeType] ?? '.jpeg');
+  function copyMedia(selection, { mediaTypes }) {
+    const type = mediaTypes.includes('videos') ? 'video' : 'image';
+    const assets = selection.map(({ bytes, name, mimeType = mimeTypeOf(name ?? '.jpg') }) => {
+      const copy = randomUUID() + (type === 'video' ? '.mp4' : (EXTENSIONS[mimeType] ?? '.jpeg'));
       const uri = phone.writeFile(`cache/ImagePicker/${copy}`, bytes);
-      return { type: 'image', uri, ...dimensionsOf(bytes), fileName: name ?? copy, fileSize: bytes.length, mimeType };
+      const size = type === 'video' ? VIDEO_SIZE : dimensionsOf(bytes);
+      return { type, uri, ...size, fileName: name ?? copy, fileSize: bytes.length, mimeType };
     });
     return assets.length > 0 ? { canceled: false, assets } : CANCELED;
+  }
+
+  async function launchImageLibraryAsync(options) {
+    const limit = options.allowsMultipleSelection ? options.selectionLimit || Infinity : 1;
+    return copyMedia(select('photos', options, limit), options);
+  }
+
+  async function launchCameraAsync(options) {
+    if (phone.options.allowsCamera === false)
+      throw Object.assign(new Error('User rejected permissions'), { code: 'ERR_USER_REJECTED_PERMISSIONS' });
+    return copyMedia(select('camera', options, 1), options);
   }
 
   async function getDocumentAsync(options) {
     const files = select('files', options, options.multiple ? Infinity : 1);
     const assets = files.map(({ bytes, name, mimeType = mimeTypeOf(name), size = bytes.length }) => {
-      const uri = phone.writeFile(`cache/DocumentPicker/${randomUUID()}${extname(name)}`, bytes);
+      const copy = `cache/DocumentPicker/${randomUUID()}${extname(name)}`;
+      const uri = options.copyToCacheDirectory ? phone.writeFile(copy, bytes) : phone.provideFile(bytes);
       return { uri, name, mimeType, size, lastModified: Date.now() };
     });
     return assets.length > 0 ? { canceled: false, assets } : CANCELED;
   }
 
   return {
-    expoModules: { ExponentImagePicker: { launchImageLibraryAsync }, ExpoDocumentPicker: { getDocumentAsync } },
+    expoModules: {
+      ExponentImagePicker: { launchImageLibraryAsync, launchCameraAsync },
+      ExpoDocumentPicker: { getDocumentAsync },
+    },
     controls: {
       /** `{picker, …options}` for each picker that the app has opened. */
       openedPickers,

@@ -17,6 +17,7 @@ export default function xhr(phone) {
     if (data.formData) phone.engine.report('a request with FormData has no substitute');
     if ((data.string ?? data.base64 ?? data.uri) === undefined) return Buffer.alloc(0);
     if (!hasType) throw new Error('Payload is set but no content-type header specified');
+    phone.bodyKinds.push(['uri', 'base64', 'string'].find((kind) => data[kind] !== undefined));
     if (data.uri) return readFileSync(new URL(data.uri));
     return data.base64 === undefined ? Buffer.from(data.string) : Buffer.from(data.base64, 'base64');
   }
@@ -62,5 +63,11 @@ export default function xhr(phone) {
     running.delete(id);
   }
 
-  return { modules: { Networking: { sendRequest, abortRequest } } };
+  return {
+    modules: { Networking: { sendRequest, abortRequest } },
+    controls: {
+      /** How each request's body has left JavaScript: as `uri`, `base64` or `string`. */
+      bodyKinds: [],
+    },
+  };
 }

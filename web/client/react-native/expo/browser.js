@@ -14,8 +14,15 @@ export async function adopt(uri) {
   return { uri, size: blob.size, read: () => blob.arrayBuffer() };
 }
 
+/** @type {Device['consume']} */
+export async function consume(uri) {
+  const content = await (await fetch(uri)).arrayBuffer();
+  URL.revokeObjectURL(uri);
+  return new Uint8Array(content);
+}
+
 /** @type {Device['open']} */
-export async function open({ name, dataUrl }) {
+export async function open({ name, uri: dataUrl }) {
   const bytes = fromChunks([dataUrl.slice(dataUrl.lastIndexOf(',') + 1)]);
   // An object URL has the page's origin, so the sender must not choose a type that can run scripts.
   const href = URL.createObjectURL(new Blob([bytes], { type: 'application/octet-stream' }));

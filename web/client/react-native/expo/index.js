@@ -4,12 +4,19 @@ import { pickFiles, pickPhotos } from './pickers.js';
 import { platform } from './platform.js';
 import { shrink } from './shrink.js';
 
+export { fileStore } from './file_store.js';
+export { takePhoto } from './pickers.js';
+
+/** @param {{name: string, contentType: string, dataUrl: string}} file */
+const open = ({ dataUrl, ...file }) => platform.open({ ...file, uri: dataUrl, purpose: 'share' });
+open.byUri = platform.open;
+
 /** @type {typeof import('./index.js').services} */
 export const services = {
   pickPhotos,
   pickFiles,
   shrink,
-  open: platform.open,
+  open,
   copy: (text) => setStringAsync(text),
   storage: platform.storage,
 };

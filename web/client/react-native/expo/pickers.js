@@ -1,13 +1,14 @@
-// The system's pickers. They run outside the app and hand over only what the user selects, so the app asks for no
+// The system's pickers. They run outside the app and hand over only what the user selects, so only the camera needs a
 // permission.
 import { getDocumentAsync } from 'expo-document-picker';
-import { launchImageLibraryAsync } from 'expo-image-picker';
+import { launchCameraAsync, launchImageLibraryAsync, requestCameraPermissionsAsync } from 'expo-image-picker';
+import { Platform } from 'react-native';
 import { guessType } from './names.js';
 import { platform } from './platform.js';
 
 /**
  * @typedef {import('../ui/index.js').LocalFile} LocalFile
- * @typedef {Required<import('../ui/index.js').Services>} Services
+ * @typedef {Required<import('../ui/index.js').Services & import('../ui/index.js').OptionalServices>} Services
  */
 
 /** A device's policy can still deny access. @param {Error & {code?: string}} error @returns {never} */
@@ -28,26 +29,40 @@ async function localFileOf({ uri, mimeType }, givenName, defaultType) {
   return { ...(await platform.adopt(uri)), name, contentType: mimeType || guessType(name) || defaultType };
 }
 
-/** @type {Services['pickPhotos']} */
-export async function pickPhotos({ limit }) {
-  const { assets } = await launchImageLibraryAsync({
-    mediaTypes: ['images'],
-    allowsMultipleSelection: limit > 1,
-    selectionLimit: limit,
-    orderedSelection: true,
-    quality: 1, // any other value encodes the photo again, which stops the animation of a GIF
-  }).catch(rethrow);
-  const photos = (assets ?? []).map(async (asset) => ({
-    ...(await localFileOf(asset, asset.fileName, 'image/jpeg')),
+/** @param {import('expo-image-picker').ImagePickerResult} result @param {string} defaultType */
+function mediaOf({ assets }, defaultType) {
+  const files = (assets ?? []).map(async (asset) => ({
+    ...(await localFileOf(asset, asset.fileName, defaultType)),
     // An unknown dimension is 0 or -1.
     ...(asset.width > 0 && asset.height > 0 && { width: asset.width, height: asset.height }),
   }));
-  return Promise.all(photos);
+  return Promise.all(files);
+}
+
+/** @param {number} limit @param {import('expo-image-picker').ImagePickerOptions} options @param {string} defaultType */
+export async function pickFromLibrary(limit, options, defaultType) {
+  const selection = { allowsMultipleSelection: limit > 1, selectionLimit: limit, orderedSelection: true };
+  return mediaOf(await launchImageLibraryAsync({ ...selection, ...options }).catch(rethrow), defaultType);
+}
+
+/** @type {import('expo-image-picker').ImagePickerOptions} Any other quality encodes a photo again, and stops a GIF. */
+const PHOTOS = { mediaTypes: ['images'], quality: 1 };
+
+/** @type {Services['pickPhotos']} */
+export const pickPhotos = ({ limit }) => pickFromLibrary(limit, PHOTOS, 'image/jpeg');
+
+/** @type {Services['takePhoto']} */
+export async function takePhoto() {
+  if (Platform.OS === 'ios') await requestCameraPermissionsAsync(); // Android's module asks by itself
+  return mediaOf(await launchCameraAsync(PHOTOS).catch(rethrow), 'image/jpeg');
 }
 
 /** @type {Services['pickFiles']} */
 export async function pickFiles({ limit }) {
-  // By default, a browser would read each file into a string.
-  const { assets } = await getDocumentAsync({ multiple: limit > 1, base64: false }).catch(rethrow);
+  const { assets } = await getDocumentAsync({
+    multiple: limit > 1,
+    base64: false, // by default, a browser would read each file into a string
+    copyToCacheDirectory: Platform.OS !== 'android', // in Expo Go, the app may not read that copy
+  }).catch(rethrow);
   return Promise.all((assets ?? []).map((asset) => localFileOf(asset, asset.name, 'application/octet-stream')));
 }

@@ -7,10 +7,13 @@ const QUALITY = 0.8;
 /**
  * Decoding applies the photo's orientation, and encoding writes no metadata. The size comes from the decoded image,
  * because a picker may report none, or that before the rotation.
- * @type {Required<import('../ui/index.js').Services>['shrink']}
+ * @param {Parameters<typeof ImageManipulator.manipulate>[0]} source A URI, or a decoded image.
+ * @param {string} sourceName
+ * @param {number} maxSide
+ * @returns {Promise<import('../ui/index.js').LocalFile>}
  */
-export async function shrink(photo, { maxSide }) {
-  const context = ImageManipulator.manipulate(photo.uri);
+export async function toJpeg(source, sourceName, maxSide) {
+  const context = ImageManipulator.manipulate(source);
   /** @type {import('expo-image-manipulator').ImageRef | undefined} */
   let image;
   try {
@@ -24,7 +27,7 @@ export async function shrink(photo, { maxSide }) {
       original.release();
     }
     const { uri, width, height } = await image.saveAsync({ format: SaveFormat.JPEG, compress: QUALITY });
-    const name = `${stemOf(photo.name)}.jpg`;
+    const name = `${stemOf(sourceName)}.jpg`;
     return { ...(await platform.adopt(uri)), name, contentType: 'image/jpeg', width, height };
   } finally {
     // A decoded photo takes about 50 MB, which the garbage collector would free too late.
@@ -32,3 +35,6 @@ export async function shrink(photo, { maxSide }) {
     context.release();
   }
 }
+
+/** @type {Required<import('../ui/index.js').Services>['shrink']} */
+export const shrink = ({ uri, name }, { maxSide }) => toJpeg(uri, name, maxSide);

@@ -7,7 +7,8 @@ import { createContext, useContext } from 'react';
  * @typedef {import('./index.js').Feature} Feature
  * @typedef {import('./index.js').ParleyUiProps} ParleyUiProps
  * @typedef {import('./index.js').SelectActions} SelectActions
- * @typedef {import('./index.js').Services} Services
+ * @typedef {import('./index.js').OptionalFeature} OptionalFeature
+ * @typedef {NonNullable<ParleyUiProps['services']>} Services
  * @typedef {import('./internal.js').AllTexts} AllTexts
  * @typedef {import('./internal.js').BackdropName} BackdropName
  * @typedef {import('./internal.js').ModalScreens} ModalScreens
@@ -21,6 +22,7 @@ export const PartsContext = createContext(/** @type {Components | null} */ (null
 export const ScreensContext = createContext(/** @type {ModalScreens | null} */ (null));
 export const ServicesContext = createContext(/** @type {Services} */ ({}));
 export const WithoutContext = createContext(/** @type {readonly Feature[]} */ ([]));
+export const FeaturesContext = createContext(/** @type {readonly OptionalFeature[]} */ ([]));
 export const ActionsContext = createContext(/** @type {SelectActions | undefined} */ (undefined));
 export const RenderMessageContext = createContext(/** @type {ParleyUiProps['renderMessage']} */ (undefined));
 
@@ -50,3 +52,6 @@ export const useRenderMessage = () => useContext(RenderMessageContext);
 
 /** Returns true unless the app has turned the feature off. @param {Feature} feature */
 export const useFeature = (feature) => !useContext(WithoutContext).includes(feature);
+
+/** Returns true if the app has turned the feature on. @param {OptionalFeature} feature */
+export const useOptionalFeature = (feature) => useContext(FeaturesContext).includes(feature);

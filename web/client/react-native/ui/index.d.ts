@@ -42,13 +42,15 @@ export interface ParleyUiProps<M extends sdk.Metadata = sdk.Metadata> {
   /** Replaces entries of the language's table. The keys are those of the elements, and of `texts/en.js` here. */
   texts?: Record<string, string | object>;
   /** Access to the device. `@parley/client/react-native/expo` has an implementation. */
-  services?: Services;
+  services?: Services & OptionalServices;
   /** Filters and extends the menus. */
   actions?: SelectActions<M>;
   /** Returns the content that replaces a message's text, or null, undefined or false to keep the text. */
   renderMessage?: (message: sdk.Message<M>) => ReactNode;
   /** The features to turn off. Like `actions`, this only changes the interface. */
   without?: readonly Feature[];
+  /** The features to turn on. */
+  features?: readonly OptionalFeature[];
   children?: ReactNode;
 }
 /** Configures the screens inside it, and provides the client to the hooks. It draws nothing. */
@@ -65,6 +67,14 @@ export declare function ParleyUi<M extends sdk.Metadata = sdk.Metadata>(props: P
  */
 export type Feature =
   'events' | 'files' | 'header' | 'info' | 'reactions' | 'receipts' | 'replies' | 'search' | 'threads' | 'typing';
+
+/**
+ * - `albums`: shows the photos and videos of a message as a grid.
+ * - `forward`: the action `forward`.
+ * - `pins`: the action `pin`, and a bar with the pinned messages in `Chat`.
+ * - `swipe`: a sideways swipe on a message runs its action `reply`.
+ */
+export type OptionalFeature = 'albums' | 'forward' | 'pins' | 'swipe';
 
 // ---- theme and texts ----
 
@@ -121,8 +131,23 @@ export interface LocalFile {
   /** In pixels, for a photo. */
   width?: number;
   height?: number;
+  /** A `file:` URI with the same content as `read()`. A client with the option `files` copies a document from there. */
+  fileUri?: string;
   /** Returns the file's content. */
   read(): Promise<Uint8Array | ArrayBuffer>;
+}
+
+export interface FileToOpen {
+  name: string;
+  contentType: string;
+  /** A `file:` URI, which is valid until the service has finished, or a `data:` URL. */
+  uri: string;
+  purpose: 'view' | 'share';
+}
+export interface OpenService {
+  (file: { name: string; contentType: string; dataUrl: string }): Promise<unknown>;
+  /** If the function has this property, the screens call it instead, and the file need not pass through JavaScript. */
+  byUri?(file: FileToOpen): Promise<unknown>;
 }
 
 /** The screens hide the controls of a missing service. If one rejects, they show the error's message. */
@@ -142,7 +167,7 @@ export interface Services {
    */
   shrink?(photo: LocalFile, options: { maxSide: number }): Promise<LocalFile>;
   /** Lets the user view, save or share a downloaded file. The sender chose `name`, so do not use it as a path. */
-  open?(file: { name: string; contentType: string; dataUrl: string }): Promise<unknown>;
+  open?: OpenService;
   /** Copies text to the clipboard. */
   copy?(text: string): unknown;
   /** Opens a link in a message. Default: `Linking.openURL`. */
@@ -157,9 +182,74 @@ export interface Services {
   };
 }
 
+/** Each of these adds controls. The default `services` of `@parley/client/react-native/expo` have none of them. */
+export interface OptionalServices {
+  /** Opens the camera. Like `pickPhotos`, it resolves with no photo if the user cancels. */
+  takePhoto?(): Promise<LocalFile[]>;
+  /** Voice messages and audio files. Give the client the option `files`, or players receive `data:` URLs. */
+  audio?: AudioService;
+  /** Videos. Like `audio`, it needs the client's option `files`. */
+  video?: VideoService;
+  /** Adds a picker to the quick reactions. It returns a `data.json` of `emoji-picker-element-data`, in any language. */
+  emoji?(): Emoji[];
+}
+
+export interface Emoji {
+  emoji: string;
+  annotation: string;
+  group: number;
+  version: number;
+  shortcodes?: string[];
+  tags?: string[];
+  skins?: { emoji: string; tone: number | number[] }[];
+}
+
+export interface AudioService {
+  /** Starts recording AAC in MP4. Reject with the name `NotAllowedError` if access is denied. */
+  record?(options: { bitsPerSecond: number }): Promise<AudioRecording>;
+  /** Returns a paused player, which calls `onStatus` on each change, and several times a second while it plays. */
+  createPlayer(uri: string, onStatus: (status: AudioStatus) => void): Promise<AudioPlayer>;
+}
+export interface AudioRecording {
+  /** `level` is the current amplitude, from 0 to 1. */
+  status(): { seconds: number; level: number };
+  /** Releases the microphone, and resolves with the file's content. It is called once. */
+  stop(): Promise<Uint8Array>;
+}
+export interface AudioPlayer {
+  play(): void;
+  pause(): void;
+  seek(seconds: number): unknown;
+  setSpeed(factor: number): void;
+  close(): void;
+}
+export interface AudioStatus {
+  isPlaying: boolean;
+  seconds: number;
+  /** 0 if it is unknown. */
+  duration: number;
+  hasEnded: boolean;
+  hasFailed: boolean;
+}
+
+export interface VideoService {
+  /** Like `pickPhotos`. The composer removes the location of an MP4 or QuickTime file. */
+  pick?(options: { limit: number }): Promise<LocalFile[]>;
+  /** Returns a frame as a JPEG, which becomes the thumbnail. */
+  poster?(video: LocalFile, options: { maxSide: number }): Promise<LocalFile>;
+  /** Plays a video with controls, from when it is mounted. */
+  Player: ComponentType<VideoPlayerProps>;
+}
+export interface VideoPlayerProps {
+  uri: string;
+  label: string;
+  style: StyleProp<ViewStyle>;
+  onError: () => void;
+}
+
 // ---- actions ----
 
-type MessageActionId = 'react' | 'reply' | 'copy' | 'edit' | 'thread' | 'report' | 'delete';
+type MessageActionId = 'react' | 'reply' | 'copy' | 'edit' | 'thread' | 'pin' | 'forward' | 'report' | 'delete';
 type ChatActionId = 'mark-unread' | 'pin-chat' | 'mute' | 'archive' | 'block' | 'report' | 'leave' | 'delete-chat';
 type MemberActionId = 'message-user' | 'role' | 'remove-member' | 'block';
 /** The built-in actions, with the IDs of the elements. Later releases may add more of those. */
@@ -214,10 +304,14 @@ export interface ThreadParams {
 export interface ChatInfoParams {
   chat: ChatTarget;
 }
+export interface SearchParams {
+  /** The only chat to search. By default, all chats are searched. */
+  chat?: string;
+}
 export interface PhotoParams {
   chat: string;
   seq: number;
-  /** The `ref` of the photo among the message's attachments. */
+  /** The `ref` of the photo or video among the message's attachments. */
   file: string;
 }
 
@@ -243,7 +337,7 @@ interface ReadingProps {
    * only while they are visible in a focused screen of an active app. Default: true.
    */
   isFocused?: boolean;
-  /** The user has tapped a photo. By default, `PhotoViewer` opens in a modal. */
+  /** The user has tapped a photo or video. By default, `PhotoViewer` opens in a modal. */
   onOpenPhoto?: (params: PhotoParams) => void;
   /** The user has tapped a mention or a sender's avatar. Without this callback, they do not respond to taps. */
   onOpenUser?: (params: { user: string }) => void;
@@ -255,6 +349,8 @@ export interface ChatListProps extends ScreenProps {
   onNewChat?: () => void;
   /** Adds a button that leads to `ThreadList`, if the client has the option `threads`. */
   onOpenThreads?: () => void;
+  /** Adds a button to the header that leads to `Search`. */
+  onOpenSearch?: (params: SearchParams) => void;
 }
 /** The user's chats. Give the client the option `pendingInList`, so that the rows show unsent messages. */
 export declare function ChatList(props: ChatListProps): ReactElement;
@@ -264,6 +360,8 @@ export interface ChatProps extends ChatParams, ScreenProps, ReadingProps {
   onOpenThread?: (params: ThreadParams) => void;
   /** The user has tapped the header. By default, `ChatInfo` opens in a modal. */
   onOpenInfo?: (params: ChatInfoParams) => void;
+  /** Adds a button to the header that leads to `Search`. */
+  onOpenSearch?: (params: SearchParams) => void;
   /** Passed to the `ChatInfo` in that modal. */
   onOpenChat?: (params: ChatParams) => void;
 }
@@ -301,8 +399,16 @@ export declare function ChatInfo(props: ChatInfoProps): ReactElement;
 
 export interface PhotoViewerProps extends PhotoParams, ScreenProps {}
 export declare function PhotoViewer(props: RouteParams<PhotoViewerProps>): ReactElement;
-/** A photo in its full size. */
+/** A photo in its full size, or with the service `video`, a video. */
 export declare function PhotoViewer(props: PhotoViewerProps): ReactElement;
+
+export interface SearchProps extends SearchParams, ScreenProps {
+  onOpenChat: (params: ChatParams) => void;
+  /** The user has selected a reply that is only in its thread. By default, `Thread` opens in a modal. */
+  onOpenThread?: (params: ThreadParams) => void;
+}
+/** Finds messages on the device and on the server. A search in one encrypted chat stays on the device. */
+export declare function Search(props: SearchProps): ReactElement;
 
 // ---- the two halves of a conversation, for your own layout ----
 
@@ -354,6 +460,7 @@ export interface Components<M = sdk.Metadata> {
 export type ScreenName = 'Chat' | 'ChatInfo' | 'ChatList' | 'NewChat' | 'PhotoViewer' | 'Thread' | 'ThreadList';
 
 export interface HeaderProps {
+  /** `Search` reports `Chat` if it searches one chat, and otherwise `ChatList`. */
   screen: ScreenName;
   title: string;
   /** For example who is typing, the other user's presence, or the number of members. */
@@ -474,6 +581,8 @@ export interface AttachmentProps<M = sdk.Metadata> extends Pick<MessageProps<M>,
   file: MessageFile;
   /** The small version of a photo, if it has one. */
   thumbnail?: MessageFile;
+  /** The size of the file's tile, if it is part of an album. */
+  tile?: { width: number; height: number };
 }
 /** One photo or file of a message. A replacement must have its final height before the file has loaded. */
 export declare function Attachment<M = sdk.Metadata>(props: AttachmentProps<M>): ReactElement;

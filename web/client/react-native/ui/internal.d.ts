@@ -136,6 +136,8 @@ export interface Signals {
   edit: Message;
   /** To the composer: correct this rejected message, and send it again. */
   rewrite: Pending;
+  /** To the composer: another screen covers the conversation, so stop recording. */
+  covered: undefined;
   /** To the list: the user has sent a message, so show the end of the chat. */
   sent: undefined;
   /** To the list: show the message with this `seq`. */
@@ -145,6 +147,8 @@ export type SignalHandlers = { [Name in keyof Signals]?: (detail: Signals[Name])
 /** The object never changes. */
 export interface Signaller {
   emit<Name extends keyof Signals>(name: Name, detail: Signals[Name]): void;
+  /** Like `emit`, but also reaches the covered screens of the same conversation. */
+  broadcast<Name extends keyof Signals>(name: Name, detail: Signals[Name]): void;
   /** True if a mounted component handles the signal. Call it when a menu opens, and not during a render. */
   isHandled(name: keyof Signals): boolean;
 }

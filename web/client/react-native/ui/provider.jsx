@@ -6,6 +6,7 @@ import { setLocalTime } from '../../view/runtime.js';
 import { installParsers } from '../../view/text/install.js';
 import {
   ActionsContext,
+  FeaturesContext,
   PalettesContext,
   PartsContext,
   RenderMessageContext,
@@ -68,6 +69,7 @@ export function ParleyUi(props) {
   const parts = useComponents(props);
   const services = useStable(props.services ?? {});
   const without = useStable(props.without ?? []);
+  const features = useStable(props.features ?? []);
   return (
     <ParleyProvider client={/** @type {NonNullable<typeof client>} */ (client)}>
       <PalettesContext.Provider value={palettes}>
@@ -77,7 +79,9 @@ export function ParleyUi(props) {
               <ServicesContext.Provider value={services}>
                 <WithoutContext.Provider value={without}>
                   <ActionsContext.Provider value={actions}>
-                    <RenderMessageContext.Provider value={renderMessage}>{children}</RenderMessageContext.Provider>
+                    <RenderMessageContext.Provider value={renderMessage}>
+                      <FeaturesContext.Provider value={features}>{children}</FeaturesContext.Provider>
+                    </RenderMessageContext.Provider>
                   </ActionsContext.Provider>
                 </WithoutContext.Provider>
               </ServicesContext.Provider>

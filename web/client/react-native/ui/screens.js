@@ -11,6 +11,7 @@ export { Composer } from './composer/composer.jsx';
 
 // ---- lists, details and photos ----
 export { ChatList } from './lists/chat_list.jsx';
+export { Search } from './lists/search.jsx';
 export { ThreadList } from './lists/thread_list.jsx';
 export { ChatInfo } from './people/chat_info.jsx';
 export { NewChat } from './people/new_chat.jsx';

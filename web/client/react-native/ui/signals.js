@@ -30,6 +30,12 @@ function keyOf({ client, chat, thread = 0 }) {
   return peer ? `${thread} user ${peer}` : `${thread} chat ${chat}`;
 }
 
+/** @param {Party} sender @param {keyof Signals} name */
+const receiversOf = (sender, name) =>
+  [...parties]
+    .map(({ current }) => current)
+    .filter((party) => party.handlers[name] && party.client === sender.client && keyOf(party) === keyOf(sender));
+
 /**
  * If a navigator's stack contains a chat twice, the screen on top is the one that was mounted last.
  * @template {keyof Signals} Name
@@ -38,10 +44,7 @@ function keyOf({ client, chat, thread = 0 }) {
  * @returns {SignalHandlers[Name]}
  */
 function handlerOf(sender, name) {
-  const receiver = [...parties]
-    .map(({ current }) => current)
-    .findLast((party) => party.handlers[name] && party.client === sender.client && keyOf(party) === keyOf(sender));
-  return receiver?.handlers[name];
+  return receiversOf(sender, name).at(-1)?.handlers[name];
 }
 
 /**
@@ -63,6 +66,9 @@ export function useSignals({ chat, thread }, handlers) {
   return useMemo(
     () => ({
       emit: (name, detail) => handlerOf(party.current, name)?.(detail),
+      broadcast(name, detail) {
+        for (const receiver of receiversOf(party.current, name)) receiver.handlers[name]?.(detail);
+      },
       isHandled: (name) => handlerOf(party.current, name) !== undefined,
     }),
     [party],

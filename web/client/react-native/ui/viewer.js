@@ -15,6 +15,9 @@ import { useStable } from './stable.js';
 /** Returns the client with the type that `ParleyUi` requires, which has methods such as `retry`. */
 export const usePhoneClient = () => /** @type {Client} */ (useClient());
 
+/** @param {Client} client @returns {client is import('../index.js').Client} */
+export const hasFileStore = (client) => 'hasFileStore' in client && Boolean(client.hasFileStore);
+
 /**
  * Returns `read(client)`, and renders again if an event has changed that value.
  * @template T

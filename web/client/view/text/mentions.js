@@ -6,7 +6,7 @@ import { EVERYBODY, findMentions, matchMembers, mentionedUsers } from './mention
 /** @typedef {import('../../index.js').Chat} Chat */
 /** @typedef {Pick<import('../types.js').Viewer, 'me' | 'names'>} Viewer */
 
-const SIGNS_MAX = 500; // after this many @ in a message, mentions are not highlighted
+export const SIGNS_MAX = 500; // after this many @ in a message, mentions are not highlighted
 
 /** @param {Viewer} viewer @param {Chat} chat @param {string[]} members */
 const others = ({ me }, { kind, peer }, members) =>

@@ -5,8 +5,8 @@ import { Field, VERBATIM } from './field.jsx';
 import { Icon } from './icon.jsx';
 import { common, GUTTER, TARGET } from './metrics.js';
 
-/** @param {{label: string, value: string, onChangeText: (text: string) => void}} props */
-export function SearchField({ label, value, onChangeText }) {
+/** @param {{label: string, value: string, onChangeText: (text: string) => void, autoFocus?: boolean}} props */
+export function SearchField({ label, value, onChangeText, autoFocus }) {
   const t = useTexts();
   const { shade } = useTheme();
   return (
@@ -15,6 +15,7 @@ export function SearchField({ label, value, onChangeText }) {
       <Field
         {...VERBATIM}
         enterKeyHint="search"
+        autoFocus={autoFocus}
         label={label}
         value={value}
         onChangeText={onChangeText}

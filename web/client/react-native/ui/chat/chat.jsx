@@ -3,12 +3,14 @@ import { presenceText } from '../../../view/format.js';
 import { ChatAvatar, UserAvatar } from '../base/avatars.jsx';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { Composer } from '../composer/composer.jsx';
-import { useTexts } from '../contexts.js';
+import { useOptionalFeature, useTexts } from '../contexts.js';
 import { EncryptionNotice } from '../encryption/encryption_notice.jsx';
+import { useActionsWithSearch } from '../lists/search.jsx';
 import { useOpeners } from '../openers.jsx';
 import { subtitleOf, titleOf, typingText } from '../../../view/titles.js';
 import { useChatOf, useViewer } from '../viewer.js';
 import { MessageList } from './message_list.jsx';
+import { PinBar } from './pins.jsx';
 import { keyOfTarget } from './place.js';
 
 /** @typedef {import('../index.js').ChatProps} ChatProps */
@@ -17,7 +19,7 @@ const AVATAR_SIZE = 40;
 
 /** @param {ChatProps} props */
 function ChatHeader(props) {
-  const { chat: target, onBack, headerActions } = props;
+  const { chat: target, onBack } = props;
   useTexts(); // the shared formatters follow the language
   const viewer = useViewer();
   const { openInfo } = useOpeners(props);
@@ -26,6 +28,7 @@ function ChatHeader(props) {
   const peerName = useName(peer);
   const presence = usePresence(peer ? [peer] : []).get(peer ?? '');
   const { users: typists } = useTyping(viewer.has('typing') ? chat?.id : undefined);
+  const actions = useActionsWithSearch(props, chat && { chat: chat.id });
 
   const title = chat ? titleOf(viewer, chat) : peerName;
   const description = chat ? subtitleOf(viewer, chat, presence, chat.memberCount) : presenceText(presence);
@@ -40,7 +43,7 @@ function ChatHeader(props) {
       title={title}
       subtitle={typingText(viewer, typists) || description}
       avatar={avatar}
-      actions={headerActions}
+      actions={actions}
       onBack={onBack}
       onPress={viewer.has('info') && (chat || peer) ? () => openInfo({ chat: target }) : undefined}
     />
@@ -56,9 +59,11 @@ export function ChatNotice({ chat: target }) {
 /** @param {ChatProps} props */
 export function Chat(props) {
   const { chat, around, isFocused, onOpenPhoto, onOpenThread, onOpenUser, style } = props;
+  const hasPins = useOptionalFeature('pins');
   return (
     <Screen key={keyOfTarget(chat)} name="Chat" onBack={props.onBack} headerActions={props.headerActions} style={style}>
       <ChatHeader {...props} />
+      {hasPins && <PinBar chat={chat} />}
       <MessageList {...{ chat, around, isFocused, onOpenPhoto, onOpenThread, onOpenUser }} />
       <ChatNotice chat={chat} />
       <Composer chat={chat} />

@@ -9,6 +9,7 @@ import { useOpeners } from '../openers.jsx';
 import { useSignals } from '../signals.js';
 import { useStable } from '../stable.js';
 import { useChatOf } from '../viewer.js';
+import { useSilenceWhenHidden } from '../voice/silence.js';
 import { useHistory } from './history.js';
 import { useJumps } from './jumps.js';
 import { LatestButton } from './latest_button.jsx';
@@ -120,6 +121,7 @@ function Conversation(props) {
   const { Status } = useParts();
   const chat = useChatOf(props.chat);
   const [place, moveTo] = usePlace(chat, props);
+  useSilenceWhenHidden(props);
   return (
     <>
       <Timeline key={place.key} list={props} chat={chat} place={place} moveTo={moveTo} />

@@ -3,11 +3,13 @@ import { useMemo } from 'react';
 import { hasReacted, messageActions } from '../../../view/actions.js';
 import { allowsReaction } from '../../../view/policies.js';
 import { useSelectActions } from '../actions.js';
-import { useServices, useTexts } from '../contexts.js';
+import { useOptionalFeature, useServices, useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { useLatest } from '../stable.js';
 import { useViewer } from '../viewer.js';
+import { useEmojiPicker } from './emoji_picker.jsx';
+import { useForwarding } from './forwarding.jsx';
 
 /**
  * @typedef {import('../../../index.js').Chat} Chat
@@ -28,6 +30,9 @@ const useTools = (surroundings) => ({
   services: useServices(),
   moderation: useModeration(),
   select: useSelectActions(),
+  hasPins: useOptionalFeature('pins'),
+  forward: useForwarding(),
+  pickEmoji: useEmojiPicker(),
 });
 
 /** `useRejections` reports the server's errors, which have a code. @param {Promise<unknown>} change */
@@ -65,11 +70,30 @@ function askToDelete({ t, viewer, overlay }, { chat, seq }, may) {
 const copyAction = ({ t, services }, { body }) =>
   body && services.copy && { id: 'copy', label: t.copyText, icon: 'copy', run: () => services.copy?.(body) };
 
+/** @param {Tools} tools @param {Message} message @returns {MaybeAction} */
+function moreReactions(tools, message) {
+  const { t, overlay, pickEmoji } = tools;
+  const run = () => pickEmoji?.((emoji) => overlay.attempt(() => react(tools, message, emoji)));
+  return pickEmoji && { id: 'react', label: t.moreReactions, icon: 'plus', run };
+}
+
+/** @param {Tools} tools @param {Chat} chat @param {Message} message @returns {MenuAction} */
+function pinAction({ t, viewer }, { id, pinnedMessages }, { seq }) {
+  const isPinned = pinnedMessages.includes(seq);
+  return {
+    id: 'pin',
+    label: isPinned ? t.unpin : t.pin,
+    icon: 'pin',
+    run: () => viewer.client.pin(id, seq, !isPinned),
+  };
+}
+
 /** @param {Tools} tools @param {Chat} chat @param {Message} message @returns {MaybeAction[]} */
 function storedActions(tools, chat, message) {
-  const { t, viewer, overlay, signals, openers, moderation, thread } = tools;
+  const { t, viewer, overlay, signals, openers, moderation, thread, hasPins, forward } = tools;
   const may = messageActions(viewer, chat, message);
-  const showReactions = () => overlay.menu({ actions: [], reactions: quickReactions(tools, message) });
+  const showReactions = () =>
+    overlay.menu({ actions: [moreReactions(tools, message)], reactions: quickReactions(tools, message) });
   const openThread = () => openers.openThread({ chat: chat.id, thread: message.thread || message.seq });
   const canReply = may.reply && signals.isHandled('reply');
   const canEdit = may.edit && signals.isHandled('edit');
@@ -81,6 +105,8 @@ function storedActions(tools, chat, message) {
     canOpenThread && { id: 'thread', label: t.replyInThread, icon: 'thread', run: openThread },
     copyAction(tools, message),
     canEdit && { id: 'edit', label: t.edit, icon: 'edit', run: () => signals.emit('edit', message) },
+    may.pin && hasPins && pinAction(tools, chat, message),
+    may.forward && forward && { id: 'forward', label: t.forward, icon: 'passOn', run: () => forward(message) },
     may.report && { id: 'report', label: t.report, icon: 'flag', run: () => moderation.report(message) },
     canDelete && {
       id: 'delete',
@@ -123,7 +149,7 @@ export function useListActions(surroundings) {
         const tools = latest.current;
         const actions = actionsOf(tools, message);
         tools.overlay.menu({
-          actions: actions.filter((action) => !isReact(action)),
+          actions: actions.map((action) => (isReact(action) ? moreReactions(tools, message) : action)),
           reactions: actions.some(isReact) ? quickReactions(tools, message) : undefined,
         });
       },
@@ -131,6 +157,11 @@ export function useListActions(surroundings) {
         const tools = latest.current;
         if (!hasReacted(message, reaction) && !allowsReaction(tools.viewer.policies, reaction)) return;
         if (actionsOf(tools, message).some(isReact)) tools.overlay.attempt(() => react(tools, message, reaction));
+      },
+      replyActionOf(message) {
+        const tools = latest.current;
+        const action = actionsOf(tools, message).find(({ id }) => id === 'reply');
+        return action && (() => tools.overlay.attempt(() => action.run()));
       },
       jump: (seq) => latest.current.jump(seq),
       rewrite: (pending) => latest.current.signals.emit('rewrite', pending),

@@ -1,9 +1,11 @@
 // One row of the list. It renders only if one of its own props changes.
 import { memo, useCallback, useMemo } from 'react';
 import { useClient } from '../../../react/index.js';
-import { useParts } from '../contexts.js';
+import { t } from '../../../view/texts.js';
+import { useOptionalFeature, useParts } from '../contexts.js';
 import { DayRow, EdgeRow, EventRow, RepliesRow, UnreadRow } from './dividers.jsx';
 import { useList } from './list_context.js';
+import { SwipeToReply } from './swipe.jsx';
 
 /**
  * @typedef {import('../../../index.js').Message} Message
@@ -18,7 +20,8 @@ import { useList } from './list_context.js';
  * @returns {Message}
  */
 function messageOf({ id, atMs, fields }, sender, replied) {
-  const { chat = '', body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, replyTo } = fields;
+  const { chat = '', contentType, attachments, mentions, mentionAll, metadata, threadOnly, replyTo } = fields;
+  const body = fields.forward ? t.aForwarded : fields.body;
   const quote = replyTo ? { ...replied, seq: replyTo } : undefined;
   const content = { body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, quote };
   return { chat, seq: 0, messageId: '', clientMsgId: id, tsMs: atMs, kind: 'text', sender, ...content };
@@ -34,7 +37,7 @@ function MessageRow({ message: stored, pending, replied, isNext, isHighlighted =
     [stored, pending, me, replied],
   );
   const onLongPress = useCallback(() => openMenu(message), [openMenu, message]);
-  return (
+  const row = (
     <Message
       {...{ message, pending, isNext, isHighlighted, mark }}
       isOwn={message.sender === me}
@@ -42,6 +45,7 @@ function MessageRow({ message: stored, pending, replied, isNext, isHighlighted =
       onLongPress={message.deleted ? undefined : onLongPress}
     />
   );
+  return useOptionalFeature('swipe') ? <SwipeToReply message={message}>{row}</SwipeToReply> : row;
 }
 
 export const Row = memo(function Row(/** @type {import('./types.js').RowData} */ row) {

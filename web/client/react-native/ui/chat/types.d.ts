@@ -77,6 +77,8 @@ export interface Range {
 export interface ListActions {
   openMenu(message: Message): void;
   toggleReaction(message: Message, reaction: string): void;
+  /** Returns the menu's action `reply`, if the message has it. */
+  replyActionOf(message: Message): (() => void) | undefined;
   jump(seq: number): void;
   /** Hands a rejected message to the composer. */
   rewrite(pending: Pending): void;

@@ -1,10 +1,12 @@
 import { memo } from 'react';
+import { withoutGaps } from '../actions.js';
 import { IconButton } from '../base/button.jsx';
 import { useFeature, useServices, useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { hasFileStore, usePhoneClient } from '../viewer.js';
 import { addFiles } from './files.js';
 import { FILES_MAX, useFileLimits } from './limits.js';
-import { prepareFile, preparePhoto } from './prepare.js';
+import { prepareFile, preparePhoto, prepareVideo } from './prepare.js';
 
 /**
  * Offers the pickers that the app has. With only one, it opens that at once.
@@ -16,12 +18,15 @@ function Attach({ extras, isEncrypted }) {
   const services = useServices();
   const limits = useFileLimits(isEncrypted);
   const hasFiles = useFeature('files');
+  const acceptsUri = hasFileStore(usePhoneClient());
 
-  /** @param {'pickPhotos' | 'pickFiles'} picker @param {typeof preparePhoto} prepare */
-  async function pick(picker, prepare) {
-    const limit = FILES_MAX - extras.state.files.length;
-    const picked = await services[picker]?.({ limit }).catch((error) => {
-      throw error?.name === 'NotAllowedError' ? new Error(t.pickerDenied) : error;
+  /**
+   * @param {(options: {limit: number}) => Promise<import('../index.js').LocalFile[]> | undefined} picker
+   * @param {typeof preparePhoto} prepare
+   */
+  async function pick(picker, prepare, denied = t.pickerDenied) {
+    const picked = await picker({ limit: FILES_MAX - extras.state.files.length })?.catch((error) => {
+      throw error?.name === 'NotAllowedError' ? new Error(denied) : error;
     });
     if (!picked?.length) return;
     const preparations = picked.map((file) => () => prepare(file, limits, services));
@@ -29,12 +34,22 @@ function Attach({ extras, isEncrypted }) {
     if (problems) overlay.notify(problems);
   }
 
-  /** @type {import('../internal.js').MenuAction[]} */
-  const actions = [];
-  if (services.pickPhotos && limits.types.some((type) => type === '*' || type.startsWith('image/')))
-    actions.push({ id: 'photos', icon: 'photo', label: t.gallery.photos, run: () => pick('pickPhotos', preparePhoto) });
-  if (services.pickFiles)
-    actions.push({ id: 'files', icon: 'file', label: t.gallery.files, run: () => pick('pickFiles', prepareFile) });
+  const takePhoto = () => pick(() => services.takePhoto?.(), preparePhoto, t.cameraDenied);
+  const pickPhotos = () => pick((options) => services.pickPhotos?.(options), preparePhoto);
+  const pickVideos = () => pick((options) => services.video?.pick?.(options), prepareVideo);
+  const pickFiles = () =>
+    pick(
+      (options) => services.pickFiles?.(options),
+      (file) => prepareFile(file, limits, acceptsUri),
+    );
+  const accepts = (/** @type {string} */ kind) => limits.types.some((type) => type === '*' || type.startsWith(kind));
+  const actions = withoutGaps([
+    services.takePhoto && accepts('image/') && { id: 'camera', icon: 'camera', label: t.camera, run: takePhoto },
+    services.pickPhotos &&
+      accepts('image/') && { id: 'photos', icon: 'photo', label: t.gallery.photos, run: pickPhotos },
+    services.video?.pick && accepts('video/') && { id: 'videos', icon: 'video', label: t.videos, run: pickVideos },
+    services.pickFiles && { id: 'files', icon: 'file', label: t.gallery.files, run: pickFiles },
+  ]);
   if (!hasFiles || limits.bytes === 0 || actions.length === 0) return null;
 
   function open() {

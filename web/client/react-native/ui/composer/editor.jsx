@@ -2,12 +2,14 @@
 import { useEffect, useMemo, useRef } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { isTooLong } from '../../../view/posting.js';
+import { IconButton } from '../base/button.jsx';
 import { useParts, useTexts } from '../contexts.js';
 import { useConversion, whereOf } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { useSignals } from '../signals.js';
 import { useLatest } from '../stable.js';
 import { useClientValue, useViewer } from '../viewer.js';
+import { RecordingBar, useRecorder } from '../voice/recording_bar.jsx';
 import { AlsoToChat } from './also_to_chat.jsx';
 import { AttachButton } from './attach_button.jsx';
 import { edit, endReply, endRevision, hasStoredFiles, reply, rewrite, setText, submit } from './commands.js';
@@ -86,6 +88,8 @@ export function Editor({ chat, thread }) {
   const chosen = useStore(extras);
   const hasThreads = useClientValue('threads', ({ threadsAvailable }) => threadsAvailable);
   const secondsLeft = useSlowSecondsLeft(chat, thread);
+  const isEncrypted = conversion === 'done' || conversion === 'pending';
+  const voice = useRecorder({ chat, thread, extras, isEncrypted });
 
   const { message: edited, rejected } = revision ?? {};
   const hasContent = text.trim() !== '' || chosen.files.length > 0 || hasStoredFiles(revision);
@@ -116,8 +120,11 @@ export function Editor({ chat, thread }) {
       )}
       {replyTo > 0 && <ReplyStrip chat={chat.id} seq={replyTo} onShow={handlers.show} onCancel={handlers.endReply} />}
       <Tray extras={extras} />
-      <View style={styles.row}>
-        {!edited && <AttachButton extras={extras} isEncrypted={conversion === 'done' || conversion === 'pending'} />}
+      {voice.isRecording && (
+        <RecordingBar recorder={voice.recorder} canSend={secondsLeft === 0 && !revision} onSend={handlers.submit} />
+      )}
+      <View style={[styles.row, voice.isRecording && styles.hidden]}>
+        {!edited && <AttachButton extras={extras} isEncrypted={isEncrypted} />}
         <View style={styles.input}>
           <Input
             ref={input}
@@ -131,6 +138,9 @@ export function Editor({ chat, thread }) {
             onBlur={handlers.release}
           />
         </View>
+        {voice.start && !hasContent && !revision && chosen.preparing === 0 && (
+          <IconButton icon="microphone" label={t.recordVoice} color="strong" onPress={voice.start} />
+        )}
         <SendButton disabled={!canSubmit} isEditing={Boolean(edited)} onPress={() => canSubmit && handlers.submit()} />
       </View>
       {Boolean(thread) && hasThreads && !edited && <AlsoToChat extras={extras} />}
@@ -140,5 +150,6 @@ export function Editor({ chat, thread }) {
 
 const styles = StyleSheet.create({
   row: { flexDirection: 'row', alignItems: 'flex-end', paddingHorizontal: 4, paddingVertical: 6 },
+  hidden: { display: 'none' },
   input: { flex: 1, marginHorizontal: 4 },
 });

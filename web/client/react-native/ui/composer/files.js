@@ -2,8 +2,10 @@
 import { fromChunks } from '../../../offline/copies.js';
 import { formatSize } from '../../../view/format.js';
 import { isImage } from '../../../view/media/attachments.js';
+import { voiceOf } from '../../../view/media/metadata.js';
 import { sanitizeName } from '../../../view/names.js';
 import { problemOf } from '../overlay/problem.js';
+import { hasFileStore } from '../viewer.js';
 import { FILES_MAX, TOTAL_BYTES_MAX } from './limits.js';
 
 /**
@@ -15,8 +17,7 @@ import { FILES_MAX, TOTAL_BYTES_MAX } from './limits.js';
  */
 
 /** @param {ChosenFile[]} files */
-const bytesOf = (files) =>
-  files.reduce((sum, { outgoing }) => sum + outgoing.bytes.byteLength + (outgoing.thumbnail?.bytes.byteLength ?? 0), 0);
+const bytesOf = (files) => files.reduce((sum, { size, thumbnailSize = 0 }) => sum + size + thumbnailSize, 0);
 
 /**
  * Adds files one at a time, because decoding a photo takes much memory. A file that fails does not stop the others.
@@ -51,9 +52,14 @@ export async function addFiles(extras, preparations, t) {
  * @param {Pending} rejected
  * @returns {(() => Promise<ChosenFile>)[]}
  */
-export function filesOfRejected(client, { files = [] }) {
+export function filesOfRejected(client, { files = [], fields }) {
   /** @param {(typeof files)[number]} file */
   async function read({ id, contentType, width, height }) {
+    if (hasFileStore(client)) {
+      // The tray may need the file until the app ends. A temporary copy then stays until the next start.
+      const { uri } = await client.localFile({ id });
+      return { url: uri, content: { uri, contentType, width, height } };
+    }
     const url = await client.pendingFileUrl(id);
     return { url, content: { bytes: fromChunks([url.slice(url.indexOf(',') + 1)]), contentType, width, height } };
   }
@@ -66,17 +72,28 @@ export function filesOfRejected(client, { files = [] }) {
       const small = next?.preview ? await read(next) : undefined;
       return {
         id: file.id,
-        outgoing: { ...full.content, name: sanitizeName(file.name ?? ''), thumbnail: small?.content },
-        previewUri: isImage({ ...file, ref: '' }) ? (small ?? full).url : undefined,
+        outgoing: /** @type {ChosenFile['outgoing']} */ ({
+          ...full.content,
+          name: sanitizeName(file.name ?? ''),
+          thumbnail: small?.content,
+        }),
+        size: file.size ?? 0,
+        thumbnailSize: small && next.size,
+        voice: voiceOf({ metadata: fields.metadata, attachments: [{ ...file, ref: '' }] }),
+        previewUri: isImage({ ...file, ref: '' }) ? (small ?? full).url : small?.url,
       };
     };
   });
 }
 
-/** Thumbnails count as attachments, so the last photos go without one if necessary. @param {ChosenFile[]} files */
+/** Thumbnails count as attachments, so the last photos may go without one. Videos need theirs more. @param {ChosenFile[]} files */
 export function outgoingFiles(files) {
   const room = Math.max(0, FILES_MAX - files.length);
-  const withThumbnail = files.filter(({ outgoing }) => outgoing.thumbnail).slice(0, room);
+  const rank = (/** @type {ChosenFile} */ { outgoing }) => Number(isImage({ ...outgoing, ref: '' }));
+  const withThumbnail = files
+    .filter(({ outgoing }) => outgoing.thumbnail)
+    .sort((a, b) => rank(a) - rank(b))
+    .slice(0, room);
   return files.map((file) =>
     withThumbnail.includes(file) ? file.outgoing : { ...file.outgoing, thumbnail: undefined },
   );

@@ -10,7 +10,7 @@ import { acceptsType, checkFile } from './limits.js';
 
 /**
  * @typedef {import('../index.js').LocalFile} LocalFile
- * @typedef {import('../index.js').Services} Services
+ * @typedef {import('../index.js').Services & import('../index.js').OptionalServices} Services
  * @typedef {import('./types.js').ChosenFile} ChosenFile
  * @typedef {import('./types.js').FileLimits} FileLimits
  * @typedef {Omit<LocalFile, 'read' | 'size'> & {bytes: Uint8Array}} LoadedFile
@@ -77,14 +77,49 @@ function chosen({ uri, ...file }, small) {
     width: small.width,
     height: small.height,
   };
-  const previewUri = isImage({ ref: '', contentType: file.contentType }) ? (small?.uri ?? uri) : undefined;
-  return { id: newId(), outgoing: { ...file, thumbnail }, previewUri };
+  return {
+    id: newId(),
+    outgoing: { ...file, thumbnail },
+    size: file.bytes.length,
+    thumbnailSize: small?.bytes.length,
+    previewUri: small?.uri ?? previewOf({ ...file, uri }),
+  };
 }
 
-/** @param {LocalFile} picked @param {FileLimits} limits @returns {Promise<ChosenFile>} */
-export async function prepareFile(picked, limits) {
-  const file = await load(normalized(picked), limits);
-  return { ...chosen(file), mayHaveLocation: /^(video\/|image\/(?!svg|gif))/.test(file.contentType) };
+/** @param {{uri: string, contentType: string}} file */
+const previewOf = ({ uri, contentType }) => (isImage({ ref: '', contentType }) ? uri : undefined);
+
+/**
+ * @param {LocalFile} picked @param {FileLimits} limits @param {boolean} acceptsUri
+ * @returns {Promise<ChosenFile>}
+ */
+export async function prepareFile(picked, limits, acceptsUri) {
+  const file = normalized(picked);
+  const { read: _, size, ...description } = file;
+  const mayHaveLocation = /^(video\/|image\/(?!svg|gif))/.test(file.contentType);
+  if (!acceptsUri || !picked.fileUri || !size) return { ...chosen(await load(file, limits)), mayHaveLocation };
+  checkFile(limits, file);
+  const outgoing = { ...description, uri: picked.fileUri };
+  return { id: newId(), outgoing, size, previewUri: previewOf(file), mayHaveLocation };
+}
+
+/**
+ * A video whose location cannot be removed is sent unchanged, and the tray warns of that.
+ * @param {LocalFile} picked @param {FileLimits} limits @param {Services} services
+ * @returns {Promise<ChosenFile>}
+ */
+export async function prepareVideo(picked, limits, services) {
+  const video = await load(normalized(picked), limits);
+  const poster = await services.video
+    ?.poster?.(picked, { maxSide: THUMBNAIL_SIDE })
+    .then((frame) => load(normalized(frame), limits))
+    .then(withoutLocation)
+    .catch(() => undefined);
+  try {
+    return chosen(withoutLocation(video), poster);
+  } catch {
+    return { ...chosen(video, poster), mayHaveLocation: true };
+  }
 }
 
 /**

@@ -25,7 +25,7 @@ import { mentionsAfterChange } from './mentions.js';
  * @param {(clientMsgId: string) => Promise<unknown>} send
  * @returns {Promise<unknown>}
  */
-function enqueue(client, send) {
+export function enqueue(client, send) {
   const id = BaseClient.newMessageId(/** @type {any} */ (client));
   let unsubscribe = () => {};
   return new Promise((resolve, reject) => {
@@ -73,10 +73,13 @@ export function sendMessage(place, { text, replyTo }, extras, rejected) {
   const old = rejected?.fields ?? {};
   const target = replyTo || thread || 0;
   const { mentions, mentionAll } = mentionsAfterChange(place, old, text, isThreadOnly(client, thread, extras));
+  const voice = extras.files.length === 1 && extras.files[0].voice;
   const message = {
     ...keptFields(old, target),
     body: text,
-    files: outgoingFiles(extras.files),
+    // A file has a `uri` only if the client accepts one.
+    files: /** @type {import('../../../offline/index.js').OutgoingFile[]} */ (outgoingFiles(extras.files)),
+    ...(voice && { metadata: { ...old.metadata, voice } }),
     ...(target && { replyTo: target }),
     ...(mentions.length > 0 && { mentions }),
     ...(mentionAll && { mentionAll }),

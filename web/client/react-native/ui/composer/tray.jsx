@@ -1,6 +1,7 @@
 import { memo } from 'react';
 import { Image, ScrollView, StyleSheet, View } from 'react-native';
 import { formatSize } from '../../../view/format.js';
+import { formatClock } from '../../../view/media/clock.js';
 import { IconButton } from '../base/button.jsx';
 import { Icon } from '../base/icon.jsx';
 import { Label } from '../base/label.jsx';
@@ -12,24 +13,25 @@ import { useStore } from './store.js';
 /** @typedef {import('./types.js').ChosenFile} ChosenFile */
 
 /** @param {{file: ChosenFile, onRemove: () => void}} props */
-function Card({ file: { outgoing, previewUri, mayHaveLocation }, onRemove }) {
+function Card({ file: { outgoing, size, voice, previewUri, mayHaveLocation }, onRemove }) {
   const t = useTexts();
   const { shade, scale } = useTheme();
+  const name = voice ? t.voiceMessage : outgoing.name;
   return (
     <View style={[common.row, styles.card, { backgroundColor: shade }]}>
       {previewUri ? (
         <Image aria-hidden source={{ uri: previewUri }} resizeMethod="resize" style={styles.preview} />
       ) : (
         <View style={[common.center, styles.preview]}>
-          <Icon name="file" />
+          <Icon name={voice ? 'microphone' : 'file'} />
         </View>
       )}
       <View style={[styles.description, { maxWidth: 140 * scale }]}>
         <Label kind="small" numberOfLines={1} ellipsizeMode="middle">
-          {outgoing.name}
+          {name}
         </Label>
         <Label kind="caption" color="muted">
-          {formatSize(outgoing.bytes.byteLength)}
+          {voice ? formatClock(Math.max(1, voice.seconds)) : formatSize(size)}
         </Label>
         {mayHaveLocation && (
           <Label kind="caption" color="danger">
@@ -37,7 +39,7 @@ function Card({ file: { outgoing, previewUri, mayHaveLocation }, onRemove }) {
           </Label>
         )}
       </View>
-      <IconButton icon="close" label={t.leaveOut(outgoing.name)} color="muted" onPress={onRemove} />
+      <IconButton icon="close" label={t.leaveOut(name)} color="muted" onPress={onRemove} />
     </View>
   );
 }

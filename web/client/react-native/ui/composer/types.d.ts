@@ -1,6 +1,8 @@
 // The composer's state. None of this is public.
 import type { Message, Pending } from '../../../index.js';
 import type { OutgoingFile } from '../../../offline/index.js';
+import type { Voice } from '../../../view/media/metadata.js';
+import type { OutgoingUri } from '../../index.js';
 import type { Store } from './store.js';
 
 /** The server's limits for one file. */
@@ -10,10 +12,14 @@ export interface FileLimits {
   types: string[];
 }
 
-/** A file that is ready for the outbox. Its bytes are in memory, so sending cannot fail to read it. */
+/** A file that is ready for the outbox. */
 export interface ChosenFile {
   id: string;
-  outgoing: OutgoingFile & { name: string };
+  outgoing: (OutgoingFile | OutgoingUri) & { name: string };
+  size: number;
+  thumbnailSize?: number;
+  /** Set for a recording from the microphone. */
+  voice?: Voice;
   /** The image to show in the tray. */
   previewUri?: string;
   /** True for a photo or video that is sent unchanged. */

@@ -19,6 +19,7 @@ import { Filters, useFilter } from './filters.jsx';
 import { Placeholder } from './placeholder.jsx';
 import { targetOf } from './preview.js';
 import { useRowViewer } from './row_viewer.js';
+import { useActionsWithSearch } from './search.jsx';
 
 /**
  * @typedef {import('../../../index.js').Chat} Chat
@@ -130,9 +131,10 @@ function Content({ onOpenChat, onNewChat, onOpenThreads }) {
 export function ChatList(props) {
   const t = useTexts();
   const { Status } = useParts();
+  const actions = useActionsWithSearch(props, {});
   return (
     <Screen name="ChatList" onBack={props.onBack} headerActions={props.headerActions} style={props.style}>
-      <ScreenHeader screen="ChatList" title={t.chats} actions={props.headerActions} onBack={props.onBack} />
+      <ScreenHeader screen="ChatList" title={t.chats} actions={actions} onBack={props.onBack} />
       <Status />
       <EncryptionNotice />
       <Content {...props} />

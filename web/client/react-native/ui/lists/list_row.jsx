@@ -20,10 +20,11 @@ export function RowText(props) {
 }
 
 /**
- * The layout that chats and threads share. A screen reader treats it as one button.
+ * The layout that chats, threads and found messages share. A screen reader treats it as one button.
  * @param {object} props
  * @param {string} props.testID
  * @param {import('../../../index.js').Chat} props.chat
+ * @param {ReactNode} [props.avatar] Replaces that of the chat.
  * @param {string} props.title
  * @param {number} [props.timeMs]
  * @param {boolean} props.isUnread
@@ -37,6 +38,7 @@ export function RowText(props) {
 export function ListRow({
   testID,
   chat,
+  avatar,
   title,
   timeMs,
   isUnread,
@@ -74,7 +76,7 @@ export function ListRow({
       onLongPress={onLongPress && (() => onLongPress())}
       style={[common.row, styles.row, isLarge && styles.tall]}
     >
-      <ChatAvatar chat={chat} name={title} size={isLarge ? 40 : 52} />
+      {avatar || <ChatAvatar chat={chat} name={title} size={isLarge ? 40 : 52} />}
       {isLarge ? (
         <View style={common.fill}>
           {heading}

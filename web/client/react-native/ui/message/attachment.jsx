@@ -1,10 +1,11 @@
-// A photo, or any other file. Audio and video are files, which another app plays.
+// One file of a message. Without their services, audio and video are documents, which another app plays.
 import { useState } from 'react';
 import { Image, StyleSheet, useWindowDimensions, View } from 'react-native';
 import { useFile } from '../../../react/index.js';
 import { formatSize } from '../../../view/format.js';
-import { displaySize, extensionOf, isImage, isOwn } from '../../../view/media/attachments.js';
+import { displaySize, extensionOf, isOwn } from '../../../view/media/attachments.js';
 import { voiceOf } from '../../../view/media/metadata.js';
+import { Backdrop } from '../base/backdrop.jsx';
 import { Icon } from '../base/icon.jsx';
 import { Label } from '../base/label.jsx';
 import { common } from '../base/metrics.js';
@@ -12,12 +13,13 @@ import { Spinner } from '../base/spinner.jsx';
 import { useList } from '../chat/list_context.js';
 import { useServices, useTexts, useTheme } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { usePhoneClient } from '../viewer.js';
+import { hasFileStore, usePhoneClient } from '../viewer.js';
+import { AudioPlayer } from '../voice/audio_player.jsx';
+import { isPhoto, isPlayable, isVisual, openFile, sourceOf } from './files.js';
 import { Inset } from './inset.jsx';
 
 /**
  * @typedef {import('../../../index.js').Attachment} File
- * @typedef {import('../../../index.js').Message} Message
  * @typedef {import('../index.js').AttachmentProps} AttachmentProps
  * @typedef {import('../index.js').MessageFile} MessageFile
  */
@@ -25,59 +27,63 @@ import { Inset } from './inset.jsx';
 /** The longest side of a photo in a bubble, and its largest share of the window's width. */
 export const PHOTO_SIDE = 272;
 const WINDOW_SHARE = 0.66;
-/** A data URL lives in JavaScript's memory, so a larger image loads only in the viewer. */
-const INLINE_BYTES_MAX = 300_000;
-
-/**
- * A file in the app's own storage is not loaded, because its sender could track the reader.
- * @param {MessageFile} file
- */
-const isLoadable = (file) => !('ref' in file) || isOwn(file.ref);
-
-/** @param {MessageFile} file */
-export const isPhoto = (file) => isLoadable(file) && isImage(/** @type {File} */ (file));
+/** Without a file store, an image is a data URL in JavaScript's memory. A larger one then loads only in the viewer. */
+const DATA_URL_BYTES_MAX = 4_000_000;
 
 /** Returns the `ref` of a file that the server can deliver. @param {AttachmentProps} props */
 const refOf = ({ message, file }) => (message.seq > 0 && 'ref' in file && isOwn(file.ref) ? file.ref : undefined);
 
-/**
- * @param {Message} message
- * @param {MessageFile} file
- * @returns {import('../../../react/index.js').FileSource | undefined}
- */
-function sourceOf({ chat, seq }, file) {
-  if (!isPhoto(file) || (file.size ?? Infinity) > INLINE_BYTES_MAX) return undefined;
-  if (!('ref' in file)) return file;
-  return seq > 0 ? { chat, seq, attachment: file } : undefined;
-}
+export const usePhotoWidthMax = () => Math.min(PHOTO_SIDE, useWindowDimensions().width * WINDOW_SHARE);
 
 /** @param {MessageFile} file */
 function usePhotoSize(file) {
-  const window = useWindowDimensions();
   const { width, height } = displaySize(/** @type {File} */ (file));
-  const factor = Math.min(1, PHOTO_SIDE / width, (window.width * WINDOW_SHARE) / width);
+  const factor = Math.min(1, usePhotoWidthMax() / width);
   // The photo stretches to the bubble's width, which a caption may set.
   return { minWidth: Math.round(width * factor), height: Math.round(height * factor) };
 }
 
-/** @param {AttachmentProps} props */
+function PlaySign() {
+  return (
+    <View style={[StyleSheet.absoluteFill, common.center]}>
+      <View style={[common.center, styles.play, { backgroundColor: useTheme().scrim }]}>
+        <Backdrop name="photo">
+          <Icon name="play" color="text" />
+        </Backdrop>
+      </View>
+    </View>
+  );
+}
+
+/** A photo, or the poster of a video. @param {AttachmentProps} props */
 function Photo(props) {
-  const { message, file, thumbnail, onLongPress } = props;
+  const { message, file, thumbnail, tile, onLongPress } = props;
   const t = useTexts();
   const { openPhoto } = useList();
   const size = usePhotoSize(file);
-  const { url, loading } = useFile(sourceOf(message, thumbnail ?? file));
+  const image = thumbnail ?? file;
+  const fits = hasFileStore(usePhoneClient()) || (image.size ?? Infinity) <= DATA_URL_BYTES_MAX;
+  const { url, loading } = useFile(fits && isPhoto(image) ? sourceOf(message, image) : undefined);
+  const kind = isPhoto(file) ? t.picture : t.video;
   const ref = refOf(props);
   // The image covers the icon, so a broken one needs no handling.
   return (
     <Inset
-      aria-label={file.name ? `${t.picture}, ${file.name}` : t.picture}
+      aria-label={file.name ? `${kind}, ${file.name}` : kind}
       onPress={ref ? () => openPhoto({ chat: message.chat, seq: message.seq, file: ref }) : undefined}
       onLongPress={onLongPress}
-      style={[common.center, size]}
+      style={[common.center, tile ? [tile, styles.tile] : size]}
     >
-      {loading ? <Spinner aria-hidden /> : <Icon name="photo" size={28} />}
-      {url ? <Image source={{ uri: url }} accessibilityIgnoresInvertColors style={StyleSheet.absoluteFill} /> : null}
+      {isPhoto(file) && (loading ? <Spinner aria-hidden /> : <Icon name="photo" size={28} />)}
+      {url ? (
+        <Image
+          source={{ uri: url }}
+          resizeMethod="resize"
+          accessibilityIgnoresInvertColors
+          style={StyleSheet.absoluteFill}
+        />
+      ) : null}
+      {!isPhoto(file) && <PlaySign />}
     </Inset>
   );
 }
@@ -95,11 +101,8 @@ function useOpening(props) {
   const open = async () => {
     if (isBusy) return;
     setIsBusy(true);
-    await attempt(async () => {
-      const dataUrl = await client.fileDataUrl(message.chat, message.seq, ref);
-      const contentType = file.contentType || 'application/octet-stream';
-      await services.open?.({ name: file.name || 'file', contentType, dataUrl });
-    });
+    const source = { chat: message.chat, seq: message.seq, attachment: { ...file, ref } };
+    await attempt(() => openFile(client, services, source, { name: file.name || 'file', purpose: 'view' }));
     setIsBusy(false);
   };
   return { isBusy, open };
@@ -139,13 +142,31 @@ function Document(props) {
   );
 }
 
+/** A file that the phone cannot decode becomes a document, which the user can save. @param {AttachmentProps} props */
+function Audio(props) {
+  const t = useTexts();
+  const { audio } = useServices();
+  const { notify } = useOverlay();
+  const [isUnplayable, setIsUnplayable] = useState(false);
+  const source = sourceOf(props.message, props.file);
+  if (!audio || !source || isUnplayable) return <Document {...props} />;
+  const onUnplayable = () => {
+    setIsUnplayable(true);
+    notify(t.audioFailed);
+  };
+  return <AudioPlayer {...props} {...{ source, audio, onUnplayable }} />;
+}
+
 /** @param {AttachmentProps} props */
 export function Attachment(props) {
-  return isPhoto(props.file) ? <Photo {...props} /> : <Document {...props} />;
+  if (isVisual(props.file, useServices())) return <Photo {...props} />;
+  return isPlayable(props.file, 'audio') ? <Audio {...props} /> : <Document {...props} />;
 }
 
 const styles = StyleSheet.create({
   document: { gap: 10, padding: 8, paddingEnd: 14 },
   symbol: { width: 40, height: 40, borderRadius: 20 },
+  tile: { flexGrow: 1 },
+  play: { width: 52, height: 52, borderRadius: 26 },
   texts: { flexShrink: 1 },
 });

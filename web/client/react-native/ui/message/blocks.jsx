@@ -1,6 +1,6 @@
 // Draws the blocks of a parsed text: paragraphs, headings, quotes, lists, code and tables.
 // biome-ignore-all lint/suspicious/noArrayIndexKey: a node has no identity apart from its position
-import { Fragment } from 'react';
+import { memo, useMemo } from 'react';
 import { Pressable, ScrollView, StyleSheet, View } from 'react-native';
 import { Label } from '../base/label.jsx';
 import { textIn } from './content.js';
@@ -63,7 +63,7 @@ function Code({ node, pen }) {
  * A nested list or quote goes below the marker's row, because the time to lay out rows inside rows is exponential.
  * @param {BlockProps & {marker: string}} props
  */
-function Item({ node: { children }, pen, marker }) {
+function ListItem({ node: { children }, pen, marker }) {
   const nested = children.findIndex(isNesting);
   return (
     <>
@@ -77,6 +77,8 @@ function Item({ node: { children }, pen, marker }) {
     </>
   );
 }
+
+const Item = memo(ListItem);
 
 /** @param {BlockProps} props */
 function List({ node, pen }) {
@@ -131,9 +133,9 @@ function Table({ node, pen }) {
 }
 
 /** @param {BlockProps} props */
-function Block({ node, pen }) {
+function AnyBlock({ node, pen }) {
   const { muted } = pen.theme;
-  const inner = { ...pen, depth: pen.depth + 1 };
+  const inner = useMemo(() => ({ ...pen, depth: pen.depth + 1 }), [pen]);
   if (isNesting(node) && inner.depth > DEPTH_MAX) return <Label>{textIn(node).replace(/\n+/g, '\n').trim()}</Label>;
   switch (node.tag) {
     case 'heading':
@@ -159,6 +161,8 @@ function Block({ node, pen }) {
   }
 }
 
+const Block = memo(AnyBlock);
+
 /**
  * Draws each block, and each run of inline nodes between blocks as a paragraph.
  * @param {Node[]} nodes
@@ -174,11 +178,13 @@ export function drawBlocks(nodes, pen) {
     else if (Array.isArray(last)) last.push(node);
     else groups.push([node]);
   }
-  const drawn = groups.map((group, index) => (
-    <Fragment key={index}>
-      {Array.isArray(group) ? <Label>{drawSpans(group, pen)}</Label> : <Block node={group} pen={pen} />}
-    </Fragment>
-  ));
+  const drawn = groups.map((group, index) =>
+    Array.isArray(group) ? (
+      <Label key={index}>{drawSpans(group, pen)}</Label>
+    ) : (
+      <Block key={index} node={group} pen={pen} />
+    ),
+  );
   return drawn.length > 1 ? <View style={styles.blocks}>{drawn}</View> : drawn;
 }
 

@@ -6,9 +6,11 @@ import { linkPreviewOf } from '../../../view/media/metadata.js';
 import { aliasOf } from '../../../view/names.js';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
-import { useParts, useRenderMessage, useTexts, useTheme } from '../contexts.js';
-import { isPhoto, PHOTO_SIDE } from './attachment.jsx';
+import { useParts, useRenderMessage, useServices, useTexts, useTheme } from '../contexts.js';
+import { PHOTO_SIDE } from './attachment.jsx';
+import { Attachments } from './attachments.jsx';
 import { isContent, isPlaceholder, trustNoteOf, useAuthor } from './content.js';
+import { isVisual } from './files.js';
 import { LinkCard } from './link_card.jsx';
 import { Quote } from './quote.jsx';
 import { useSpeech } from './speech.js';
@@ -114,7 +116,7 @@ function filesOf({ message, pending }) {
 /** @param {MessageProps} props */
 export function Bubble(props) {
   const { message, pending, isOwn, isNext, onLongPress } = props;
-  const { Attachment } = useParts();
+  const services = useServices();
   const { fill, radius, strong } = useTheme();
   const me = useClient().user;
   const files = filesOf(props);
@@ -129,14 +131,11 @@ export function Bubble(props) {
           { backgroundColor: fill, borderRadius: radius },
           isOwn ? { borderTopEndRadius: tail } : { borderTopStartRadius: tail },
           isForMe && { borderColor: strong, borderWidth: 1 },
-          files.some(({ file }) => isPhoto(file)) && styles.withPhoto,
+          files.some(({ file }) => isVisual(file, services)) && styles.withPhoto,
         ]}
       >
         <Preamble {...props} />
-        {files.map(({ file, small }, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: sending changes a file's ID, but not its position
-          <Attachment key={index} {...{ message, isOwn, file, onLongPress }} thumbnail={small} />
-        ))}
+        {files.length > 0 && <Attachments {...{ files, message, isOwn, onLongPress }} />}
         {preview && <LinkCard preview={preview} onLongPress={onLongPress} />}
         <Body {...props} />
         {message.stream && !message.deleted ? <StreamStatus message={message} /> : null}

@@ -4,6 +4,7 @@ import { directoryOf } from '../../../react/directory.js';
 import { useClient, useName } from '../../../react/index.js';
 import { truncate } from '../../../text.js';
 import { aliasOf } from '../../../view/names.js';
+import { blocksOf, GrowingText } from '../../../view/text/growing.js';
 import { isLoneEmoji, parse } from '../../../view/text/parser.js';
 import { useTexts } from '../contexts.js';
 
@@ -34,12 +35,27 @@ export const isLargeEmoji = (message) =>
 /** @type {WeakMap<Message, Node[]>} The text and the label of a message need the same tree. */
 const trees = new WeakMap();
 
+const STREAMS_MAX = 8;
+/** @type {Map<string, GrowingText>} The open streams that were drawn last. */
+const streams = new Map();
+
+/** @param {Message} message */
+function parseMessage(message) {
+  const { chat, seq, body = '', contentType, stream } = message;
+  const key = `${chat} ${seq} ${contentType}`;
+  const known = streams.get(key);
+  streams.delete(key);
+  if (isLong(message)) return blocksOf(parse(`${truncate(body, LONG)}…`, contentType, 'stopped'));
+  if (stream !== 'open') return blocksOf(parse(body, contentType, stream));
+  const growing = known ?? new GrowingText(contentType);
+  streams.set(key, growing);
+  if (streams.size > STREAMS_MAX) streams.delete([...streams.keys()][0]);
+  return growing.parse(body);
+}
+
 /** Parses the text, or the start of a long one. @param {Message} message */
 export function treeOf(message) {
-  const { body = '', contentType, stream } = message;
-  const tree =
-    trees.get(message) ??
-    (isLong(message) ? parse(`${truncate(body, LONG)}…`, contentType, 'stopped') : parse(body, contentType, stream));
+  const tree = trees.get(message) ?? parseMessage(message);
   trees.set(message, tree);
   return tree;
 }

@@ -1,5 +1,5 @@
 // Draws the inline nodes of a parsed text as nested `Text`.
-import { Fragment } from 'react';
+import { memo } from 'react';
 import { Platform, StyleSheet, Text } from 'react-native';
 import { textIn } from './content.js';
 
@@ -20,8 +20,8 @@ const MONOSPACE = Platform.select({ ios: 'Menlo', default: 'monospace' });
 /** Code is smaller, because a monospaced font looks larger. @param {Pen} pen */
 export const codeStyle = ({ theme }) => ({ fontFamily: MONOSPACE, fontSize: theme.fontSize * 0.875 });
 
-/** @param {Node} node @param {Pen} pen @returns {ReactNode} */
-function drawSpan(node, pen) {
+/** @param {{node: Node, pen: Pen}} props @returns {ReactNode} */
+function AnySpan({ node, pen }) {
   if (typeof node === 'string') return pen.highlight(node);
   const { tag, children, detail = '' } = node;
   switch (tag) {
@@ -49,10 +49,12 @@ function drawSpan(node, pen) {
   }
 }
 
+const Span = memo(AnySpan);
+
 /** @param {Node[]} nodes @param {Pen} pen @returns {ReactNode} */
 export const drawSpans = (nodes, pen) =>
   // biome-ignore lint/suspicious/noArrayIndexKey: a span has no state, and no identity apart from its position
-  nodes.map((node, index) => <Fragment key={index}>{drawSpan(node, pen)}</Fragment>);
+  nodes.map((node, index) => <Span key={index} node={node} pen={pen} />);
 
 const styles = StyleSheet.create({
   link: { textDecorationLine: 'underline' },

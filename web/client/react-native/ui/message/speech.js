@@ -19,6 +19,17 @@ function linksIn(node) {
   return isLink ? [{ label: textIn(node), url: node.detail ?? '' }] : node.children.flatMap(linksIn);
 }
 
+/** @type {WeakMap<object, {text: string, links: ReturnType<typeof linksIn>}>} A stream's finished blocks recur. */
+const summaries = new WeakMap();
+
+/** @param {Node} node */
+function summaryOf(node) {
+  if (typeof node === 'string') return { text: node, links: [] };
+  const summary = summaries.get(node) ?? { text: textIn(node), links: linksIn(node) };
+  summaries.set(node, summary);
+  return summary;
+}
+
 /**
  * iOS identifies an action by its label, so a repeated label gets the link's number.
  * @param {{label: string}} link @param {number} index @param {{label: string}[]} links
@@ -29,7 +40,11 @@ const uniqueLabel = ({ label }, index, links) =>
 /** A screen reader gets all of a long text, because it cannot reach "Show more". @param {Message} message */
 function spokenText(message) {
   if (isPlaceholder(message) || !message.body) return textOf(message);
-  return isLong(message) ? message.body : treeOf(message).map(textIn).join('').replace(/\n+/g, '\n').trim();
+  if (isLong(message)) return message.body;
+  const text = treeOf(message)
+    .map((node) => summaryOf(node).text)
+    .join('');
+  return text.split('\n').filter(Boolean).join('\n').trim();
 }
 
 /** @param {import('../internal.js').AllTexts} t @param {import('../index.js').Mark} mark */
@@ -55,7 +70,8 @@ export function useSpeech({ message, mark, onLongPress }, hasText) {
     message.expiresMs && !message.deleted && t.disappearsAt(formatDeadline(message.expiresMs)),
     mark && markText(t, mark),
   ];
-  const links = hasText && !isPlaceholder(message) ? treeOf(message).flatMap(linksIn).slice(0, LINKS_MAX) : [];
+  const tree = hasText && !isPlaceholder(message) ? treeOf(message) : [];
+  const links = tree.flatMap((node) => summaryOf(node).links).slice(0, LINKS_MAX);
   return {
     accessible: true,
     role: 'article',

@@ -1,5 +1,5 @@
-// The area of PhotoViewer that shows one photo, or why it cannot.
-import { useState } from 'react';
+// The area of PhotoViewer that shows one photo or video, or why it cannot.
+import { useCallback, useState } from 'react';
 import { Image, ScrollView, StyleSheet, View } from 'react-native';
 import { useAnnouncement } from '../base/announce.js';
 import { Button } from '../base/button.jsx';
@@ -9,6 +9,9 @@ import { Spinner } from '../base/spinner.jsx';
 import { useTexts, useTheme } from '../contexts.js';
 
 const ZOOM_MAX = 4;
+
+/** @param {import('../internal.js').AllTexts} t @param {import('../../../react/index.js').FileUrl} file */
+const failureOf = (t, { error }) => (error?.name === 'offline' ? t.problems.offline : t.fileNotShown);
 
 /**
  * A card in the middle of the area, which stays readable on a thumbnail.
@@ -94,10 +97,36 @@ export function Photo({ name, full, thumbnailUrl }) {
           />
         ) : null}
       </ScrollView>
-      {hasFailed && (
-        <Problem text={full.error?.name === 'offline' ? t.problems.offline : t.fileNotShown} onRetry={retry} />
-      )}
+      {hasFailed && <Problem text={failureOf(t, full)} onRetry={retry} />}
       {!hasFailed && status === 'loading' && <Loading />}
+    </View>
+  );
+}
+
+/**
+ * Shows the poster until the whole video is on the device.
+ * @param {Parameters<typeof Photo>[0] & Pick<import('../index.js').VideoService, 'Player'>} props
+ */
+export function Video({ name, full, thumbnailUrl, Player }) {
+  const t = useTexts();
+  const [isBroken, setIsBroken] = useState(false);
+  const onError = useCallback(() => setIsBroken(true), []);
+  if (full.url && !isBroken)
+    return (
+      <View style={common.fill}>
+        <Player uri={full.url} label={name || t.video} style={styles.video} onError={onError} />
+      </View>
+    );
+
+  function retry() {
+    setIsBroken(false);
+    full.retry();
+  }
+
+  return (
+    <View style={common.fill}>
+      {thumbnailUrl ? <Layer testID="thumbnail" uri={thumbnailUrl} /> : null}
+      {full.loading ? <Loading /> : <Problem text={failureOf(t, full)} onRetry={retry} />}
     </View>
   );
 }
@@ -105,5 +134,6 @@ export function Photo({ name, full, thumbnailUrl }) {
 const styles = StyleSheet.create({
   area: { padding: 2 * GUTTER, pointerEvents: 'box-none' },
   card: { gap: 12, padding: GUTTER, borderRadius: 26 },
+  video: { width: '100%', height: '100%' },
   text: { textAlign: 'center' },
 });

@@ -2,7 +2,7 @@ import { useState } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { useFile } from '../../../react/index.js';
 import { authorLabel, formatDay, formatTime } from '../../../view/format.js';
-import { isImage, isOwn, withThumbnails } from '../../../view/media/attachments.js';
+import { withThumbnails } from '../../../view/media/attachments.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { IconButton } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
@@ -10,9 +10,11 @@ import { common, TARGET } from '../base/metrics.js';
 import { Screen, ScreenHeader, useHasHeader } from '../base/screen.jsx';
 import { useServices, useTexts } from '../contexts.js';
 import { useRowViewer } from '../lists/row_viewer.js';
+import { isPhoto, isVisual, openFile } from '../message/files.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { problemOf } from '../overlay/problem.js';
-import { Loading, Photo, Problem } from './photo.jsx';
+import { usePhoneClient } from '../viewer.js';
+import { Loading, Photo, Problem, Video } from './photo.jsx';
 import { useMessage } from './use_message.js';
 
 /**
@@ -22,10 +24,10 @@ import { useMessage } from './use_message.js';
  * @typedef {ReturnType<typeof withThumbnails>} Photos
  */
 
-/** @param {Message} [message] */
-function photosOf(message) {
+/** @param {Message | undefined} message @param {import('../index.js').OptionalServices} services */
+function photosOf(message, services) {
   if (!message || message.deleted || message.hidden) return [];
-  return withThumbnails(message.attachments ?? []).filter(({ file }) => isImage(file) && isOwn(file.ref));
+  return withThumbnails(message.attachments ?? []).filter(({ file }) => isVisual(file, services));
 }
 
 /** @param {{index: number, count: number, onChange: (index: number) => void}} props */
@@ -47,32 +49,41 @@ function Pager({ index, count, onChange }) {
   );
 }
 
-/** @param {{file: Attachment, dataUrl?: string}} props */
-function ShareButton({ file: { name, contentType = '' }, dataUrl }) {
+/** @param {{source: {chat: string, seq: number, attachment: Attachment}, loaded?: string}} props */
+function ShareButton({ source, loaded }) {
+  const client = usePhoneClient();
   const t = useTexts();
   const services = useServices();
   const { attempt } = useOverlay();
   if (!services.open) return null;
-  const share = () => dataUrl && services.open?.({ name: name || t.picture, contentType, dataUrl });
-  return <IconButton icon="share" label={t.sharePhoto} disabled={!dataUrl} onPress={() => attempt(share)} />;
+  const share = () =>
+    openFile(client, services, source, { name: source.attachment.name || t.picture, purpose: 'share', loaded });
+  return <IconButton icon="share" label={t.sharePhoto} disabled={!loaded} onPress={() => attempt(share)} />;
 }
 
 /** @param {{chat: string, seq: number, photos: Photos, initial: number}} props */
 function Gallery({ chat, seq, photos, initial }) {
   const [index, setIndex] = useState(initial);
   const { file, small } = photos[index] ?? photos[initial];
-  const full = useFile({ chat, seq, attachment: file });
+  const { video } = useServices();
+  const source = { chat, seq, attachment: file };
+  const full = useFile(source);
   const thumbnail = useFile(small && { chat, seq, attachment: small });
+  const shown = { name: file.name, full, thumbnailUrl: thumbnail.url };
   return (
     <>
-      <Photo key={file.ref} name={file.name} full={full} thumbnailUrl={thumbnail.url} />
+      {video && !isPhoto(file) ? (
+        <Video key={file.ref} {...shown} Player={video.Player} />
+      ) : (
+        <Photo key={file.ref} {...shown} />
+      )}
       <View style={[common.row, styles.toolbar]}>
         <View style={styles.side} />
         <View style={[common.row, styles.pager]}>
           {photos.length > 1 && <Pager index={index} count={photos.length} onChange={setIndex} />}
         </View>
         <View style={styles.side}>
-          <ShareButton file={file} dataUrl={full.url} />
+          <ShareButton source={source} loaded={full.url} />
         </View>
       </View>
     </>
@@ -85,7 +96,7 @@ function Content({ chat, seq, file, onBack, headerActions }) {
   const hasHeader = useHasHeader();
   const { message, isLoading, error, retry } = useMessage(chat, seq);
   const { names, me } = useRowViewer(message);
-  const photos = photosOf(message);
+  const photos = photosOf(message, useServices());
   const initial = photos.findIndex((photo) => photo.file.ref === file);
   const sentMs = message?.tsMs;
   return (

@@ -6,6 +6,7 @@ export default {
   noChatsHow: 'Your conversations will appear here.',
   problems: { locked: 'Unlock this device first.' },
   undecryptable: { locked: 'Unlock this device to read this message.' },
+  microphoneDenied: 'To record, allow the microphone in the system’s settings.',
   lockedNotice: 'Encrypted chats are locked on this device.',
   encryptionUnavailable: 'This app doesn’t support encrypted chats.',
 
@@ -15,13 +16,19 @@ export default {
 
   // ---- Chat, MessageList and Thread ----
   noMessages: 'No messages yet.',
+  video: 'Video',
+  forwardedTo: (/** @type {string} */ chat) => `Forwarded to ${chat}`,
   notSent: 'Not sent',
 
   // ---- Composer and services ----
   filesTooBig: (/** @type {string} */ max) => `The files of one message can’t be larger than ${max} together.`,
+  camera: 'Camera',
+  videos: 'Videos',
+  cameraDenied: 'To take a photo, allow the camera in the system’s settings.',
   pickerDenied: 'To attach photos and files, allow access in the system’s settings.',
 
   // ---- ChatList and ThreadList ----
+  searchMessages: 'Search messages',
   clearSearch: 'Clear search',
   listLater: 'This list will load when you’re back online.',
   hasFailedMessage: 'a message wasn’t sent',
