@@ -11,7 +11,8 @@ areas() { # FILE
     sdk/swift* | tests/sdk/apple/* | examples/ios/* | Package.swift) echo swift ;;
     sdk/python/* | tests/sdk/python*) echo python ;;
     sdk/* | tests/sdk/*) echo web dart kotlin swift ;;
-    examples/phone/* | tests/phone/* | web/client/react-native/ui/* | web/client/react-native/expo/*) echo phone ;;
+    examples/phone/* | tests/phone/* | examples/react-native/*) echo phone ;;
+    web/client/react-native/ui/* | web/client/react-native/expo/* | web/client/react-native/jest/*) echo phone ;;
     web/client/react*/* | web/client/view/*) echo web phone ;;
     web/* | tests/web/* | tests/client/* | scripts/web/*) echo web ;;
     examples/*) echo server web ;;

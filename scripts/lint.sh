@@ -136,7 +136,7 @@ step_tsc() {
 
 # The phone screens and the reference app, with the types of the packages in examples/phone.
 step_tsc-phone() {
-    is_needed '^(examples/phone/.*|web/client/react-native/(ui|expo)/.*|tests/phone/tsconfig)\.(jsx?|ts|json)$' || return 0
+    is_needed '^(examples/(phone|react-native)/.*|web/client/react-native/(ui|expo|jest)/.*|tests/phone/tsconfig)\.(jsx?|ts|json)$' || return 0
     scripts/npm-install.sh scripts/lint && scripts/phone.sh install && "$tools/tsc" -p tests/phone
 }
 

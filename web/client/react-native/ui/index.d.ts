@@ -365,11 +365,13 @@ export interface ChatProps extends ChatParams, ScreenProps, ReadingProps {
   /** Passed to the `ChatInfo` in that modal. */
   onOpenChat?: (params: ChatParams) => void;
 }
+/** With a route's parameters. */
 export declare function Chat(props: RouteParams<ChatProps>): ReactElement;
 /** One conversation: a header, `MessageList` and `Composer`. It needs no callback. */
 export declare function Chat(props: ChatProps): ReactElement;
 
 export interface ThreadProps extends ThreadParams, ScreenProps, ReadingProps {}
+/** With a route's parameters. */
 export declare function Thread(props: RouteParams<ThreadProps>): ReactElement;
 /** A thread's root and replies, with a composer. The client needs the option `threads`. */
 export declare function Thread(props: ThreadProps): ReactElement;
@@ -393,11 +395,13 @@ export interface ChatInfoProps extends ChatInfoParams, ScreenProps {
   /** The user has left or deleted the chat. Default: `onBack`. */
   onLeave?: () => void;
 }
+/** With a route's parameters. */
 export declare function ChatInfo(props: RouteParams<ChatInfoProps>): ReactElement;
 /** A chat's members, and its actions, such as muting, leaving, blocking and reporting. */
 export declare function ChatInfo(props: ChatInfoProps): ReactElement;
 
 export interface PhotoViewerProps extends PhotoParams, ScreenProps {}
+/** With a route's parameters. */
 export declare function PhotoViewer(props: RouteParams<PhotoViewerProps>): ReactElement;
 /** A photo in its full size, or with the service `video`, a video. */
 export declare function PhotoViewer(props: PhotoViewerProps): ReactElement;
@@ -417,6 +421,7 @@ export interface MessageListProps extends ChatParams, ReadingProps, Pick<ChatPro
   thread?: number;
   style?: StyleProp<ViewStyle>;
 }
+/** With a route's parameters. */
 export declare function MessageList(props: RouteParams<MessageListProps>): ReactElement;
 /**
  * The messages of a chat or thread. A tap on a quote scrolls to the quoted message. The menu offers replying and
@@ -430,6 +435,7 @@ export interface ComposerProps {
   thread?: number;
   style?: StyleProp<ViewStyle>;
 }
+/** With a route's parameters. */
 export declare function Composer(props: RouteParams<ComposerProps>): ReactElement;
 /**
  * Writes messages, or shows why the user cannot. Outside a screen, put it and the list into a `KeyboardView`, and keep

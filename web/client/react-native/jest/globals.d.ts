@@ -1,0 +1,2 @@
+// What Jest gives to each module, as far as index.js uses it.
+declare const jest: { doMock(name: string, factory: () => unknown): void };
