@@ -160,6 +160,7 @@ check(STORES, 'hung reads', {
 check(STORES, 'slow disk', {
   named: /disk/,
   inject: ({ cluster, host }) => host.delayDisk(`${cluster.data}*`, 400, ['sync', 'write', 'read']),
+  verify: ({ host }) => until('the fault has lasted for a few flushes', () => host.hits >= 40),
 });
 
 // ---- other files ----
