@@ -21,5 +21,5 @@ replaceIfInstalled('expo-sqlite', () => ({}));
 replaceIfInstalled('@legendapp/list/react-native', () => require('./list.jsx'));
 replaceIfInstalled('react-native-safe-area-context', () => require('react-native-safe-area-context/jest/mock').default);
 replaceIfInstalled('@react-native-community/netinfo', () =>
-  require('@react-native-community/netinfo/jest/netinfo-mock.js'),
+  jest.requireActual('@react-native-community/netinfo/jest/netinfo-mock.js'),
 );
