@@ -152,8 +152,6 @@ export interface OpenService {
 
 /** The screens hide the controls of a missing service. If one rejects, they show the error's message. */
 export interface Services {
-  /** Returns the phone's 24-hour switch, and is called at each return to the foreground. By default, the region decides. */
-  uses24HourClock?: () => boolean | null | undefined;
   /**
    * Lets the user select up to `limit` photos. Resolves with none if the user cancels. If a picker has no limit, return
    * all, and the composer says why it leaves some out. Reject with the name `NotAllowedError` if access is denied.
@@ -182,8 +180,10 @@ export interface Services {
   };
 }
 
-/** Each of these adds controls. The default `services` of `@parley/client/react-native/expo` have none of them. */
+/** Each of these changes the screens. The default `services` of `@parley/client/react-native/expo` have none of them. */
 export interface OptionalServices {
+  /** Returns the phone's 24-hour switch, and is called at each return to the foreground. By default, the region decides. */
+  uses24HourClock?: () => boolean | null | undefined;
   /** Opens the camera. Like `pickPhotos`, it resolves with no photo if the user cancels. */
   takePhoto?(): Promise<LocalFile[]>;
   /** Voice messages and audio files. Give the client the option `files`, or players receive `data:` URLs. */

@@ -26,7 +26,7 @@ function calendarOfCurrentZone() {
 
 /**
  * Returns the argument for setLocalTime(). It changes only when one of the phone's settings has.
- * @param {import('./index.js').Services['uses24HourClock']} uses24HourClock
+ * @param {import('./index.js').OptionalServices['uses24HourClock']} uses24HourClock
  */
 export function useLocalTime(uses24HourClock) {
   const [returns, countReturn] = useReducer((count) => count + 1, 0);
