@@ -116,9 +116,9 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     peer->resolve_at = strcmp(all.at[0], endpoint) == 0 ? MESH_NEVER : now.mono + FIRST_RESOLVE_MS;
     if (all.n > 0) {
         /* The addresses take turns, because only one of them may be reachable. */
-        const char *key = mesh_link_auth_server_key(peer->node, peer->socket_n / all.n);
-        memcpy(peer->address, all.at[peer->socket_n++ % all.n], sizeof peer->address);
-        mesh_link_rid(peer->rid, link->node->name, link->boot, peer->socket_n);
+        const char *key = mesh_link_auth_server_key(peer->node, peer->attempt / all.n);
+        memcpy(peer->address, all.at[peer->attempt++ % all.n], sizeof peer->address);
+        mesh_link_rid(peer->rid, link->node->name, link->boot, ++peer->socket_n);
         peer->socket = mesh_link_sock_dial(link->loop, peer->address, key, peer->rid, secure ? &link->keys : NULL);
     }
     if (all.n > 0 && peer->socket == NULL) {
@@ -138,7 +138,7 @@ bool mesh_link_peer_has_moved(mesh_link_peer *peer, mesh_time now)
     }
     peer->resolve_at = now.mono + mesh_earlier(now.mono - peer->dialed_at, MESH_LINK_DNS_FIRST_MS);
     const mesh_link_endpoints all = mesh_link_dns_resolve(peer->node->endpoint);
-    return all.n > 0 && strcmp(all.at[(peer->socket_n - 1) % all.n], peer->address) != 0;
+    return all.n > 0 && strcmp(all.at[(peer->attempt - 1) % all.n], peer->address) != 0;
 }
 
 /* Each command connects to every node of `parley serve`, and a container's health check runs one twice a minute. */
@@ -176,6 +176,10 @@ void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, c
     mesh_link_list_clear(&peer->out);
     mesh_link_backlog_clear(link, peer);
     if (peer->dialed) {
+        /* After a closed connection, first try what has worked. A router has time for only one attempt. */
+        if (peer->broken) {
+            peer->attempt--;
+        }
         mesh_link_peer_redial(link, peer, now);
     } else {
         mesh_table_remove(link->by_rid, mesh_table_str(peer->rid));

@@ -59,6 +59,7 @@ typedef struct mesh_link_peer {
     uint32_t level, cluster_level; /* from the peer's last hello */
     /* Last part of the routing ID `rid`. The node that dials increments this number for each new socket. */
     uint64_t socket_n;
+    uint64_t attempt;           /* selects the address and key of the next dial */
     char rid[LINK_RID_MAX + 1]; /* ZeroMQ routing ID (identity) of the node that dialed this connection */
     struct {
         uint64_t boot, socket_n;
