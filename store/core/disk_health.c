@@ -55,6 +55,5 @@ bool store_disk_health_gives_up(const store_disk_health *health, const store_kv 
 {
     const mesh_ms flush_limit = store_kv_full(kv) ? STORE_DISK_GIVE_UP_MS : STORE_DISK_GIVE_UP_FLUSH_MS;
     return health->waited_ms[STORE_KV_IO_FLUSH] >= flush_limit ||
-           health->waited_ms[STORE_KV_IO_READ] >= STORE_DISK_GIVE_UP_MS ||
-           health->slow_reads_ms >= STORE_DISK_GIVE_UP_MS;
+           health->waited_ms[STORE_KV_IO_READ] >= STORE_DISK_GIVE_UP_MS;
 }

@@ -11,6 +11,9 @@ static void observe(store_core *core)
     store_handover *h = &core->handover;
     const bool is_new = h->leadership != core->leadership;
     h->leadership = core->leadership;
+    if (is_new) {
+        h->successor = 0;
+    }
     if (is_new || store_consensus_stored(core->cons) >= h->committed) {
         h->committed = store_consensus_commit(core->cons);
         h->committed_at = core->now.mono;
@@ -33,13 +36,34 @@ static void transfer(store_core *core, uint64_t to, const char *reason)
              (unsigned long long)to, mesh_err_name(err));
 }
 
-static void give_up(store_core *core, const char *reason, mesh_ms pause)
+static void leave_full_disk(store_core *core)
 {
-    const uint64_t to = may_try(core, pause) ? store_group_best_successor(core->group, core->cons) : 0;
-    if (to != 0) {
+    const uint64_t to = store_group_best_successor(core->group, core->cons);
+    if (to != 0 && may_try(core, STORE_SPACE_HANDOVER_MS)) {
         core->handover.tried_at = core->now.mono;
-        transfer(core, to, reason);
+        transfer(core, to, "space_low");
     }
+}
+
+/* Returns true if a transfer has begun. */
+static bool give_up(store_core *core, const char *reason)
+{
+    store_handover *h = &core->handover;
+    if (h->successor != 0 && core->now.mono < h->insisted_at + 2 * STORE_HANDOVER_INSIST_MS) {
+        return false;
+    }
+    h->successor = store_group_best_successor(core->group, core->cons);
+    h->insisted_at = core->now.mono;
+    if (h->successor != 0) {
+        transfer(core, h->successor, reason);
+    }
+    return h->successor != 0;
+}
+
+static bool disk_hangs(const store_core *core)
+{
+    return core->now.mono - core->handover.committed_at >= STORE_DISK_STALLED_MS ||
+           store_disk_health_gives_up(&core->disk, core->kv);
 }
 
 static void leave(store_core *core)
@@ -63,7 +87,7 @@ static void balance(store_core *core)
 
 void store_handover_turn(store_core *core)
 {
-    const store_handover *h = &core->handover;
+    store_handover *h = &core->handover;
     const mesh_ms now = core->now.mono;
     observe(core);
     if (store_consensus_voters(core->cons) < 2) {
@@ -71,12 +95,20 @@ void store_handover_turn(store_core *core)
     }
     if (core->ready && core->leaving) {
         leave(core);
-    } else if (now - h->committed_at >= STORE_DISK_STALLED_MS || store_disk_health_gives_up(&core->disk, core->kv)) {
-        give_up(core, "disk_stalled", RETRY_MS); /* the disk may also be why this leader is not ready */
+    } else if (h->successor != 0 && now < h->insisted_at + STORE_HANDOVER_INSIST_MS) {
+        (void)!store_consensus_transfer(core->cons, h->successor, core->now); /* fails while one is in progress */
+    } else if (disk_hangs(core)) { /* this may also be why the leader is not ready */
+        if (store_group_others_can_elect(core->group, core->cons)) {
+            (void)give_up(core, "disk_stalled");
+        }
+    } else if (core->disk.slow_reads_ms >= STORE_DISK_GIVE_UP_MS && now >= h->slow_reads_from) {
+        if (give_up(core, "disk_stalled")) {
+            h->slow_reads_from = now + STORE_HANDOVER_SLOW_READS_MS;
+        }
     } else if (now - h->routed_at >= STORE_HANDOVER_CUT_OFF_MS) {
-        give_up(core, "no_router", RETRY_MS);
+        (void)give_up(core, "no_router");
     } else if (core->ready && !core->enough_space) {
-        give_up(core, "space_low", STORE_SPACE_HANDOVER_MS);
+        leave_full_disk(core);
     } else if (core->ready) {
         balance(core);
     }

@@ -7,7 +7,8 @@
  *   space_low     The disk is low on space.
  *   balance       The shard's preferred leader is healthy (store/replica/balance.h).
  *
- * A leader that keeps running hands over only to a replica without these faults (store_group_successor). */
+ * A leader that keeps running hands over only to a replica without these faults (store_group_successor). A stalled disk
+ * cannot sync a vote, so its leader also stays unless the other replicas form a majority. */
 #ifndef STORE_HANDOVER_H
 #define STORE_HANDOVER_H
 
@@ -17,12 +18,21 @@
 /* Longer than the stores of a shard can disagree on a router that starts or stops. */
 #define STORE_HANDOVER_CUT_OFF_MS 3000
 
+/* libraft abandons a transfer after one election timeout, and new entries would then keep a slow successor behind for
+ * ever. A sick leader therefore repeats the transfer for this long, and then serves for as long again. */
+#define STORE_HANDOVER_INSIST_MS 2000
+/* Slow reads can be due to the load, which follows the leadership. A store gives up over them at most this often. */
+#define STORE_HANDOVER_SLOW_READS_MS 600000
+
 typedef struct store_handover { /* all zeros before the first use */
-    mesh_ms tried_at;           /* the time of the last transfer, except for balancing */
+    mesh_ms tried_at;           /* the time of the last transfer due to stopping or space */
+    mesh_ms slow_reads_from;    /* when slow reads are a reason again */
     uint64_t leadership;        /* the next fields belong to this value of store_consensus_leadership */
     uint64_t committed;         /* the commit index at committed_at */
     mesh_ms committed_at;
-    mesh_ms routed_at; /* when this replica was last not cut off */
+    mesh_ms routed_at;  /* when this replica was last not cut off */
+    uint64_t successor; /* of the last transfer due to sickness, which began at insisted_at; or 0 */
+    mesh_ms insisted_at;
     store_balance balance;
 } store_handover;
 

@@ -8,7 +8,8 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-#define WINDOW_MS 1000
+#define WINDOW_MS 3000 /* long enough for a sick disk to complete STORE_KV_DISK_BOUND_READS reads */
+#define RECENT_MS 2000
 #define READS_AVERAGED 64
 #define PAGE_SECTORS 8
 #define LEVELS 7
@@ -47,6 +48,8 @@ void store_kv_disk_count_job(store_kv *kv, const store_kv_job *job)
     disk->tables_opened += job->tables_opened;
     if (job->disk_reads > 0) {
         disk->read_us = mesh_average(disk->read_us, job->us / job->disk_reads, READS_AVERAGED);
+        disk->recent_read_us = mesh_min(disk->read_us, job->us / job->disk_reads);
+        disk->recent_until = disk->sampled_at + RECENT_MS;
     }
 }
 

@@ -1,14 +1,14 @@
 /* Measures how a LevelDB database reads its disk, and sizes its set of open tables. The simulator has no equivalent.
  *
  * A database is disk-bound for a minute after its event loop and its warming threads have waited for several disk reads
- * within a second. The reads of compactions and of other roles in the process do not count. */
+ * within 3 s. The reads of compactions and of other roles in the process do not count. */
 #ifndef STORE_KV_DISK_H
 #define STORE_KV_DISK_H
 
 #include "mesh/clock.h"
 #include "store/kv/kv.h"
 
-#define STORE_KV_DISK_BOUND_READS 8 /* within one second */
+#define STORE_KV_DISK_BOUND_READS 8 /* within 3 s */
 #define STORE_KV_DISK_BOUND_MS 60000
 
 typedef struct store_kv_disk_counts {

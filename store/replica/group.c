@@ -412,6 +412,18 @@ uint64_t store_group_best_successor(const store_group *group, const store_consen
     return found;
 }
 
+bool store_group_others_can_elect(const store_group *group, const store_consensus *cons)
+{
+    store_replica_role list[STORE_MEMBERS_MAX];
+    const size_t n = members(cons, list);
+    unsigned votes = 0;
+    for (const replica *r = group->replicas; r < group->replicas + group->n; r++) {
+        const store_replica_role *member = r->up && r->known ? member_of(list, n, r->raft_id) : NULL;
+        votes += member != NULL && member->role == STORE_VOTER && !r->disk_stalled;
+    }
+    return 2 * votes > store_consensus_voters(cons);
+}
+
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX])
 {
     size_t n = 0;

@@ -161,6 +161,8 @@ uint64_t store_group_best_successor(const store_group *group, const store_consen
 /* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter, has a working disk
  * with enough space, and is not cut off from the routers. Otherwise returns 0. */
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
+/* Returns true if a majority of the voters is up with a working disk, not counting this replica. */
+bool store_group_others_can_elect(const store_group *group, const store_consensus *cons);
 /* Lists the other stores that are up and have reported their status. Returns their number. */
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX]);
 

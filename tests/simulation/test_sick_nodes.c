@@ -104,6 +104,45 @@ TEST(a_follower_whose_flush_hangs_stops_applying_but_still_counts_for_the_majori
     scenario_end(&c.s);
 }
 
+TEST(a_leader_whose_flush_hangs_stays_while_its_vote_is_needed)
+{
+    cluster c = start(3, 0, 16);
+    sim_kill(c.s, "store3");
+    delay(c.s, "store1", STORE_KV_IO_FLUSH, SICK_MS);
+    keep_sending(c, 15000, 200);
+    sim_start(c.s, "store3");
+    keep_sending(c, 5000, PAUSE_MAX_MS);
+    assert_false(leads(c.s, "store1"));
+    scenario_end(&c.s);
+}
+
+TEST(a_leader_whose_log_hangs_hands_over_to_slow_followers_under_load)
+{
+    cluster c = start(3, 0, 17);
+    delay(c.s, NULL, STORE_KV_IO_LOG, 700);
+    delay(c.s, "store1", STORE_KV_IO_LOG, SICK_MS);
+    for (int i = 0; i < 60; i++) {
+        sim_send(c.ann, "bob", "hello");
+        sim_run(c.s, 100);
+    }
+    assert_false(leads(c.s, "store1"));
+    sim_run(c.s, SICK_MS);
+    scenario_end(&c.s);
+}
+
+TEST(a_leader_whose_reads_stay_slow_hands_over)
+{
+    cluster c = start(3, 0, 18);
+    delay(c.s, "store1", STORE_KV_IO_READ, 500);
+    for (int i = 0; i < 10 && leads(c.s, "store1"); i++) {
+        sim_disk_evict_at(c.s, "store1");
+        keep_sending(c, 1, PAUSE_MAX_MS);
+    }
+    assert_true(sim_store(c.s)->handover.slow_reads_from > 0);
+    assert_false(leads(c.s, "store1"));
+    scenario_end(&c.s);
+}
+
 TEST(a_leader_stays_if_all_disks_hang)
 {
     for (store_kv_io io = STORE_KV_IO_LOG; io <= STORE_KV_IO_FLUSH; io++) {

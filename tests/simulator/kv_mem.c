@@ -107,6 +107,7 @@ struct store_kv {
     warm_thread threads[SIM_DISK_THREADS];
     store_kv_jobs finished;
     uint64_t job_ns, read_us;
+    int64_t read_until_us; /* when read_us is no longer recent */
 };
 
 static sim_disk *registry; /* all disks, because store_kv_open receives only a path */

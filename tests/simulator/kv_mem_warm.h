@@ -6,6 +6,7 @@
 #define TESTS_KV_MEM_WARM_H
 
 #define JOB_US 20 /* the time of a job that needs no disk */
+#define RECENT_US 2000000
 #define LATE_ONE_IN 8
 #define SWITCH_ONE_IN 8 /* random evictions that turn warming off until the next one */
 
@@ -138,6 +139,7 @@ int64_t sim_disk_run_threads(sim_disk *disk, int64_t now_us)
         kv->job_ns = mesh_average(kv->job_ns, t->job->us * 1000 / SIM_DISK_THREADS, 16);
         if (t->job->disk_reads > 0) {
             kv->read_us = mesh_average(kv->read_us, t->job->us / t->job->disk_reads, 16);
+            kv->read_until_us = t->done_us + RECENT_US;
         }
         STAILQ_INSERT_TAIL(&kv->finished, t->job, link);
         start_job(kv, t, t->done_us);
