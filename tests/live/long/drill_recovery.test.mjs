@@ -22,7 +22,7 @@ let ids = 0;
 class Drill {
   static async begin(t, shape) {
     const d = new Drill();
-    d.cluster = await Cluster.make({ edges: 1, routers: 1, ...shape, env: { all: UNLIMITED } });
+    d.cluster = await Cluster.make({ edges: 1, routers: 1, env: { all: UNLIMITED }, ...shape });
     t.after(() => d.cluster.stop({ quiet: true }));
     d.cwd = tempDir('drill');
     symlinkSync(d.cluster.data, join(d.cwd, 'data'));
@@ -156,6 +156,25 @@ test('the survivor of three disks is salvaged', async (t) => {
   const [salvage, putInPlace] = commandsOf('Salvage a store', 'which-restore');
   await d.run(salvage, putInPlace);
   d.start('store1');
+  await d.green();
+  await d.call('send', { chat, body: 'later' });
+  assert.deepEqual(await d.texts(chat), ['acknowledged', 'later']);
+});
+
+test('the survivor is salvaged after it has copied its log to an empty store', async (t) => {
+  // With this timeout, store1 still leads when the others return.
+  const d = await Drill.begin(t, { replicas: 3, env: { all: { ...UNLIMITED, PARLEY_STORE_ELECTION_MS: '5000' } } });
+  const chat = await d.group('acknowledged');
+  await d.loseDisks('store2', 'store3');
+  d.start('store2', 'store3');
+  await d.says(['status', '--metrics'], 0, /^parley_store_last_index\{node="store[23]"\} [1-9]/m);
+  await d.diagnosed(/Only 1 of the 3 replicas of shard 0 have data.*parley store salvage` on store1/);
+  await d.stop('store1');
+  await d.run(...commandsOf('Salvage a store', 'which-restore').slice(0, 2));
+  d.start('store1');
+  await d.diagnosed(/rebuild-store store[23]/);
+  const { text } = await attempt(d.cluster, 'doctor');
+  await d.run(/`(parley cluster rebuild-store \w+)`/.exec(text)[1]);
   await d.green();
   await d.call('send', { chat, body: 'later' });
   assert.deepEqual(await d.texts(chat), ['acknowledged', 'later']);
