@@ -253,6 +253,13 @@ groups:
         annotations:
           summary: "Every link of {{ $labels.node }} has a round-trip time above 100 ms"
           next: "Run parley cluster status, and check the network and the load of the node that it names"
+      - alert: ParleyDiskSlow
+        expr: parley_store_log_sync_microseconds > 250000
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} needs more than 250 ms to sync its log"
+          next: "Check the volume of store.path"
       - alert: ParleyCpuStarved
         expr: parley_cpu_wait_ratio > 0.5
         for: 5m

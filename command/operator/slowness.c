@@ -18,6 +18,8 @@ static const struct {
 } gauges[] = {
     { "parley_cpu_wait_ratio", 100, CMD_SLOWNESS_CPU_PERCENT, "is short of CPU: it waits for a core",
       "% of the time. Check the host's load and the CPU limit." },
+    { "parley_store_log_sync_microseconds", 0.001, CMD_SLOWNESS_SYNC_MS, "has a slow disk: a sync takes",
+      " ms. Check the volume of store.path." },
     { "parley_log_wait_seconds", 1, CMD_SLOWNESS_IO_S, "has waited",
       " s to write its log, and may drop lines. Check the log's reader or disk." },
     { "parley_config_wait_seconds", 1, CMD_SLOWNESS_IO_S, "has waited",

@@ -7,6 +7,7 @@
 
 #define CMD_SLOWNESS_LINK_MS 100
 #define CMD_SLOWNESS_IO_S 1
+#define CMD_SLOWNESS_SYNC_MS 250
 #define CMD_SLOWNESS_CPU_PERCENT 50
 
 typedef struct cmd_slowness_link {

@@ -125,7 +125,7 @@ test('every alert query has data, and no alert fires on a healthy cluster', { sk
   await expectData(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
   // A busy machine makes alerts pending: briefly after a missed scrape, and for minutes if they measure latency.
   const isLatency = ({ labels }) =>
-    ['ParleyAnswersSlowly', 'ParleyProbeSlow', 'ParleyCpuStarved'].includes(labels.alertname);
+    ['ParleyAnswersSlowly', 'ParleyProbeSlow', 'ParleyCpuStarved', 'ParleyDiskSlow'].includes(labels.alertname);
   let alerts;
   const isQuiet = async () => {
     ({ alerts } = await get('alerts'));
@@ -208,6 +208,8 @@ test('alerts name slow nodes, but not their peers', { skip }, () => {
     'link_round_trip_seconds{node="fine",peer="near"}': '0.001',
     'cpu_wait_ratio{node="starved"}': '0.9',
     'cpu_wait_ratio{node="fine"}': '0.3',
+    'store_log_sync_microseconds{node="throttled"}': '400000',
+    'store_log_sync_microseconds{node="fine"}': '3000',
     'log_wait_seconds{node="unread"}': '0+60',
     'log_lost_total{node="lossy"}': '0+1',
     'log_lost_total{node="fine"}': '7',
@@ -218,6 +220,7 @@ test('alerts name slow nodes, but not their peers', { skip }, () => {
   }).map(([series, values]) => ({ series: `parley_${series}`, values: `${values}x8` }));
   const expected = {
     NetworkSlow: ['far'],
+    DiskSlow: ['throttled'],
     CpuStarved: ['starved'],
     LogBlocked: ['unread', 'lossy'],
     DirectoryHangs: ['keys', 'files', 'cold'],

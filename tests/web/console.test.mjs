@@ -297,12 +297,12 @@ test('a degraded cluster with mixed versions fits a dark phone screen in Arabic'
     const json = await (await route.fetch()).json();
     Object.assign(json.nodes[0], { version: '0.0.9', commit: '' });
     json.nodes.push({ name: 'edge2', role: 'edge', up: false, version: '', commit: '' });
-    await route.fulfill({ json: { ...json, problems: ['edge2 is down'] } });
+    await route.fulfill({ json: { ...json, problems: ['edge2 is down'], warnings: ['edge1 is slow'] } });
   });
   await phone.goto(url);
   await shows(phone, '#verdict', 'متدهور');
   await shows(phone, '#reports', 'spam');
-  assert.equal(await phone.textContent('#problems'), 'edge2 is down');
+  assert.deepEqual(await phone.locator('#problems li').allTextContents(), ['edge2 is down', 'edge1 is slow']);
   assert.match(await phone.textContent('#versions'), /بإصدارات مختلفة: 0\.0\.9, \d/);
   assert.deepEqual(await phone.evaluate(() => [document.dir, document.documentElement.scrollWidth]), ['rtl', 360]);
   assert.deepEqual([...(await findings(phone)), ...phone.problems], []);

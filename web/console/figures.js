@@ -5,7 +5,7 @@
  *   epoch: number }} ClusterNode
  * @typedef {{ node: string, role: string, lag: number }} Replica
  * @typedef {{ shard: number, leader: string, slots: number, members: Replica[] }} Shard
- * @typedef {{ nodes: ClusterNode[], shards: Shard[], problems: string[] }} Cluster
+ * @typedef {{ nodes: ClusterNode[], shards: Shard[], problems: string[], warnings?: string[] }} Cluster
  * @typedef {{ labels: Record<string, string>, value: number }} Sample
  * @typedef {Map<string, Sample[]>} Metrics The samples of all nodes, by metric name.
  */

@@ -25,7 +25,7 @@ function showHealth(cluster) {
   setText($('summary'), t.summary[verdict]);
   update(
     $('problems'),
-    cluster.problems.map((text) => element('li', {}, element('bdi', {}, text))),
+    [...cluster.problems, ...(cluster.warnings ?? [])].map((text) => element('li', {}, element('bdi', {}, text))),
   );
   const builds = [...new Set(cluster.nodes.filter((node) => node.up).map(buildOf))];
   const label = builds.length > 1 ? t.mixedVersions : t.version;
