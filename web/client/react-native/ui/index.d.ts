@@ -190,7 +190,7 @@ export interface OptionalServices {
   audio?: AudioService;
   /** Videos. Like `audio`, it needs the client's option `files`. */
   video?: VideoService;
-  /** Adds a picker to the quick reactions. It returns a `data.json` of `emoji-picker-element-data`, in any language. */
+  /** Adds a picker to the quick reactions. It returns an English `data.json` of `emoji-picker-element-data`. */
   emoji?(): Emoji[];
 }
 

@@ -1,9 +1,10 @@
 // Lets the user select any emoji. The app supplies the data, which would otherwise enlarge every bundle.
 import { useCallback, useMemo, useState } from 'react';
-import { StyleSheet, Text, View } from 'react-native';
+import { StyleSheet, View } from 'react-native';
 import { searchEmoji, withTone } from '../../../view/text/emoji_search.js';
 import { Touchable } from '../base/button.jsx';
 import { Chip, Chips } from '../base/chips.jsx';
+import { Label } from '../base/label.jsx';
 import { List } from '../base/list.jsx';
 import { common, TARGET } from '../base/metrics.js';
 import { SearchField } from '../base/search_field.jsx';
@@ -56,9 +57,9 @@ function Grid({ entries, tone, width, onPick }) {
             onPress={() => onPick(withTone(entry, tone))}
             style={[common.center, { width: width / columns }]}
           >
-            <Text maxFontSizeMultiplier={1.25} style={styles.emoji}>
+            <Label maxFontSizeMultiplier={1.25} style={styles.emoji}>
               {withTone(entry, tone)}
-            </Text>
+            </Label>
           </Touchable>
         ))}
       </View>
@@ -133,5 +134,5 @@ export function useEmojiPicker() {
 }
 
 const styles = StyleSheet.create({
-  emoji: { fontSize: 28 },
+  emoji: { fontSize: 28, lineHeight: 36 },
 });

@@ -3,7 +3,8 @@ import { useEffect, useMemo, useRef } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { isTooLong } from '../../../view/posting.js';
 import { IconButton } from '../base/button.jsx';
-import { useParts, useTexts } from '../contexts.js';
+import { LARGE_SCALE } from '../base/metrics.js';
+import { useParts, useTexts, useTheme } from '../contexts.js';
 import { useConversion, whereOf } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { useSignals } from '../signals.js';
@@ -95,6 +96,9 @@ export function Editor({ chat, thread }) {
   const hasContent = text.trim() !== '' || chosen.files.length > 0 || hasStoredFiles(revision);
   // An empty edit can be submitted, because the response explains how to delete a message.
   const canSubmit = Boolean(edited) || (hasContent && chosen.preparing === 0 && secondsLeft === 0);
+  const canRecord = voice.start && !hasContent && !revision && chosen.preparing === 0;
+  // With room for both buttons, a double tap on "Send" cannot start a recording.
+  const showsSend = useTheme().scale < LARGE_SCALE || !canRecord;
 
   /** @param {string} completed @param {number} position */
   function completeMention(completed, position) {
@@ -138,10 +142,14 @@ export function Editor({ chat, thread }) {
             onBlur={handlers.release}
           />
         </View>
-        {voice.start && !hasContent && !revision && chosen.preparing === 0 && (
-          <IconButton icon="microphone" label={t.recordVoice} color="strong" onPress={voice.start} />
+        {canRecord && <IconButton icon="microphone" label={t.recordVoice} color="strong" onPress={voice.start} />}
+        {showsSend && (
+          <SendButton
+            disabled={!canSubmit}
+            isEditing={Boolean(edited)}
+            onPress={() => canSubmit && handlers.submit()}
+          />
         )}
-        <SendButton disabled={!canSubmit} isEditing={Boolean(edited)} onPress={() => canSubmit && handlers.submit()} />
       </View>
       {Boolean(thread) && hasThreads && !edited && <AlsoToChat extras={extras} />}
     </>

@@ -15,7 +15,7 @@ import { Popup } from './popup.jsx';
 
 /** @param {{reactions: NonNullable<MenuProps['reactions']>, dismiss: Dismiss}} props */
 function Reactions({ reactions, dismiss }) {
-  const { border, ownBubble } = useTheme();
+  const { border, ownBubble, text } = useTheme();
   return (
     <View style={[common.row, styles.reactions, { borderColor: border }]}>
       {reactions.map(({ emoji, label, isOn, run }) => (
@@ -27,7 +27,7 @@ function Reactions({ reactions, dismiss }) {
           onPress={() => dismiss(run)}
           style={[common.center, styles.reaction, isOn && { backgroundColor: ownBubble }]}
         >
-          <Text maxFontSizeMultiplier={1.25} style={styles.emoji}>
+          <Text maxFontSizeMultiplier={1.25} style={[styles.emoji, { color: text }]}>
             {emoji}
           </Text>
         </Touchable>
