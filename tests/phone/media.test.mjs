@@ -212,19 +212,16 @@ test("a PDF is picked within Expo Go's folders, survives a rewrite, and opens in
 });
 
 test('services with only read() and dataUrl work with a file store', async (t) => {
-  const opened = [];
-  const file = {
-    uri: 'asset:1',
-    name: 'a.txt',
-    contentType: 'text/plain',
-    size: 2,
-    read: async () => Buffer.from('Hi'),
-  };
-  const services = { pickFiles: async () => [file], open: async ({ dataUrl }) => opened.push(dataUrl) };
-  const { phone } = await open(t, 'jon', { props: { services } });
+  const { phone } = await open(t, 'jon');
+  await phone.run((bench) => {
+    const read = async () => Uint8Array.of(72, 105);
+    const pickFiles = async () => [{ uri: 'asset:1', name: 'a.txt', contentType: 'text/plain', size: 2, read }];
+    bench.setProps({ services: { pickFiles, open: async ({ dataUrl }) => (bench.opened = dataUrl) } });
+  });
+  await phone.gone(RECORD);
   await phone.tap(button('Attach files'));
   await phone.see(button('Remove a.txt'));
   await phone.tap(button('Send'));
   await tapSettled(phone, button(/^a\.txt/));
-  assert.equal(await phone.until('it opens', () => opened[0]), 'data:text/plain;base64,SGk=');
+  assert.equal(await phone.until('it opens', () => phone.run(({ opened }) => opened)), 'data:text/plain;base64,SGk=');
 });

@@ -161,7 +161,7 @@ test('a search finds messages on the device and then on the server, and opens th
   await phone.see('No results.');
 });
 
-test('a streamed word draws only the last block again', async (t) => {
+test('a streamed word draws only the last block again, and the list follows the text', async (t) => {
   const { phone, chat } = await open(t, 'hal');
   async function* pieces() {
     yield `${'## Step\n\nSome **bold** words for @hal.\n\n- one\n- two\n\n'.repeat(4)}The end `;
@@ -171,6 +171,13 @@ test('a streamed word draws only the last block again', async (t) => {
     yield 'follows ';
     await phone.see(/The end follows/);
     assert.deepEqual([renders.AnyBlock, renders.AnySpan, renders.ListItem], [1, 1, undefined]);
+    assert.equal(renders.MessageScroller, undefined);
+    for (const [i, lines] of [1, 6, 6, 40, 1, 1, 6].entries()) {
+      yield `${'\n\nMore'.repeat(lines)} ${i} `;
+      await phone.see({ text: `More ${i}` });
+      await phone.settle();
+      await phone.until('the list is at its end', () => phone.scroller().isAtEnd);
+    }
   }
   await world.bob.stream({ chat, contentType: 'text/markdown', mentions: ['hal'] }, pieces());
 });

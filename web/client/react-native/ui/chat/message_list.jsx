@@ -21,6 +21,7 @@ import { keyOfTarget, usePlace } from './place.js';
 import { seenSeqOf, useArrivals, useIsWatched, useReadMark, useRejections, useReturn } from './reading.js';
 import { messageIn, useRows } from './rows.js';
 import { Scroller } from './scroller.jsx';
+import { useSteadyMessages } from './streams.js';
 import { WithheldEdit } from './withheld_edit.jsx';
 
 /**
@@ -46,16 +47,19 @@ function decorate(rows, { older, newer }, highlighted) {
   return [older ?? [], marked, newer ?? []].flat();
 }
 
-/** @param {Parameters<typeof useListActions>[0]} surroundings */
-function useListContext(surroundings) {
+/**
+ * @param {Parameters<typeof useListActions>[0]} surroundings
+ * @param {import('./types.js').ListContextValue['streams']} streams
+ */
+function useListContext(surroundings, streams) {
   const { chat, thread, openers } = surroundings;
   const actions = useListActions(surroundings);
   const { id, kind, channel, role, encrypted } = chat ?? {};
   const traits = useStable({ id, kind, channel, role, encrypted });
   const [expanded] = useState(() => new Set());
   return useMemo(
-    () => ({ ...actions, ...openers, traits, thread, expanded }),
-    [actions, openers, traits, thread, expanded],
+    () => ({ ...actions, ...openers, traits, thread, expanded, streams }),
+    [actions, openers, traits, thread, expanded, streams],
   );
 }
 
@@ -67,7 +71,8 @@ function useListContext(surroundings) {
 function Timeline({ list, chat, place, moveTo }) {
   const history = useHistory({ target: list.chat, chat, thread: list.thread }, place);
   const thread = history.thread ?? list.thread;
-  const rows = useRows(history, { chat, isThread: Boolean(thread), unread: place.unread });
+  const { messages, streams } = useSteadyMessages(history.messages);
+  const rows = useRows({ ...history, messages }, { chat, isThread: Boolean(thread), unread: place.unread });
   const edges = useEdges(history, rows);
 
   const [visibleKeys, setVisibleKeys] = useState(/** @type {string[]} */ ([]));
@@ -88,7 +93,7 @@ function Timeline({ list, chat, place, moveTo }) {
     openers,
   });
   const signals = useSignals(list, { jump, sent: jumpToEnd });
-  const context = useListContext({ chat, thread, signals, openers, jump });
+  const context = useListContext({ chat, thread, signals, openers, jump }, streams);
   const shown = useMemo(() => decorate(rows, edges, highlighted), [rows, edges, highlighted]);
 
   const isWatched = useIsWatched(list.isFocused ?? true);

@@ -5,6 +5,7 @@ import { t } from '../../../view/texts.js';
 import { useOptionalFeature, useParts } from '../contexts.js';
 import { DayRow, EdgeRow, EventRow, RepliesRow, UnreadRow } from './dividers.jsx';
 import { useList } from './list_context.js';
+import { useStreamed } from './streams.js';
 import { SwipeToReply } from './swipe.jsx';
 
 /**
@@ -28,8 +29,9 @@ function messageOf({ id, atMs, fields }, sender, replied) {
 }
 
 /** @param {import('./types.js').MessageRowData} props */
-function MessageRow({ message: stored, pending, replied, isNext, isHighlighted = false, mark }) {
+function MessageRow({ message: listed, pending, replied, isNext, isHighlighted = false, mark }) {
   const { Message } = useParts();
+  const stored = useStreamed(listed);
   const me = useClient().user;
   const { traits, openMenu } = useList();
   const message = useMemo(

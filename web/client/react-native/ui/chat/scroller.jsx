@@ -1,6 +1,6 @@
 // The virtualized list. It is not inverted, because Android's screen reader would then read it backwards.
 import { LegendList } from '@legendapp/list/react-native';
-import { useCallback, useEffect, useRef, useState } from 'react';
+import { memo, useCallback, useEffect, useRef, useState } from 'react';
 import { Platform } from 'react-native';
 import { ListFooter } from './list_footer.jsx';
 import { Row } from './row.jsx';
@@ -100,7 +100,7 @@ function useAnchoring(listRef) {
  * @param {(keys: string[]) => void} props.onVisible Reports the visible messages, once the list is in position.
  * @param {(isAtEnd: boolean) => void} props.onAtEnd
  */
-export function Scroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd }) {
+function MessageScroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd }) {
   const [start] = useState(() => startOf(rows, place));
   const [isReady, setIsReady] = useState(false);
   const onReady = useCallback(() => setIsReady(true), []);
@@ -155,3 +155,5 @@ export function Scroller({ listRef, rows, place, hasNewer, onVisible, onAtEnd })
     />
   );
 }
+
+export const Scroller = memo(MessageScroller);

@@ -7,6 +7,7 @@
  */
 import type { Chat, Message, Pending } from '../../../index.js';
 import type { ChatPosition, ThreadMessages } from '../../../react/index.js';
+import type { Store } from '../composer/store.js';
 import type { Mark } from '../index.js';
 import type { Openers } from '../internal.js';
 
@@ -86,6 +87,8 @@ export interface ListActions {
 }
 
 export interface ListContextValue extends ListActions, Openers {
+  /** The open streams, whose rows may have an older version. */
+  streams: Store<{ open: Message[] }>;
   traits: Traits;
   /** The root's `seq`, if the list shows a thread. */
   thread?: number;
