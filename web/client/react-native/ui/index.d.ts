@@ -217,10 +217,15 @@ export interface AudioRecording {
   stop(): Promise<Uint8Array>;
 }
 export interface AudioPlayer {
+  /** Starts, or continues after a pause. */
   play(): void;
+  /** Keeps the position. */
   pause(): void;
+  /** May return a promise, which the screens await before the first `play()`. */
   seek(seconds: number): unknown;
+  /** The factor is 1, 1.5 or 2. */
   setSpeed(factor: number): void;
+  /** Stops, and releases the file. No call follows it. */
   close(): void;
 }
 export interface AudioStatus {
