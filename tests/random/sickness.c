@@ -93,6 +93,7 @@ void plan_sickness(plan *p)
     for (mesh_ms end = sim_now(p->s) + SICK_MS; sim_now(p->s) < end; sim_run(p->s, SEND_EVERY_MS)) {
         (void)send_within(p, sender, is_disk ? DISK_PAUSE_MS : LINK_PAUSE_MS);
     }
+    sim_disk_speed_at(p->s, store, (sim_disk_speed){ 0 }); /* only the clients of a disk-bound run expect `busy` */
     p->sickened++;
     sim_settle(p->s);
 }
