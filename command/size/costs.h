@@ -37,7 +37,7 @@ typedef struct size_tls_costs {
     double socket_bytes, network_bytes;           /* are added */
 } size_tls_costs;
 
-/* What it costs that a router's traffic is spread over many links. Fitted to clusters with simulated cores. */
+/* What it costs that a router's traffic is spread over many links. Estimates, checked with simulated cores. */
 typedef struct size_link_costs {
     /* Frames per message between edges and routers, and between routers and leaders, if no two messages share one. */
     double edge_frames, store_frames;

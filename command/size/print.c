@@ -91,8 +91,9 @@ static void put_links(const size_costs *costs, const size_plan *p, mesh_buf *out
     if (p->total.frame_cores < LINK_CORES_SHOWN) {
         return;
     }
-    mesh_buf_printf(out, "links      %s more frames/s x 2 ends x %g us = %.1f cores, fitted to simulated cores\n",
-                    COUNT(p->extra_frames), 1e6 * costs->links.frame_seconds, p->total.frame_cores);
+    mesh_buf_printf(
+        out, "links      %s more frames/s x 2 ends x %g us = %.1f cores (a model, checked only with simulated cores)\n",
+        COUNT(p->extra_frames), 1e6 * costs->links.frame_seconds, p->total.frame_cores);
     if (p->tiers[SIZE_LEADER].nodes > 1) {
         mesh_buf_printf(out, "           Set cluster.turn_us to %d, or the nodes need more cores than this plan.\n",
                         SIZE_TURN_US);
