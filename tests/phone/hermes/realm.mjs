@@ -7,7 +7,8 @@ import { tempDir } from '../../lib/cluster.mjs';
 import { Bridge } from './bridge.mjs';
 import { buildProgram, compileBundle } from './build.mjs';
 
-const JAVA_OPTIONS = ['-Xss16m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
+// Without -Xrs, a signal would lead to exit(), where Android's libc++ flushes streams that bionic.cpp does not have.
+const JAVA_OPTIONS = ['-Xrs', '-Xss16m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-XX:-UsePerfData'];
 
 // Runs inside Hermes, and never returns.
 function serveNode(Bridge, host) {
