@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { marks } from '../../web/client/marks.js';
 import { Search } from '../../web/client/search.js';
+import { MessageSearch } from '../../web/client/view/message_search.js';
 import { randomFrom } from './lib/world.mjs';
 
 function searchIn(...bodies) {
@@ -112,4 +113,30 @@ test('marks() returns the positions of the search words', () => {
   assert.deepEqual(marked('New, York is new', '"new york"'), ['New, York']);
   assert.deepEqual(marked('nothing', 'x'.repeat(100000)), []);
   assert.deepEqual(marked('nothing', '?!'), []);
+});
+
+test('listed results follow edits and deletions, also with the events of release 1.3.0', async () => {
+  const listeners = new Set();
+  const message = { chat: 'c', seq: 1, body: 'lamp' };
+  const client = {
+    chats: [],
+    connection: { live: false },
+    chat() {},
+    search: async () => [message],
+    on(event, listener) {
+      if (event !== 'changed') throw new TypeError(`unknown event "${event}"`);
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+  };
+  const search = new MessageSearch({ client, names: { learnFrom() {} }, changed() {}, onClose() {} }, 10);
+  search.start('lamp');
+  await search.finish();
+  const [changed] = listeners;
+  changed({ ...message, body: 'lamps' });
+  assert.equal(search.found[0].body, 'lamps');
+  changed({ ...message, deleted: true });
+  assert.deepEqual(search.found, []);
+  search.start('');
+  assert.equal(listeners.size, 0);
 });

@@ -126,6 +126,7 @@ test('a search finds messages on the device and then on the server, and opens th
   const { chat: group } = await bob.createGroup('Hike', ['gus']);
   const old = await bob.send({ chat: group, body: `${'Far from the start. '.repeat(80)}Bring a lantern` });
   const reply = await bob.replyInThread({ chat: group, thread: old.seq, body: 'Which lantern?' });
+  const edited = await bob.send({ chat: group, body: 'A spare lantern' });
   await bob.send({ chat: group, body: 'See you' });
   const events = [];
   const props = {
@@ -153,6 +154,13 @@ test('a search finds messages on the device and then on the server, and opens th
     ['onOpenChat', { chat: group, around: old.seq }],
     ['onOpenThread', { chat: group, thread: old.seq, around: reply.seq }],
   ]);
+
+  await phone.see(row(edited));
+  await bob.edit(group, edited.seq, 'A spare rope');
+  await phone.gone(row(edited));
+  await bob.remove(group, old.seq);
+  await phone.gone(row(old));
+  await phone.see(row(reply));
 
   await phone.setProps({ params: { chat } });
   await phone.gone(row(reply));

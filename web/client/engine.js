@@ -551,6 +551,10 @@ export class Engine {
     const isNew = (/** @type {Message} */ { chat, seq }) =>
       entries.some((entry) => entry.seq === seq && entry.chat === chat);
     this.#emitChanged(changed.filter((message) => !isNew(message)));
+    for (const { chat, kind, refSeq: seq } of entries) {
+      if (kind !== 'edited' && kind !== 'deleted') continue;
+      if (seq && !changed.some((one) => one.chat === chat && one.seq === seq)) this.#emit('outdated', { chat, seq });
+    }
     if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
     this.#channels.entriesApplied(entries);
     if (!(await emitMessages(withFinalText(entries, changed)))) return;

@@ -570,6 +570,11 @@ export interface Events<M = Metadata> {
   notice: ChannelNotice & { chat: string };
   /** An earlier message has a new text, quote, reaction or reply count, or was deleted. Carries the updated message. */
   changed: Message<M>;
+  /**
+   * A message was edited or deleted, and the device lacks its new version, as for a result of `searchServer`. Stop showing
+   * your copy of it.
+   */
+  outdated: { chat: string; seq: number };
   /** These chats are new or have changed. */
   chats: Chat<M>[];
   /** The new value of `threads`, after it or `threadsAvailable` has changed. */

@@ -14,6 +14,7 @@ const EVENTS = new Set([
   'message',
   'notice',
   'changed',
+  'outdated',
   'chats',
   'threads',
   'reset',

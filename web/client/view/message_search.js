@@ -40,6 +40,8 @@ export class MessageSearch {
   #onDevice;
   /** @type {any} */
   #timer;
+  /** @type {(() => void)[]} */
+  #removers = [];
   #model;
   #page;
   #isShown;
@@ -79,6 +81,28 @@ export class MessageSearch {
     if (isFiltered ? !canMatch : !words) this.found = [];
     else this.#onDevice = this.#searchDevice(true);
     if (this.remote.isBusy) this.#timer = setTimeout(() => this.finish(), TYPING_MS);
+    for (const remove of this.#removers.splice(0)) remove();
+    if (words || isFiltered) this.#followChanges();
+  }
+
+  #followChanges() {
+    const { client } = this.#model;
+    this.#removers = [
+      client.on('changed', (message) => this.#replace(message, message.deleted || message.hidden ? [] : [message])),
+    ];
+    try {
+      this.#removers.push(client.on('outdated', (place) => this.#replace(place, [])));
+    } catch {
+      // An element may be given a client of release 1.3.0 or earlier, which rejects this event's name.
+    }
+  }
+
+  /** @param {{chat: string, seq: number}} place @param {Message[]} replacement */
+  #replace({ chat, seq }, replacement) {
+    const old = this.found.find((one) => one.chat === chat && one.seq === seq);
+    if (!old) return;
+    this.found = this.found.flatMap((one) => (one === old ? replacement : one));
+    this.#model.changed();
   }
 
   /** Asks the server without waiting for a pause in typing. Resolves when the first page is complete. */

@@ -40,17 +40,9 @@ function useSearch(words, scope) {
   }, [search, words, scope]);
 
   useEffect(() => {
-    const removers = [
-      client.on('connection', ({ live }) => void (live && search.resume())),
-      client.on('changed', (message) => {
-        if (!search.found.some((one) => keyOf(one) === keyOf(message))) return;
-        const replacement = message.deleted || message.hidden ? [] : message;
-        search.found = search.found.flatMap((one) => (keyOf(one) === keyOf(message) ? replacement : one));
-        changed();
-      }),
-    ];
+    const remove = client.on('connection', ({ live }) => void (live && search.resume()));
     return () => {
-      for (const remove of removers) remove();
+      remove();
       search.start('');
     };
   }, [client, search]);
