@@ -1,14 +1,7 @@
 // The bench is an Android phone, so this runs the example's push.js by itself as on iOS, with its imports replaced.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { createRequire } from 'node:module';
 import { test } from 'node:test';
-import { ROOT } from './lib/bundle.mjs';
-
-execFileSync('scripts/npm-install.sh', ['tests/client'], { cwd: ROOT });
-const { build } = createRequire(`${ROOT}/tests/client/`)('esbuild');
-const entryPoints = [`${ROOT}/examples/phone/src/push.js`];
-const { outputFiles } = await build({ entryPoints, bundle: true, packages: 'external', format: 'cjs', write: false });
+import { runAlone } from './lib/alone.mjs';
 
 const RELEASE_TYPES = { SIMULATOR: 1, DEVELOPMENT: 3, AD_HOC: 4, APP_STORE: 5 };
 
@@ -45,10 +38,9 @@ async function start({ environment = null, releaseType = 'APP_STORE' } = {}) {
     react: { useEffect: (effect) => effect(), useState: (initial) => [initial === '' ? 'ab12' : initial, () => {}] },
     'react-native': { Platform: { OS: 'ios' }, AppState: { currentState: 'background', addEventListener: listen } },
   };
-  const module = {};
-  new Function('module', 'require', outputFiles[0].text)(module, (name) => modules[name]);
-  module.exports.handleNotifications(async () => ({ client }), assert.fail);
-  module.exports.usePush();
+  const push = await runAlone('push.js', modules);
+  push.handleNotifications(async () => ({ client }), assert.fail);
+  push.usePush();
   await new Promise(setImmediate);
   return calls;
 }

@@ -30,7 +30,7 @@ export function createClient({ slot, url, user, token }) {
     user,
     token: () => token, // with your own backend, fetch a new token here
     storage: sqliteStorage(SQLite, nameIn(slot, DATABASE), { directory }),
-    files: fileStore(nameIn(slot, 'files'), { directory }),
+    files: fileStore(nameIn(slot, 'files')), // not in `directory`, where iOS may delete unsent files
     appState: AppState,
     netInfo: NetInfo,
     pendingInList: true,
