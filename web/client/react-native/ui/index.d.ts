@@ -131,7 +131,7 @@ export interface LocalFile {
   /** In pixels, for a photo. */
   width?: number;
   height?: number;
-  /** A `file:` URI with the same content as `read()`. A client with the option `files` copies a document from there. */
+  /** A `file:` URI with the same content as `read()`. A client with the option `files` copies documents and videos from it. */
   fileUri?: string;
   /** Returns the file's content. */
   read(): Promise<Uint8Array | ArrayBuffer>;
@@ -321,11 +321,11 @@ export interface PhotoParams {
 }
 
 /** Parameters as a URL carries them: numbers are strings, and `to` replaces `chat: { to }`. The screens accept both forms. */
-export type RouteParams<Params extends { chat: ChatTarget }> = {
+export type RouteParams<Params extends { chat?: ChatTarget }> = {
   [Name in keyof Omit<Params, 'chat'>]: Name extends 'around' | 'seq' | 'thread' ? string : Params[Name];
-} & (Params['chat'] extends string ? { chat: string } : { chat: string } | { to: string });
+} & (Params['chat'] extends string | undefined ? Pick<Params, 'chat'> : { chat: string } | { to: string });
 /** Converts the argument of a callback such as `onOpenChat` for a router that passes only strings, such as Expo Router. */
-export declare function toRouteParams<Params extends { chat: ChatTarget }>(params: Params): RouteParams<Params>;
+export declare function toRouteParams<Params extends { chat?: ChatTarget }>(params: Params): RouteParams<Params>;
 
 interface ScreenProps {
   /** Adds a back button to the header. */
