@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, readFileSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Disk } from '../../web/client/react-native/disk.js';
 import { tempDir } from '../lib/cluster.mjs';
 import { caughtUp, setUp } from './lib/conversations.mjs';
 import { filesWith, receiveFiles, sendFile, storedFiles } from './lib/media.mjs';
@@ -34,8 +35,11 @@ async function receive(phone, bytes) {
   return source;
 }
 
-/** `bench.local` keeps the result of localFile(). */
+const release = (phone) => phone.run(({ local }) => local.release());
+
+/** `bench.local` keeps the result of localFile(), and the previous one is released. */
 async function assertLocal(phone, source, bytes) {
+  await phone.run(({ local }) => local?.release());
   const uri = await phone.run(async (bench, given) => (bench.local = await bench.client.localFile(given)).uri, source);
   assert.ok(readFileSync(new URL(uri)).equals(bytes), 'the file differs');
   return uri;
@@ -174,6 +178,7 @@ test('a download continues after a kill, starts again after a purge, and goes wi
   );
   rmSync(join(phone.folder, 'cache/parley-store'), { recursive: true });
   await assertLocal(phone, source, bytes);
+  await release(phone);
   await world.bob.remove(source.chat, source.seq);
   await isEmptied(phone, 'cache');
 });
@@ -185,7 +190,7 @@ test('the cache keeps its limit, and a larger file lasts until its release', asy
     await assertLocal(phone, await receive(phone, bytes), bytes);
   }
   assert.deepEqual([storedFiles(phone, 'cache').length, storedFiles(phone, 'temporary').length], [2, 1]);
-  await phone.run(({ local }) => local.release());
+  await release(phone);
   await phone.run(({ client }) => client.clearFileCache());
   assert.deepEqual(storedFiles(phone), []);
 });
@@ -204,4 +209,36 @@ test('unsent and cached files in the database stay usable when the app adds a st
   for (const one of [source, files[0]]) await assertLocal(phone, one, bytes);
   await phone.setOnline(true);
   assert.ok((await receiveFiles(phone, world.bob)).contents[0].equals(bytes));
+});
+
+test('a local file outlasts its upload and its cache entry until the last release, but not a logout', async (t) => {
+  const phone = await start(t, 'ida');
+  const bytes = randomBytes(KIB);
+  await phone.setOnline(false);
+  const unsent = await assertLocal(phone, (await queue(phone, [{ bytes }])).files[0], bytes);
+  await phone.setOnline(true);
+  await phone.until('it is cached', () => storedFiles(phone, 'cache').length === 1);
+  assert.deepEqual(readFileSync(new URL(unsent)), bytes);
+
+  const source = await receive(phone, bytes);
+  const cached = await assertLocal(phone, source, bytes);
+  await phone.run(async ({ client }, given) => {
+    const other = await client.localFile(given);
+    await client.clearFileCache();
+    other.release();
+    other.release();
+  }, source);
+  assert.deepEqual(readFileSync(new URL(cached)), bytes);
+  await release(phone);
+  assert.deepEqual(storedFiles(phone), []);
+
+  await assertLocal(phone, source, bytes);
+  await phone.run(({ client }) => client.logout());
+  assert.deepEqual(storedFiles(phone), []);
+});
+
+test('audio and video get their extension under each common spelling of their type', () => {
+  const types = ['video/x-m4v', 'audio/m4a', 'audio/mp3', 'audio/x-aac', 'Video/MP4 ; codecs=avc1', 'image/png'];
+  const extensions = types.map((type) => new Disk().newPath('cache', type).split('.')[1]);
+  assert.deepEqual(extensions, ['m4v', 'm4a', 'mp3', 'aac', 'mp4', 'bin']);
 });

@@ -4,6 +4,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { voiceOf } from '../../web/client/view/media/metadata.js';
+import { t as texts } from '../../web/client/view/texts.js';
 import { tapSettled } from './lib/app.mjs';
 import { button, setUp } from './lib/conversations.mjs';
 import {
@@ -28,6 +29,19 @@ const open = (t, user, options) => openComplete(t, world, user, options);
 const VOICE = { name: 'voice.m4a', contentType: 'audio/mp4', metadata: { voice: { seconds: 20, waveform: '1959' } } };
 const IN_TRAY = button('Remove Voice message');
 const vector = (name) => readFileSync(`sdk/conformance/vectors/${name}`);
+const deleteTemporaryFiles = (phone) =>
+  phone.run(({ require }) => require('@parley/client/react-native/expo').deleteTemporaryFiles());
+
+/** Sends the one file in the tray. The message fails, because its copy is away meanwhile. */
+async function sendInVain(phone, bytes) {
+  await phone.setOnline(false);
+  await phone.tap(button('Send'));
+  const copy = await phone.until('it is copied', () => storedFiles(phone, 'outbox')[0]);
+  rmSync(join(phone.folder, copy));
+  await phone.setOnline(true);
+  await phone.see(button('Discard'));
+  phone.writeFile(copy, bytes);
+}
 
 test('a voice message is recorded and played in flight mode, and arrives after a restart', async (t) => {
   const { phone: first } = await open(t, 'ann');
@@ -74,6 +88,25 @@ test('a recording needs the permission, can be discarded, and stays in the tray 
     await phone.tap(IN_TRAY);
   }
   assert.equal(world.bob.chat(chat).last.body, 'Hello');
+});
+
+test("a failed or killed recording is deleted, and the app's own is not", async (t) => {
+  const { phone: first } = await open(t, 'kim', { recorderFailsAt: 'record' });
+  const own = 'cache/Audio/recording-of-the-app.m4a';
+  const recordings = () => first.listFiles().filter((path) => path.endsWith('.m4a'));
+  first.writeFile(own, 'x');
+  await first.tap(RECORD);
+  await first.see(texts.recordingFailed);
+  await first.advance(10_000);
+  first.options.recorderFailsAt = 'stop';
+  await record(first, 2);
+  await first.tap(button('Discard'));
+  await first.see(RECORD);
+  assert.deepEqual(recordings(), [own]);
+
+  await record(first, 2);
+  await deleteTemporaryFiles(await first.restart());
+  assert.deepEqual(recordings(), [own]);
 });
 
 test('one voice message plays at a time, with seeking and speed, until it ends or is deleted', async (t) => {
@@ -144,6 +177,26 @@ test('a video loses its location, gets a poster, and plays from the cache', asyn
   await phone.see(/location/);
 });
 
+test("a video goes by URI, and its pick leaves only the app's own files behind", async (t) => {
+  const { phone } = await open(t, 'lea');
+  const bytes = vector('video.mov');
+  phone.writeFile('cache/ImagePicker/of-the-app.mov', bytes);
+  await phone.run((bench) => {
+    const send = bench.client.send.bind(bench.client);
+    bench.client.send = (message) => {
+      bench.sources = Object.keys(message.files[0]).filter((key) => key === 'uri' || key === 'bytes');
+      return send(message);
+    };
+  });
+  await attach(phone, 'Videos', [{ name: 'trip.mov', bytes }]);
+  await phone.tap(button('Send'));
+  await receiveFiles(phone, world.bob, 2);
+  assert.equal(await phone.run(({ sources }) => sources.join()), 'uri');
+  assert.deepEqual(phone.bodyKinds, ['uri', 'uri']);
+  await deleteTemporaryFiles(phone);
+  assert.deepEqual(filesWith(phone, bytes), ['cache/ImagePicker/of-the-app.mov']);
+});
+
 test('the camera needs its permission, and its photo loses the location', async (t) => {
   const { phone } = await open(t, 'gus', { allowsCamera: false });
   await phone.tap(button('Attach files'));
@@ -188,18 +241,73 @@ test('a large photo without a thumbnail shows from its file', async (t) => {
   assert.match((await phone.see(LOADED_IMAGE)).uri, /^file:/);
 });
 
+for (const [files, bytesMax] of [
+  [true, 10_000_000],
+  [false, 2_000_000],
+]) {
+  test(`bubbles load one large photo at a time, and none above ${bytesMax} bytes`, async (t) => {
+    const user = `turns-${files}`;
+    const { phone, chat } = await open(t, user, { client: { files }, height: 3000 });
+    await phone.run(
+      (bench, method) => {
+        const load = bench.client[method].bind(bench.client);
+        bench.loads = [];
+        bench.client[method] = (...args) => new Promise((resume) => bench.loads.push(resume)).then(() => load(...args));
+      },
+      files ? 'localFile' : 'fileDataUrl',
+    );
+    const sent = [];
+    for (const [i, size] of [bytesMax + 1000, 310_000, 310_000, 310_000, 1000].entries()) {
+      const photo = jpeg({ width: 80, height: 60, size });
+      sent.push(await sendFile(world.bob, user, photo, { name: `${i}.jpg`, contentType: 'image/jpeg' }));
+      await phone.see(button(`Photo, ${i}.jpg`));
+    }
+    await world.bob.remove(chat, sent[2].seq);
+    await phone.gone(button('Photo, 2.jpg'));
+    for (const loading of [[1, 4], [3], []]) {
+      await phone.settle();
+      assert.equal(await phone.run(({ loads }) => loads.splice(0).map((resume) => resume()).length), loading.length);
+      for (const i of loading) await phone.see({ ...LOADED_IMAGE, within: button(`Photo, ${i}.jpg`) });
+    }
+  });
+}
+
+test('the tray keeps the files of a discarded message until its correction is sent or cancelled', async (t) => {
+  const { phone } = await open(t, 'max');
+  const bytes = Buffer.from('%PDF');
+  for (const ending of [/^Cancel/, 'Send']) {
+    await attach(phone, 'Files', [{ name: 'plan.pdf', bytes }]);
+    await sendInVain(phone, bytes);
+    await tapSettled(phone, button(/^Edit/));
+    await phone.see(button('Remove plan.pdf'));
+    await tapSettled(phone, button('Discard'));
+    await phone.gone(button('Discard'));
+    await phone.settle();
+    assert.equal(storedFiles(phone, 'outbox').length, 1);
+    await phone.tap(button(ending));
+    await phone.until('the copy is deleted', () => storedFiles(phone, 'outbox').length === 0);
+  }
+  assert.deepEqual((await receiveFiles(phone, world.bob)).contents, [bytes]);
+});
+
+test("with Expo 57's File, a PDF is cached, and opens in the share sheet", async (t) => {
+  const { phone } = await open(t, 'ned');
+  await phone.run(({ require }) => {
+    const { prototype } = require('expo-file-system').File;
+    Object.assign(prototype, { write: prototype.writeSync, writeSync: undefined, canPreview: undefined });
+  });
+  const bytes = Buffer.from('%PDF');
+  await sendFile(world.bob, 'ned', bytes, { name: 'plan.pdf', contentType: 'application/pdf' });
+  await tapSettled(phone, button(/^plan\.pdf/));
+  assert.deepEqual((await phone.until('it is shared', () => phone.sharedFiles[0])).bytes, bytes);
+  assert.deepEqual([phone.viewedFiles, storedFiles(phone, 'cache').length], [[], 1]);
+});
+
 test("a PDF is picked within Expo Go's folders, survives a rewrite, and opens in a viewer", async (t) => {
   const { phone } = await open(t, 'ida', { hasScopedFiles: true });
   const bytes = Buffer.from('%PDF');
   await attach(phone, 'Files', [{ name: 'plan.pdf', bytes }]);
-  await phone.setOnline(false);
-  await phone.tap(button('Send'));
-  // The message fails while its copy is away.
-  const [copy] = await phone.until('it is copied', () => storedFiles(phone, 'outbox').length > 0 && storedFiles(phone));
-  rmSync(join(phone.folder, copy));
-  await phone.setOnline(true);
-  await phone.see(button('Discard'));
-  phone.writeFile(copy, bytes);
+  await sendInVain(phone, bytes);
   await tapSettled(phone, button(/^Edit/));
   await phone.see(button('Remove plan.pdf'));
   await phone.tap(button('Send'));

@@ -15,17 +15,21 @@ import { stripMetadata } from '../metadata/index.js';
 const EXTENSIONS = new Map([
   ['audio/aac', 'aac'],
   ['audio/flac', 'flac'],
+  ['audio/m4a', 'm4a'],
+  ['audio/mp3', 'mp3'],
   ['audio/mp4', 'm4a'],
   ['audio/mpeg', 'mp3'],
   ['audio/ogg', 'ogg'],
   ['audio/wav', 'wav'],
   ['audio/webm', 'webm'],
+  ['audio/x-aac', 'aac'],
   ['audio/x-m4a', 'm4a'],
   ['audio/x-wav', 'wav'],
   ['video/3gpp', '3gp'],
   ['video/mp4', 'mp4'],
   ['video/quicktime', 'mov'],
   ['video/webm', 'webm'],
+  ['video/x-m4v', 'm4v'],
 ]);
 
 /** A file that cannot be deleted stays until the next sweep. @param {() => void} remove */
@@ -41,6 +45,8 @@ export class Disk {
   #store;
   /** @type {Map<string, number>} The files that are in use without a row, and their number of users. */
   #held = new Map();
+  /** @type {Map<string, {users: Set<() => void>, isDeleted: boolean}>} The files whose URI the app is using. */
+  #lent = new Map();
 
   /** @param {import('../internal.js').FileSystem} store */
   constructor(store) {
@@ -49,7 +55,7 @@ export class Disk {
 
   /** @param {Area} area */
   newPath(area, contentType = '') {
-    return `${area}/${newId()}.${EXTENSIONS.get(contentType.split(';')[0]) ?? 'bin'}`;
+    return `${area}/${newId()}.${EXTENSIONS.get(contentType.split(';')[0].trim().toLowerCase()) ?? 'bin'}`;
   }
 
   /** @param {string} path */
@@ -92,7 +98,9 @@ export class Disk {
 
   /** @param {string} from @param {string} to */
   move(from, to) {
-    this.#store.move(this.uriOf(from), this.uriOf(to));
+    if (!this.#lent.has(from)) return this.#store.move(this.uriOf(from), this.uriOf(to));
+    this.#store.copy(this.uriOf(from), this.uriOf(to));
+    this.delete(from);
   }
 
   /**
@@ -125,10 +133,25 @@ export class Disk {
     else this.#held.delete(path);
   }
 
+  /** Defers a file's deletion, except by erase(), until the returned function is called. @param {string} path */
+  lend(path) {
+    const loan = this.#lent.get(path) ?? { users: new Set(), isDeleted: false };
+    const end = () => {
+      if (!loan.users.delete(end) || loan.users.size > 0) return;
+      this.#lent.delete(path);
+      if (loan.isDeleted) this.delete(path);
+    };
+    loan.users.add(end);
+    this.#lent.set(path, loan);
+    return end;
+  }
+
   /** @param {string} path */
   delete(path) {
     this.#held.delete(path);
-    tryDeleting(() => this.#store.delete(this.uriOf(path)));
+    const loan = this.#lent.get(path);
+    if (loan) loan.isDeleted = true;
+    else tryDeleting(() => this.#store.delete(this.uriOf(path)));
   }
 
   /**

@@ -50,7 +50,7 @@ export interface OutgoingUri extends Omit<OutgoingFile, 'bytes' | 'thumbnail'> {
 export interface LocalUri {
   /** A `file:` URI. It is a `data:` URL for a small encrypted image, and without the option `files`. Do not store it. */
   uri: string;
-  /** Deletes the file if it is a temporary copy, such as the plaintext of an encrypted file. */
+  /** Lets the client delete the file. Until then, it does so only at `logout()`, `erase()` or the next start. */
   release(): void;
 }
 

@@ -29,7 +29,7 @@ async function temporary(disk, type, write) {
 
 /** The cache may have no room for a file, or hold it in rows. @param {Disk} disk @param {Content} content */
 async function onDisk(disk, content) {
-  if ('path' in content) return { path: content.path, release() {} };
+  if ('path' in content) return { path: content.path, release: disk.lend(content.path) };
   return temporary(disk, content.type, (path) => {
     for (const part of 'bytes' in content ? [content.bytes] : content.chunks) disk.append(path, part);
   });

@@ -7,6 +7,7 @@ import { isOffline, ParleyError } from '../errors.js';
  * @typedef {import('../react-native/index.js').Client} PhoneClient
  * @typedef {import('./index.js').FileSource} Source
  * @typedef {Omit<import('./index.js').FileUrl, 'retry'>} State
+ * @typedef {(client: Client, source: Source, isWanted: () => boolean) => ReturnType<typeof loadFile>} Loader
  */
 
 /** @param {Source | null | undefined} source */
@@ -42,6 +43,7 @@ export async function loadFile(client, source) {
 export class FileUrlStore {
   #client;
   #source;
+  #loader;
   /** @type {State} */
   #state;
   /** @type {(() => void) | undefined} */
@@ -49,8 +51,12 @@ export class FileUrlStore {
   #changed = () => {};
   #version = 0; // a later load, or the end of the subscription, discards the result of a running load
 
-  /** @param {Client} client @param {Source | null | undefined} source @param {string} [url] If it is already known. */
-  constructor(client, source, url) {
+  /**
+   * @param {Client} client @param {Source | null | undefined} source @param {Loader} [loader]
+   * @param {string} [url] If it is already known.
+   */
+  constructor(client, source, loader = loadFile, url) {
+    this.#loader = loader;
     this.#client = client;
     this.#source = source;
     this.#state = { url, loading: Boolean(source) && !url, error: null };
@@ -63,7 +69,7 @@ export class FileUrlStore {
    * @param {Client} client @param {Source | null | undefined} source
    */
   storeFor(client, source) {
-    if (client !== this.#client) return new FileUrlStore(client, source);
+    if (client !== this.#client) return new FileUrlStore(client, source, this.#loader);
     const old = this.#source;
     if (keyOf(source) === keyOf(old)) return this;
     const isSent =
@@ -72,7 +78,7 @@ export class FileUrlStore {
       source &&
       'attachment' in source &&
       descriptionOf(old) === descriptionOf(source.attachment);
-    return new FileUrlStore(client, source, isSent ? this.#state.url : undefined);
+    return new FileUrlStore(client, source, this.#loader, isSent ? this.#state.url : undefined);
   }
 
   snapshot = () => this.#state;
@@ -106,7 +112,7 @@ export class FileUrlStore {
     if (!source) return;
     const version = ++this.#version;
     try {
-      const { uri, release } = await loadFile(this.#client, source);
+      const { uri, release } = await this.#loader(this.#client, source, () => version === this.#version);
       if (version === this.#version) this.#set({ url: uri, loading: false, error: null }, release);
       else release?.();
     } catch (error) {

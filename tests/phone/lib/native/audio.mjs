@@ -37,6 +37,7 @@ export default function audio(phone) {
     }
 
     record() {
+      if (options.recorderFailsAt === 'record') throw new Error('start failed');
       this.isRecording = Boolean(this.uri);
     }
 
@@ -51,6 +52,7 @@ export default function audio(phone) {
       requireAlive(this);
       this.isRecording = false;
       phone.writeFile(this.#name, this.heard.bytes);
+      if (options.recorderFailsAt === 'stop') throw new Error('stop failed');
     }
 
     release() {

@@ -29,11 +29,13 @@ export default function pickers(phone) {
     return selection.slice(0, limit);
   }
 
-  function copyMedia(selection, { mediaTypes }) {
+  function copyMedia(selection, { mediaTypes, videoExportPreset }) {
     const type = mediaTypes.includes('videos') ? 'video' : 'image';
     const assets = selection.map(({ bytes, name, mimeType = mimeTypeOf(name ?? '.jpg') }) => {
       const copy = randomUUID() + (type === 'video' ? '.mp4' : (EXTENSIONS[mimeType] ?? '.jpeg'));
       const uri = phone.writeFile(`cache/ImagePicker/${copy}`, bytes);
+      // MediaHandler.swift leaves its copy of the original behind, unless the preset is passthrough, which is 0.
+      if (type === 'video' && videoExportPreset) phone.writeFile(`cache/ImagePicker/${randomUUID()}.mov`, bytes);
       const size = type === 'video' ? VIDEO_SIZE : dimensionsOf(bytes);
       return { type, uri, ...size, fileName: name ?? copy, fileSize: bytes.length, mimeType };
     });

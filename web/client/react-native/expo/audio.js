@@ -33,11 +33,14 @@ async function record({ bitsPerSecond }) {
   await setMode(true);
   const recorder = createRecorder(bitsPerSecond);
   async function close() {
+    const { uri } = recorder;
     recorder.release();
+    if (uri) platform.deleteRecording(uri);
     await setMode(false).catch(() => {}); // the recording is complete, and the next use sets the mode again
   }
   try {
     await recorder.prepareToRecordAsync();
+    if (recorder.uri) platform.markRecording(recorder.uri);
     recorder.record();
   } catch (error) {
     await close();
@@ -51,7 +54,7 @@ async function record({ bitsPerSecond }) {
     async stop() {
       try {
         await recorder.stop();
-        return await platform.consume(recorder.uri ?? '');
+        return await platform.readRecording(recorder.uri ?? '');
       } finally {
         await close();
       }

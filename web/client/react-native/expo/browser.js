@@ -14,12 +14,17 @@ export async function adopt(uri) {
   return { uri, size: blob.size, read: () => blob.arrayBuffer() };
 }
 
-/** @type {Device['consume']} */
-export async function consume(uri) {
-  const content = await (await fetch(uri)).arrayBuffer();
-  URL.revokeObjectURL(uri);
-  return new Uint8Array(content);
-}
+/** @type {Device['withoutLeftVideos']} */
+export const withoutLeftVideos = (pick) => pick();
+
+/** A running recording ends with its page. */
+export function markRecording() {}
+
+/** @type {Device['readRecording']} */
+export const readRecording = async (uri) => new Uint8Array(await (await fetch(uri)).arrayBuffer());
+
+/** @type {Device['deleteRecording']} */
+export const deleteRecording = (uri) => URL.revokeObjectURL(uri);
 
 /** @type {Device['open']} */
 export async function open({ name, uri: dataUrl }) {

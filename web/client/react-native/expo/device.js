@@ -7,6 +7,8 @@ import { safeFileName } from './names.js';
 
 /** @typedef {Required<import('../ui/index.js').Services>} Services */
 
+const VIDEO_NAME = /\.(mov|qt|mp4|m4v|3gp|3g2|avi|mpe?g)$/i;
+
 const temporaryFolder = () => new Directory(Paths.cache, 'parley-files');
 
 /** Each file has a folder of its own, so that it can keep its name. @param {string} name */
@@ -31,10 +33,56 @@ export async function adopt(uri) {
   return { uri: file.uri, fileUri: file.uri, size: file.size, read: () => file.bytes() };
 }
 
-/** Reads a file, and deletes it. @param {string} uri @returns {Promise<Uint8Array>} */
-export function consume(uri) {
+/** @param {Directory} folder */
+const entriesOf = (folder) => (folder.exists ? folder.list() : []);
+
+/** A failure must not cost the user a recording or a selection. @param {File | Directory} entry */
+function tryDeleting(entry) {
+  try {
+    if (entry.exists) entry.delete();
+  } catch (error) {
+    console.warn(`parley: cannot delete a file: ${error}`);
+  }
+}
+
+const pickerVideos = () =>
+  entriesOf(new Directory(Paths.cache, 'ImagePicker')).filter(({ name }) => VIDEO_NAME.test(name));
+const videoPicks = { running: 0, earlierUris: new Set() };
+
+/**
+ * Runs a pick, and deletes the videos that it leaves in the picker's folder. iOS copies each original there before it
+ * converts it, and does not report that copy.
+ * @template T @param {() => Promise<T>} pick It must adopt its results.
+ */
+export async function withoutLeftVideos(pick) {
+  if (videoPicks.running === 0) videoPicks.earlierUris = new Set(pickerVideos().map(({ uri }) => uri));
+  videoPicks.running++;
+  try {
+    return await pick();
+  } finally {
+    if (--videoPicks.running === 0)
+      for (const video of pickerVideos()) if (!videoPicks.earlierUris.has(video.uri)) tryDeleting(video);
+  }
+}
+
+// expo-audio writes to FOLDER/NAME in the cache, next to the app's own recordings. An empty file at the same relative
+// path in this folder marks one as ours, also after a crash.
+const markerFolder = () => new Directory(temporaryFolder(), 'recordings');
+const markerOf = (/** @type {string} */ uri) => new File(markerFolder(), ...uri.split('/').slice(-2));
+
+/** Includes a recording in deleteTemporaryFiles(). @param {string} uri */
+export function markRecording(uri) {
+  markerOf(uri).create({ intermediates: true });
+}
+
+/** @param {string} uri @returns {Promise<Uint8Array>} */
+export const readRecording = (uri) => new File(uri).bytes();
+
+/** @param {string} uri */
+export function deleteRecording(uri) {
   const file = new File(uri);
-  return file.bytes().finally(() => file.delete());
+  tryDeleting(file);
+  if (!file.exists) tryDeleting(markerOf(uri));
 }
 
 /** @param {import('../ui/index.js').FileToOpen} file */
@@ -55,6 +103,8 @@ export async function open({ name, contentType, uri, purpose }) {
 }
 
 export async function deleteTemporaryFiles() {
+  for (const { name, uri } of entriesOf(markerFolder()))
+    for (const marker of entriesOf(new Directory(uri))) tryDeleting(new File(Paths.cache, name, marker.name));
   const folder = temporaryFolder();
   if (folder.exists) folder.delete();
 }

@@ -4,15 +4,21 @@ import { createVideoPlayer, useVideoPlayer, VideoView } from 'expo-video';
 import { createElement, useEffect } from 'react';
 import { sleep } from '../../transfer.js';
 import { pickFromLibrary } from './pickers.js';
+import { platform } from './platform.js';
 import { toJpeg } from './shrink.js';
 
 /** @typedef {Required<import('../ui/index.js').VideoService>} VideoService */
 
 const SOURCE_MS = 250;
 
-/** iOS converts its HEVC, which many browsers cannot play. Android returns the original. @type {VideoService['pick']} */
-const pick = ({ limit }) =>
-  pickFromLibrary(limit, { mediaTypes: ['videos'], videoExportPreset: VideoExportPreset.H264_1280x720 }, 'video/mp4');
+/**
+ * iOS converts its HEVC, which many browsers cannot play. Android returns the original.
+ * @type {import('expo-image-picker').ImagePickerOptions}
+ */
+const VIDEOS = { mediaTypes: ['videos'], videoExportPreset: VideoExportPreset.H264_1280x720 };
+
+/** @type {VideoService['pick']} */
+const pick = ({ limit }) => platform.withoutLeftVideos(() => pickFromLibrary(limit, VIDEOS, 'video/mp4'));
 
 /** @type {VideoService['poster']} */
 async function poster({ uri, name }, { maxSide }) {

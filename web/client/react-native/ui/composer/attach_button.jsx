@@ -22,14 +22,14 @@ function Attach({ extras, isEncrypted }) {
 
   /**
    * @param {(options: {limit: number}) => Promise<import('../index.js').LocalFile[]> | undefined} picker
-   * @param {typeof preparePhoto} prepare
+   * @param {typeof prepareVideo} prepare
    */
   async function pick(picker, prepare, denied = t.pickerDenied) {
     const picked = await picker({ limit: FILES_MAX - extras.state.files.length })?.catch((error) => {
       throw error?.name === 'NotAllowedError' ? new Error(denied) : error;
     });
     if (!picked?.length) return;
-    const preparations = picked.map((file) => () => prepare(file, limits, services));
+    const preparations = picked.map((file) => () => prepare(file, limits, services, acceptsUri));
     const problems = await addFiles(extras, preparations, t);
     if (problems) overlay.notify(problems);
   }

@@ -31,10 +31,16 @@ import { sendEdit, sendMessage } from './sending.js';
 // The second tap of a double tap on "Save" must not send the draft that has just returned.
 const DOUBLE_TAP_MS = 500;
 
+/** @param {Tools['composition']} composition @param {Revision | undefined} revision */
+function replaceRevision(composition, revision) {
+  composition.state.revision?.releaseFiles?.();
+  composition.set({ revision });
+}
+
 /** @param {Context} context @param {Revision} revision */
 function begin({ composition, moveCursor, setTyping }, revision) {
   setTyping(false);
-  composition.set({ revision });
+  replaceRevision(composition, revision);
   moveCursor(revision.text.length);
 }
 
@@ -48,7 +54,7 @@ export function setText({ composition, draft, setTyping }, text) {
 
 /** A reply in a thread answers its root anyway. @param {Context} context @param {Message} message */
 export function reply({ composition, draft, thread, moveCursor }, { seq }) {
-  composition.set({ revision: undefined });
+  replaceRevision(composition, undefined);
   draft.write({ replyTo: seq === thread ? 0 : seq });
   moveCursor(draft.read().text.length);
 }
@@ -63,8 +69,13 @@ export async function rewrite(context, rejected) {
   /** @type {NewMessage} */
   const { body = '', replyTo = 0, threadOnly } = rejected.fields;
   const extras = newExtras(!threadOnly);
-  begin(context, { rejected, text: body, replyTo: replyTo === thread ? 0 : replyTo, extras });
-  const problems = await addFiles(extras, filesOfRejected(viewer.client, rejected), t);
+  let releaseFiles = () => {};
+  /** @type {Promise<void>} */
+  const released = new Promise((resolve) => {
+    releaseFiles = resolve;
+  });
+  begin(context, { rejected, releaseFiles, text: body, replyTo: replyTo === thread ? 0 : replyTo, extras });
+  const problems = await addFiles(extras, filesOfRejected(viewer.client, rejected, released), t);
   if (problems) overlay.notify(problems);
 }
 
@@ -76,7 +87,7 @@ export function endReply({ composition, draft }) {
 }
 
 /** @param {Context} context */
-export const endRevision = ({ composition }) => composition.set({ revision: undefined });
+export const endRevision = ({ composition }) => replaceRevision(composition, undefined);
 
 /** @param {Context} context @param {Words} words */
 async function sendDraft(context, words) {
@@ -105,9 +116,11 @@ async function sendCorrection(context, revision, rejected) {
   try {
     await sendMessage(context, revision, revision.extras.state, rejected);
   } catch (error) {
-    if (!composition.state.revision) composition.set({ revision });
+    if (composition.state.revision) revision.releaseFiles?.();
+    else composition.set({ revision });
     throw error;
   }
+  revision.releaseFiles?.();
   await viewer.client.cancel(rejected.id);
 }
 

@@ -50,14 +50,15 @@ export async function addFiles(extras, preparations, t) {
  * Returns the functions that read the files of a rejected message from the outbox.
  * @param {Client} client
  * @param {Pending} rejected
+ * @param {Promise<void>} released The files stay until then, even if the user discards the message.
  * @returns {(() => Promise<ChosenFile>)[]}
  */
-export function filesOfRejected(client, { files = [], fields }) {
+export function filesOfRejected(client, { files = [], fields }, released) {
   /** @param {(typeof files)[number]} file */
   async function read({ id, contentType, width, height }) {
     if (hasFileStore(client)) {
-      // The tray may need the file until the app ends. A temporary copy then stays until the next start.
-      const { uri } = await client.localFile({ id });
+      const { uri, release } = await client.localFile({ id });
+      released.then(release);
       return { url: uri, content: { uri, contentType, width, height } };
     }
     const url = await client.pendingFileUrl(id);

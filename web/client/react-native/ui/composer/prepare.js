@@ -104,11 +104,24 @@ export async function prepareFile(picked, limits, acceptsUri) {
 }
 
 /**
+ * Keeps a video's bytes out of the tray. The outbox removes the location again when it copies the file.
+ * @param {ChosenFile} file @param {string | undefined} uri
+ * @returns {ChosenFile}
+ */
+function leftOnDisk(file, uri) {
+  if (!uri) return file;
+  const { name, contentType, width, height, thumbnail } = file.outgoing;
+  const outgoing = { name, contentType, width, height, thumbnail, uri, stripMetadata: !file.mayHaveLocation };
+  return { ...file, outgoing };
+}
+
+/**
  * A video whose location cannot be removed is sent unchanged, and the tray warns of that.
- * @param {LocalFile} picked @param {FileLimits} limits @param {Services} services
+ * @param {LocalFile} picked @param {FileLimits} limits @param {Services} services @param {boolean} acceptsUri
  * @returns {Promise<ChosenFile>}
  */
-export async function prepareVideo(picked, limits, services) {
+export async function prepareVideo(picked, limits, services, acceptsUri) {
+  const uri = acceptsUri ? picked.fileUri : undefined;
   const video = await load(normalized(picked), limits);
   const poster = await services.video
     ?.poster?.(picked, { maxSide: THUMBNAIL_SIDE })
@@ -116,9 +129,9 @@ export async function prepareVideo(picked, limits, services) {
     .then(withoutLocation)
     .catch(() => undefined);
   try {
-    return chosen(withoutLocation(video), poster);
+    return leftOnDisk(chosen(withoutLocation(video), poster), uri);
   } catch {
-    return { ...chosen(video, poster), mayHaveLocation: true };
+    return leftOnDisk({ ...chosen(video, poster), mayHaveLocation: true }, uri);
   }
 }
 

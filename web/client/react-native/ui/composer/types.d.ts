@@ -46,6 +46,8 @@ export interface Revision extends Words {
   message?: Message;
   /** It stays in the outbox until its replacement is there. */
   rejected?: Pending;
+  /** Lets the client delete the files of `rejected`. */
+  releaseFiles?: () => void;
   extras: Store<Extras>;
 }
 

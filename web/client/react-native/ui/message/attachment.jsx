@@ -1,7 +1,6 @@
 // One file of a message. Without their services, audio and video are documents, which another app plays.
 import { useState } from 'react';
 import { Image, StyleSheet, useWindowDimensions, View } from 'react-native';
-import { useFile } from '../../../react/index.js';
 import { formatSize } from '../../../view/format.js';
 import { displaySize, extensionOf, isOwn } from '../../../view/media/attachments.js';
 import { voiceOf } from '../../../view/media/metadata.js';
@@ -13,9 +12,10 @@ import { Spinner } from '../base/spinner.jsx';
 import { useList } from '../chat/list_context.js';
 import { useServices, useTexts, useTheme } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
-import { hasFileStore, usePhoneClient } from '../viewer.js';
+import { usePhoneClient } from '../viewer.js';
 import { AudioPlayer } from '../voice/audio_player.jsx';
 import { isPhoto, isPlayable, isVisual, openFile, sourceOf } from './files.js';
+import { useInlineImage } from './inline_image.js';
 import { Inset } from './inset.jsx';
 
 /**
@@ -27,8 +27,6 @@ import { Inset } from './inset.jsx';
 /** The longest side of a photo in a bubble, and its largest share of the window's width. */
 export const PHOTO_SIDE = 272;
 const WINDOW_SHARE = 0.66;
-/** Without a file store, an image is a data URL in JavaScript's memory. A larger one then loads only in the viewer. */
-const DATA_URL_BYTES_MAX = 4_000_000;
 
 /** Returns the `ref` of a file that the server can deliver. @param {AttachmentProps} props */
 const refOf = ({ message, file }) => (message.seq > 0 && 'ref' in file && isOwn(file.ref) ? file.ref : undefined);
@@ -61,9 +59,7 @@ function Photo(props) {
   const t = useTexts();
   const { openPhoto } = useList();
   const size = usePhotoSize(file);
-  const image = thumbnail ?? file;
-  const fits = hasFileStore(usePhoneClient()) || (image.size ?? Infinity) <= DATA_URL_BYTES_MAX;
-  const { url, loading } = useFile(fits && isPhoto(image) ? sourceOf(message, image) : undefined);
+  const { url, loading } = useInlineImage(message, thumbnail ?? file);
   const kind = isPhoto(file) ? t.picture : t.video;
   const ref = refOf(props);
   // The image covers the icon, so a broken one needs no handling.
