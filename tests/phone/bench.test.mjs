@@ -166,7 +166,7 @@ test("files and databases are in the phone's folder, and survive a restart", asy
     const { Directory, File, Paths } = bench.require('expo-file-system');
     const folder = new Directory(Paths.cache, 'my notes');
     folder.create();
-    new File(folder, 'a.txt').write('hello');
+    await new File(folder, 'a.txt').write('hello');
     const db = await bench.require('expo-sqlite').openDatabaseAsync('a.db', {}, folder.uri);
     await db.execAsync('CREATE TABLE t (n); INSERT INTO t VALUES (1); BEGIN; INSERT INTO t VALUES (2)');
   });
@@ -180,7 +180,8 @@ test("files and databases are in the phone's folder, and survive a restart", asy
     const db = await bench.require('expo-sqlite').openDatabaseAsync('a.db', {}, file.parentDirectory.uri);
     const blob = await (await fetch(file.uri)).blob();
     const fromBlob = await new Response(blob.slice(1)).text();
-    return [file.type, await file.text(), handle.readBytes(9), fromBlob, await db.getAllAsync('SELECT n FROM t')];
+    const bytes = await handle.readBytes(9);
+    return [file.type, await file.text(), bytes, fromBlob, await db.getAllAsync('SELECT n FROM t')];
   });
   assert.deepEqual(found, ['text/plain', 'hello', new TextEncoder().encode('lo'), 'ello', [{ n: 1 }]]);
 });
