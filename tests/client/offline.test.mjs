@@ -128,7 +128,9 @@ test('invalid files and options are reported with their cause', async (t) => {
   const fay = await start(t, 'fay', OFFLINE);
   const send = (file) => fay.send({ to: 'bob', files: [file] });
   await assert.rejects(send({ bytes: 'text' }), /files\[0\].bytes must be a Uint8Array/);
-  await assert.rejects(send({ uri: 'cat.png' }), /unknown field "uri"/);
+  await assert.rejects(send({ path: 'cat.png' }), /unknown field "path"/);
+  await assert.rejects(send({ uri: 'cat.png' }), /uri must be a file: URI/);
+  await assert.rejects(send({ uri: 'file:///cat.png' }), /needs the option `files`/);
   await assert.rejects(send({ bytes: new ArrayBuffer(2 ** 25 + 1) }), /the limit is 33554432/);
   assert.throws(() => real.client('fay', { prefetchChats: -1 }, Client), /prefetchChats must be an integer/);
 });
