@@ -63,10 +63,11 @@ function sectionOf({ name, file }) {
 }
 
 /** @param {import('./metrics_reader.mjs').Metric} metric */
-function row({ name, help, labels }) {
+function row({ name, isHistogram, help, labels }) {
   const sentence = help[0].toUpperCase() + help.slice(1).replace(/\.$/, '');
   const values = [...labels].map(([label, set]) => `\`${label}\`: ${[...set].join(', ')}`);
-  return [`\`${name}\``, cell([sentence, ...values].join('. '))];
+  const suffixes = isHistogram ? ['', '_bucket', '_sum', '_count'] : [''];
+  return [suffixes.map((suffix) => `\`${name}${suffix}\``).join(', '), cell([sentence, ...values].join('. '))];
 }
 
 export function metricsPage() {

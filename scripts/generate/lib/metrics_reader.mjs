@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 /**
  * @typedef {object} Metric
  * @property {string} name for a histogram, without `_bucket`, `_sum` or `_count`
+ * @property {boolean} isHistogram
  * @property {string} help
  * @property {string} file the source that defines the metric
  * @property {Map<string, Set<string>>} labels the labels that have fixed values
@@ -41,9 +42,10 @@ export function readMetrics() {
   for (const file of execFileSync('git', search, { encoding: 'utf8' }).trim().split('\n')) {
     const source = expand(file);
     for (const { groups } of [...source.matchAll(ROW), ...source.matchAll(HELP_LINE)]) {
-      const family = groups.type === 'HISTOGRAM' ? groups.name.replace(/_[a-z]+$/, '') : groups.name;
+      const isHistogram = groups.type === 'HISTOGRAM';
+      const family = isHistogram ? groups.name.replace(/_[a-z]+$/, '') : groups.name;
       for (const name of new Set(KINDS.map((kind) => family.replace('%s', kind)))) {
-        if (!metrics.has(name)) metrics.set(name, { name, help: groups.help, file, labels: new Map() });
+        if (!metrics.has(name)) metrics.set(name, { name, isHistogram, help: groups.help, file, labels: new Map() });
         const { labels } = metrics.get(name);
         for (const [, label, value] of groups.labels?.matchAll(/(\w+)=\\"(.*?)\\"/g) ?? [])
           labels.set(label, (labels.get(label) ?? new Set()).add(value));
