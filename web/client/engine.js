@@ -551,10 +551,7 @@ export class Engine {
     const isNew = (/** @type {Message} */ { chat, seq }) =>
       entries.some((entry) => entry.seq === seq && entry.chat === chat);
     this.#emitChanged(changed.filter((message) => !isNew(message)));
-    for (const { chat, kind, refSeq: seq } of entries) {
-      if (kind !== 'edited' && kind !== 'deleted') continue;
-      if (seq && !changed.some((one) => one.chat === chat && one.seq === seq)) this.#emit('outdated', { chat, seq });
-    }
+    this.#emitOutdated(entries, changed);
     if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
     this.#channels.entriesApplied(entries);
     if (!(await emitMessages(withFinalText(entries, changed)))) return;
@@ -562,6 +559,19 @@ export class Engine {
     this.#streams.delivered(entries);
     for (const chat of gaps) this.#emit('gap', { chat });
     for (const place of stale) this.#refetch(place);
+  }
+
+  /**
+   * Reports the edits and deletions of messages that are not stored. This loop must stay outside #storeEntries: in an
+   * async function, Babel adds an `await` to each iteration of a loop that contains a closure.
+   * @param {Message[]} entries
+   * @param {Message[]} changed
+   */
+  #emitOutdated(entries, changed) {
+    for (const { chat, kind, refSeq: seq } of entries) {
+      if (kind !== 'edited' && kind !== 'deleted') continue;
+      if (seq && !changed.some((one) => one.chat === chat && one.seq === seq)) this.#emit('outdated', { chat, seq });
+    }
   }
 
   /** @param {Frame} frame */
