@@ -33,6 +33,12 @@
 /* An election takes two syncs in a row, first the candidate's and then a voter's. So that it also ends on slow disks,
  * the timeout doubles after each failed election, at most this often, until a term commits an entry. */
 #define STORE_ELECTION_DOUBLINGS 4
+/* A replica is silent while it applies an entry, which under overload can take longer than the election timeout. The
+ * others apply the same entries, so each replica waits STORE_APPLY_MARGIN times as long as its own slowest entry of the
+ * last STORE_APPLY_MEMORY_MS took, but at most STORE_APPLY_TIMEOUTS election timeouts. */
+#define STORE_APPLY_MARGIN 10
+#define STORE_APPLY_MEMORY_MS 10000
+#define STORE_APPLY_TIMEOUTS 5
 /* Limit on the bytes of committed entries that are applied per event loop turn. Applying blocks the event loop, so a
  * long turn has two costs. The other replicas may treat this replica as dead because it stays silent. Other nodes also
  * sit idle, because their responses are sent only at the end of the turn. */
@@ -129,6 +135,8 @@ MESH_MUST mesh_err store_consensus_receive(store_consensus *cons, const Mesh__Ra
  * it when the database has completed a write, and at the time that store_consensus_deadline returns. */
 void store_consensus_step(store_consensus *cons, mesh_time now);
 mesh_ms store_consensus_deadline(const store_consensus *cons);
+/* Reports how long an entry took to apply; see STORE_APPLY_MARGIN. The `committed` callback may call it. */
+void store_consensus_note_apply(store_consensus *cons, mesh_ms took);
 /* Compacts the log, but not beyond the index `applied`. All changes made by entries up to that index must already be on
  * disk. Keeps at least store_consensus_conf.trail bytes of log for lagging replicas. Call it often: it does nothing
  * until more than 4096 entries or more than `trail` bytes can be removed, and it removes at most 16384 entries per

@@ -71,6 +71,8 @@ struct store_consensus {
     mesh_ms now, last_timeout, heartbeat_ms;
     unsigned election_ms; /* the timeout of a first election */
     unsigned failed_elections;
+    /* The longest times for applying an entry, in the period that ends at apply_period_end and in the one before. */
+    mesh_ms slowest_apply, earlier_slowest_apply, apply_period_end;
     uint64_t won_term;      /* the last term whose leader this replica has known, or in which it started */
     mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
     uint64_t leadership;    /* increases when this replica gains or loses leadership */

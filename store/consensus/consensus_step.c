@@ -74,9 +74,39 @@ static void note_role(store_consensus *cons)
     consensus_own_drop_all(cons);
 }
 
+/* ---- the election timeout ---- */
+
+static void advance_apply_period(store_consensus *cons)
+{
+    const mesh_ms period = STORE_APPLY_MEMORY_MS / 2;
+    if (cons->now >= cons->apply_period_end) {
+        cons->earlier_slowest_apply = cons->now < cons->apply_period_end + period ? cons->slowest_apply : 0;
+        cons->slowest_apply = 0;
+        cons->apply_period_end = cons->now + period;
+    }
+}
+
+static void update_election_timeout(store_consensus *cons)
+{
+    const mesh_ms slowest = mesh_later(cons->slowest_apply, cons->earlier_slowest_apply);
+    /* Whole multiples change rarely. That matters, because each change draws a new random timeout. */
+    const uint64_t for_applying = 1 + (uint64_t)slowest * STORE_APPLY_MARGIN / cons->election_ms;
+    const uint64_t for_syncing = 1u << mesh_min(cons->failed_elections, STORE_ELECTION_DOUBLINGS);
+    const uint64_t ms = cons->election_ms * mesh_max(mesh_min(for_applying, STORE_APPLY_TIMEOUTS), for_syncing);
+    if (ms != cons->raft.election_timeout && !cons->needs_snapshot) {
+        raft_set_election_timeout(&cons->raft, (unsigned)ms);
+    }
+}
+
+void store_consensus_note_apply(store_consensus *cons, mesh_ms took)
+{
+    cons->slowest_apply = mesh_later(cons->slowest_apply, took);
+    update_election_timeout(cons);
+}
+
 /* Counts the terms without a winner, and not timeouts. Pre-vote keeps the term of an isolated replica constant, so its
  * timeout stays short. Seeing a leader is not enough for a reset, because a slow voter can still depose that leader. */
-static void adjust_election_timeout(store_consensus *cons, uint64_t term_before)
+static void count_failed_elections(store_consensus *cons, uint64_t term_before)
 {
     const uint64_t term = raft_current_term(&cons->raft);
     if (term != term_before && term_before > cons->won_term) {
@@ -85,17 +115,13 @@ static void adjust_election_timeout(store_consensus *cons, uint64_t term_before)
     if (term != cons->won_term && (term_before == 0 || store_consensus_leader_address(cons)[0] != '\0')) {
         cons->won_term = term;
     }
-    if (cons->failed_elections == 0 || cons->needs_snapshot) {
-        return;
-    }
-    if (consensus_term_of(cons, raft_commit_index(&cons->raft)) == term) {
+    if (cons->failed_elections > 0 && !cons->needs_snapshot &&
+        consensus_term_of(cons, raft_commit_index(&cons->raft)) == term) {
         cons->failed_elections = 0;
     }
-    const unsigned ms = cons->election_ms << mesh_min(cons->failed_elections, STORE_ELECTION_DOUBLINGS);
-    if (ms != cons->raft.election_timeout) {
-        raft_set_election_timeout(&cons->raft, ms);
-    }
 }
+
+/* ---- events ---- */
 
 static mesh_err execute_update(store_consensus *cons)
 {
@@ -133,7 +159,9 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     if (asks(cons, RAFT_UPDATE_SNAPSHOT)) {
         consensus_record_snapshot_offer(cons, &cons->update.snapshot.metadata);
     }
-    adjust_election_timeout(cons, term_before);
+    count_failed_elections(cons, term_before);
+    advance_apply_period(cons);
+    update_election_timeout(cons);
     return err != MESH_OK ? err : rc == 0 ? MESH_OK : MESH_STALE;
 }
 

@@ -313,6 +313,9 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
         core->applying = NULL;
         store_batch_done(core->batch, entry);
     }
+    if (core->cons != NULL) {
+        store_consensus_note_apply(core->cons, (mesh_ms)((store_clock_us(core->overload.clock) - began_us) / 1000));
+    }
 }
 
 /* ---- work done in each event loop iteration ---- */

@@ -64,6 +64,25 @@ static void fill_write_queue(sim *s, const char *store)
     store_kv_batch_destroy(&batch);
 }
 
+/* ---- overload ---- */
+
+TEST(slow_entries_cause_no_election_and_failover_is_quick_again_afterwards)
+{
+    cluster c = start(3, 0, 18);
+    const unsigned long long term = term_at(c.s, "store2");
+    for (int64_t work_us = 500; work_us <= 32000; work_us *= 2) {
+        sim_disk_speed_at(c.s, NULL, (sim_disk_speed){ .work_us = work_us });
+        keep_sending(c, 4000, 2 * PAUSE_MAX_MS);
+    }
+    assert_int_equal(term_at(c.s, "store2"), term);
+
+    sim_disk_speed_at(c.s, NULL, (sim_disk_speed){ 0 });
+    sim_run(c.s, STORE_APPLY_MEMORY_MS + 2000);
+    sim_kill(c.s, "store1");
+    WITHIN(c.s, 4 * STORE_ELECTION_MS, sim_leader(c.s, 0) != NULL);
+    scenario_end(&c.s);
+}
+
 /* ---- disks ---- */
 
 TEST(a_leader_hands_over_if_its_log_a_flush_or_its_reads_hang)
