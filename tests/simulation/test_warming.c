@@ -4,6 +4,8 @@
 #include "edge/upstream/pending.h"
 #include "mesh/num.h"
 #include "scenario.h"
+#include "store/apply/predict/predict_read.h"
+#include "store/core/core_state.h"
 #include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"
 
@@ -333,6 +335,59 @@ static void send_cold(sim *s, Mesh__Msg *msg, const char *key)
     WITHIN(s, 100, scenario_store_metric(s, "store1", "parley_store_held_requests") == 1);
     sim_run(s, 900);
     check_loop_reads(s, mesh_msg_kind_name(msg));
+}
+
+/* Returns the number of state rows that the predictor asks for, over all its rounds. */
+static unsigned predicted_state_rows(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    unsigned rows = 0;
+    store_warm_set *warm = store_warm_set_new(fsm->hash_key, 1u << 27);
+    const uint32_t mark = store_warm_set_mark(warm);
+    for (bool is_incomplete = true; is_incomplete;) {
+        store_kv_jobs jobs = STAILQ_HEAD_INITIALIZER(jobs);
+        store_prediction p = { .fsm = fsm, .arena = fsm->arena, .warm = warm, .mark = mark, .jobs = &jobs };
+        store_predict_read_state(&p, msg);
+        is_incomplete = p.is_incomplete;
+        while (!STAILQ_EMPTY(&jobs)) {
+            store_kv_job *job = STAILQ_FIRST(&jobs);
+            STAILQ_REMOVE_HEAD(&jobs, link);
+            store_kv_probe probe;
+            for (size_t at = 0; store_kv_job_next(job, &at, &probe);) {
+                if (probe.key.data[0] == STORE_TABLE_STATE) {
+                    rows += probe.kind == STORE_KV_GET ? 1 : probe.rows;
+                }
+            }
+            store_warm_set_add(warm, job);
+            store_kv_job_destroy(&job);
+        }
+    }
+    store_warm_set_destroy(&warm);
+    return rows;
+}
+
+TEST(a_returning_device_warms_only_the_changed_state_rows)
+{
+    static char ann[] = "default/ann";
+    static const unsigned changes_and_rows[][2] = { { 0, 0 }, { 1, 1 }, { 18, STORE_PREDICTION_ROWS } };
+    world w = world_new(1, 1);
+    store_fsm *fsm = sim_store_at(w.s, "store1")->fsm;
+    done(w.s, sim_chat_mute(w.ann, chat_with_messages(w, 0), UINT64_C(4000000000000)));
+    for (size_t i = 0; i < sizeof changes_and_rows / sizeof *changes_and_rows; i++) {
+        Mesh__StateRead ask = MESH__STATE_READ__INIT;
+        MESH_MSG(msg, STATE_READ, state_read, &ask);
+        sim_run(w.s, 2000);
+        ask.user = ann;
+        ask.era = fsm->era;
+        ask.after = store_users_cached(fsm->users, ann)->state_head;
+        for (unsigned n = 0; n < changes_and_rows[i][0]; n++) {
+            done(w.s, sim_chat_mute(w.ann, chat_with_messages(w, 0), UINT64_C(4000000000000)));
+        }
+        send_cold(w.s, &msg, ann);
+        sim_disk_evict_at(w.s, NULL);
+        assert_int_equal(predicted_state_rows(fsm, &msg), changes_and_rows[i][1]);
+        send_cold(w.s, &msg, ann);
+    }
+    world_end(w);
 }
 
 TEST(accounts_and_presence_make_no_loop_wait_for_the_disk)

@@ -14,6 +14,7 @@
 #include "store/apply/read/search_skipper.h"
 
 #define COLD_INDEX_ROWS 32 /* about one LevelDB block, which holds the whole cold index of most chats */
+#define STATE_LOOKUPS 16   /* for more changed state rows, one scan of all is cheaper */
 
 typedef struct reader { /* a user who reads a chat */
     store_prediction *p;
@@ -429,10 +430,44 @@ void store_predict_read_user_chats(store_prediction *p, const Mesh__Msg *msg)
     user_tables(p, msg->user_chats->user, tables);
 }
 
+/* Covers the state rows that have changed after the state_seq `after`. Returns false if they are too many. */
+static bool changed_state(store_prediction *p, const store_user *user, uint64_t after)
+{
+    store_key key;
+    store_predict_member_feed_head(p, user->slot, user->id);
+    store_key_change(&key, user->slot, user->id, after + 1);
+    if (!store_prediction_await(p, store_prediction_scan(p, &key, STORE_KV_FORWARD, STATE_LOOKUPS + 1))) {
+        return true;
+    }
+    char names[STATE_LOOKUPS][MESH_QID_MAX + 2] = { "" };
+    size_t n = 0;
+    store_scan scan = store_scan_numbered(p->fsm->kv, &key);
+    while (store_scan_next(&scan) && n < STATE_LOOKUPS && scan.value.size < sizeof *names) {
+        memcpy(names[n++], scan.value.data, scan.value.size);
+    }
+    if (store_scan_close(&scan, MESH_OK) != MESH_OK || scan.valid) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        store_key_state(&key, user->slot, user->id, names[i]);
+        store_prediction_row(p, &key);
+    }
+    return true;
+}
+
 void store_predict_read_state(store_prediction *p, const Mesh__Msg *msg)
 {
     static const char tables[] = { STORE_TABLE_CHANGE, STORE_TABLE_STATE, '\0' };
-    user_tables(p, msg->state_read->user, tables);
+    const Mesh__StateRead *ask = msg->state_read;
+    const store_user *user = store_prediction_user(p, ask->user);
+    if (user == NULL) {
+        return;
+    }
+    const bool resumes = ask->after > 0 && ask->era == store_fsm_era(p->fsm, user->slot) &&
+                         (!user->state_known || ask->after <= user->state_head);
+    if (!resumes || !changed_state(p, user, ask->after)) {
+        user_tables(p, ask->user, tables);
+    }
 }
 
 void store_predict_read_unread(store_prediction *p, const Mesh__Msg *msg)
