@@ -40,7 +40,7 @@ LEVELDB_A := $(wildcard $(shell $(CC) -print-file-name=libleveldb.a))
 LEVELDB_WARNING := libleveldb.a was not found; with the shared LevelDB library, a large store is slower
 LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
     _ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_ _ZN7leveldb6crc32c6ExtendEjPKcm \
-    _ZN7leveldb8MemTable22ApproximateMemoryUsageEv _ZNSt6thread6detachEv mmap munmap \
+    _ZN7leveldb8MemTable22ApproximateMemoryUsageEv _ZNSt6thread6detachEv pread \
     _ZN7leveldb17FilterBlockReaderC1EPKNS_12FilterPolicyERKNS_5SliceE
 LDLIBS += $(if $(LEVELDB_A),$(LEVELDB_A) -l:libsnappy.so.1 -l:libstdc++.so.6,-lleveldb)
 LDLIBS += $(foreach f,$(LEVELDB_WRAP),-Wl,--wrap=$(f),--undefined=__wrap_$(f))

@@ -365,10 +365,20 @@ static size_t raise_file_limit(void)
     return mesh_min(mesh_system_raise_file_limit(EDGE_LISTENER_FILES_MAX), EDGE_LISTENER_FILES_MAX);
 }
 
+static bool has_tls(const mesh_conf *conf)
+{
+    return mesh_conf_str(conf, "edge.tls_cert")[0] != '\0';
+}
+
 static size_t max_sockets(const mesh_conf *conf, size_t files)
 {
-    bool tls = mesh_conf_str(conf, "edge.tls_cert")[0] != '\0';
-    return mesh_min((size_t)mesh_conf_int(conf, "edge.max_sockets"), edge_listener_capacity(files, tls));
+    return mesh_min((size_t)mesh_conf_int(conf, "edge.max_sockets"), edge_listener_capacity(files, has_tls(conf)));
+}
+
+size_t edge_serve_spare_files(const mesh_conf *conf)
+{
+    const size_t files = raise_file_limit();
+    return files - max_sockets(conf, files) * (has_tls(conf) ? EDGE_TLS_FILES : 1);
 }
 
 static void check_app_version(serve *s, const char *web_dir)

@@ -15,5 +15,7 @@
  * The caller must set up signals and logging first, and call mesh_link_setup if TCP endpoints are used. Returns 0, or 1
  * if the edge could not start (the reason is logged). */
 int edge_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin, const char *bundled_web_dir);
+/* Raises the limit on open files as an edge does. Returns the descriptors that remain if the edge is full. */
+size_t edge_serve_spare_files(const mesh_conf *conf);
 
 #endif

@@ -24,6 +24,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "store/database.h"
+#include "store/kv/kv_read.h"
 
 /* A loop iteration that takes this long counts as slow, and run_core() then spends extra time applying the Raft log. */
 #define SLOW_ITERATION_MS 5
@@ -49,6 +50,11 @@ typedef struct serve {
 
 static atomic_bool lacks_space, is_open, is_held;
 static atomic_uint cluster_level;
+
+void store_serve_share_files(uint64_t files)
+{
+    store_kv_read_share_files(files);
+}
 
 void store_serve_hold(bool holds)
 {

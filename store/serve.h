@@ -29,5 +29,7 @@ bool store_serve_lacks_space(void);
 bool store_serve_is_open(void);
 /* Returns the cluster level that this process's store knows, or 0. Any thread may call it. */
 uint32_t store_serve_cluster_level(void);
+/* Tells the stores of this process that other roles leave them only `files` descriptors. Call it before any starts. */
+void store_serve_share_files(uint64_t files);
 
 #endif

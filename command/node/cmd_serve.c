@@ -20,6 +20,7 @@
 #include "command/node/paths.h"
 #include "command/node/roles.h"
 #include "command/node/upgrade.h"
+#include "edge/serve.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
@@ -248,6 +249,8 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
     role_thread threads[MESH_NODES_MAX];
     cmd_archive_child archiver = { .data = dir, .conf_path = mesh_conf_path(conf) };
     size_t started = 0;
+    /* A store fails if it cannot open a file, so its tables must leave descriptors free even if the edge is full. */
+    store_serve_share_files(edge_serve_spare_files(conf));
     store_serve_hold(true);
     for (size_t i = 0; i < n; i++) {
         threads[i] = (role_thread){ .conf = conf, .self = (mesh_peer)i, .admin = admin };

@@ -7,6 +7,7 @@
 
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_read.h"
 
 #define WINDOW_MS 3000 /* long enough for a sick disk to complete STORE_KV_DISK_BOUND_READS reads */
 #define RECENT_MS 2000
@@ -15,28 +16,25 @@
 #define LEVELS 7
 #define INDEX_SHARE 23 /* an open table's index and filter take 1/23 of its size */
 #define MEMORY_SHARE 4
-/* LevelDB maps up to 1,000 tables, which need no descriptor. For the others, it keeps up to a fifth of the process's
- * descriptors. It supports at most 50,000 open tables. */
-#define TABLES_MAPPED 1000
-#define FILES_SHARE 5
+/* A table without a descriptor keeps its index and filter in memory, but each read opens its file. */
+#define TABLES_WITHOUT_FILE 1000
 #define TABLES_MIN 256
-#define TABLES_MAX 50000
+#define TABLES_MAX 50000 /* LevelDB's limit */
 
 kv_disk_use store_kv_disk_measure(kv_disk_meter *meter)
 {
     struct rusage usage = { 0 };
     (void)getrusage(RUSAGE_THREAD, &usage);
+    const uint64_t waits = store_kv_read_is_observed() ? store_kv_read_slow_count() : (uint64_t)usage.ru_nvcsw;
     const kv_disk_meter now = { .faults = (uint64_t)usage.ru_majflt,
                                 .sectors = (uint64_t)usage.ru_inblock,
-                                .sleeps = (uint64_t)usage.ru_nvcsw,
+                                .waits = waits,
                                 .tables_opened = store_kv_overrides_tables_opened() };
-    kv_disk_use use = { .reads = now.faults - meter->faults,
-                        .tables_opened = now.tables_opened - meter->tables_opened };
-    if (use.reads == 0) {
-        /* A table that is not mapped causes no page fault. Each of its reads fetches a page, and puts the thread to
-         * sleep. */
-        use.reads = mesh_min((now.sectors - meter->sectors) / PAGE_SECTORS, now.sleeps - meter->sleeps);
-    }
+    /* A thread also waits for the processor, but only a disk read fetches a page. */
+    const uint64_t reads = mesh_min((now.sectors - meter->sectors) / PAGE_SECTORS, now.waits - meter->waits);
+    const uint64_t faults = now.faults - meter->faults; /* the reads of mapped files */
+    const kv_disk_use use = { .reads = mesh_max(reads, faults),
+                              .tables_opened = now.tables_opened - meter->tables_opened };
     *meter = now;
     return use;
 }
@@ -118,6 +116,6 @@ store_kv_disk_counts store_kv_disk_counted(store_kv *kv)
 int store_kv_disk_tables_max(uint64_t memory, uint64_t table_bytes, uint64_t files)
 {
     const uint64_t by_memory = memory / MEMORY_SHARE / (table_bytes / INDEX_SHARE);
-    const uint64_t by_files = TABLES_MAPPED + files / FILES_SHARE;
+    const uint64_t by_files = TABLES_WITHOUT_FILE + files / STORE_KV_READ_FILES_SHARE;
     return (int)mesh_min(mesh_max(mesh_min(by_memory, by_files), TABLES_MIN), TABLES_MAX);
 }

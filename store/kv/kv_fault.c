@@ -1,9 +1,9 @@
-/* The SIGBUS handler for unreadable memory-mapped SSTables. It records the file's name in a marker file, logs the name
- * and exits. The next open rejects the database if the file is still unreadable.
+/* Handles an unreadable SSTable after a failed pread, or after SIGBUS if it is mapped. Records the file's name in a
+ * marker file, logs the name and exits. The next open rejects the database if the file is still unreadable.
  *
- * A bug in this program must not be mistaken for a disk failure. The handler therefore acts only on kernel-generated
- * errors (BUS_ADRERR) at an address where an SSTable is mapped. For any other SIGBUS it reinstalls the previous
- * handler, and the instruction faults again. The handler uses only async-signal-safe calls. */
+ * A bug in this program must not be mistaken for a disk failure. The signal handler therefore acts only on
+ * kernel-generated errors (BUS_ADRERR) at an address where an SSTable is mapped. For any other SIGBUS it reinstalls the
+ * previous handler, and the instruction faults again. The handler uses only async-signal-safe calls. */
 #include "store/kv/kv_fault.h"
 
 #include <errno.h>
@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "mesh/file.h"
@@ -20,6 +21,7 @@
 
 #define NAME_SIZE 4096
 #define MARK "UNREADABLE"
+#define TABLE_MAGIC "\x57\xfb\x80\x8b\x24\x75\x47\xdb" /* the last bytes of every SSTable */
 
 static struct sigaction before;
 
@@ -86,6 +88,57 @@ mesh_err store_kv_fault_check(const char *path, char *why, size_t why_size)
     return MESH_OK;
 }
 
+/* ---- failed reads ---- */
+
+/* Takes a name of `size` bytes as /proc shows it, and terminates it after the path. */
+static bool is_table(char file[NAME_SIZE], size_t size)
+{
+    static const char deleted[] = " (deleted)";
+    const size_t n = sizeof deleted - 1;
+    if (size > n && memcmp(file + size - n, deleted, n) == 0) {
+        size -= n;
+    }
+    file[size] = '\0';
+    const char *end = size > 4 ? file + size - 4 : "";
+    return strcmp(end, ".ldb") == 0 || strcmp(end, ".sst") == 0;
+}
+
+static void write_stderr(const char *words)
+{
+    ssize_t n = write(STDERR_FILENO, words, strlen(words));
+    (void)n;
+}
+
+static _Noreturn void report_and_exit(const char *file)
+{
+    store_kv_fault_mark(file);
+    write_stderr("level=error event=table_unreadable file=\"");
+    write_stderr(file);
+    write_stderr("\" next=\"the next start quarantines or rejects the data; check the disk\"\n");
+    _exit(1);
+}
+
+/* Returns true if the read failed only because its offset or size came from corrupt data, which LevelDB reports. It
+ * uses preadv, because a failure of pread would call this module again. */
+static bool is_beyond_whole_table(int fd, uint64_t end)
+{
+    char last[sizeof TABLE_MAGIC - 1];
+    const struct iovec into = { last, sizeof last };
+    const off_t size = lseek(fd, 0, SEEK_END);
+    return end > (uint64_t)size && preadv(fd, &into, 1, size - (off_t)sizeof last) == (ssize_t)sizeof last &&
+           memcmp(last, TABLE_MAGIC, sizeof last) == 0;
+}
+
+void store_kv_fault_incomplete_read(int fd, uint64_t end)
+{
+    char link[32], file[NAME_SIZE];
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    const ssize_t size = readlink(link, file, sizeof file - 1);
+    if (size > 0 && is_table(file, (size_t)size) && !is_beyond_whole_table(fd, end)) {
+        report_and_exit(file);
+    }
+}
+
 /* ---- the signal handler ---- */
 
 /* One line of /proc/self/maps: "from-to perms offset device inode file". */
@@ -116,16 +169,6 @@ static void take_char(map_line *line, char c)
     }
 }
 
-static bool is_table(map_line *line)
-{
-    static const char deleted[] = " (deleted)";
-    size_t n = sizeof deleted - 1;
-    line->size -= line->size > n && memcmp(line->file + line->size - n, deleted, n) == 0 ? n : 0;
-    line->file[line->size] = '\0';
-    const char *end = line->size > 4 ? line->file + line->size - 4 : "";
-    return strcmp(end, ".ldb") == 0 || strcmp(end, ".sst") == 0;
-}
-
 /* Returns true if an SSTable is mapped at this address, and stores its name in line. */
 static bool find_table(uintptr_t at, map_line *line)
 {
@@ -151,13 +194,7 @@ static bool find_table(uintptr_t at, map_line *line)
     if (fd >= 0) {
         close(fd);
     }
-    return found && is_table(line);
-}
-
-static void write_stderr(const char *words)
-{
-    ssize_t n = write(STDERR_FILENO, words, strlen(words));
-    (void)n;
+    return found && is_table(line->file, line->size);
 }
 
 static void on_sigbus(int number, siginfo_t *info, void *context)
@@ -165,11 +202,7 @@ static void on_sigbus(int number, siginfo_t *info, void *context)
     (void)context;
     map_line line;
     if (info->si_code == BUS_ADRERR && find_table((uintptr_t)info->si_addr, &line)) {
-        store_kv_fault_mark(line.file);
-        write_stderr("level=error event=table_unreadable file=\"");
-        write_stderr(line.file);
-        write_stderr("\" next=\"the next start quarantines or rejects the data; check the disk\"\n");
-        _exit(1);
+        report_and_exit(line.file);
     }
     int was = errno;
     (void)sigaction(number, &before, NULL);

@@ -1,18 +1,22 @@
 /* Handles database files that the disk cannot read. Private to store/kv/, except for store_kv_unreadable
  * (store/kv/kv.h).
  *
- * LevelDB memory-maps most SSTables. If a mapped page cannot be read, because the disk is failing or the file was
- * truncated, the kernel sends SIGBUS. It is not safe to continue: LevelDB trusts pages that it has verified once, and a
- * compaction would drop the rows of the unreadable pages. The signal handler therefore writes the SSTable's name to
- * stderr and to the marker file UNREADABLE in the same directory, and exits with status 1. The next open reads the
- * SSTable again and rejects the database if the read still fails. */
+ * If a block of an SSTable cannot be read, because the disk is failing or the file was truncated, it is not safe to
+ * continue: LevelDB's iterators would skip its rows. The process therefore writes the SSTable's name to stderr and to
+ * the marker file UNREADABLE in the same directory, and exits with status 1. The next open reads the SSTable again and
+ * rejects the database if the read still fails.
+ *
+ * The shared LevelDB library maps its tables (store/kv/kv_read.h), so there the failure is a SIGBUS. */
 #ifndef STORE_KV_FAULT_H
 #define STORE_KV_FAULT_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 #include "mesh/err.h"
 
+/* Call after a pread up to offset `end` has failed or was short. Exits if the file is an unreadable SSTable. */
+void store_kv_fault_incomplete_read(int fd, uint64_t end);
 /* Installs the SIGBUS handler for mapped SSTables. Any other SIGBUS keeps its previous behavior. Repeated calls are
  * harmless. Threads that read SSTables must not block SIGBUS. */
 void store_kv_fault_watch(void);

@@ -127,10 +127,11 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
 
 static int tables_max(const store_kv_options *options, uint64_t table_bytes)
 {
+    const uint64_t files = mesh_system_raise_file_limit(KV_FILES_WANTED);
     if (options->max_open_files != 0) {
         return options->max_open_files;
     }
-    return store_kv_disk_tables_max(options->memory, table_bytes, mesh_system_raise_file_limit(KV_FILES_WANTED));
+    return store_kv_disk_tables_max(options->memory, table_bytes, files);
 }
 
 static void set_options(kv_database *base, const store_kv_options *options)

@@ -5,11 +5,9 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
-#include <sys/mman.h>
 
 #include "store/kv/kv_crc.h"
 #include "store/kv/kv_leveldb.h"
-#include "store/kv/kv_read_ahead.h"
 
 #define UPDATE_STATS "__wrap__ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE"
 #define PICK_LEVEL "__wrap__ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_"
@@ -27,11 +25,6 @@ __attribute__((used)) size_t store_kv_overrides_memtable_usage(void *memtable) _
 __attribute__((used)) void store_kv_overrides_detach(pthread_t *thread) __asm__("__wrap_" THREAD_DETACH);
 __attribute__((used)) void store_kv_overrides_filter_reader(void *reader, const void *policy,
                                                             const void *block) __asm__("__wrap_" FILTER_READER);
-__attribute__((used)) void *store_kv_overrides_map(void *address, size_t size, int access, int flags, int fd,
-                                                   off_t offset) __asm__("__wrap_mmap");
-__attribute__((used)) int store_kv_overrides_unmap(void *address, size_t size) __asm__("__wrap_munmap");
-void *real_map(void *address, size_t size, int access, int flags, int fd, off_t offset) __asm__("__real_mmap");
-int real_unmap(void *address, size_t size) __asm__("__real_munmap");
 /* LevelDB's original functions. The symbols are weak because they are not available with the shared LevelDB library.
  * That library calls none of the functions in this file. */
 __attribute__((weak)) void real_filter_reader(void *reader, const void *policy,
@@ -76,15 +69,12 @@ int store_kv_overrides_level_of_new_table(void *version, const void *smallest_ke
 /* Replaces crc32c::Extend with a function that has the same results. A compaction computes the checksum of every block
  * that it reads or writes, and Debian's LevelDB does that without the processor's CRC instructions.
  *
- * The checksum is also LevelDB's first pass over a block that it reads, so this is the place to start read-ahead. */
+ * These calls also show that a compaction advances. */
 uint32_t store_kv_overrides_crc(uint32_t before, const char *bytes, size_t n)
 {
-    if (before == 0) { /* not a record of the write-ahead log */
-        const bool is_compaction = pthread_equal(pthread_self(), compaction_thread) != 0;
-        store_kv_read_ahead_block(bytes, n, is_compaction);
-        if (is_compaction) {
-            atomic_fetch_add_explicit(&compacted, 1, memory_order_relaxed);
-        }
+    const bool is_block = before == 0; /* not a record of a log */
+    if (is_block && pthread_equal(pthread_self(), compaction_thread) != 0) {
+        atomic_fetch_add_explicit(&compacted, 1, memory_order_relaxed);
     }
     return store_kv_crc_of(before, bytes, n);
 }
@@ -114,22 +104,6 @@ void store_kv_overrides_detach(pthread_t *thread)
     (void)pthread_setname_np(*thread, "store-leveldb");
     compaction_thread = *thread;
     real_detach(thread);
-}
-
-/* Replaces mmap. Only LevelDB maps files, and only its tables. */
-void *store_kv_overrides_map(void *address, size_t size, int access, int flags, int fd, off_t offset)
-{
-    void *mapped = real_map(address, size, access, flags, fd, offset);
-    if (fd >= 0 && mapped != MAP_FAILED) {
-        store_kv_read_ahead_mapped(mapped, size);
-    }
-    return mapped;
-}
-
-int store_kv_overrides_unmap(void *address, size_t size)
-{
-    store_kv_read_ahead_unmapped(address);
-    return real_unmap(address, size);
 }
 
 /* Replaces the constructor of FilterBlockReader, which runs once each time that a table is opened. */

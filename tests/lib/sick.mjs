@@ -40,7 +40,7 @@ export class SickHost {
   }
 
   /**
-   * Delays each call on some files. `read` includes mapped pages, and `lookup` is open, stat, statvfs and the like.
+   * Delays each call on some files. `lookup` is open, stat, statvfs and the like.
    * @param {string} paths A shell pattern for absolute paths. `*` also matches slashes, and `@(a|b)` works.
    * @param {number} ms
    * @param {Call[]} calls

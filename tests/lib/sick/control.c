@@ -43,7 +43,6 @@ void sick_start_thread(void *(*run)(void *))
 static void *poll_control(void *arg)
 {
     for (;;) {
-        sick_disk_poll();
         sick_cpu_poll();
         usleep(SICK_POLL_US);
     }

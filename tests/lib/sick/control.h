@@ -29,8 +29,7 @@ void *sick_real(sick_symbol *cache, const char *name);
 int64_t sick_now_ms(void);
 void sick_start_thread(void *(*run)(void *));
 
-/* The library's thread calls these every SICK_POLL_US. */
-void sick_disk_poll(void);
+/* The library's thread calls this every SICK_POLL_US. */
 void sick_cpu_poll(void);
 
 #endif

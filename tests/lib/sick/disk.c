@@ -1,24 +1,17 @@
-/* Delays the calls on matching files. Their read-only mappings are protected, so that the first access to each page
- * waits in the SIGSEGV handler. */
+/* Delays the calls on matching files. */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "control.h"
-
-#define MAPPINGS_MAX 256
 
 static bool is_sick(int call)
 {
@@ -117,91 +110,4 @@ int open(const char *name, int flags, ...)
     int fd = open_late(AT_FDCWD, name, flags, more);
     va_end(more);
     return fd;
-}
-
-/* ---- mapped files ---- */
-
-typedef struct mapping {
-    char *_Atomic bytes; /* NULL if this element is unused */
-    size_t size;
-    bool is_protected;
-    char path[PATH_MAX];
-} mapping;
-
-static mapping mappings[MAPPINGS_MAX];
-static size_t n_mappings; /* no later element has been used */
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct sigaction previous_action;
-
-void *mmap(void *at, size_t size, int protection, int flags, int fd, off_t offset)
-{
-    static sick_symbol real;
-    void *bytes = SICK_REAL(mmap)(at, size, protection, flags, fd, offset);
-    if (bytes == MAP_FAILED || fd < 0 || protection != PROT_READ) {
-        return bytes;
-    }
-    pthread_mutex_lock(&lock);
-    for (size_t i = 0; i < MAPPINGS_MAX; i++) {
-        if (mappings[i].bytes == NULL) {
-            resolve(fd, "", mappings[i].path);
-            mappings[i].size = size;
-            mappings[i].is_protected = false;
-            mappings[i].bytes = bytes;
-            n_mappings += i == n_mappings;
-            break;
-        }
-    }
-    pthread_mutex_unlock(&lock);
-    return bytes;
-}
-
-int munmap(void *bytes, size_t size)
-{
-    static sick_symbol real;
-    pthread_mutex_lock(&lock);
-    for (mapping *m = mappings; m < mappings + n_mappings; m++) {
-        if (m->bytes == bytes) {
-            m->bytes = NULL;
-        }
-    }
-    pthread_mutex_unlock(&lock);
-    return SICK_REAL(munmap)(bytes, size);
-}
-
-static void on_page_fault(int number, siginfo_t *info, void *context)
-{
-    (void)context;
-    const int saved = errno;
-    char *address = info->si_addr;
-    for (const mapping *m = mappings; m < mappings + MAPPINGS_MAX; m++) {
-        const char *bytes = m->bytes;
-        if (bytes != NULL && address >= bytes && address < bytes + m->size) {
-            stall();
-            mprotect(address - (address - bytes) % getpagesize(), 1, PROT_READ);
-            errno = saved;
-            return;
-        }
-    }
-    sigaction(number, &previous_action, NULL); /* a real crash, which now recurs */
-}
-
-static void handle_page_faults(void)
-{
-    const struct sigaction action = { .sa_sigaction = on_page_fault, .sa_flags = SA_SIGINFO };
-    sigaction(SIGSEGV, &action, &previous_action);
-}
-
-void sick_disk_poll(void)
-{
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    pthread_mutex_lock(&lock);
-    for (mapping *m = mappings; m < mappings + n_mappings; m++) {
-        const bool protects = is_sick(SICK_READ) && matches(m->path);
-        if (m->bytes != NULL && protects != m->is_protected) {
-            pthread_once(&once, handle_page_faults);
-            mprotect(m->bytes, m->size, protects ? PROT_NONE : PROT_READ);
-            m->is_protected = protects;
-        }
-    }
-    pthread_mutex_unlock(&lock);
 }

@@ -3,10 +3,12 @@
 #include <glob.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include "store/kv/kv_disk.h"
+#include "store/kv/kv_read.h"
 #include "store/kv/kv_warm.h"
 #include "tests/fixtures/files.h"
 
@@ -15,6 +17,7 @@
 #define GIB (1024 * MIB)
 #define ROWS 8000
 #define ROW_BYTES 1000
+#define SHARED_FILES 100
 #define APART 400 /* rows that share no page */
 
 static char root[64];
@@ -115,17 +118,45 @@ TEST(a_point_read_fetches_only_its_block)
     store_kv_close(&kv);
 }
 
+TEST(a_block_of_several_pages_costs_one_disk_read)
+{
+    store_kv *kv = open_cold("once");
+    const uint64_t before = store_kv_read_slow_count();
+    for (unsigned row = APART; row < ROWS; row += APART) {
+        read_row(kv, row);
+    }
+    assert_in_range(store_kv_read_slow_count() - before, 1, ROWS / APART - 1);
+    store_kv_close(&kv);
+}
+
+/* The kernel can evict the pages of a mapping for random access however often they are used. */
+TEST(tables_are_not_mapped)
+{
+    store_kv *kv = open_ok(build("unmapped", &usual), &usual);
+    read_row(kv, 1);
+    FILE *maps = fopen("/proc/self/maps", "r");
+    assert_non_null(maps);
+    for (char line[512]; fgets(line, sizeof line, maps) != NULL;) {
+        assert_null(strstr(line, ".ldb"));
+    }
+    fclose(maps);
+    store_kv_close(&kv);
+}
+
 static void check_scan(const char *name, void (*start)(store_kv_iter *it), void (*step)(store_kv_iter *it))
 {
     store_kv *kv = open_cold(name);
     store_kv_iter *it = store_kv_iter_new(kv, text("k"));
-    const long before = thread_usage().ru_majflt;
-    unsigned rows = 0;
+    long sectors = thread_usage().ru_inblock;
+    unsigned rows = 0, fetches = 0;
     for (start(it); store_kv_iter_valid(it); step(it)) {
+        const long now = thread_usage().ru_inblock;
+        fetches += now != sectors;
+        sectors = now;
         rows++;
     }
     assert_int_equal(rows, ROWS);
-    assert_in_range(thread_usage().ru_majflt - before, 0, ROWS * ROW_BYTES / (4 * KIB) / 20);
+    assert_in_range(fetches, 1, ROWS * ROW_BYTES / (4 * KIB) / 20);
     store_kv_iter_destroy(&it);
     store_kv_close(&kv);
 }
@@ -221,6 +252,32 @@ TEST(tables_are_reopened_only_beyond_the_limit)
     assert_int_equal(counts.reopens, 0);
 }
 
+static unsigned count_table_descriptors(void)
+{
+    glob_t links;
+    unsigned n = 0;
+    assert_int_equal(glob("/proc/self/fd/*", 0, NULL, &links), 0);
+    for (size_t i = 0; i < links.gl_pathc; i++) {
+        char file[256] = "";
+        n += readlink(links.gl_pathv[i], file, sizeof file - 1) > 0 && strstr(file, ".ldb") != NULL;
+    }
+    globfree(&links);
+    return n;
+}
+
+TEST(tables_keep_only_their_share_of_the_descriptors)
+{
+    const store_kv_options options = { .write_buffer = 64 * KIB, .block_cache = 64 * KIB, .max_open_files = 4000 };
+    const unsigned share = SHARED_FILES / STORE_KV_READ_FILES_SHARE;
+    store_kv *kv = open_ok(build("share", &options), &options);
+    for (unsigned row = 1; row <= ROWS; row += 10) {
+        read_row(kv, row);
+    }
+    assert_true(store_kv_disk_counted(kv).tables > 2 * (uint64_t)share);
+    assert_in_range(count_table_descriptors(), 1, share + 2); /* a compaction may be reading and writing */
+    store_kv_close(&kv);
+}
+
 TEST(the_derived_limit_follows_memory_and_descriptors)
 {
     assert_int_equal(store_kv_disk_tables_max(64 * GIB, 32 * MIB, 250000), 11776);
@@ -246,5 +303,6 @@ static int remove_root(void **state)
 
 int main(void)
 {
+    store_kv_read_share_files(SHARED_FILES);
     return test_run(make_root, remove_root);
 }

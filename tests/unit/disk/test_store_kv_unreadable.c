@@ -82,7 +82,7 @@ static mesh_err read_all(store_kv *kv)
     return worst;
 }
 
-/* Runs in the child: maps all tables, truncates them and reads them, directly or through a compaction. */
+/* Runs in the child: opens all tables, truncates them and reads them, directly or through a compaction. */
 static int read_cut_tables(const char *path, bool compact)
 {
     store_kv *kv = open_ok(path);
@@ -121,6 +121,30 @@ TEST(table_read_error_exits_with_a_message)
 TEST(compaction_read_error_exits_with_a_message)
 {
     expect_exit_with_message(build("compaction"), "compact");
+}
+
+TEST(mapped_table_read_error_exits_with_a_message)
+{
+    expect_exit_with_message(build("mapped"), "mapped");
+}
+
+/* The next start would find nothing wrong with such a file, so an exit would repeat forever. */
+TEST(an_offset_beyond_a_whole_table_is_corruption)
+{
+    const char *path = build("footer");
+    store_kv *kv = NULL;
+    char why[512] = "";
+    /* The footer has no checksum. This one puts the index at 256 MiB. */
+    assert_int_equal(shell("for f in %s/*.ldb; do printf '\\1\\1\\377\\377\\377\\177\\1' | "
+                           "dd of=$f bs=1 seek=$(($(stat -c %%s $f) - 48)) conv=notrunc status=none; done",
+                           path),
+                     0);
+    mesh_err err = store_kv_open(path, &options, &kv, why, sizeof why);
+    if (err == MESH_OK) {
+        err = read_all(kv);
+    }
+    assert_int_equal(err, MESH_CORRUPT);
+    store_kv_close(&kv);
 }
 
 TEST(file_marked_unreadable_is_retried_on_open)
@@ -255,9 +279,14 @@ static int remove_root(void **state)
     return shell("rm -rf %s", root);
 }
 
+__attribute__((weak)) void set_map_limit(int) __asm__("_ZN7leveldb18EnvPosixTestHelper20SetReadOnlyMMapLimitEi");
+
 int main(int argc, char **argv)
 {
     if (argc == 3) {
+        if (strcmp(argv[1], "mapped") == 0 && set_map_limit != NULL) {
+            set_map_limit(1000); /* as in the shared library */
+        }
         return strcmp(argv[1], "own") == 0 ? read_past_the_end(argv[2])
                                            : read_cut_tables(argv[2], strcmp(argv[1], "compact") == 0);
     }
