@@ -43,6 +43,10 @@ LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
     _ZN7leveldb8MemTable22ApproximateMemoryUsageEv _ZNSt6thread6detachEv pread \
     _ZN7leveldb17FilterBlockReaderC1EPKNS_12FilterPolicyERKNS_5SliceE
 LDLIBS += $(if $(LEVELDB_A),$(LEVELDB_A) -l:libsnappy.so.1 -l:libstdc++.so.6,-lleveldb)
+# For store/kv/kv_table_blocks.c.
+LEVELDB_WRAP += _ZN7leveldb12BlockBuilderC1EPKNS_7OptionsE _ZNK7leveldb12BlockBuilder19CurrentSizeEstimateEv \
+    _ZN7leveldb12TableBuilder3AddERKNS_5SliceES3_ _ZN7leveldb18FilterBlockBuilder10StartBlockEm \
+    _ZN7leveldb18FilterBlockBuilder6FinishEv
 LDLIBS += $(foreach f,$(LEVELDB_WRAP),-Wl,--wrap=$(f),--undefined=__wrap_$(f))
 
 # Debian 12 ships llhttp as source (node-llhttp). Later releases ship it as a library (libllhttp-dev).
@@ -148,6 +152,12 @@ $(B)/tests/unit/store/% $(B)/tests/unit/disk/%: private LDLIBS += -Wl,--wrap=sto
 # This test counts allocations.
 $(B)/tests/simulation/test_costs: private LDLIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 
+# The command with the shared LevelDB library, for tests/live/table_formats.test.mjs.
+SHARED_T := $(B)/tests/live/parley-shared
+$(SHARED_T): $(B)/command/main.o $(B)/libserver.a
+	@mkdir -p $(@D)
+	$(LINK) $(patsubst %/libleveldb.a,-lleveldb,$(LDLIBS))
+
 # A stub store that assigns jobs to a push node, for tests/push.
 $(B)/tests/push/stand: $(B)/tests/push/stand.o $(B)/libserver.a
 	$(LINK) $(LDLIBS)
@@ -166,7 +176,7 @@ build-unit: $(UNIT)
 build-simulation: $(SIMULATION)
 build-random: $(RANDOM_T)
 build-live build-http build-web build-client build-sdk: $(B)/parley page
-build-live: libparley
+build-live: libparley $(SHARED_T)
 build-push: $(B)/parley $(B)/tests/push/stand
 
 # The first bundle takes up to a minute, which must not count towards a test's timeout.
@@ -227,12 +237,12 @@ check: check-build
 	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation all unit random corpus
 
 check-build:
-	+$(TEST_MAKE) all libparley build-unit build-simulation build-random build-corpus build-push build-web build-bench
+	+$(TEST_MAKE) all build-live build-unit build-simulation build-random build-corpus build-push build-web build-bench
 
 # What CI runs after check-readme. The encryption library takes minutes to build, so its tests are all optional.
 check-ci: export OPTIONAL_SETUP := scripts/crypto.sh build
 check-ci:
-	+$(TEST_MAKE) $(DRIVERS) all libparley build-simulation build-random build-corpus build-push build-bench build-phone
+	+$(TEST_MAKE) $(DRIVERS) all build-live build-simulation build-random build-corpus build-push build-bench build-phone
 	LINT_STEPS='dart ktlint swift python recent:crypto $(if $(CHECK_LINT),tsc tsc-phone recent:cppcheck recent:clang-tidy)' \
 	    $(RUN) $(TEST_B) lint background:simulation phone gate random corpus optional
 

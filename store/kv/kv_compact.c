@@ -8,7 +8,7 @@
  * not take long. If less than 1/KV_COMPACT_SHARE of a range's bytes were deleted, the range is postponed, because
  * compacting it would write more than it frees.
  *
- * The thread also runs the compactions that store/kv/kv_purge.c requests. */
+ * The thread also runs the compactions that store/kv/kv_purge.c and store/kv/kv_format.c request. */
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -151,6 +151,15 @@ void *store_kv_compact_main(void *arg)
             /* store_kv_purge_compact stops early if the database is closing. Marking the purge as done is still safe:
              * the list of slots to purge stays on disk, so the purge runs again after the next open. */
             kv->merge = KV_MERGE_DONE;
+            continue;
+        }
+        if (kv->rewrite.is_due) {
+            const uint64_t spare_bytes = kv->rewrite.spare_bytes;
+            pthread_mutex_unlock(&kv->lock);
+            const mesh_ms duration = store_kv_format_step(kv, spare_bytes);
+            pthread_mutex_lock(&kv->lock);
+            kv->rewrite.next_at += duration;
+            kv->rewrite.is_due = false;
             continue;
         }
         if (!is_quiet(kv) || kv->closing) {

@@ -14,7 +14,6 @@
 #define READS_AVERAGED 64
 #define PAGE_SECTORS 8
 #define LEVELS 7
-#define INDEX_SHARE 23 /* an open table's index and filter take 1/23 of its size */
 #define MEMORY_SHARE 4
 /* A table without a descriptor keeps its index and filter in memory, but each read opens its file. */
 #define TABLES_WITHOUT_FILE 1000
@@ -109,13 +108,13 @@ store_kv_disk_counts store_kv_disk_counted(store_kv *kv)
     const uint64_t bytes = store_kv_size(kv, 0, KV_LAST_PREFIX);
     const uint64_t open_bytes = counts.tables > counts.tables_max ? bytes / counts.tables * counts.tables_max : bytes;
     const uint64_t memtable = base->write_buffer * store_kv_memtable_factor(base, bytes, store_kv_free_bytes(kv));
-    counts.memory_needed = base->block_cache + 2 * memtable + open_bytes / INDEX_SHARE;
+    counts.memory_needed = base->block_cache + 2 * memtable + store_kv_format_memory(base, open_bytes);
     return counts;
 }
 
-int store_kv_disk_tables_max(uint64_t memory, uint64_t table_bytes, uint64_t files)
+int store_kv_disk_tables_max(uint64_t memory, uint64_t table_memory, uint64_t files)
 {
-    const uint64_t by_memory = memory / MEMORY_SHARE / (table_bytes / INDEX_SHARE);
+    const uint64_t by_memory = memory / MEMORY_SHARE / table_memory;
     const uint64_t by_files = TABLES_WITHOUT_FILE + files / STORE_KV_READ_FILES_SHARE;
     return (int)mesh_min(mesh_max(mesh_min(by_memory, by_files), TABLES_MIN), TABLES_MAX);
 }

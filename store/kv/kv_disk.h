@@ -25,7 +25,7 @@ void store_kv_disk_sample(store_kv *kv, mesh_ms now);
 store_kv_disk_counts store_kv_disk_counted(store_kv *kv);
 
 /* Returns the number of tables to keep open if store_kv_options.max_open_files is 0. Their indexes and filters get a
- * quarter of `memory`. `files` is the process's limit on open files. */
-int store_kv_disk_tables_max(uint64_t memory, uint64_t table_bytes, uint64_t files);
+ * quarter of `memory`, and need table_memory per table. `files` is the process's limit on open files. */
+int store_kv_disk_tables_max(uint64_t memory, uint64_t table_memory, uint64_t files);
 
 #endif

@@ -371,7 +371,8 @@ bool store_kv_files_is_data(const char *name)
 
 bool store_kv_files_is_needed(const char *name)
 {
-    return strcmp(name, "CURRENT") == 0 || strncmp(name, "MANIFEST-", 9) == 0 || store_kv_files_is_data(name);
+    return strcmp(name, "CURRENT") == 0 || strcmp(name, STORE_KV_FILES_FORMAT) == 0 ||
+           strncmp(name, "MANIFEST-", 9) == 0 || store_kv_files_is_data(name);
 }
 
 bool store_kv_files_any(const char *path, char *name, size_t name_size)

@@ -27,6 +27,8 @@ static inline bool store_kv_files_is_purge_key(mesh_slice key)
     return key.size == 2 && memcmp(key.data, STORE_KV_FILES_PURGE_KEY, 2) == 0;
 }
 
+#define STORE_KV_FILES_FORMAT "FORMAT" /* the file that selects the format of new tables (store/kv/kv_format.c) */
+
 typedef struct store_kv_files_found {
     uint64_t size;       /* file size */
     uint64_t records;    /* complete logical records before the first bad one */
@@ -51,7 +53,7 @@ uint64_t store_kv_files_log_of(const char *name); /* "000012.log" -> 12; 0 if it
 
 /* Returns true if a file with this name holds database rows or log entries. */
 bool store_kv_files_is_data(const char *name);
-/* Returns true if a copy of the database needs this file: a data file, a manifest or CURRENT. */
+/* Returns true if a copy of the database needs this file: a data file, a manifest, CURRENT or FORMAT. */
 bool store_kv_files_is_needed(const char *name);
 /* Returns true if directory path contains a data file, and writes the first one found to name. */
 bool store_kv_files_any(const char *path, char *name, size_t name_size);

@@ -123,6 +123,17 @@ static mesh_err write_group(store_kv_incoming *in)
     return store_kv_leveldb_error(message);
 }
 
+static mesh_err choose_format(store_kv_incoming *in, mesh_slice rows)
+{
+    mesh_slice key, value;
+    if (in->last_key.size > 0 || store_kv_rows_next(&rows, &key, &value) != MESH_OK) {
+        return MESH_OK;
+    }
+    char beside[STORE_KV_PATH];
+    store_kv_path_concat(beside, in->path, KV_INCOMING);
+    return store_kv_format_choose(&in->base, beside, key, value);
+}
+
 mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note)
 {
     mesh_slice last, key, value, rest = rows;
@@ -140,7 +151,10 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
     if (store_omap_compare(note, mesh_buf_slice(&in->note)) != 0) {
         leveldb_writebatch_put(in->group, (const char *)note_key, sizeof note_key, (const char *)note.data, note.size);
     }
-    mesh_err err = write_group(in);
+    mesh_err err = choose_format(in, rows);
+    if (err == MESH_OK) {
+        err = write_group(in);
+    }
     if (err == MESH_OK) {
         keep(&in->note, note);
         if (rows.size > 0) {

@@ -4,6 +4,7 @@
 
 #include <leveldb/c.h>
 #include <pthread.h>
+#include <stdatomic.h>
 
 #include "mesh/id.h"
 #include "store/kv/kv_batch.h"
@@ -26,6 +27,8 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     uint64_t write_buffer, write_buffer_max; /* as in store_kv_options */
     uint64_t table_bytes;                    /* size of the SSTables that compactions write */
     uint64_t block_cache, tables_max;
+    atomic_bool is_v2;         /* new table files have format 2 (kv_format.h) */
+    _Atomic uint32_t old_from; /* the keys from this prefix onward may be in files of format 1 */
 } kv_database;
 
 typedef struct kv_pending { /* one queued batch */
@@ -94,6 +97,12 @@ typedef struct kv_disk { /* see kv_disk.h */
     bool is_bound;
 } kv_disk;
 
+typedef struct kv_rewrite { /* see store_kv_format_tick */
+    bool is_due;            /* a step is requested or running */
+    uint64_t spare_bytes;
+    mesh_ms next_at;
+} kv_rewrite;
+
 typedef struct kv_warm kv_warm;
 
 struct store_kv {
@@ -159,12 +168,13 @@ struct store_kv {
     pthread_cond_t compact_wake; /* wakes the compaction thread */
     kv_merge merge;              /* state of the purge of the slots in `merging` */
     kv_slots merging;            /* the slots being purged; immutable while the purge runs */
+    kv_rewrite rewrite;
     uint64_t syncs;
     uint64_t log_syncs, log_sync_us; /* see store_kv_counts */
     mesh_err error;
 };
 
-/* Opens the LevelDB database in directory path. Errors: as store_kv_open. */
+/* Opens the LevelDB database in directory path. `base` must not move until it is closed. Errors: as store_kv_open. */
 MESH_MUST mesh_err store_kv_database_open(kv_database *base, const char *path, const store_kv_options *options,
                                           char *why, size_t why_size);
 void store_kv_database_close(kv_database *base);
@@ -220,6 +230,18 @@ uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approxim
 /* Returns the size that LevelDB's memtable should have, as a multiple of base->write_buffer. */
 uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes, uint64_t free_bytes);
 
+/* ---- kv_format.c ---- */
+
+void store_kv_format_open(kv_database *base, const char *path); /* call before LevelDB opens the directory */
+void store_kv_format_close(const kv_database *base);
+/* Chooses the format of an empty database from the first row of a snapshot, which has the shard's feature level.
+ * Errors: MESH_IO, MESH_NO_SPACE. */
+MESH_MUST mesh_err store_kv_format_choose(kv_database *base, const char *path, mesh_slice key, mesh_slice value);
+/* Estimates the memory that open table files of this total size need. */
+uint64_t store_kv_format_memory(const kv_database *base, uint64_t table_bytes);
+/* Runs one step of the conversion on the compaction thread. Returns the time from its start to the next step. */
+mesh_ms store_kv_format_step(store_kv *kv, uint64_t spare_bytes);
+
 /* ---- kv_overrides.c ---- */
 
 /* Makes LevelDB's memtable `factor` times as large as configured, for all later writes of the calling thread. */
@@ -237,6 +259,8 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
  * least the default background rate, which also applies if within_ms is 0. A nonzero `max` caps the result. */
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max);
 void store_kv_purge_compact(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
+/* Rewrites the SSTables between two keys, on the compaction thread. Danger: it deletes both keys. An error fails kv. */
+void store_kv_purge_rewrite(store_kv *kv, mesh_slice from, mesh_slice to);
 
 /* ---- kv_queue.c ---- */
 

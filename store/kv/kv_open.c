@@ -14,8 +14,8 @@
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_table_filter.h"
 
-#define KV_BLOOM_BITS 10
 #define KV_FILES_WANTED 250000 /* lets LevelDB keep its maximum number of tables open */
 /* The SSTable size is half of LevelDB's write buffer size, within these bounds. With large files, even a large replica
  * stays within max_open_files. A store with a small buffer gets small files, whose compactions need less free disk
@@ -125,24 +125,24 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
     return err;
 }
 
-static int tables_max(const store_kv_options *options, uint64_t table_bytes)
+static int tables_max(const store_kv_options *options, uint64_t table_memory)
 {
     const uint64_t files = mesh_system_raise_file_limit(KV_FILES_WANTED);
     if (options->max_open_files != 0) {
         return options->max_open_files;
     }
-    return store_kv_disk_tables_max(options->memory, table_bytes, files);
+    return store_kv_disk_tables_max(options->memory, table_memory, files);
 }
 
 static void set_options(kv_database *base, const store_kv_options *options)
 {
     base->table_bytes = mesh_min(mesh_max(options->write_buffer / 2, KV_TABLE_MIN), KV_TABLE_MAX);
     /* LevelDB reads the limit on open files once, in the process's first call of leveldb_options_create. */
-    base->tables_max = (uint64_t)tables_max(options, base->table_bytes);
+    base->tables_max = (uint64_t)tables_max(options, store_kv_format_memory(base, base->table_bytes));
     base->block_cache = options->block_cache;
     base->options = leveldb_options_create();
     base->cache = leveldb_cache_create_lru((size_t)options->block_cache);
-    base->bloom = leveldb_filterpolicy_create_bloom(KV_BLOOM_BITS);
+    base->bloom = store_kv_table_filter_policy(&base->is_v2);
     leveldb_options_set_create_if_missing(base->options, 1);
     leveldb_options_set_paranoid_checks(base->options, 1);
     leveldb_options_set_write_buffer_size(base->options, (size_t)options->write_buffer);
@@ -169,6 +169,7 @@ mesh_err store_kv_database_open(kv_database *base, const char *path, const store
         return err;
     }
     store_kv_fault_watch();
+    store_kv_format_open(base, path);
     set_options(base, options);
     char *message = NULL;
     base->db = leveldb_open(base->options, path, &message);
@@ -194,6 +195,7 @@ void store_kv_database_close(kv_database *base)
     if (base->db != NULL) {
         leveldb_close(base->db);
     }
+    store_kv_format_close(base);
     leveldb_writeoptions_destroy(base->write);
     leveldb_readoptions_destroy(base->read);
     leveldb_options_destroy(base->options);

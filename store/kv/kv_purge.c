@@ -217,25 +217,31 @@ static void flush_memtable(store_kv *kv)
  *
  * LevelDB would discard the two tombstones immediately unless an older snapshot exists, so a snapshot is taken first.
  * It does not keep the deleted text alive, because it is taken after the text was deleted. */
-static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
+void store_kv_purge_rewrite(store_kv *kv, mesh_slice from, mesh_slice to)
 {
-    char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX], *message = NULL;
+    char *message = NULL;
     const leveldb_snapshot_t *snapshot = leveldb_create_snapshot(kv->base.db);
     leveldb_writebatch_t *ends = leveldb_writebatch_create();
-    store_kv_put_prefix(from, first);
-    store_kv_put_prefix(to, last + 1);
-    leveldb_writebatch_delete(ends, from, sizeof from);
-    leveldb_writebatch_delete(ends, to, sizeof to);
+    leveldb_writebatch_delete(ends, (const char *)from.data, from.size);
+    leveldb_writebatch_delete(ends, (const char *)to.data, to.size);
     leveldb_write(kv->base.db, kv->base.write, ends, &message);
     leveldb_writebatch_destroy(ends);
     mesh_err err = store_kv_leveldb_error(message);
     if (err == MESH_OK) {
         flush_memtable(kv);
-        store_kv_compact_range(kv, first, last);
+        leveldb_compact_range(kv->base.db, (const char *)from.data, from.size, (const char *)to.data, to.size);
     } else {
         store_kv_fail(kv, err);
     }
     leveldb_release_snapshot(kv->base.db, snapshot);
+}
+
+static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
+{
+    uint8_t from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX];
+    store_kv_put_prefix((char *)from, first);
+    store_kv_put_prefix((char *)to, last + 1);
+    store_kv_purge_rewrite(kv, (mesh_slice){ from, sizeof from }, (mesh_slice){ to, sizeof to });
 }
 
 static bool may_have(const store_kv *kv, char table, unsigned slot)

@@ -5,8 +5,8 @@
 #include "mesh/ulid.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/id_time.h"
 #include "store/cold/segment.h"
+#include "store/kv/id_time.h"
 #include "store/recovery/backup.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -551,6 +551,7 @@ int main(int argc, char **argv)
     seeds_archives(argv[1]);
     seeds_http(argv[1]);
     seeds_wals(argv[1]);
+    seeds_tables(argv[1]);
     seeds_cold_blocks(argv[1]);
     seeds_cold_histories(argv[1]);
     seeds_keys(argv[1]);

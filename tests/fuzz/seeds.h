@@ -29,6 +29,7 @@ void seeds_archives(const char *dir);
 void seeds_formats(const char *dir);
 void seeds_http(const char *dir);
 void seeds_wals(const char *dir);
+void seeds_tables(const char *dir);
 void seeds_cold_blocks(const char *dir);
 void seeds_cold_histories(const char *dir);
 void seeds_keys(const char *dir);

@@ -3,6 +3,7 @@
 #include "client.pb-c.h"
 #include "edge/codec/codec.h"
 #include "mesh/owner.h"
+#include "store/kv/key.h"
 #include "tests/fuzz/seeds.h"
 #include <errno.h>
 #include <stdio.h>
@@ -200,4 +201,28 @@ void seeds_wals(const char *dir)
     seeds_put(wrong, sizeof wrong - 1);
     seeds_put(edit, sizeof edit - 1);
     seeds_put("\1\0\0\0\0\0\0\0\0\0\0\0\0", 13);
+}
+
+void seeds_tables(const char *dir)
+{
+    static const char *const ids[] = { "01HF7YAT00ABCDEFGHJKMNPQRS", "7ZZZZZZZZZABCDEFGHJKMNPQRS", "plain",
+                                       "018bcfe5-6800-7abc-8def-0123456789ab", "018BCFE568017ABC8DEF0123456789AB" };
+    /* The flags of fuzz_table.c for each row. The keys repeat after ten rows. */
+    static const char flags[][15] = { { 2, 2, 2, 2, 2, 2, 2, 2, 2, 14, 1, 1, 0, 0, 1 },
+                                      { 8, 0, 0, 0, 0, 0, 0, 0, 0, 12, 1, 1, 1, 4, 0 } };
+    mesh_buf out = { 0 };
+    seeds_begin(dir, "table");
+    for (size_t seed = 0; seed < sizeof flags / sizeof *flags; seed++) {
+        for (size_t row = 0; row < sizeof *flags; row++) {
+            store_key key;
+            if (row % 2 == 0) {
+                store_key_dedupe(&key, 1, "t/chat", "t/ann", ids[row % 5]);
+            } else {
+                store_key_entry(&key, 1, row % 5 < 2 ? "t/chat" : "t/other", 14 + row % 5);
+            }
+            seeds_chunk(&out, &flags[seed][row], key.data, key.size);
+        }
+        seeds_put_buf(&out);
+    }
+    mesh_buf_fini(&out);
 }

@@ -7,8 +7,8 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_index.h"
-#include "store/apply/common/id_time.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/kv/id_time.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define TAG_SIZE 6

@@ -4,7 +4,7 @@
  * so a collision never changes the outcome of a request. The index grows by linear hashing, so a lookup is one read at
  * any size.
  *
- * An entry is *punctual* if it has no attachments, and the time in its ID (store/apply/common/id_time.h) is close to
+ * An entry is *punctual* if it has no attachments, and the time in its ID (store/kv/id_time.h) is close to
  * the time at which it was stored. Any other entry has an item with the hash of its sender and client_msg_id. The
  * punctual entries of a block share one or two items, with the hashes of the *periods* that contain their IDs' times. A
  * period is an aligned interval of 4^n ms, the shortest with which two suffice. Unlike a binary search of the blocks,

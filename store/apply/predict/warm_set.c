@@ -9,7 +9,7 @@
 
 #define BUCKETS 16384
 #define WAYS 4
-#define PROBE_BYTES (32 * 1024) /* a generous estimate of what one probe adds to the block cache */
+#define PROBE_BYTES (64 * 1024) /* a generous estimate of what one probe adds to the block cache */
 
 typedef struct way {
     uint32_t hash; /* 0 if the way is unused */

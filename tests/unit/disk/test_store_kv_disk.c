@@ -280,10 +280,10 @@ TEST(tables_keep_only_their_share_of_the_descriptors)
 
 TEST(the_derived_limit_follows_memory_and_descriptors)
 {
-    assert_int_equal(store_kv_disk_tables_max(64 * GIB, 32 * MIB, 250000), 11776);
-    assert_int_equal(store_kv_disk_tables_max(64 * GIB, 32 * MIB, 1024), 1204);
-    assert_int_equal(store_kv_disk_tables_max(128 * MIB, 32 * MIB, 250000), 256);
-    assert_int_equal(store_kv_disk_tables_max(1024 * GIB, 32 * MIB, 1000000), 50000);
+    assert_int_equal(store_kv_disk_tables_max(64 * GIB, 32 * MIB / 23, 250000), 11776);
+    assert_int_equal(store_kv_disk_tables_max(64 * GIB, 32 * MIB / 23, 1024), 1204);
+    assert_int_equal(store_kv_disk_tables_max(128 * MIB, 32 * MIB / 23, 250000), 256);
+    assert_int_equal(store_kv_disk_tables_max(1024 * GIB, 32 * MIB / 23, 1000000), 50000);
 }
 
 static int make_root(void **state)

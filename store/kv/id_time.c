@@ -1,7 +1,7 @@
 /* Both formats start with 48 bits of milliseconds.
  *
  * Sources: the ULID specification, and RFC 9562, section 5.7 */
-#include "store/apply/common/id_time.h"
+#include "store/kv/id_time.h"
 
 #include <stdbool.h>
 #include <string.h>

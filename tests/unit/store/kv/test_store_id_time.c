@@ -1,5 +1,5 @@
 /* Tests which IDs have a time. */
-#include "store/apply/common/id_time.h"
+#include "store/kv/id_time.h"
 #include "tests/fixtures/test.h"
 
 #define MS UINT64_C(1735689600000) /* 2025-01-01 */

@@ -1,0 +1,172 @@
+/* A database writes format 2 if its directory has the file FORMAT. The file contains "2 " and, in hexadecimal, the
+ * first key prefix that remains to be rewritten. A row could not replace it, because LevelDB writes a table while it
+ * opens.
+ *
+ * Reads never depend on the file. If it is lost or damaged, the rewrite starts again. */
+#include "store/kv/kv_format.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/file.h"
+#include "mesh/version.h"
+#include "store.pb-c.h"
+#include "store/kv/key.h"
+#include "store/kv/kv_files.h"
+#include "store/kv/kv_leveldb.h"
+#include "store/kv/kv_table_blocks.h"
+
+#define REWRITTEN (KV_LAST_PREFIX + 1)
+#define REWRITE_MS (24ull * 3600 * 1000) /* the intended duration for a large store */
+#define TEXT_MAX 16
+/* An open table's index and filters take at most about 1/N of its size, even if the message IDs contain no time. */
+#define V1_MEMORY_SHARE 23
+#define V2_MEMORY_SHARE 64
+
+/* ---- the file ---- */
+
+static void use_v2(kv_database *base, uint32_t old_from)
+{
+    base->old_from = old_from;
+    if (!base->is_v2) {
+        store_kv_table_blocks_start();
+        base->is_v2 = true;
+    }
+}
+
+static mesh_err save(kv_database *base, const char *path, uint32_t old_from)
+{
+    char file[STORE_KV_PATH], text[TEXT_MAX];
+    store_kv_path_concat(file, path, "/" STORE_KV_FILES_FORMAT);
+    (void)snprintf(text, sizeof text, "2 %06x\n", old_from);
+    const mesh_err err = mesh_file_write(file, 0600, (mesh_slice){ (const uint8_t *)text, strlen(text) });
+    if (err == MESH_OK) {
+        use_v2(base, old_from);
+    }
+    return err == MESH_NOT_FOUND ? MESH_IO : err;
+}
+
+void store_kv_format_open(kv_database *base, const char *path)
+{
+    char file[STORE_KV_PATH];
+    mesh_buf text = { 0 };
+    store_kv_path_concat(file, path, "/" STORE_KV_FILES_FORMAT);
+    if (store_kv_table_blocks_is_available() && mesh_file_read(file, TEXT_MAX, &text) == MESH_OK) {
+        mesh_buf_put(&text, "", 1);
+        char *rest;
+        const unsigned long format = strtoul((const char *)text.data, &rest, 10);
+        const unsigned long old_from = strtoul(rest, &rest, 16);
+        if (format == 2 && old_from <= REWRITTEN && *rest == '\n') {
+            use_v2(base, (uint32_t)old_from);
+        }
+    }
+    mesh_buf_fini(&text);
+}
+
+void store_kv_format_close(const kv_database *base)
+{
+    if (base->is_v2) {
+        store_kv_table_blocks_stop();
+    }
+}
+
+uint64_t store_kv_format_memory(const kv_database *base, uint64_t table_bytes)
+{
+    return table_bytes / (base->old_from == REWRITTEN ? V2_MEMORY_SHARE : V1_MEMORY_SHARE);
+}
+
+/* Release 1.3 reads format 2 correctly, but cannot use its filters. After a downgrade, every send would read the disk.
+ */
+static bool allows_v2(uint32_t level)
+{
+    return level >= STORE_GROUP_LEVEL_V1_4 && store_kv_table_blocks_is_available();
+}
+
+mesh_err store_kv_format_choose(kv_database *base, const char *path, mesh_slice key, mesh_slice value)
+{
+    store_key applied_key;
+    store_key_applied(&applied_key);
+    if (store_omap_compare(key, store_key_slice(&applied_key)) != 0) {
+        return MESH_OK;
+    }
+    Store__AppliedRow *applied = store__applied_row__unpack(NULL, value.size, value.data);
+    const bool is_allowed = applied != NULL && allows_v2(applied->level);
+    store__applied_row__free_unpacked(applied, NULL);
+    return is_allowed ? save(base, path, REWRITTEN) : MESH_OK;
+}
+
+/* ---- the rewrite ---- */
+
+uint64_t store_kv_format_old_bytes(store_kv *kv)
+{
+    const uint32_t old_from = kv->base.old_from;
+    return old_from == REWRITTEN ? 0 : store_kv_size(kv, old_from, KV_LAST_PREFIX);
+}
+
+void store_kv_format_tick(store_kv *kv, uint32_t level, uint64_t spare_bytes, mesh_ms now)
+{
+    if (!allows_v2(level)) {
+        return;
+    }
+    pthread_mutex_lock(&kv->lock);
+    if (kv->base.old_from != REWRITTEN && !kv->rewrite.is_due && now >= kv->rewrite.next_at && spare_bytes > 0) {
+        kv->rewrite = (kv_rewrite){ .is_due = true, .spare_bytes = spare_bytes, .next_at = now };
+        pthread_cond_signal(&kv->compact_wake);
+    }
+    pthread_mutex_unlock(&kv->lock);
+}
+
+/* Returns the last prefix of the step that starts at `first`. */
+static uint32_t end_of_step(store_kv *kv, uint32_t first)
+{
+    uint32_t low = first, high = KV_LAST_PREFIX;
+    while (low < high) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (store_kv_size(kv, first, middle) < store_kv_compact_step(kv)) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+static mesh_err rewrite_step(store_kv *kv, uint32_t first, uint32_t last)
+{
+    /* Danger: both keys are deleted. A bare prefix can be a row, such as a fence, but no row has a key this long. */
+    uint8_t from[STORE_KEY_MAX + 1] = { 0 }, to[sizeof from] = { 0 };
+    store_kv_put_prefix((char *)from, first);
+    store_kv_put_prefix((char *)to, last + 1);
+    store_kv_purge_rewrite(kv, (mesh_slice){ from, sizeof from }, (mesh_slice){ to, sizeof to });
+
+    /* LevelDB reports a failed compaction only to the next write. */
+    char *message = NULL;
+    leveldb_writebatch_t *nothing = leveldb_writebatch_create();
+    leveldb_write(kv->base.db, kv->base.write, nothing, &message);
+    leveldb_writebatch_destroy(nothing);
+    const mesh_err err = store_kv_leveldb_error(message);
+    return err == MESH_OK ? save(&kv->base, kv->path, last + 1) : err;
+}
+
+mesh_ms store_kv_format_step(store_kv *kv, uint64_t spare_bytes)
+{
+    const uint64_t total = store_kv_size(kv, 0, KV_LAST_PREFIX);
+    mesh_ms duration = 0;
+    mesh_err err = MESH_OK;
+    if (!kv->base.is_v2) {
+        err = save(&kv->base, kv->path, total == 0 ? REWRITTEN : 0);
+    } else {
+        const uint32_t first = kv->base.old_from, last = end_of_step(kv, first);
+        /* LevelDB rewrites the files at both ends of the range in full. */
+        const uint64_t bytes = store_kv_size(kv, first, last) + 2 * kv->base.table_bytes;
+        if (bytes <= spare_bytes) {
+            err = rewrite_step(kv, first, last);
+            duration = (mesh_ms)(bytes * 1000 / store_kv_purge_rate(total * 3 / 2, REWRITE_MS, kv->purge_rate_max));
+        }
+    }
+    if (err != MESH_OK) {
+        store_kv_fail(kv, err);
+    }
+    return duration;
+}

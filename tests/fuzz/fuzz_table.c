@@ -1,0 +1,114 @@
+/* Compares LevelDB's lookups, which use the filters in table files, with an iterator, which does not. Each chunk of the
+ * input is a byte of flags and a key. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "mesh/rand.h"
+#include "store/kv/kv_table_blocks.h"
+#include "store/kv/kv_table_filter.h"
+#include "tests/fuzz/fuzz.h"
+
+#define ROWS_MAX 64
+#define LARGE_WORDS 1500 /* six such values fill the range of one filter */
+
+enum { DELETE = 1, LARGE = 2, FLUSH = 4, OTHER_FORMAT = 8 };
+
+static atomic_bool is_v2;
+
+static void switch_format(void)
+{
+    is_v2 = !is_v2;
+    if (is_v2) {
+        store_kv_table_blocks_start();
+    } else {
+        store_kv_table_blocks_stop();
+    }
+}
+
+static void flush(leveldb_t *db)
+{
+    leveldb_compact_range(db, "", 0, "", 0);
+}
+
+static void write_row(leveldb_t *db, uint8_t flags, mesh_slice key, mesh_rand *rand)
+{
+    uint64_t value[LARGE_WORDS];
+    const size_t words = (flags & LARGE) != 0 ? LARGE_WORDS : 1;
+    for (size_t i = 0; i < words; i++) {
+        value[i] = mesh_rand_next(rand);
+    }
+    char *error = NULL;
+    leveldb_writeoptions_t *options = leveldb_writeoptions_create();
+    if ((flags & DELETE) != 0) {
+        leveldb_delete(db, options, (const char *)key.data, key.size, &error);
+    } else {
+        leveldb_put(db, options, (const char *)key.data, key.size, (const char *)value, words * sizeof *value, &error);
+    }
+    assert(error == NULL);
+    leveldb_writeoptions_destroy(options);
+    if ((flags & FLUSH) != 0) {
+        flush(db);
+    }
+    if ((flags & OTHER_FORMAT) != 0) {
+        switch_format();
+    }
+}
+
+static void compare(leveldb_t *db, mesh_slice key)
+{
+    char *error = NULL;
+    size_t size, found_size = 0;
+    leveldb_readoptions_t *options = leveldb_readoptions_create();
+    char *value = leveldb_get(db, options, (const char *)key.data, key.size, &size, &error);
+    leveldb_iterator_t *it = leveldb_create_iterator(db, options);
+    leveldb_iter_seek(it, (const char *)key.data, key.size);
+    const char *found = leveldb_iter_valid(it) ? leveldb_iter_key(it, &found_size) : NULL;
+    const bool exists = found != NULL && found_size == key.size && memcmp(found, key.data, key.size) == 0;
+    assert(error == NULL && exists == (value != NULL));
+    if (value != NULL) {
+        found = leveldb_iter_value(it, &found_size);
+        assert(found_size == size && memcmp(found, value, size) == 0);
+    }
+    leveldb_free(value);
+    leveldb_iter_destroy(it);
+    leveldb_readoptions_destroy(options);
+}
+
+static void run(leveldb_t *db, mesh_slice input)
+{
+    mesh_slice keys[ROWS_MAX], chunk;
+    mesh_rand rand = { 1 };
+    size_t n = 0;
+    while (n < ROWS_MAX && fuzz_chunk(&input, &chunk) && chunk.size > 0) {
+        keys[n] = (mesh_slice){ chunk.data + 1, chunk.size - 1 };
+        write_row(db, chunk.data[0], keys[n], &rand);
+        (void)store_kv_table_filter_matches(chunk, keys[0]); /* any bytes are safe as a filter */
+        n++;
+    }
+    flush(db);
+    for (size_t i = 0; i < n; i++) {
+        compare(db, keys[i]);
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    char *error = NULL;
+    leveldb_filterpolicy_t *policy = store_kv_table_filter_policy(&is_v2);
+    leveldb_options_t *options = leveldb_options_create();
+    leveldb_options_set_create_if_missing(options, 1);
+    leveldb_options_set_filter_policy(options, policy);
+    leveldb_t *db = leveldb_open(options, fuzz_dir(), &error);
+    assert(error == NULL);
+    if (!is_v2) {
+        switch_format();
+    }
+    run(db, (mesh_slice){ data, size });
+    leveldb_close(db);
+    leveldb_destroy_db(options, fuzz_dir(), &error);
+    assert(error == NULL);
+    leveldb_options_destroy(options);
+    leveldb_filterpolicy_destroy(policy);
+    return 0;
+}
