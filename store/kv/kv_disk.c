@@ -32,7 +32,7 @@ kv_disk_use store_kv_disk_measure(kv_disk_meter *meter)
     /* A thread also waits for the processor, but only a disk read fetches a page. */
     const uint64_t reads = mesh_min((now.sectors - meter->sectors) / PAGE_SECTORS, now.waits - meter->waits);
     const uint64_t faults = now.faults - meter->faults; /* the reads of mapped files */
-    const kv_disk_use use = { .reads = mesh_max(reads, faults),
+    const kv_disk_use use = { .reads = faults > 0 ? faults : reads,
                               .tables_opened = now.tables_opened - meter->tables_opened };
     *meter = now;
     return use;
