@@ -139,6 +139,14 @@ async function createTables(cluster) {
   await cluster.green();
 }
 
+/** The load reads no table, but every replica reads an old message to edit it. @param {Scene} scene */
+async function hangReads({ cluster, host, node }) {
+  const ann = new Api(cluster, cluster.token('ann'));
+  const [{ chat }] = (await ann.call('chats', {})).chats;
+  await host.delayDisk(`*/${node}/*`, HUNG, ['read']);
+  await ann.call('message.edit', { chat, seq: 10, client_msg_id: randomUUID(), body: 'edited' });
+}
+
 /** This load would take minutes to fill the queues of a leader that stays. @param {Scene} scene */
 async function expectAnotherLeader({ cluster, node }) {
   await until('a healthy store leads', async () => !['', node].includes(await leaderOf(cluster)), NAMED_MS);
@@ -152,11 +160,7 @@ check(STORES, 'hung flush', {
   ...HUNG_STORE,
   inject: ({ host, node }) => host.delayDisk(`*/${node}/*.@(log|ldb)`, HUNG, ['sync', 'write']),
 });
-check(STORES, 'hung reads', {
-  ...HUNG_STORE,
-  prepare: createTables,
-  inject: ({ host, node }) => host.delayDisk(`*/${node}/*`, HUNG, ['read']),
-});
+check(STORES, 'hung reads', { ...HUNG_STORE, prepare: createTables, inject: hangReads });
 check(STORES, 'slow disk', {
   named: /disk/,
   inject: ({ cluster, host }) => host.delayDisk(`${cluster.data}*`, 400, ['sync', 'write', 'read']),
