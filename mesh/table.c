@@ -112,7 +112,8 @@ static void grow(mesh_table *table)
     table->entries = mesh_realloc(table->entries, (table->n_slots + 1) * sizeof *table->entries);
     free(table->slots);
     table->slots = mesh_alloc(table->n_slots * sizeof *table->slots);
-    for (uint32_t i = table->entries[0].newer; i != 0; i = table->entries[i].newer) {
+    /* A full table has no free entry. Following the order list instead would miss the CPU's cache at every step. */
+    for (uint32_t i = 1; i <= table->used; i++) {
         chain(table, i);
     }
 }

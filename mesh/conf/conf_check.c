@@ -523,6 +523,12 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
     if (mesh_conf_int(conf, "store.max_open_files") < 64) {
         report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "store.max_open_files below 64");
     }
+    if (mesh_conf_int(conf, "store.cache_chats") < 100) {
+        report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "store.cache_chats below 100");
+    }
+    if (mesh_conf_int(conf, "store.cache_users") < 100) {
+        report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "store.cache_users below 100");
+    }
     for (size_t i = 0; i < conf->n_hooks; i++) {
         if ((conf->hooks[i].events & MESH_HOOK_STREAM) != 0) {
             report_new_setting(&(downgrade){ "1.0.0", problem, arg }, "the webhook event `stream`");

@@ -226,10 +226,12 @@ const mesh_setting mesh_conf_settings[] = {
     INT("store.read_threads", STORE, LOCAL, "16", 0, 256,
         "Threads that read rows ahead of requests while a store's data does not fit in memory. With 0, the store's "
         "event loop waits for every disk read."),
-    INT("store.cache_chats", STORE, LOCAL, "50000", 100, 50000000,
-        "Maximum number of chats that a store keeps in memory. They may have 25 members each on average."),
-    INT("store.cache_users", STORE, LOCAL, "100000", 100, 50000000,
-        "Maximum number of users that a store keeps in memory. It also keeps twice as many inbox positions."),
+    INT("store.cache_chats", STORE, LOCAL, "50000", 0, 50000000,
+        "Maximum number of chats that a store keeps in memory. They may have 25 members each on average. "
+        "0, as in new configs, uses a sixteenth of the store's memory. 1 to 99 mean 100."),
+    INT("store.cache_users", STORE, LOCAL, "100000", 0, 50000000,
+        "Maximum number of users that a store keeps in memory. It also keeps twice as many inbox positions. "
+        "0, as in new configs, uses a sixteenth of the store's memory. 1 to 99 mean 100."),
     INT("store.channel_posts", STORE, 0, "20", 0, 100000,
         "Maximum posts per second by all subscribers of one channel together. Owners and admins are exempt. 0 means "
         "unlimited."),

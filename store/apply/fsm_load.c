@@ -10,6 +10,7 @@
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
+#include "store/apply/model/cache_limits.h"
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
@@ -112,10 +113,10 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->shard = shard;
     fsm->durable = "disk";
     fsm->apply_notice = store_notice_dispatch;
-    size_t cache_users = (size_t)mesh_conf_int(conf, "store.cache_users");
-    fsm->rows = store_rows_new(kv, fsm->hash_key, STORE_ROWS_HOT_PER_USER * cache_users);
-    fsm->chats = store_chats_new(kv, fsm->hash_key, (size_t)mesh_conf_int(conf, "store.cache_chats"));
-    fsm->users = store_users_new(kv, fsm->hash_key, cache_users);
+    fsm->rows = store_rows_new(kv, fsm->hash_key, 0);
+    fsm->chats = store_chats_new(kv, fsm->hash_key, 0);
+    fsm->users = store_users_new(kv, fsm->hash_key, 0);
+    store_cache_limits_set(fsm, 0);
     store_rows_watch(fsm->rows, store_totals_before_write, fsm);
     fsm->ring = mesh_ring_new(conf);
     fsm->slots = mesh_alloc(MESH_SLOTS * sizeof *fsm->slots);

@@ -23,6 +23,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
+#include "store/apply/model/cache_limits.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/slot_rows.h"
 #include "store/core/core_state.h"
@@ -350,6 +351,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
     mesh_err err = store_fsm_new(core->conf, shard, kv, core->stats, &core->fsm, why, why_size);
     if (err == MESH_OK) {
         core->fsm->pacing.clock = conf->clock;
+        store_cache_limits_set(core->fsm, conf->options.memory);
         core->warming = store_warming_new(core->fsm, conf->options.block_cache);
         core->follower_warming = store_follower_warming_new(core);
         core->outbox = store_outbox_new(core->fsm);

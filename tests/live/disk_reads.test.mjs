@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -44,6 +45,19 @@ test('a new installation derives its limit on open tables', async (t) => {
   assert.ok(metric(server, 'table_files_limit') >= 256);
   await server.restart({ STORE_MAX_OPEN_FILES: 100 });
   assert.equal(metric(server, 'table_files_limit'), 100);
+});
+
+test('only a new config derives the sizes of the caches', async (t) => {
+  const server = await startServer();
+  t.after(() => server.stop());
+  const limits = () => [metric(server, 'cached_users_limit'), metric(server, 'cached_chats_limit')];
+  const [users, chats] = limits();
+  assert.equal(users, chats);
+  assert.ok(users > 100 && users * 1408 <= totalmem() / 16, `${users} users`);
+  const file = join(server.data, 'cluster.conf');
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/^ +cache_(chats|users) = 0\n/gm, ''));
+  await server.restart();
+  assert.deepEqual(limits(), [100000, 50000]);
 });
 
 test('threads read the disk for a store whose data is not in memory', async (t) => {

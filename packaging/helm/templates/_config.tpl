@@ -41,6 +41,10 @@ Arguments: the context, the name of the annotation, and the value for a new inst
 {{- include "parley.recorded" (list . "parley/max-open-files" "0") }}
 {{- end }}
 
+{{- define "parley.cacheLimits" -}}
+{{- include "parley.recorded" (list . "parley/cache-limits" "0") }}
+{{- end }}
+
 {{- define "parley.followAddressees" -}}
 {{- include "parley.recorded" (list . "parley/follow-addressees" "on") }}
 {{- end }}
@@ -79,6 +83,9 @@ backup:
 {{- $settings := mergeOverwrite (include "parley.defaults" . | fromYaml) (deepCopy .Values.settings) }}
 {{- with include "parley.trashDays" . }}{{ $_ := merge $settings (dict "media" (dict "trash_days" (int .))) }}{{ end }}
 {{- with include "parley.maxOpenFiles" . }}{{ $_ := merge $settings (dict "store" (dict "max_open_files" .)) }}{{ end }}
+{{- with include "parley.cacheLimits" . }}
+{{- $_ := merge $settings (dict "store" (dict "cache_chats" . "cache_users" .)) }}
+{{- end }}
 {{- with include "parley.followAddressees" . }}
 {{- $_ := set $settings "store" (mergeOverwrite (dict "follow_addressees" .) (default (dict) $settings.store)) }}
 {{- end }}

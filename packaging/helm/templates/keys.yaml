@@ -10,6 +10,9 @@ kind: Secret
     {{- with include "parley.maxOpenFiles" . }}
     parley/max-open-files: {{ quote . }}
     {{- end }}
+    {{- with include "parley.cacheLimits" . }}
+    parley/cache-limits: {{ quote . }}
+    {{- end }}
     {{- with include "parley.followAddressees" . }}
     parley/follow-addressees: {{ quote . }}
     {{- end }}

@@ -16,7 +16,9 @@ struct store_chats {
     mesh_arena *arena; /* scratch space for loading one chat */
     mesh_buf value;
     size_t capacity;
-    size_t members; /* sum of cache_weight over all cached chats */
+    size_t bytes_max;                                   /* 0 if weights count members instead of bytes */
+    size_t weight;                                      /* sum of cache_weight over all cached chats */
+    LIST_HEAD(chat_list, store_chat) slots[MESH_SLOTS]; /* so that a slot move need not walk a large cache */
 };
 
 store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity)
@@ -28,6 +30,12 @@ store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key, size_t
     chats->table = mesh_table_new(hash_key);
     chats->arena = mesh_arena_new();
     return chats;
+}
+
+void store_chats_set_limits(store_chats *chats, size_t capacity, size_t bytes)
+{
+    chats->capacity = capacity;
+    chats->bytes_max = bytes;
 }
 
 static void chat_free(store_chat *chat)
@@ -49,10 +57,11 @@ static void chat_free(store_chat *chat)
     free(chat);
 }
 
-static void evict_oldest(store_chats *chats)
+/* Call for a chat that has been removed from the table. */
+static void release(store_chats *chats, store_chat *chat)
 {
-    store_chat *chat = mesh_table_take(chats->table);
-    chats->members -= chat->cache_weight;
+    LIST_REMOVE(chat, of_slot);
+    chats->weight -= chat->cache_weight;
     chat_free(chat);
 }
 
@@ -63,7 +72,7 @@ void store_chats_destroy(store_chats **chats_p)
         return;
     }
     while (mesh_table_size(chats->table) > 0) {
-        evict_oldest(chats);
+        release(chats, mesh_table_take(chats->table));
     }
     mesh_table_destroy(&chats->table);
     mesh_arena_destroy(&chats->arena);
@@ -72,13 +81,19 @@ void store_chats_destroy(store_chats **chats_p)
     *chats_p = NULL;
 }
 
-/* Updates the total number of cached members, which limits the cache's size. Runs on every lookup of the chat, because
- * a cached chat can gain members. */
-static void count_members(store_chats *chats, store_chat *chat)
+static size_t estimate_bytes(const store_chat *chat)
 {
-    chats->members -= chat->cache_weight;
-    chat->cache_weight = chat->n_members + 2;
-    chats->members += chat->cache_weight;
+    const size_t metadata = chat->metadata != NULL ? strlen(chat->metadata) : 0;
+    return STORE_CHATS_CHAT_BYTES + chat->n_members * STORE_CHATS_MEMBER_BYTES + metadata;
+}
+
+/* Updates the total weight of the cached chats, which limits the cache's size. Runs on every lookup of the chat,
+ * because a cached chat can gain members. */
+static void weigh(store_chats *chats, store_chat *chat)
+{
+    chats->weight -= chat->cache_weight;
+    chat->cache_weight = chats->bytes_max != 0 ? estimate_bytes(chat) : chat->n_members + 2;
+    chats->weight += chat->cache_weight;
 }
 
 const mesh_table *store_chats_table(const store_chats *chats)
@@ -88,20 +103,18 @@ const mesh_table *store_chats_table(const store_chats *chats)
 
 void store_chats_evict(store_chats *chats)
 {
+    const size_t weight_max = chats->bytes_max != 0 ? chats->bytes_max : chats->capacity * STORE_CHATS_MEMBERS_EACH;
     while (mesh_table_size(chats->table) > chats->capacity ||
-           (chats->members > chats->capacity * STORE_CHATS_MEMBERS_EACH && mesh_table_size(chats->table) > 1)) {
-        evict_oldest(chats);
+           (chats->weight > weight_max && mesh_table_size(chats->table) > 1)) {
+        release(chats, mesh_table_take(chats->table));
     }
 }
 
 void store_chats_evict_slot(store_chats *chats, mesh_slot slot)
 {
-    for (store_chat *chat = mesh_table_first(chats->table); chat != NULL; chat = mesh_table_next(chats->table)) {
-        if (chat->slot == slot) {
-            mesh_table_remove(chats->table, mesh_table_str(chat->id));
-            chats->members -= chat->cache_weight;
-            chat_free(chat);
-        }
+    for (store_chat *chat = LIST_FIRST(&chats->slots[slot]), *next; chat != NULL; chat = next) {
+        next = LIST_NEXT(chat, of_slot);
+        release(chats, mesh_table_remove(chats->table, mesh_table_str(chat->id)));
     }
 }
 
@@ -410,7 +423,8 @@ static mesh_err load_members(store_chats *chats, store_chat *chat)
 static void chat_put(store_chats *chats, store_chat *chat)
 {
     mesh_table_put(chats->table, mesh_table_str(chat->id), chat);
-    count_members(chats, chat);
+    LIST_INSERT_HEAD(&chats->slots[chat->slot], chat, of_slot);
+    weigh(chats, chat);
 }
 
 store_chat *store_chats_cached(const store_chats *chats, const char *id)
@@ -422,7 +436,7 @@ mesh_err store_chats_get(store_chats *chats, const char *id, store_chat **chat_p
 {
     store_chat *chat = mesh_table_touch(chats->table, mesh_table_str(id));
     if (chat != NULL) {
-        count_members(chats, chat);
+        weigh(chats, chat);
         *chat_p = chat;
         return MESH_OK;
     }

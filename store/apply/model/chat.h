@@ -11,6 +11,8 @@
 #ifndef STORE_CHAT_H
 #define STORE_CHAT_H
 
+#include <sys/queue.h>
+
 #include "mesh/msg/content_check.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
@@ -25,6 +27,9 @@
 /* The average number of members that the cache allows per chat. A cache for N chats holds at most N times this number
  * of members in total. Each chat counts as 2 additional members. */
 #define STORE_CHATS_MEMBERS_EACH 25
+/* The estimated memory of a cached chat, without its metadata, and of each member. */
+#define STORE_CHATS_CHAT_BYTES 896
+#define STORE_CHATS_MEMBER_BYTES 256
 
 /* Maximum pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries
  * are applied. To change it, follow rule 6 in proto/README.md. */
@@ -144,7 +149,7 @@ typedef struct store_chat {
     uint64_t readers_seq; /* the head_seq for which `readers` is valid */
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
-    size_t cache_weight;    /* the amount that this chat counts toward the cache's member limit */
+    size_t cache_weight;    /* the amount that this chat counts toward the cache's limit on members or bytes */
     /* The fields `delivered` and `read` below cache the members' lowest receipt positions. True if that cache is up to
      * date. See store/apply/chat/receipts_chat.c. */
     bool lowest_known;
@@ -153,6 +158,7 @@ typedef struct store_chat {
     /* Start time of the next cleanup pass, and number of cleanup steps so far. See ChatRow in proto/store.proto. */
     uint64_t cleanup_ms, cleanup_steps;
     mesh_buf cleanup_at;
+    LIST_ENTRY(store_chat) of_slot;
 } store_chat;
 
 typedef struct store_chats store_chats;
@@ -160,6 +166,8 @@ typedef struct store_chats store_chats;
 /* Creates a cache of at most `capacity` chats. Borrows kv and hash_key. */
 store_chats *store_chats_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity);
 void store_chats_destroy(store_chats **chats_p);
+/* The cache must be empty. Unless `bytes` is 0, it replaces the limit on members with one on estimated memory. */
+void store_chats_set_limits(store_chats *chats, size_t capacity, size_t bytes);
 const mesh_table *store_chats_table(const store_chats *chats); /* the cached chats by ID, for prefetching */
 /* Looks up a chat, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_NOT_FOUND,
  * MESH_CORRUPT. */

@@ -115,6 +115,8 @@ static const mesh_stat_info infos[STORE_METRICS] = {
                              .help = "Estimated time for the requests that wait for the disk or the event loop",
                              .type = MESH_GAUGE_US },
     GAUGE(STORE_M_HELD, "held_requests", "Requests that wait for the disk or the event loop before they run"),
+    GAUGE(STORE_M_CACHED_USERS_LIMIT, "cached_users_limit", "Maximum number of users in memory"),
+    GAUGE(STORE_M_CACHED_CHATS_LIMIT, "cached_chats_limit", "Maximum number of chats in memory"),
     COUNTER(STORE_M_LATE, "late_requests_total",
             "Requests addressed to an earlier leader term; the router retries those that are still pending"),
     COUNTER(STORE_M_WORK, "work_total", "Units of work done for reads and log entries; 200 units are one token"),

@@ -5,6 +5,7 @@
 #include <sanitizer/asan_interface.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "mesh/alloc.h"
 #include "mesh/array.h"
@@ -21,6 +22,7 @@
 #define SPARE_VALUE 256 /* a row with a larger value buffer is not reused */
 
 typedef struct row {
+    LIST_ENTRY(row) of_slot; /* only if the row can be hot */
     bool hot;
     bool removed;  /* deleted by the current log entry */
     bool dirty;    /* listed in store_rows.dirty */
@@ -49,6 +51,7 @@ struct store_rows {
     void *watcher_arg;
     store_rows_watcher *tracker; /* called for every write and deletion (store_rows_track); may be NULL */
     void *tracker_arg;
+    LIST_HEAD(row_list, row) slots[MESH_SLOTS]; /* so that a slot move need not walk a large cache */
 };
 
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max)
@@ -60,6 +63,11 @@ store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t h
     rows->transient = mesh_table_new(hash_key);
     rows->hot_max = hot_max;
     return rows;
+}
+
+void store_rows_set_limit(store_rows *rows, size_t hot_max)
+{
+    rows->hot_max = hot_max;
 }
 
 void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg)
@@ -143,12 +151,19 @@ static row *row_add(store_rows *rows, const store_key *key)
     mesh_buf_clear(&r->value);
     memcpy(r->key, key->data, key->size);
     mesh_table_put(table_of(rows, r->key), row_key(r), r);
+    if (can_be_hot(r->key)) {
+        const unsigned slot = ((unsigned)r->key[1] << 8 | r->key[2]) % MESH_SLOTS;
+        LIST_INSERT_HEAD(&rows->slots[slot], r, of_slot);
+    }
     return r;
 }
 
 /* Call for a row that has been removed from the cache. Keeps the struct for reuse, or frees it. */
 static void row_release(store_rows *rows, row *r)
 {
+    if (can_be_hot(r->key)) {
+        LIST_REMOVE(r, of_slot);
+    }
     if (rows->n_spare < SPARE_ROWS && r->value.cap <= SPARE_VALUE) {
         ASAN_POISON_MEMORY_REGION(r->value.data, r->value.cap);
         rows->spare[rows->n_spare++] = r;
@@ -328,9 +343,8 @@ uint64_t store_rows_commit(store_rows *rows)
 
 void store_rows_evict_slot(store_rows *rows, mesh_slot slot)
 {
-    for (row *r = mesh_table_first(rows->table); r != NULL; r = mesh_table_next(rows->table)) {
-        if (r->key_size > STORE_KEY_SLOT && r->key[1] == slot >> 8 && r->key[2] == (slot & 0xff)) {
-            row_free(mesh_table_remove(rows->table, row_key(r)));
-        }
+    for (row *r = LIST_FIRST(&rows->slots[slot]), *next; r != NULL; r = next) {
+        next = LIST_NEXT(r, of_slot);
+        row_release(rows, mesh_table_remove(rows->table, row_key(r)));
     }
 }

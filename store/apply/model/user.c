@@ -22,6 +22,7 @@ struct store_users {
     store_recents *recents;
     mesh_arena *arena;
     mesh_buf value;
+    LIST_HEAD(user_list, store_user) slots[MESH_SLOTS]; /* so that a slot move need not walk a large cache */
 };
 
 store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity)
@@ -34,6 +35,11 @@ store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key, size_t
     users->recents = store_recents_new();
     users->arena = mesh_arena_new();
     return users;
+}
+
+void store_users_set_limit(store_users *users, size_t capacity)
+{
+    users->capacity = capacity;
 }
 
 static void free_devices(store_user *user)
@@ -61,7 +67,9 @@ static void user_free(store_user *user)
 
 static void evict_oldest(store_users *users)
 {
-    user_free(mesh_table_take(users->table));
+    store_user *user = mesh_table_take(users->table);
+    LIST_REMOVE(user, of_slot);
+    user_free(user);
 }
 
 void store_users_destroy(store_users **users_p)
@@ -100,21 +108,18 @@ void store_users_evict(store_users *users)
 
 void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows)
 {
-    for (store_user *user = mesh_table_first(users->table); user != NULL; user = mesh_table_next(users->table)) {
-        if (user->slot == slot) {
-            store_placeholder_user_wake(user, rows);
-        }
+    for (store_user *user = LIST_FIRST(&users->slots[slot]); user != NULL; user = LIST_NEXT(user, of_slot)) {
+        store_placeholder_user_wake(user, rows);
     }
 }
 
 void store_users_evict_slot(store_users *users, mesh_slot slot)
 {
-    for (store_user *user = mesh_table_first(users->table); user != NULL; user = mesh_table_next(users->table)) {
-        if (user->slot == slot) {
-            mesh_table_remove(users->table, mesh_table_str(user->id));
-            user_free(user);
-        }
+    for (store_user *user = LIST_FIRST(&users->slots[slot]), *next; user != NULL; user = next) {
+        next = LIST_NEXT(user, of_slot);
+        user_free(mesh_table_remove(users->table, mesh_table_str(user->id)));
     }
+    LIST_INIT(&users->slots[slot]);
 }
 
 static void load_erasing(store_user *user, const Store__UserRow *row)
@@ -223,6 +228,7 @@ mesh_err store_users_get(store_users *users, const char *id, store_user **user_p
         return err;
     }
     mesh_table_put(users->table, mesh_table_str(user->id), user);
+    LIST_INSERT_HEAD(&users->slots[user->slot], user, of_slot);
     *user_p = user;
     return MESH_OK;
 }

@@ -4,6 +4,8 @@
 #ifndef STORE_USER_H
 #define STORE_USER_H
 
+#include <sys/queue.h>
+
 #include "mesh/id.h"
 #include "mesh/table.h"
 #include "store/apply/model/recent_chats.h"
@@ -159,6 +161,7 @@ typedef struct store_user {
     uint64_t totals_entry;
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */
+    LIST_ENTRY(store_user) of_slot;
 } store_user;
 
 typedef struct store_users store_users;
@@ -166,6 +169,7 @@ typedef struct store_users store_users;
 /* Creates a cache of at most `capacity` users. Borrows kv and hash_key. */
 store_users *store_users_new(store_kv *kv, const mesh_hash_key *hash_key, size_t capacity);
 void store_users_destroy(store_users **users_p);
+void store_users_set_limit(store_users *users, size_t capacity);
 const mesh_table *store_users_table(const store_users *users); /* the cached users by ID, for prefetching */
 /* Looks up a user, loading it if needed. The pointer is valid until the next eviction. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_users_get(store_users *users, const char *id, store_user **user_p);

@@ -284,6 +284,18 @@ test('only a new installation derives store.max_open_files', async () => {
   assert.equal(await filesAfter('upgrade'), undefined);
 });
 
+test('only a new installation derives the sizes of the caches', async () => {
+  const sizesAfter = async (verb, values) => {
+    await helm(verb, 'caches', { mode: 'single', ...values });
+    const config = await kubectl('get configmap caches-parley -o jsonpath={.data.cluster\\.conf}');
+    return [...config.matchAll(/^ +cache_(?:chats|users) = "?(\d+)/gm)].map((match) => match[1]);
+  };
+  assert.deepEqual(await sizesAfter('install'), ['0', '0']);
+  assert.deepEqual(await sizesAfter('upgrade', { settings: { store: { cache_users: 9000 } } }), ['0', '9000']);
+  await kubectl('annotate secret caches-parley-keys parley/cache-limits-');
+  assert.deepEqual(await sizesAfter('upgrade'), []);
+});
+
 test('only a new installation turns on store.follow_addressees', async () => {
   const policyAfter = async (verb, values) => {
     await helm(verb, 'follows', { mode: 'single', ...values });

@@ -240,7 +240,7 @@ test('config check names exactly the settings that the previous version lacks', 
   exec(parley, 'init', '--data', data);
   assert.match(exec(parley, 'config', 'check', file), /^note: remove store\.max_open_files below 64 .* to 1\.2\.0,/m);
   const shown = exec(parley, 'config', 'show', file); // sets every setting explicitly
-  writeFileSync(file, shown.replace(/max_open_files = .*/, 'max_open_files = 4000')); // only its value 0 is new
+  writeFileSync(file, shown.replace(/(max_open_files|cache_chats|cache_users) = .*/g, '$1 = 4000')); // only 0 is new
   const release = /[\d.]+/.exec(exec(previous, 'version'))[0];
   const named = [...exec(parley, 'config', 'check', file).matchAll(/^note: remove (\S+) .* to (\S+),/gm)]
     .filter(([, , unknownTo]) => unknownTo.localeCompare(release, 'en', { numeric: true }) >= 0)

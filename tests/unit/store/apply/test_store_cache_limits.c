@@ -1,6 +1,7 @@
 /* Tests the size limits of the store's caches: beyond the limit, the least recently used item is evicted and later
  * reloaded as it was saved. */
 #include "store/apply/fsm.h"
+#include "store/apply/model/cache_limits.h"
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/user.h"
@@ -118,6 +119,44 @@ static void assert_read_back(cache *c, unsigned n, unsigned members)
         assert_false(store_member_entitled(member, i));
         assert_true(store_member_entitled(member, i + 1));
     }
+}
+
+static void assert_limits(cache *c, uint64_t memory_mib, uint64_t users, uint64_t chats)
+{
+    store_cache_limits_set(c->fsm, memory_mib << 20);
+    assert_int_equal(mesh_stats_get(c->stats, STORE_M_CACHED_USERS_LIMIT), users);
+    assert_int_equal(mesh_stats_get(c->stats, STORE_M_CACHED_CHATS_LIMIT), chats);
+}
+
+TEST(only_a_setting_of_zero_follows_the_memory)
+{
+    cache c = cache_new();
+    assert_limits(&c, 22528, CACHE_USERS, CACHE_CHATS);
+    assert_int_equal(mesh_conf_set(c.r->conf, "store.cache_users", "0"), MESH_OK);
+    assert_limits(&c, 22528, 1 << 20, CACHE_CHATS);
+    assert_int_equal(mesh_conf_set(c.r->conf, "store.cache_chats", "0"), MESH_OK);
+    assert_limits(&c, 352, 1 << 14, 1 << 14);
+    assert_limits(&c, 1, STORE_CACHE_LIMITS_MIN, STORE_CACHE_LIMITS_MIN);
+    assert_limits(&c, 1 << 20, STORE_CACHE_LIMITS_DERIVED_MAX, STORE_CACHE_LIMITS_DERIVED_MAX);
+    cache_destroy(&c);
+}
+
+TEST(derived_chat_cache_holds_fewer_groups_than_direct_chats)
+{
+    cache c = cache_new();
+    assert_int_equal(mesh_conf_set(c.r->conf, "store.cache_chats", "0"), MESH_OK);
+    assert_limits(&c, 11, CACHE_USERS, 512);
+    for (unsigned i = 0; i < 600; i++) {
+        add_chat(&c, i, 2);
+    }
+    store_chats_evict(c.chats);
+    assert_int_equal(mesh_table_size(store_chats_table(c.chats)), 512);
+    for (unsigned i = 600; i < 800; i++) {
+        add_chat(&c, i, 13); /* as large as three direct chats */
+    }
+    store_chats_evict(c.chats);
+    assert_int_equal(mesh_table_size(store_chats_table(c.chats)), 512 / 3);
+    cache_destroy(&c);
 }
 
 TEST(chat_cache_evicts_beyond_its_chat_limit)
