@@ -23,6 +23,7 @@
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/search_journal.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/identity.h"
 #include "store/apply/message_types.h"
@@ -271,6 +272,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     store_slot_settle(fsm);
     store_slot_journal_settle(fsm);
     store_inbox_sweep_settle(fsm);
+    store_search_journal_settle(fsm);
     if (fsm->error != MESH_OK) {
         return fsm->error;
     }

@@ -34,6 +34,7 @@
 #include "store/apply/common/due_index.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/search_index.h"
+#include "store/apply/common/search_journal.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
@@ -605,6 +606,9 @@ static const store_message_type types[] = {
         .body_level = store_apply_cold_sweep_level },
     [MESH__MSG__BODY_SEARCH_FILTER] = {
         .apply = store_search_index_apply, .validate = store_search_index_validate, .level = STORE_GROUP_LEVEL_V1_2 },
+    [MESH__MSG__BODY_SEARCH_CHECKPOINT] = {
+        .apply = store_search_journal_apply, .validate = store_search_journal_validate,
+        .level = STORE_GROUP_LEVEL_V1_4 },
     [MESH__MSG__BODY_OWNER_ADOPT] = {
         .apply = store_ownership_adopt, .validate = store_ownership_validate, .level = STORE_GROUP_LEVEL_V1_1 },
     [MESH__MSG__BODY_EXPIRE] = {

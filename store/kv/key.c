@@ -93,6 +93,19 @@ void store_key_known_generations(store_key *key)
     put_bytes(key, "G", 1);
 }
 
+void store_key_search_checkpoint(store_key *key)
+{
+    start(key, STORE_TABLE_SHARD);
+    put_bytes(key, "i", 1);
+}
+
+void store_key_search_journal(store_key *key, uint64_t index)
+{
+    start(key, STORE_TABLE_SHARD);
+    put_bytes(key, "j", 1);
+    put_number(key, index);
+}
+
 void store_key_generation(store_key *key)
 {
     start(key, STORE_TABLE_SHARD);

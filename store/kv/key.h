@@ -32,6 +32,8 @@ void store_key_applied(store_key *key);
 void store_key_known_generations(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_last_backup(store_key *key);
+void store_key_search_checkpoint(store_key *key);
+void store_key_search_journal(store_key *key, uint64_t index);
 void store_key_generation(store_key *key);
 void store_key_ring(store_key *key);
 void store_key_fence(store_key *key, mesh_slot slot);

@@ -9,9 +9,11 @@
 #include "mesh/alloc.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/num.h"
+#include "mesh/rand.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/block_users.h"
+#include "store/apply/common/search_journal.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/entry_cursor.h"
 #include "store/apply/read/search_filter.h"
@@ -25,10 +27,13 @@
 #define BLOCK_TEXT_MAX (128 * 1024)
 /* A block gets no filter while one of its messages disappears this soon, because each would cause a rebuild. */
 #define SETTLED_MS (24 * 3600 * 1000)
+/* A shard with fewer log entries has so few chats that its pass is not worth a checkpoint. */
+#define SMALL_SHARD_ENTRIES 256
 
 typedef struct queued_block {
     STAILQ_ENTRY(queued_block) link;
     mesh_ms due;
+    uint64_t index; /* of its journal row; 0 if it has none */
     uint64_t first_seq;
     char chat[];
 } queued_block;
@@ -52,18 +57,26 @@ typedef struct build {
     bool has_files;
 } build;
 
+typedef struct progress { /* since the last checkpoint */
+    mesh_ms due;          /* of the next checkpoint; MESH_NEVER if nothing has changed */
+    bool has_checkpoint;  /* the shard has one, which must be kept current */
+    mesh_buf finished;    /* the indexes of the journal rows to delete, as uint64_t */
+} progress;
+
 struct store_search_indexer {
     store_fsm *fsm;
     store_cold *cold;
     store_cold_logger *log;
     void *log_arg;
     bool enabled;
+    bool has_resumed;
     bool logs_times; /* the shard has reached feature level 13 */
     STAILQ_HEAD(block_queue, queued_block) queue;
     const queued_block *newest;
     size_t n_queued;
     pass pass;
     build build;
+    progress progress;
     store_search_text text;
     size_t logged; /* filters that are in the log but not applied yet */
     mesh_time now;
@@ -78,9 +91,22 @@ store_search_indexer *store_search_indexer_new(store_fsm *fsm, store_cold *cold,
     store_search_indexer *x = mesh_alloc(sizeof *x);
     *x = (store_search_indexer){ .fsm = fsm, .cold = cold, .log = log, .log_arg = log_arg };
     x->enabled = mesh_conf_int(fsm->conf, "store.search_index") != 0;
-    x->logs_times = fsm->level >= STORE_GROUP_LEVEL_V1_3;
+    x->progress.due = MESH_NEVER;
     STAILQ_INIT(&x->queue);
     return x;
+}
+
+static void schedule_checkpoint(store_search_indexer *x)
+{
+    x->progress.due = mesh_earlier(x->progress.due, x->now.mono + STORE_SEARCH_INDEXER_CHECKPOINT_MS);
+}
+
+static void finish_journal_row(store_search_indexer *x, uint64_t index)
+{
+    if (index != 0) {
+        mesh_buf_put(&x->progress.finished, &index, sizeof index);
+    }
+    schedule_checkpoint(x);
 }
 
 static void dequeue(store_search_indexer *x)
@@ -88,6 +114,9 @@ static void dequeue(store_search_indexer *x)
     queued_block *block = STAILQ_FIRST(&x->queue);
     STAILQ_REMOVE_HEAD(&x->queue, link);
     x->n_queued--;
+    if (x->n_queued == 0 || STAILQ_FIRST(&x->queue)->index != block->index) {
+        finish_journal_row(x, block->index);
+    }
     free(block);
 }
 
@@ -101,6 +130,7 @@ void store_search_indexer_destroy(store_search_indexer **indexer_p)
         dequeue(x);
     }
     store_search_text_fini(&x->text);
+    mesh_buf_fini(&x->progress.finished);
     free(x);
     *indexer_p = NULL;
 }
@@ -206,6 +236,7 @@ static bool add_entry(store_search_indexer *x, uint64_t seq, mesh_slice value)
 static void schedule_pass(store_search_indexer *x, mesh_ms delay)
 {
     x->pass.due = mesh_earlier(x->pass.due, x->now.mono + delay);
+    schedule_checkpoint(x);
 }
 
 /* Ends the step while the block is fetched. Returns false if it cannot be. */
@@ -285,6 +316,7 @@ static void enter_next_chat(store_search_indexer *x)
 static void continue_pass(store_search_indexer *x)
 {
     pass *p = &x->pass;
+    schedule_checkpoint(x);
     if (!p->running) {
         *p = (pass){ .running = true, .due = MESH_NEVER };
         enter_next_chat(x);
@@ -298,9 +330,9 @@ static void continue_pass(store_search_indexer *x)
     }
 }
 
-/* ---- scheduling ---- */
+/* ---- the queue ---- */
 
-static void enqueue(store_search_indexer *x, const store_search_block *block)
+static void enqueue(store_search_indexer *x, uint64_t index, const store_search_block *block)
 {
     if (x->n_queued > 0 && x->newest->first_seq == block->first_seq && strcmp(x->newest->chat, block->chat) == 0) {
         return;
@@ -312,12 +344,95 @@ static void enqueue(store_search_indexer *x, const store_search_block *block)
     size_t size = strlen(block->chat) + 1;
     queued_block *queued = mesh_alloc(sizeof *queued + size);
     queued->due = x->now.mono + STORE_SEARCH_INDEXER_DELAY_MS;
+    queued->index = index;
     queued->first_seq = block->first_seq;
     memcpy(queued->chat, block->chat, size);
     STAILQ_INSERT_TAIL(&x->queue, queued, link);
     x->newest = queued;
     x->n_queued++;
 }
+
+static void enqueue_all(void *indexer, uint64_t index, const store_search_block *blocks)
+{
+    store_search_indexer *x = indexer;
+    const size_t before = x->n_queued;
+    for (const store_search_block *block = blocks; block != NULL && x->enabled; block = block->next) {
+        enqueue(x, index, block);
+    }
+    if (x->n_queued == before) {
+        finish_journal_row(x, index);
+    }
+}
+
+/* ---- checkpoints ---- */
+
+static uint64_t mix(uint64_t hash, uint64_t value)
+{
+    mesh_rand rand = { hash ^ value };
+    return mesh_rand_next(&rand);
+}
+
+/* Covers what can leave blocks without filters and without journal rows. A salvage changes the era. */
+static uint64_t scope_of(const store_search_indexer *x)
+{
+    uint64_t hash = mix(x->fsm->era, x->enabled ? store_search_filter_format() : 0);
+    for (mesh_slot slot = 0; slot < MESH_SLOTS; slot++) {
+        hash = mix(hash, store_fsm_owns(x->fsm, slot) ? x->fsm->slots[slot].move + 1 : 0);
+    }
+    return hash;
+}
+
+/* No filter may be under construction, because its block has left the queue already. */
+static void log_checkpoint(store_search_indexer *x)
+{
+    mesh_buf *finished = &x->progress.finished;
+    uint64_t *indexes = (void *)finished->data;
+    const size_t n = finished->size / sizeof *indexes, left = n - mesh_min(n, STORE_SEARCH_JOURNAL_FINISHED_MAX);
+    Mesh__SearchCheckpoint checkpoint = MESH__SEARCH_CHECKPOINT__INIT;
+    checkpoint.scope = scope_of(x);
+    if (x->pass.running) {
+        checkpoint.pass_chat = x->pass.chat;
+    }
+    checkpoint.first_index = x->n_queued > 0 ? STAILQ_FIRST(&x->queue)->index : x->fsm->applied + 1;
+    /* Only a pass would find a block that was queued before `finalize`. */
+    checkpoint.needs_pass = x->pass.due != MESH_NEVER || checkpoint.first_index == 0;
+    for (size_t i = 0; i < left; i++) {
+        checkpoint.first_index = mesh_min(checkpoint.first_index, indexes[i]);
+    }
+    checkpoint.finished = n > 0 ? indexes + left : NULL;
+    checkpoint.n_finished = n - left;
+    MESH_MSG(msg, SEARCH_CHECKPOINT, search_checkpoint, &checkpoint);
+    x->log(x->log_arg, &msg);
+    finished->size = left * sizeof *indexes;
+    x->progress.has_checkpoint = true;
+    x->progress.due = left > 0 ? x->now.mono + STORE_SEARCH_INDEXER_STEP_MS : MESH_NEVER;
+}
+
+static void resume(store_search_indexer *x)
+{
+    const Mesh__SearchCheckpoint *checkpoint = store_search_journal_checkpoint(x->fsm);
+    uint64_t first_index = 0;
+    x->progress.has_checkpoint = checkpoint != NULL;
+    if (checkpoint != NULL && checkpoint->scope == scope_of(x)) {
+        pass *p = &x->pass;
+        *p = (pass){ .running = checkpoint->pass_chat[0] != '\0', .due = checkpoint->needs_pass ? 0 : MESH_NEVER };
+        snprintf(p->chat, sizeof p->chat, "%s", checkpoint->pass_chat);
+        store_key_chat(&p->cursor, mesh_id_slot(x->fsm->hash_key, p->chat), p->chat);
+        first_index = checkpoint->first_index;
+    } else if (checkpoint != NULL) {
+        x->progress.due = 0; /* replace it before any filter, because the next leader may have its format again */
+    }
+    store_search_journal_read(x->fsm, first_index, enqueue_all, x);
+}
+
+static mesh_ms checkpoint_due(const store_search_indexer *x)
+{
+    const progress *p = &x->progress;
+    const bool is_needed = p->has_checkpoint || p->finished.size > 0 || x->fsm->applied >= SMALL_SHARD_ENTRIES;
+    return is_needed && store_search_journal_is_kept(x->fsm) ? p->due : MESH_NEVER;
+}
+
+/* ---- scheduling ---- */
 
 static bool has_level(const store_search_indexer *x)
 {
@@ -327,10 +442,14 @@ static bool has_level(const store_search_indexer *x)
 void store_search_indexer_after_entry(store_search_indexer *x, mesh_time now)
 {
     x->now = now;
-    const store_search_block *block = x->enabled && has_level(x) ? x->fsm->entry.search_blocks : NULL;
-    for (; block != NULL; block = block->next) {
-        enqueue(x, block);
+    const bool has_journal = store_search_journal_is_kept(x->fsm);
+    if (!x->has_resumed && has_journal) {
+        x->logs_times = true;
+        resume(x);
+    } else if (x->fsm->entry.search_blocks != NULL && has_level(x)) {
+        enqueue_all(x, has_journal ? x->fsm->applied : 0, x->fsm->entry.search_blocks);
     }
+    x->has_resumed = true;
     const bool is_finalized = !x->logs_times && x->fsm->level >= STORE_GROUP_LEVEL_V1_3;
     x->logs_times = x->logs_times || is_finalized;
     if (x->fsm->entry.slots_changed || is_finalized) {
@@ -355,7 +474,7 @@ static mesh_ms pass_due(const store_search_indexer *x)
 
 static mesh_ms work_due(const store_search_indexer *x)
 {
-    return x->build.seq != 0 ? 0 : mesh_earlier(queue_due(x), pass_due(x));
+    return x->build.seq != 0 ? 0 : mesh_earlier(checkpoint_due(x), mesh_earlier(queue_due(x), pass_due(x)));
 }
 
 static void step(store_search_indexer *x)
@@ -367,6 +486,8 @@ static void step(store_search_indexer *x)
            store_pace_allows(&pace)) {
         if (x->build.seq != 0) {
             continue_build(x);
+        } else if (checkpoint_due(x) <= x->now.mono) {
+            log_checkpoint(x);
         } else if (queue_due(x) <= x->now.mono && !(x->is_pass_next && pass_due(x) <= x->now.mono)) {
             visit(x, STAILQ_FIRST(&x->queue)->chat, STAILQ_FIRST(&x->queue)->first_seq);
             dequeue(x);
@@ -384,7 +505,7 @@ static void step(store_search_indexer *x)
 /* No timer is needed while a filter is in the log, or below the level: the entry that ends the wait causes a turn. */
 static mesh_ms deadline(const store_search_indexer *x)
 {
-    return x->logged > 0 || !has_level(x) ? MESH_NEVER : mesh_later(work_due(x), x->step_at);
+    return x->logged > 0 || !x->has_resumed || !has_level(x) ? MESH_NEVER : mesh_later(work_due(x), x->step_at);
 }
 
 mesh_ms store_search_indexer_turn(store_search_indexer *x, mesh_time now)

@@ -2,12 +2,13 @@
  * shard leader, in short steps between requests.
  *
  * It learns of a block in two ways. Applying a log entry reports the blocks that it has filled or changed, and these go
- * into a queue. A pass over all chats finds the rest: older history, the chats of a slot that has arrived, and what an
- * earlier leader or a full queue has left out. With `store.search_index = off`, the pass removes the filters instead.
+ * into a queue. A pass over all chats finds the rest: older history, the chats of a slot that has arrived, and what a
+ * full queue has left out. With `store.search_index = off`, the pass removes the filters instead.
  *
- * The indexer keeps no persistent state; a new leader starts over.
+ * A new leader restores the queue and the pass from the journal and the checkpoint
+ * (store/apply/common/search_journal.h). It starts a pass if there is no checkpoint for its format, era and slots.
  *
- * The pass goes from each chat's newest block down. It runs after an election, after `finalize`, when a slot has
+ * The pass goes from each chat's newest block down. It also runs on reaching level 13, when a slot has
  * arrived and when the queue has overflowed. It fetches a cold block that has no filter, one at a time. If that fails,
  * another pass runs an hour later. The end of a stream or of a disappearing message queues its block again. */
 #ifndef STORE_SEARCH_INDEXER_H
@@ -21,6 +22,7 @@
 #define STORE_SEARCH_INDEXER_RETRY_MS (3600 * 1000) /* until the next pass, if a cold block could not be read */
 #define STORE_SEARCH_INDEXER_STEP_MS 5              /* pause after a step that has read entries */
 #define STORE_SEARCH_INDEXER_IDLE_STEP_MS 25        /* pause after a step that has only found current filters */
+#define STORE_SEARCH_INDEXER_CHECKPOINT_MS 10000    /* progress is logged after this time */
 
 typedef struct store_search_indexer store_search_indexer;
 
