@@ -13,6 +13,9 @@
  * For this pass, the cursor has the prefix "HEAD-SEARCHED-": the user's last inbox_seq when the search began, and the
  * hashes of chats that need no second visit.
  *
+ * When a chat makes the search wait for cold storage, the next ones are likely to do so too. The edge then asks their
+ * stores to prefetch, so that these waits overlap.
+ *
  * A forged cursor gives no access, because the store authorizes every read. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,6 +37,7 @@
 #define READ_ENTRIES_MIN 32 /* a read counts as at least this many entries, which limits the reads per request */
 #define BLOCKS_PER_ENTRY 2  /* skipping this many blocks costs as much as scanning one entry */
 #define LIST_CHATS 40       /* chats per read of the user's chat list */
+#define PREFETCH_CHATS 11   /* with two blocks each, they fit in the fetches that a store spares for searches */
 #define LIMIT_DEFAULT 20
 #define EARLIEST_MS UINT64_C(100000000000) /* in 1973; a lower time is almost certainly in seconds */
 #define STATE_BYTES 32768                  /* a page ends early when its messages exceed about this size */
@@ -139,6 +143,26 @@ static bool read_next(const edge_ctx *ctx, Mesh__SearchState *state)
     return r != NULL;
 }
 
+/* Each chat is prefetched once per request, for the price of the smallest read. */
+static void prefetch_next_chats(const edge_ctx *ctx, Mesh__SearchState *state)
+{
+    const size_t end = mesh_min(state->n_chats, 1 + PREFETCH_CHATS);
+    uint32_t after_ms;
+    state->prefetched = (uint32_t)mesh_max(state->prefetched, 1);
+    while (state->prefetched < end && edge_rate_user_search(ctx->turn, ctx->core, ctx->session, false, &after_ms)) {
+        Mesh__History history = MESH__HISTORY__INIT;
+        history.user = ctx->session->user;
+        history.chat = state->chats[state->prefetched++]->chat;
+        history.query = state->query;
+        history.criteria = state->criteria;
+        history.prefetch = true;
+        MESH_MSG(msg, HISTORY, history, &history);
+        edge_pending_prefetch(ctx->turn, ctx->core, ctx->session, &msg, history.chat);
+        edge_rate_user_charge_search(ctx->turn, ctx->core, ctx->session,
+                                     (int64_t)READ_ENTRIES_MIN * EDGE_TOKEN_BUCKET_REQUEST / READ_ENTRIES);
+    }
+}
+
 /* Returns true if the current chat is in state->searched. Also writes its hash. */
 static bool is_searched(const Mesh__SearchState *state, char hash[HASH_DIGITS + 1])
 {
@@ -173,6 +197,9 @@ static void leave_chat(Mesh__SearchState *state)
     state->inbox_seq = state->chats[0]->inbox_seq;
     state->chats++;
     state->n_chats--;
+    if (state->prefetched > 0) {
+        state->prefetched--;
+    }
     state->skip_cold = false;
     state->before = 0;
 }
@@ -191,6 +218,8 @@ static void take_page(const edge_ctx *ctx, Mesh__SearchState *state, const Mesh_
     mark_searched(ctx->turn->arena, state, page);
     if (page->next_before == 0) {
         leave_chat(state);
+    } else if (page->awaits_cold) {
+        prefetch_next_chats(ctx, state);
     }
 }
 

@@ -100,14 +100,30 @@ static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_session *s, co
     return key;
 }
 
+static void stamp_for(const mesh_turn *turn, edge_core *core, const edge_session *s, Mesh__Msg *msg, const char *key)
+{
+    msg->api_key = api_key_of(turn, s, msg);
+    msg->guest = s->guest;
+    edge_pending_stamp(core, msg, key);
+    msg->payer = edge_rate_user_payer(turn, core, s, msg);
+}
+
+void edge_pending_prefetch(const mesh_turn *turn, edge_core *core, const edge_session *s, Mesh__Msg *msg,
+                           const char *key)
+{
+    const mesh_peer peer = edge_pending_router(core, key);
+    if (peer != MESH_NO_PEER) {
+        msg->ttl_ms = (uint32_t)core->ttl_ms;
+        stamp_for(turn, core, s, msg, key);
+        mesh_out_put(turn->out, peer, msg);
+    }
+}
+
 static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__Msg *msg, const char *key)
 {
-    msg->api_key = api_key_of(turn, r->session, msg);
-    msg->guest = r->session->guest;
     msg->corr = r->corr;
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
-    edge_pending_stamp(core, msg, key);
-    msg->payer = edge_rate_user_payer(turn, core, r->session, msg);
+    stamp_for(turn, core, r->session, msg, key);
     r->trace = msg->trace;
     mesh_log(MESH_DEBUG, "request", "trace=%016" PRIx64 " type=%s session=%016" PRIx64 " user=%s key=%s to=%s",
              r->trace, mesh_msg_kind_name(msg), r->session->id, r->session->user, key,

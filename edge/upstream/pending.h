@@ -58,6 +58,9 @@ struct edge_request {
  * until they are marked as in use (edge/handler/handle_media.h), and the session's later writes wait behind it. */
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
+/* Sends a read for its effect on the store's caches. The user pays for it, but it gets no response and may be lost. */
+void edge_pending_prefetch(const mesh_turn *turn, edge_core *core, const edge_session *s, Mesh__Msg *msg,
+                           const char *key);
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
 /* Sends the session's deferred requests in order. Stops at the first message whose attachments are not yet marked as in
  * use. */

@@ -146,8 +146,9 @@ void store_cold_after_read(store_cold *cold, mesh_time now, const Mesh__Msg *msg
 {
     if (cold->cx.fsm->cold_miss.first_seq != 0) {
         fetch_missed(cold, now, STORE_COLD_READ, msg, answer);
-        fetch_ahead(cold, msg);
     }
+    cold->cx.now = now;
+    fetch_ahead(cold, msg);
 }
 
 bool store_cold_prefetch(store_cold *cold, mesh_time now, const char *chat, uint64_t first_seq)

@@ -50,6 +50,7 @@ bool store_cold_miss_is_pending(const store_fsm *fsm)
 void store_cold_miss_clear(store_fsm *fsm)
 {
     fsm->cold_miss.first_seq = 0;
+    fsm->cold_miss.n_ahead = 0;
 }
 
 void store_cold_miss_expect_none(store_fsm *fsm)

@@ -10,6 +10,7 @@
  *
  * A page ends before the first entry that needs an uncached cold block. If the page would be empty, the request fails
  * with FAULT_COLD instead, because clients take an empty page for the end of the history. */
+#include <stdio.h>
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
@@ -497,6 +498,15 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
     return err;
 }
 
+static void plan_prefetch(const view *v, filters *f, const Mesh__Page *page)
+{
+    if (page->last_seq != 0 && page->oldest_available <= v->chat->cold_seq) {
+        (void)snprintf(v->fsm->cold_miss.chat, sizeof v->fsm->cold_miss.chat, "%s", v->chat->id);
+        const store_span seqs = { page->oldest_available, mesh_min(page->last_seq, v->chat->cold_seq) };
+        store_search_ahead_plan(&f->skipper, seqs, STORE_SEARCH_AHEAD_PREFETCH);
+    }
+}
+
 /* Errors: MESH_MALFORMED if the search has no condition or too many words, MESH_CORRUPT. */
 static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *page)
 {
@@ -505,9 +515,13 @@ static mesh_err fill_matches(view *v, const Mesh__History *history, Mesh__Page *
     if (store_search_criteria_parse(history, &search)) {
         v->criteria = history->criteria;
         filters f = { .skipper = store_search_skipper_open(v->fsm, v->chat, &search, history->criteria) };
-        err = search_entries(v, &search, &f, history, page);
-        if (err == MESH_OK && v->fsm->cold_miss.first_seq != 0 && page->next_before != 0) {
-            store_search_ahead_plan(&f.skipper, (store_span){ page->oldest_available, page->next_before - 1 });
+        err = history->prefetch ? MESH_OK : search_entries(v, &search, &f, history, page);
+        if (history->prefetch) {
+            plan_prefetch(v, &f, page);
+        } else if (err == MESH_OK && v->fsm->cold_miss.first_seq != 0 && page->next_before != 0) {
+            page->awaits_cold = true;
+            store_search_ahead_plan(&f.skipper, (store_span){ page->oldest_available, page->next_before - 1 },
+                                    STORE_COLD_MISS_AHEAD);
         }
         err = store_search_skipper_close(&f.skipper, err);
     }
@@ -594,6 +608,10 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     }
     if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
+        return;
+    }
+    if (history->prefetch && fsm->cold_miss.n_ahead > 0 && store_cold_block_is_pack(fsm->cold_miss.ahead[0])) {
+        store_entry_respond_fault(arena, answer, FAULT_COLD); /* the router's retry finds the blocks in that pack */
         return;
     }
     for (size_t i = 0; i < page->n_entries; i++) {

@@ -12,6 +12,7 @@ _Static_assert(STORE_COLD_MISS_AHEAD + 3 <= STORE_COLD_CACHE_MIN_BLOCKS, "the ca
 typedef struct plan {
     store_fsm *fsm;
     const store_chat *chat;
+    size_t limit;
     size_t blocks;     /* including those that are cached already */
     uint64_t previous; /* a block from before feature level 13 overlaps two blocks of the index */
 } plan;
@@ -19,7 +20,7 @@ typedef struct plan {
 static void add(plan *p, uint64_t first_seq, bool is_cached)
 {
     store_cold_miss *miss = &p->fsm->cold_miss;
-    if (first_seq == p->previous || first_seq == miss->first_seq || p->blocks == STORE_COLD_MISS_AHEAD) {
+    if (first_seq == p->previous || first_seq == miss->first_seq || p->blocks == p->limit) {
         return;
     }
     p->previous = first_seq;
@@ -31,7 +32,7 @@ static void add(plan *p, uint64_t first_seq, bool is_cached)
 
 static void add_blocks(plan *p, store_span seqs)
 {
-    while (seqs.to >= seqs.from && p->blocks < STORE_COLD_MISS_AHEAD) {
+    while (seqs.to >= seqs.from && p->blocks < p->limit) {
         const Store__ColdBlockRow *row = store_cold_index_nearest(p->fsm, p->chat, seqs.to, false);
         if (row == NULL || row->last_seq < seqs.from) {
             return;
@@ -41,12 +42,11 @@ static void add_blocks(plan *p, store_span seqs)
     }
 }
 
-void store_search_ahead_plan(store_search_skipper *skipper, store_span seqs)
+void store_search_ahead_plan(store_search_skipper *skipper, store_span seqs, size_t limit)
 {
-    plan p = { .fsm = skipper->fsm, .chat = skipper->chat };
+    plan p = { .fsm = skipper->fsm, .chat = skipper->chat, .limit = limit };
     uint64_t seq = seqs.to, pack = skipper->pack.first;
-    for (size_t tests = 0; seq >= seqs.from && p.blocks < STORE_COLD_MISS_AHEAD && tests < STORE_SEARCH_BLOCKS;
-         tests++) {
+    for (size_t tests = 0; seq >= seqs.from && p.blocks < limit && tests < STORE_SEARCH_BLOCKS; tests++) {
         uint64_t first_seq = store_search_index_block_of(seq);
         const store_search_verdict verdict = store_search_skipper_test(skipper, first_seq);
         if (skipper->pack.first != pack) {
