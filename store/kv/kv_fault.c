@@ -91,7 +91,7 @@ mesh_err store_kv_fault_check(const char *path, char *why, size_t why_size)
 /* ---- failed reads ---- */
 
 /* Takes a name of `size` bytes as /proc shows it, and terminates it after the path. */
-static bool is_table(char file[NAME_SIZE], size_t size)
+static bool is_table(char *file, size_t size)
 {
     static const char deleted[] = " (deleted)";
     const size_t n = sizeof deleted - 1;
