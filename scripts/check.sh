@@ -21,8 +21,11 @@ mode=plain
 [ "${SANITIZE:-}" != 1 ] || mode=asan
 case "$*" in
 '')
-    scripts/deps.sh test
-    [ "${SLOW:-0}" = 0 ] || exec make check MODE=$mode
+    if [ "${SLOW:-0}" != 0 ]; then
+        scripts/deps.sh test
+        exec make check MODE=$mode
+    fi
+    scripts/deps.sh check
     export LEFT_OUT="left out: most Node and browser files, simulation and random tests, fuzz corpora, tsc, cppcheck and clang-tidy
   run them with \`SLOW=1 scripts/check.sh\`, or by area with \`scripts/check.sh server\` and \`scripts/check.sh web\`
 left out: the phone and Python SDKs (\`scripts/check.sh sdk\`), the phone screens (\`scripts/check.sh phone\`),

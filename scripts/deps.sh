@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Installs the packages that parley needs on Debian 12 or 13, without prompts. cluster.sh and check.sh call it.
+# Installs the packages that parley needs with apt, without prompts. cluster.sh and check.sh call it.
+# Without apt or root, and for packages that apt lacks, it checks what is there and names what is missing.
 #
 # usage: deps.sh [GROUP…]
 #   run            to build and run parley; the default, and part of every other group
-#   test           for `make check`; Debian packages only
+#   check          for `scripts/check.sh` without arguments
+#   test           for `make check`: the same, and all linters, reverse proxies and Prometheus
 #   dart, kotlin   the toolchain of that SDK
 #   swift          the same; on Debian 12, in a Debian 13 tree of 3 GB under ~/.cache/parley
 #   python         the libraries and tools of the Python SDK, from PyPI, in ~/.cache/parley/python
@@ -33,6 +35,7 @@ run_packages=(
     libisal-dev                               # checksums of stored data
     libraft-dev                               # consensus
     libprotobuf-c-dev protobuf-c-compiler     # wire format
+    libllhttp-dev                             # HTTP parsing
     libjansson-dev                            # JSON parsing
     libjwt-dev libsodium-dev                  # tokens, hashes
     libcurl4-openssl-dev libssl-dev           # push notifications, webhooks, S3, TLS
@@ -44,20 +47,27 @@ run_packages=(
     tzdata                                    # time zones of quiet hours
 )
 runner_packages=(git procps time)
-test_packages=(
+check_packages=(
     "${runner_packages[@]}"
-    g++ python3                                # examples, scripts/undo
     libcmocka-dev                              # unit tests
-    clang clang-format clang-tidy cppcheck shellcheck libclang-rt-dev # lint, fuzzing
-    chromium chromium-headless-shell fonts-liberation # browser tests
-    strace iproute2 nftables libfaketime       # live tests
-    nginx haproxy caddy openssl                # the proxies in docs/operations/tls-and-proxies.md
+    chromium-headless-shell fonts-liberation   # browser tests
+    strace iproute2 openssl                    # live tests
+)
+quick_lint_packages=(clang-format shellcheck)
+test_packages=(
+    "${check_packages[@]}" "${quick_lint_packages[@]}"
+    g++ python3                                # examples, scripts/undo
+    clang clang-tidy cppcheck libclang-rt-dev  # lint, fuzzing
+    chromium                                   # browser tests of notifications
+    nftables libfaketime                       # live tests
+    nginx haproxy caddy                        # the proxies in docs/operations/tls-and-proxies.md
     nghttp2-server                             # third-party HTTP/2 server for the push tests
     prometheus                                 # monitoring/
 )
 long_packages=(
     valgrind llvm                              # llvm symbolizes the stack traces of the fuzzers
     debootstrap rsync                          # the tests in a bare Debian tree
+    podman                                     # builds the container image
     systemd                                    # `parley install`
     firefox-esr webkit2gtk-driver xvfb xauth locales # web app tests in Firefox and WebKit
 )
@@ -65,12 +75,6 @@ peer_packages=(
     ejabberd erlang-p1-pgsql # the server that docs/internals/benchmarks.md compares parley with
 )
 swift_packages=(swiftlang swiftlang-dev libsqlite3-dev libcurl4-openssl-dev zlib1g-dev git)
-# llhttp is the HTTP parser. Debian 12 ships it as source, and later releases as a library.
-if grep -q '^VERSION_ID="12"' /etc/os-release; then
-    run_packages+=(node-llhttp)
-else
-    run_packages+=(libllhttp-dev)
-fi
 raft_version=0.22.1
 rust_version=1.96
 backports_list=/etc/apt/sources.list.d/parley-backports.list
@@ -81,6 +85,23 @@ programs=${XDG_CACHE_HOME:-${HOME:-}/.cache}/parley # programs that Debian lacks
 die() {
     echo "deps.sh: $*" >&2
     exit 1
+}
+
+die_with_container_commands() { # LINE…
+    die "$(printf '%s\n' "$@")
+With Docker or Podman, you need no other packages. The first command runs parley, and the second its tests:
+  docker build -t parley -f packaging/Containerfile . && docker run --rm -it -p 8080:8080 parley
+  docker build -t parley-test --target test -f packaging/Containerfile . && docker run --rm parley-test"
+}
+
+require_present() { # REASON PACKAGE…: their contents may have been installed in another way
+    local absent
+    absent=$("$(dirname "$0")/deps-probe.sh" "${@:2}")
+    [ -z "$absent" ] || die_with_container_commands "$1. Install these yourself, libraries with their headers:" "$absent"
+}
+
+has_apt() {
+    command -v apt-get >/dev/null && command -v dpkg-query >/dev/null
 }
 
 installed() {
@@ -98,6 +119,21 @@ as_root() {
 apt_get() {
     as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 \
         apt-get -y -qq -o Dpkg::Use-Pty=0 -o APT::Install-Recommends=false "$@" >/dev/null
+}
+
+available() { # PACKAGE…: prints those that apt has
+    LC_ALL=C apt-cache policy "$@" 2>/dev/null |
+        awk '/^[^ ]/ { sub(/:$/, ""); name = $0 } $1 == "Candidate:" && $2 != "(none)" { print name }'
+}
+
+choose() { # PACKAGE: prints it, or its substitute if apt lacks it
+    local substitute=''
+    case "$1" in
+    libllhttp-dev) substitute=node-llhttp ;; # has the library's C source
+    chromium-headless-shell) substitute=chromium ;;
+    pkg-config) substitute=pkgconf ;;
+    esac
+    if [[ -n $substitute && -z $(available "$1") ]]; then echo "$substitute"; else echo "$1"; fi
 }
 
 # Debian 12 has libraft 0.15, which can lose acknowledged writes. The version that parley is tested with is in
@@ -127,18 +163,17 @@ raft_candidate() { # prints the source of a suitable libraft-dev (main or backpo
         { gsub(/ /, "", $2) } index($2, v) == 1 { print ($2 ~ /bpo/) ? "backports" : "main"; exit }'
 }
 
-install_raft() {
+install_raft() { # adds it to `unavailable` if apt lacks the right version
     local from
     from=$(raft_candidate)
-    if [ -z "$from" ]; then
-        enable_backports || true
+    if [ -z "$from" ] && enable_backports; then
         from=$(raft_candidate)
         [ -n "$from" ] || disable_backports
     fi
     case "$from" in
     main) apt_get install libraft-dev ;;
     backports) apt_get install -t bookworm-backports libraft-dev ;;
-    *) die "libraft-dev $raft_version is not available from apt: enable bookworm-backports (Debian 12) or use Debian 13" ;;
+    *) unavailable+=(libraft-dev) ;;
     esac
 }
 
@@ -245,6 +280,11 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
     for group in "$@"; do
         case "$group" in
         run) ;;
+        check)
+            want+=("${check_packages[@]}")
+            # The Makefile runs the linters only on Debian 12.
+            ! grep -qs '^VERSION_ID="12"' /etc/os-release || want+=("${quick_lint_packages[@]}")
+            ;;
         test) want+=("${test_packages[@]}") ;;
         dart)
             want+=("${runner_packages[@]}" libsqlite3-0)
@@ -308,37 +348,67 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
             installed 'postgresql-[0-9][0-9]' || want+=(postgresql)
             ;;
         *)
-            echo "usage: scripts/deps.sh [run|test|dart|kotlin|swift|python|rust|rust-src|phone|hermes|s3|ci|helm|openapi|docs|long|peers]…" >&2
+            echo "usage: scripts/deps.sh [run|check|test|dart|kotlin|swift|python|rust|rust-src|phone|hermes|s3|ci|helm|openapi|docs|long|peers]…" >&2
             exit 2
             ;;
         esac
     done
 }
 
-install_packages() { # those in `want` that are missing
-    local package missing=() raft=()
+find_missing() { # sets `missing` to the packages in `want` that are not installed
+    local package
+    missing=()
     for package in "${want[@]}"; do
         if [ "$package" = libraft-dev ]; then
-            installed "$package" && dpkg-query -W -f '${Version}' "$package" | grep -q "^$raft_version" || raft=("$package")
-        else
-            installed "$package" || missing+=("$package")
+            installed "$package" && [[ $(dpkg-query -W -f '${Version}' "$package") == "$raft_version"* ]] ||
+                missing+=("$package")
+        elif ! installed "$package"; then
+            package=$(choose "$package")
+            installed "$package" || [[ " ${missing[*]} " == *" $package "* ]] || missing+=("$package")
         fi
     done
-    [ -n "${raft[*]}${missing[*]}" ] || return 0
-
-    echo "deps.sh: installing" "${raft[@]}" "${missing[@]}"
-    apt_get update
-    hold_services
-    [ -z "${raft[*]}" ] || install_raft
-    # A server must not replace one that is installed. A library may: libcurl4-openssl-dev replaces libcurl4-gnutls-dev.
-    local libraries=() others=()
-    for package in "${missing[@]}"; do
-        if [[ $package == lib* ]]; then libraries+=("$package"); else others+=("$package"); fi
-    done
-    [ -z "${libraries[*]}" ] || apt_get install "${libraries[@]}"
-    [ -z "${others[*]}" ] || apt_get install --no-remove "${others[@]}"
 }
 
+install_missing() {
+    local package offered libraries=() others=() unavailable=()
+    echo "deps.sh: updating apt's package lists"
+    apt_get update
+    find_missing # the choice of substitutes depends on those lists
+    offered=$(available "${missing[@]}")
+    echo "deps.sh: installing ${missing[*]}"
+    hold_services
+    for package in "${missing[@]}"; do
+        if [ "$package" = libraft-dev ]; then
+            install_raft
+        elif ! grep -qxF "$package" <<<"$offered"; then
+            unavailable+=("$package")
+        elif [[ $package == lib* ]]; then
+            libraries+=("$package")
+        else
+            others+=("$package")
+        fi
+    done
+    # A server must not replace one that is installed. A library may: libcurl4-openssl-dev replaces libcurl4-gnutls-dev.
+    [ -z "${libraries[*]}" ] || apt_get install "${libraries[@]}"
+    [ -z "${others[*]}" ] || apt_get install --no-remove "${others[@]}"
+    require_present "apt lacks some packages" "${unavailable[@]}"
+}
+
+install_packages() {
+    if ! has_apt; then
+        require_present "this system has no apt" "${want[@]}"
+        return
+    fi
+    find_missing
+    [ -n "${missing[*]}" ] || return 0
+    if as_root true 2>/dev/null; then
+        install_missing
+    else
+        require_present "apt needs root or sudo" "${missing[@]}"
+    fi
+}
+
+[[ $OSTYPE == linux* ]] || die_with_container_commands "the server builds only on Linux."
 want=("${run_packages[@]}") with_python='' with_schemathesis=''
 # npm installs the libraries of the web app, the lint tools and the test dependencies.
 command -v node >/dev/null && command -v npm >/dev/null || want+=(nodejs npm)

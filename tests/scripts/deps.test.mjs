@@ -1,6 +1,6 @@
 // Runs `scripts/deps.sh` with mock system commands. The mock of sudo only records its arguments.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,13 +8,22 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const script = fileURLToPath(new URL('../../scripts/deps.sh', import.meta.url));
-const mocks = {
+const PROGRAMS = 'bash grep awk sed sort comm cat dirname gcc make pkg-config curl protoc protoc-gen-c'.split(' ');
+const MOCKS = {
   id: 'echo 1000',
-  'dpkg-query': `case "$3 $4" in
-    '\${Version} '*) echo 0.22.1 ;;
-    *ejabberd | *postgresql*) grep -sqxF -- "$4" "$MOCK/packages" && printf '%s ' "$STATUS" ;;
-    *) printf 'ii ' ;;
-  esac`,
+  node: '',
+  npm: '',
+  'apt-get': '',
+  // Like a new container, it knows no package before the first update.
+  'apt-cache': `grep -q update "$MOCK/log" || exit 0
+  [ "$1" = policy ] || { echo "libraft-dev | $RAFT | main"; exit; }
+  shift
+  for name; do
+    echo "$name:"
+    if [[ $name =~ ^($UNAVAILABLE)$ ]]; then echo '  Candidate: (none)'; else echo '  Candidate: 1'; fi
+  done`,
+  'dpkg-query': `[[ ! $4 =~ ^($ABSENT)$ ]] || exit 1
+  if [[ $3 == *Version* ]]; then echo "$RAFT"; else printf '%s ' "$STATUS"; fi`,
   find: 'sed "s|^|/etc/systemd/system/multi-user.target.wants/|" "$MOCK/units"',
   sudo: `echo "$*" >>"$MOCK/log"
   case "$*" in
@@ -23,21 +32,44 @@ const mocks = {
       sort -u -o "$MOCK/units" - "$MOCK/units" ;;
   esac`,
 };
+const NO_APT = { 'apt-get': null, 'apt-cache': null, 'dpkg-query': null };
+const PEERS = 'ejabberd|postgresql.*';
 
-// Returns the packages that the script installs and the units that it disables.
-function installPeers({ packages = [], units = [], status = 'ii' }) {
+/**
+ * Returns the script's result, the packages that it installs and the units that it disables.
+ * @param {string} group
+ * @param {object} system
+ * @param {Record<string, string>} [system.env] ABSENT and UNAVAILABLE match the packages that dpkg and apt lack.
+ * @param {Record<string, string | null>} [system.mocks] Shell scripts by name; null removes a command.
+ * @param {Record<string, string>} [system.versions] What pkg-config finds instead of the host's libraries.
+ * @param {string[]} [system.units] The enabled units.
+ */
+function deps(group, { env = {}, mocks = {}, versions = {}, units = [] }) {
   const dir = mkdtempSync(join(tmpdir(), 'parley-deps-'));
   try {
-    for (const [name, text] of Object.entries(mocks)) {
-      writeFileSync(join(dir, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    for (const name of PROGRAMS) {
+      if (!(name in mocks)) symlinkSync(`/usr/bin/${name}`, join(dir, name));
     }
-    for (const [name, lines] of Object.entries({ packages, units, log: [] })) {
-      writeFileSync(join(dir, name), lines.map((line) => `${line}\n`).join(''));
+    for (const [name, text] of Object.entries({ ...MOCKS, ...mocks })) {
+      if (text !== null) writeFileSync(join(dir, name), `#!/bin/bash\n${text}\n`, { mode: 0o755 });
     }
-    execFileSync(script, ['peers'], { env: { PATH: `${dir}:${process.env.PATH}`, MOCK: dir, STATUS: status } });
+    for (const [name, version] of Object.entries(versions)) {
+      writeFileSync(join(dir, `${name}.pc`), `Name: ${name}\nDescription: mock\nVersion: ${version}\n`);
+    }
+    writeFileSync(join(dir, 'units'), units.map((line) => `${line}\n`).join(''));
+    writeFileSync(join(dir, 'log'), '');
+    const { status, stderr } = spawnSync(script, [group], {
+      env: { PATH: dir, HOME: dir, MOCK: dir, PKG_CONFIG_PATH: dir, STATUS: 'ii', RAFT: '0.22.1', ...env },
+      stdio: ['ignore', 'ignore', 'pipe'],
+      encoding: 'utf8',
+    });
     const log = readFileSync(join(dir, 'log'), 'utf8');
+    /** @type {(pattern: RegExp) => string[]} */
     const words = (pattern) => [...log.matchAll(pattern)].flatMap((match) => match[1].split(' '));
     return {
+      status,
+      stderr,
+      libraries: words(/Install-Recommends=false install (lib.*)$/gm),
       installed: words(/Install-Recommends=false install --no-remove (.*)$/gm),
       disabled: words(/^systemctl disable (.*)$/gm),
     };
@@ -46,28 +78,69 @@ function installPeers({ packages = [], units = [], status = 'ii' }) {
   }
 }
 
+const UNCHANGED = { status: 0, stderr: '', libraries: [], installed: [], disabled: [] };
+
 test('new services are disabled, also those of dependencies', () => {
-  assert.deepEqual(installPeers({}), {
+  assert.deepEqual(deps('peers', { env: { ABSENT: PEERS } }), {
+    ...UNCHANGED,
     installed: ['ejabberd', 'postgresql'],
     disabled: ['ejabberd.service', 'epmd.service', 'epmd.socket', 'postgresql.service'],
   });
 });
 
 test('services that existed before stay enabled', () => {
-  const { disabled } = installPeers({ units: ['postgresql.service', 'epmd.socket', 'epmd.service'] });
-  assert.deepEqual(disabled, ['ejabberd.service']);
+  const units = ['postgresql.service', 'epmd.socket', 'epmd.service'];
+  assert.deepEqual(deps('peers', { env: { ABSENT: PEERS }, units }).disabled, ['ejabberd.service']);
 });
 
 test('installed servers are used as they are, also if they are on hold', () => {
-  const packages = ['ejabberd', 'postgresql-[0-9][0-9]'];
-  assert.deepEqual(installPeers({ packages, status: 'hi' }), { installed: [], disabled: [] });
+  assert.deepEqual(deps('peers', { env: { ABSENT: 'postgresql', STATUS: 'hi' } }), UNCHANGED);
 });
 
-test('a toolchain that cannot be installed is an error that names what is missing', (t) => {
-  const dir = mkdtempSync(join(tmpdir(), 'parley-deps-'));
-  t.after(() => rmSync(dir, { recursive: true }));
-  for (const name of ['bash', 'grep']) symlinkSync(`/bin/${name}`, join(dir, name));
-  const { status, stderr } = spawnSync(script, ['dart'], { env: { PATH: dir, HOME: dir }, encoding: 'utf8' });
+test('a toolchain that cannot be installed is an error that names what is missing', () => {
+  const { status, stderr } = deps('dart', {});
   assert.equal(status, 1);
   assert.match(stderr, /dart-sdk .* is missing.*`dart` on PATH.*install micromamba/);
+});
+
+test('the group `check` leaves out the servers of the group `test`', () => {
+  const env = { ABSENT: 'strace|nginx|haproxy|caddy|prometheus' };
+  assert.deepEqual(deps('check', { env }).installed, ['strace']);
+  assert.deepEqual(deps('test', { env }).installed, env.ABSENT.split('|'));
+});
+
+test('llhttp is installed as source only if the updated apt lacks the library', () => {
+  const library = deps('run', { env: { ABSENT: '.*llhttp.*' } });
+  assert.deepEqual([library.status, library.libraries, library.installed], [0, ['libllhttp-dev'], []]);
+  const source = deps('run', { env: { ABSENT: '.*llhttp.*', UNAVAILABLE: 'libllhttp-dev' } });
+  assert.deepEqual([source.status, source.libraries, source.installed], [0, [], ['node-llhttp']]);
+});
+
+test('a package that apt lacks is an error only until it is installed in another way', () => {
+  const env = { ABSENT: 'chromium.*|strace', UNAVAILABLE: 'chromium.*', RAFT: '0.18.1' };
+  const before = deps('check', { env: { ...env, CHROMIUM: '/missing' }, versions: { raft: '0.18.1' } });
+  assert.deepEqual([before.status, before.libraries, before.installed], [1, [], ['strace']]);
+  assert.match(before.stderr, /apt lacks.*\n {2}raft = 0\.22\.1, found 0\.18\.1.*\n {2}Chromium.*CHROMIUM/);
+  assert.equal(deps('check', { env: { ...env, CHROMIUM: process.execPath } }).status, 0);
+});
+
+for (const [name, mocks] of Object.entries({
+  apt: NO_APT,
+  sudo: { sudo: null },
+  'the right to use sudo': { sudo: 'exit 1' },
+})) {
+  test(`without ${name}, it succeeds if everything is there, and otherwise names what is missing`, () => {
+    const env = { ABSENT: '.*' };
+    assert.deepEqual(deps('run', { env, mocks }), UNCHANGED);
+    const { status, stderr } = deps('run', { env, mocks: { ...mocks, make: null }, versions: { jansson: '2.9' } });
+    assert.equal(status, 1);
+    assert.deepEqual(stderr.match(/(?<=^ {2}).*(?= \(Debian)/gm), ['make', 'jansson >= 2.14, found 2.9']);
+    assert.match(stderr, /docker build/);
+  });
+}
+
+test('every library that the Makefile needs is named with its version', () => {
+  const { stderr } = deps('run', { mocks: { ...NO_APT, 'pkg-config': null, gcc: null } });
+  const [, modules] = /^PKGS := (.*)/m.exec(readFileSync('Makefile', 'utf8'));
+  for (const name of [...modules.split(' '), 'leveldb']) assert.match(stderr, new RegExp(`^  ${name} [>= ]*\\d`, 'm'));
 });
