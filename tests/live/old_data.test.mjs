@@ -1,7 +1,7 @@
 // Starts the current server on data directories that earlier versions wrote. tests/data/formats/README.md describes the
 // data sets and explains why these tests do not depend on the date.
 import assert from 'node:assert/strict';
-import { readdirSync, renameSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
@@ -9,6 +9,7 @@ import { Api, attempt, command } from '../lib/cold.mjs';
 import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
 import { ACCOUNT, checkFinalize, filterFormat, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
+import { storeMetric } from '../lib/rows.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const WITHOUT_CLAIMS = 'format-3-ffee437c'; // has cold segments, but no owner objects
@@ -116,7 +117,13 @@ for (const set of SETS) {
     const bob = new Api(server, server.token('bob'));
     const readHistories = () => Promise.all(Object.values(chats).map((chat) => bob.history(chat)));
     const histories = await readHistories();
+    assert.ok(!existsSync(join(data, 'store1/FORMAT')), 'the table format has changed before finalize');
     await checkFinalize(t, server, features);
+    await t.test('finalize rewrites the table files', async () => {
+      const oldBytes = async () =>
+        storeMetric(await command(server, 'status', '--metrics'), 'store1', 'table_old_format_bytes');
+      await server.until('no old file is left', async () => (await oldBytes()) === 0);
+    });
     await t.test('finalize changes no history', async () => assert.deepEqual(await readHistories(), histories));
 
     assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
