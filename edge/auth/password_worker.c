@@ -1,7 +1,7 @@
 /* Runs password jobs in a worker thread and reports their completion to the event loop.
  *
- * The thread has idle priority, so that message delivery gets the CPU first. The kernel can therefore suspend the
- * thread at any point and for any length of time, so the event loop must never wait for it. This has two consequences:
+ * The thread has a low priority, so that message delivery gets most of the CPU. On a busy host, the kernel can
+ * suspend the thread for a long time, so the event loop must never wait for it. This has two consequences:
  * - The thread is permanent. With one thread per job, the loop would block while joining each thread.
  * - The thread signals the loop through an eventfd. With uv_async_send, the loop would wait for the thread to finish
  *   that call. */
@@ -9,15 +9,18 @@
 
 #include <assert.h>
 #include <pthread.h>
-#include <sched.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "mesh/alloc.h"
 #include "mesh/thread.h"
+
+/* Beside one busy thread, this leaves the worker a quarter of a core. With SCHED_IDLE's 0.3%, logins would time out. */
+#define NICE_INCREMENT 5
 
 struct edge_password_worker {
     edge_password_worked *worked;
@@ -36,7 +39,7 @@ static void *run(void *arg)
 {
     mesh_thread_name("edge-password");
     edge_password_worker *r = arg;
-    (void)pthread_setschedparam(pthread_self(), SCHED_IDLE, &(struct sched_param){ 0 });
+    (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICE_INCREMENT); /* per thread on Linux */
     for (;;) {
         while (sem_wait(&r->next) != 0) { /* interrupted by a signal */
         }
