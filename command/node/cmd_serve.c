@@ -50,7 +50,7 @@ static void *run(void *arg)
     role_thread *t = arg;
     const mesh_node_conf *node = mesh_conf_node(t->conf, t->self);
     mesh_thread_name(mesh_role_name(node->role));
-    mesh_log_setup(node->name, mesh_log_level_of(mesh_conf_str(t->conf, "log.level")));
+    mesh_log_node_set(node->name);
     t->code = cmd_roles_run(node->role, t->conf, t->self, t->admin);
     atomic_store(&t->has_ended, true);
     mesh_loop_stop_all(); /* Stop all other roles too, because they cannot work without this one. */
@@ -137,26 +137,6 @@ static bool port_is_free(const mesh_conf *conf)
     return !taken;
 }
 
-/* Sends a test message and returns true once it is delivered. Also returns true if the store has no disk space for the
- * message. A full disk is no reason to exit: the store serves reads if it can, and resumes when space is freed. */
-static bool await_message(const char *dir, const mesh_conf *conf)
-{
-    client_url url = cmd_data_edge(conf);
-    char why[256];
-    char *token = cmd_data_probe_token(dir);
-    mesh_err err = token ? client_probe(&url, token, START_MS, store_serve_lacks_space, why, sizeof why) : MESH_IO;
-    free(token);
-    if (err == MESH_CLOSED && store_serve_lacks_space() && !mesh_loop_stopping()) {
-        fprintf(stderr, "warning: the disk is full, so %s until space is freed\n",
-                store_serve_is_open() ? "writes are rejected" : "the database cannot be opened and all requests fail");
-        return true;
-    }
-    if (token && err != MESH_OK && !mesh_loop_stopping()) {
-        cmd_args_fail("the test message was not delivered: %s", why);
-    }
-    return err == MESH_OK;
-}
-
 static bool is_listening(const client_url *url)
 {
     char port[12];
@@ -178,11 +158,10 @@ static bool is_listening(const client_url *url)
     return connected;
 }
 
-/* Replaces await_message if the server cannot sign. Returns true once the store and the edge have started. */
+/* Returns true once the store and the edge have started. */
 static bool await_roles(const mesh_conf *conf)
 {
     const client_url url = cmd_data_edge(conf);
-    fputs("parley: the self-test is skipped, because there is no edge.token_key_file to sign its token\n", stderr);
     while (!mesh_loop_stopping()) { /* a role that cannot start stops all others */
         if ((store_serve_is_open() || store_serve_lacks_space()) && is_listening(&url)) {
             return true;
@@ -190,6 +169,37 @@ static bool await_roles(const mesh_conf *conf)
         (void)usleep(START_POLL_US);
     }
     return false;
+}
+
+/* Sends a test message, and returns false if the server must exit. A timeout is no reason to exit, because the host may
+ * only be busy. Neither is a full disk: the store serves reads if it can, and resumes when space is freed. */
+static bool run_self_test(const char *dir, const mesh_conf *conf)
+{
+    if (!can_sign(conf)) {
+        fputs("parley: the self-test is skipped, because there is no edge.token_key_file to sign its token\n", stderr);
+        return await_roles(conf);
+    }
+    client_url url = cmd_data_edge(conf);
+    char why[256];
+    char *token = cmd_data_probe_token(dir);
+    mesh_err err = token ? client_probe(&url, token, START_MS, store_serve_lacks_space, why, sizeof why) : MESH_IO;
+    free(token);
+    if (err == MESH_CLOSED && store_serve_lacks_space() && !mesh_loop_stopping()) {
+        fprintf(stderr, "warning: the disk is full, so %s until space is freed\n",
+                store_serve_is_open() ? "writes are rejected" : "the database cannot be opened and all requests fail");
+        return true;
+    }
+    if (err == MESH_CLOSED && !mesh_loop_stopping()) {
+        fprintf(stderr,
+                "warning: the test message was not delivered within %d s: %s. The server keeps running; check it with "
+                "`parley doctor`.\n",
+                START_MS / 1000, why);
+        return await_roles(conf);
+    }
+    if (token && err != MESH_OK && !mesh_loop_stopping()) {
+        cmd_args_fail("the test message was not delivered: %s", why);
+    }
+    return err == MESH_OK;
 }
 
 typedef struct supervisor {
@@ -242,6 +252,17 @@ static void stop_in_order(role_thread *threads, size_t n, cmd_archive_child *arc
     }
 }
 
+static mesh_level log_level(const mesh_conf *conf)
+{
+    return mesh_log_level_of(mesh_conf_str(conf, "log.level"));
+}
+
+/* On a terminal, the routine lines of the startup would bury the banner. */
+static bool starts_quietly(const mesh_conf *conf)
+{
+    return isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && !mesh_conf_is_explicit(conf, "log.level");
+}
+
 static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
 {
     /* Run every node except the last, which is the operator and has no role to run. */
@@ -252,6 +273,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
     /* A store fails if it cannot open a file, so its tables must leave descriptors free even if the edge is full. */
     store_serve_share_files(edge_serve_spare_files(conf));
     store_serve_hold(true);
+    mesh_log_level(starts_quietly(conf) ? MESH_WARN : log_level(conf));
     for (size_t i = 0; i < n; i++) {
         threads[i] = (role_thread){ .conf = conf, .self = (mesh_peer)i, .admin = admin };
         if (pthread_create(&threads[i].thread, NULL, run, &threads[i]) != 0) {
@@ -260,9 +282,10 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
         }
         started++;
     }
-    bool up = started == n && (can_sign(conf) ? await_message(dir, conf) : await_roles(conf));
+    bool up = started == n && run_self_test(dir, conf);
     if (up) {
         print_banner(dir, conf);
+        mesh_log_level(log_level(conf));
         await_stop(&archiver);
     }
     /* Exit with status 0 if the cluster came up. A stop signal during the startup self-check also counts as success. */

@@ -17,6 +17,7 @@
 #include "command/node/paths.h"
 #include "edge/auth/jwt.h"
 #include "mesh/alloc.h"
+#include "mesh/conf/environment.h"
 #include "mesh/conf/notes.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
@@ -153,6 +154,13 @@ static mesh_err make_token_key(const char *path)
     return mesh_file_write(path, 0600, (mesh_slice){ (const uint8_t *)hex, strlen(hex) });
 }
 
+static bool environment_has_cold_bucket(void)
+{
+    char variable[MESH_VARIABLE_SIZE];
+    const char *url = mesh_environment_get("cold.s3_url", variable);
+    return url != NULL && url[0] != '\0';
+}
+
 static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, const char *keys)
 {
     char hash_key[33];
@@ -168,7 +176,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     }
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
-        if (plan->one_process && !plan->restored) {
+        if (plan->one_process && !plan->restored && !environment_has_cold_bucket()) {
             mesh_buf_puts(&text, "cold\n    dir = \"cold\"\n");
         }
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
