@@ -20,7 +20,7 @@ options (defaults in parentheses):
          --edges N (2)  --routers N (2)  --shards N (1)  --replicas N (1)  --push N (1)
          --data DIR (./data)  --port P (8080)  --no-build
 --replicas is the number of stores per shard: 1, 3 or 5. Stores are numbered store1, store2 ... in shard order.
-A new cluster stores uploaded files in DIR/media.
+A new cluster stores uploaded files in DIR/media, unless PARLEY_MEDIA_S3_URL is set.
 If the config has an archive, `parley archive` runs too. As a NODE, its name is archiver.
 EOT
 }
@@ -118,21 +118,28 @@ replicas_of_conf() { # prints the replica count, such as 3, or 3,3,1 if the shar
     fi
 }
 
+counted() { # NUMBER NOUN
+    if [ "$1" -eq 1 ]; then echo "1 $2"; else echo "$1 $2s"; fi
+}
+
+nodes_in_words() { # ROLE [NOUN]
+    counted "$(nodes "$1" | wc -l)" "${2:-$1}"
+}
+
 stores_in_words() {
     local n shards
     n=$(nodes store | wc -l) shards=$(shards_of_conf)
     if [ "$n" -eq 1 ]; then
         echo "1 store"
     else
-        echo "$n stores ($shards $([ "$shards" -eq 1 ] && echo shard || echo shards) of $(replicas_of_conf | sed "s:,:, :g"))"
+        echo "$n stores ($(counted "$shards" shard) of $(replicas_of_conf | sed "s:,:, :g"))"
     fi
 }
 
 extras_in_words() {
-    local n files
-    n=$(nodes push | wc -l)
+    local files
     files=$("$parley" config get "$conf" media.dir)$("$parley" config get "$conf" media.s3_url)
-    echo "$n push $([ "$n" -eq 1 ] && echo node || echo nodes), $([ -n "$files" ] || echo 'no ')file storage"
+    echo "$(nodes_in_words push 'push node'), $([ -n "$files" ] || echo 'no ')file storage"
 }
 
 has_archive() { # older versions lack these settings
@@ -272,8 +279,10 @@ up() {
     if [ ! -e "$conf" ]; then
         edges=${edges:-2} routers=${routers:-2} shards=${shards:-1} replicas=${replicas:-1} push=${push:-1} port=${port:-8080}
         need_ports_of_plan
+        local media=(--media media)
+        [ -z "${PARLEY_MEDIA_S3_URL:-}" ] || media=()
         "$parley" init --data "$data" --edges "$edges" --routers "$routers" --shards "$shards" --replicas "$replicas" \
-            --push "$push" --media media --port "$port"
+            --push "$push" "${media[@]}" --port "$port"
         read_conf
     else
         read_conf
@@ -300,7 +309,7 @@ up() {
     ann=$("$parley" token ann --name Ann --once --data "$data")
     bob=$("$parley" token bob --name Bob --once --data "$data")
     cat <<EOT
-parley is up: $(nodes edge | wc -l) edges on port $port, $(nodes router | wc -l) routers, $(stores_in_words), $(extras_in_words); data in $data
+parley is up: $(nodes_in_words edge) on port $port, $(nodes_in_words router), $(stores_in_words), $(extras_in_words); data in $data
 
   open  http://127.0.0.1:$port/
 

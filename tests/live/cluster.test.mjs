@@ -1,13 +1,15 @@
 // Tests scripts/cluster.sh: up, status, kill, start and down.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { promisify } from 'node:util';
 import { callApi } from '../lib/api.mjs';
 import { Client } from '../lib/client.mjs';
-import { Cluster, freePort, get, parley, tempDir, until } from '../lib/cluster.mjs';
+import { Cluster, environment, freePort, get, parley, tempDir, until } from '../lib/cluster.mjs';
 import { checkExit } from '../lib/sanitizers.mjs';
+import { standIn } from '../lib/storage.mjs';
 
 let cluster; // provides the directory, port and tokens; the script starts the nodes
 
@@ -87,7 +89,7 @@ test('a new cluster has a push node and file storage, and listens only on the po
   const fresh = (...words) => script(...words, '--data', data, '--port', String(port));
   t.after(() => fresh('down'));
   const up = fresh('up', '--edges', '1', '--routers', '1');
-  assert.match(up.out, /1 store, 1 push node, file storage; data in/);
+  assert.match(up.out, /1 edge on port \d+, 1 router, 1 store, 1 push node, file storage; data in/);
   assert.match(fresh('status').out, /^push1 +push +up/m);
   assert.ok(existsSync(join(data, 'media/key')), 'the edge has opened the media directory');
 
@@ -98,6 +100,19 @@ test('a new cluster has a push node and file storage, and listens only on the po
     return own.map((line) => Number(/:(\d+) /.exec(line)[1]) - port).sort();
   };
   assert.deepEqual(['edge1', 'store1', 'router1', 'push1'].map(ports), [[0], [1000], [1001, 2001], [1002]]);
+});
+
+test('a new cluster with a file bucket in the environment starts', async (t) => {
+  const [top, port, bucket] = [tempDir('bucket'), await freePort(4), await standIn()];
+  const keyFile = join(top, 's3.key');
+  writeFileSync(keyFile, Object.values(bucket.key).join('\n'), { mode: 0o600 });
+  const s3 = { MEDIA_S3_URL: bucket.url, MEDIA_S3_REGION: bucket.region, MEDIA_S3_KEY_FILE: keyFile };
+  const options = ['--data', join(top, 'data'), '--port', String(port), '--no-build'];
+  const env = { ...environment(s3), PARLEY: parley };
+  const fresh = (...words) => promisify(execFile)('scripts/cluster.sh', [...words, ...options], { env });
+  t.after(() => fresh('down').finally(() => bucket.stop()));
+  const { stdout } = await fresh('up', '--edges', '1', '--routers', '1', '--push', '0');
+  assert.match(stdout, /0 push nodes, file storage/);
 });
 
 test('a config error is reported once and fails the command', () => {
