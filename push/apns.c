@@ -6,7 +6,6 @@
 
 #include "mesh/alloc.h"
 #include "mesh/text_file.h"
-#include "push/crypt.h"
 #include "push/json.h"
 #include "push/sign.h"
 
@@ -38,16 +37,6 @@ static mesh_err refresh(push_apns *apns, mesh_time now)
     return err;
 }
 
-/* Returns true for an intact P-256 private key. libjwt does not validate keys: it would sign with a damaged key or a
- * key on another curve, and would prompt for the passphrase of an encrypted key. */
-static bool is_p256_key(mesh_slice pem)
-{
-    push_pair *pair = NULL;
-    mesh_err err = push_crypt_pair_read(pem, &pair);
-    push_crypt_pair_destroy(&pair);
-    return err == MESH_OK;
-}
-
 push_apns *push_apns_new(const mesh_conf *conf, const char **why)
 {
     const char *file = mesh_conf_str(conf, "push.apns_key_file");
@@ -64,7 +53,7 @@ push_apns *push_apns_new(const mesh_conf *conf, const char **why)
         *why = "push.apns_key_id, push.apns_team and push.apns_apps must also be set";
     }
     mesh_buf_put(&apns->key, "", 1);
-    if (!*why && (!is_p256_key(mesh_buf_slice(&apns->key)) || refresh(apns, mesh_clock_now()) != MESH_OK)) {
+    if (!*why && refresh(apns, mesh_clock_now()) != MESH_OK) {
         *why = "push.apns_key_file does not contain a valid APNs key";
     }
     if (*why) {

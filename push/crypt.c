@@ -1,4 +1,4 @@
-/* Encrypts Web Push payloads, and generates and validates the keys for push services. */
+/* Encrypts Web Push payloads, signs tokens, and generates and validates the keys for push services. */
 #include "push/crypt.h"
 
 #include <assert.h>
@@ -65,20 +65,26 @@ mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t p
     return MESH_OK;
 }
 
-/* Reads a private key from PEM. Returns NULL if there is none, or if its private and public parts do not match. */
-static EVP_PKEY *read_private_key(mesh_slice pem)
+static EVP_PKEY *parse_private_key(mesh_slice pem)
 {
     /* Pass an empty passphrase. With NULL, OpenSSL would prompt on the terminal for an encrypted key. */
     static char no_passphrase[] = "";
     BIO *file = BIO_new_mem_buf(pem.data, (int)pem.size);
     EVP_PKEY *key = file ? PEM_read_bio_PrivateKey(file, NULL, NULL, no_passphrase) : NULL;
+    BIO_free(file);
+    return key;
+}
+
+/* Reads a private key from PEM. Returns NULL if there is none, or if its private and public parts do not match. */
+static EVP_PKEY *read_private_key(mesh_slice pem)
+{
+    EVP_PKEY *key = parse_private_key(pem);
     EVP_PKEY_CTX *context = key ? EVP_PKEY_CTX_new_from_pkey(NULL, key, NULL) : NULL;
     if (!context || EVP_PKEY_pairwise_check(context) != 1) {
         EVP_PKEY_free(key);
         key = NULL;
     }
     EVP_PKEY_CTX_free(context);
-    BIO_free(file);
     ERR_clear_error();
     return key;
 }
@@ -131,6 +137,61 @@ void push_crypt_pair_point(const push_pair *pair, uint8_t point[PUSH_POINT])
     size_t size = 0;
     int ok = EVP_PKEY_get_octet_string_param(pair, OSSL_PKEY_PARAM_PUB_KEY, point, PUSH_POINT, &size);
     assert(ok && size == PUSH_POINT);
+}
+
+/* ---- signatures ---- */
+
+static mesh_err sign_sha256(EVP_PKEY *key, mesh_slice text, mesh_buf *out)
+{
+    size_t size = (size_t)EVP_PKEY_get_size(key);
+    mesh_buf_reserve(out, size);
+    EVP_MD_CTX *context = EVP_MD_CTX_new();
+    assert(context);
+    bool ok = EVP_DigestSignInit(context, NULL, EVP_sha256(), NULL, key) == 1 &&
+              EVP_DigestSign(context, out->data + out->size, &size, text.data, text.size) == 1;
+    EVP_MD_CTX_free(context);
+    if (!ok) {
+        return MESH_MALFORMED;
+    }
+    out->size += size;
+    return MESH_OK;
+}
+
+mesh_err push_crypt_sign_rs256(mesh_slice pem, mesh_slice text, mesh_buf *out)
+{
+    EVP_PKEY *key = parse_private_key(pem); /* validating an RSA key is slow, so that is left to startup */
+    mesh_err err = key && EVP_PKEY_is_a(key, "RSA") ? sign_sha256(key, text, out) : MESH_MALFORMED;
+    EVP_PKEY_free(key);
+    ERR_clear_error();
+    return err;
+}
+
+/* Converts an ECDSA signature from DER to two numbers of fixed size. */
+static void put_ecdsa_numbers(mesh_slice der, mesh_buf *out)
+{
+    ECDSA_SIG *signature = d2i_ECDSA_SIG(NULL, &der.data, (long)der.size);
+    assert(signature);
+    int r_size = BN_bn2binpad(ECDSA_SIG_get0_r(signature), mesh_buf_grow(out, PUSH_SECRET), PUSH_SECRET);
+    int s_size = BN_bn2binpad(ECDSA_SIG_get0_s(signature), mesh_buf_grow(out, PUSH_SECRET), PUSH_SECRET);
+    assert(r_size == PUSH_SECRET && s_size == PUSH_SECRET);
+    ECDSA_SIG_free(signature);
+}
+
+mesh_err push_crypt_sign_es256(mesh_slice pem, mesh_slice text, mesh_buf *out)
+{
+    push_pair *pair = NULL;
+    mesh_buf der = { 0 };
+    mesh_err err = push_crypt_pair_read(pem, &pair);
+    if (err == MESH_OK) {
+        err = sign_sha256(pair, text, &der);
+    }
+    if (err == MESH_OK) {
+        put_ecdsa_numbers(mesh_buf_slice(&der), out);
+    }
+    mesh_buf_fini(&der);
+    push_crypt_pair_destroy(&pair);
+    ERR_clear_error();
+    return err;
 }
 
 /* ---- encryption ---- */

@@ -1,4 +1,4 @@
-/* P-256 keys and Web Push payload encryption. Wraps OpenSSL.
+/* P-256 keys, signatures and Web Push payload encryption. Wraps OpenSSL.
  *
  * References: RFC 8291 (key derivation), RFC 8188 (aes128gcm). */
 #ifndef PUSH_CRYPT_H
@@ -30,6 +30,11 @@ void push_crypt_pair_destroy(push_pair **pair_p);
 
 bool push_crypt_is_rsa_key(mesh_slice pem);   /* true for an intact, unencrypted RSA private key */
 bool push_crypt_is_ca_file(const char *path); /* true for a readable, intact PEM file of certificates */
+
+/* These functions append the signature of `text` in the format of a JWT (RFC 7518, 3.3 and 3.4). They return
+ * MESH_MALFORMED if `pem` is not a private key for the algorithm. */
+MESH_MUST mesh_err push_crypt_sign_rs256(mesh_slice pem, mesh_slice text, mesh_buf *out);
+MESH_MUST mesh_err push_crypt_sign_es256(mesh_slice pem, mesh_slice text, mesh_buf *out);
 
 typedef struct push_seal {
     const uint8_t *point; /* the subscription's p256dh key, PUSH_POINT bytes */

@@ -1,39 +1,46 @@
-/* Signs JWTs for APNs, FCM and Web Push with libjwt. */
+/* Signs JWTs for APNs, FCM and Web Push. */
 #include "push/sign.h"
 
-#include <errno.h>
-#include <jwt.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/jwt.h"
+#include "push/crypt.h"
 
-static int add(jwt_t *jwt, const char *name, const char *value)
+static json_t *optional_time(int64_t seconds)
 {
-    return value ? jwt_add_grant(jwt, name, value) : 0;
+    return seconds > 0 ? json_integer(seconds) : NULL;
 }
 
-static int add_time(jwt_t *jwt, const char *name, int64_t value)
+/* Writes the text to sign. Returns MESH_MALFORMED if a claim is not UTF-8. */
+static mesh_err begin(const char *algorithm, const push_claims *claims, mesh_buf *token)
 {
-    return value > 0 ? jwt_add_grant_int(jwt, name, (long)value) : 0;
+    json_t *header = json_pack("{s:s, s:s, s:s*}", "alg", algorithm, "typ", "JWT", "kid", claims->kid);
+    json_t *body = json_pack("{s:o*, s:o*, s:s*, s:s*, s:s*, s:s*}", "iat", optional_time(claims->iat), "exp",
+                             optional_time(claims->exp), "iss", claims->iss, "aud", claims->aud, "sub", claims->sub,
+                             "scope", claims->scope);
+    const bool is_valid = header != NULL && body != NULL;
+    if (is_valid) {
+        mesh_jwt_begin(header, body, token);
+    }
+    json_decref(header);
+    json_decref(body);
+    return is_valid ? MESH_OK : MESH_MALFORMED;
 }
 
 mesh_err push_sign(push_sign_algorithm way, const char *pem, const push_claims *claims, char **token_p)
 {
-    jwt_t *jwt;
-    if (jwt_new(&jwt) != 0) {
-        return MESH_MALFORMED;
+    const mesh_slice key = { (const uint8_t *)pem, strlen(pem) };
+    mesh_buf token = { 0 }, signature = { 0 };
+    mesh_err err = begin(way == PUSH_ES256 ? "ES256" : "RS256", claims, &token);
+    if (err == MESH_OK) {
+        const mesh_slice text = mesh_buf_slice(&token);
+        err = way == PUSH_ES256 ? push_crypt_sign_es256(key, text, &signature)
+                                : push_crypt_sign_rs256(key, text, &signature);
     }
-    jwt_alg_t algorithm = way == PUSH_ES256 ? JWT_ALG_ES256 : JWT_ALG_RS256;
-    int wrong = jwt_set_alg(jwt, algorithm, (const unsigned char *)pem, (int)strlen(pem));
-    wrong |= claims->kid ? jwt_add_header(jwt, "kid", claims->kid) : 0;
-    wrong |= add(jwt, "iss", claims->iss) | add(jwt, "aud", claims->aud) | add(jwt, "sub", claims->sub);
-    wrong |= add(jwt, "scope", claims->scope) | add_time(jwt, "iat", claims->iat) | add_time(jwt, "exp", claims->exp);
-    char *token = wrong ? NULL : jwt_encode_str(jwt);
-    if (token) {
-        *token_p = mesh_strdup(token);
-        free(token);
+    if (err == MESH_OK) {
+        *token_p = mesh_jwt_finish(&token, mesh_buf_slice(&signature));
     }
-    jwt_free(jwt);
-    return token ? MESH_OK : MESH_MALFORMED;
+    mesh_buf_fini(&token);
+    mesh_buf_fini(&signature);
+    return err;
 }

@@ -2,17 +2,15 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
-#include <jwt.h>
-#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "edge/auth/jwt.h"
 #include "edge/auth/permissions.h"
-#include "mesh/alloc.h"
 #include "mesh/file.h"
+#include "mesh/hmac.h"
+#include "mesh/jwt.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"
 
@@ -67,61 +65,67 @@ const char *edge_jwt_key_error(mesh_err err)
                                    : "is a public key, not a secret; put it in edge.token_jwks_file";
 }
 
+/* Adds a member to the object, which takes the value. */
+static void add(json_t *object, const char *name, json_t *value)
+{
+    const int rc = json_object_set_new(object, name, value);
+    assert(rc == 0);
+}
+
+/* `once` marks the result as a one-time code. */
+static char *sign_json(mesh_slice key, const json_t *body, bool once)
+{
+    assert(key.size > 0 && body != NULL);
+    json_t *header = json_pack("{s:s, s:s}", "alg", "HS256", "typ", "JWT");
+    if (once) {
+        add(header, "crit", json_pack("[s]", EDGE_JWT_ONCE));
+        add(header, EDGE_JWT_ONCE, json_true());
+    }
+    mesh_buf token = { 0 };
+    mesh_jwt_begin(header, body, &token);
+    json_decref(header);
+    uint8_t mac[MESH_HMAC_SIZE];
+    mesh_hmac(key, token.data, token.size, mac);
+    return mesh_jwt_finish(&token, (mesh_slice){ mac, sizeof mac });
+}
+
 char *edge_jwt_create(mesh_slice key, const char *user, const char *tenant, const char *name, int64_t now_s,
                       int64_t ttl_s)
 {
-    assert(key.size > 0 && key.size <= INT_MAX && mesh_id_user_valid(user));
-    jwt_t *jwt = NULL;
-    int rc = jwt_new(&jwt);
-    assert(rc == 0);
-    rc |= jwt_set_alg(jwt, JWT_ALG_HS256, key.data, (int)key.size);
-    rc |= jwt_add_grant(jwt, "sub", user);
-    rc |= jwt_add_grant_int(jwt, "iat", (long)now_s);
-    rc |= jwt_add_grant_int(jwt, "exp", (long)(now_s + ttl_s));
-    if (tenant != NULL) {
-        rc |= jwt_add_grant(jwt, "tenant", tenant);
-    }
-    if (name != NULL) {
-        rc |= jwt_add_grant(jwt, "name", name);
-    }
-    char *encoded = jwt_encode_str(jwt);
-    assert(rc == 0 && encoded != NULL);
-    char *token = mesh_strdup(encoded);
-    free(encoded);
-    jwt_free(jwt);
+    assert(mesh_id_user_valid(user));
+    json_t *body = json_pack("{s:s, s:s*, s:s*}", "sub", user, "tenant", tenant, "name", name);
+    add(body, "iat", json_integer(now_s));
+    add(body, "exp", json_integer(now_s + ttl_s));
+    char *token = sign_json(key, body, false);
+    json_decref(body);
     return token;
 }
 
 static char *sign(mesh_slice key, const edge_jwt_claims *claims, bool once)
 {
-    char times[96], account[17];
-    (void)snprintf(account, sizeof account, "%016llx", (unsigned long long)claims->account);
-    assert(key.size > 0 && key.size <= INT_MAX && mesh_id_user_valid(claims->user));
-    (void)snprintf(times, sizeof times, "{\"iat\":%.3f,\"exp\":%.3f}", (double)claims->issued_ms / 1000,
-                   (double)claims->exp_ms / 1000);
-    jwt_t *jwt = NULL;
-    int rc = jwt_new(&jwt);
-    assert(rc == 0);
-    rc |= once ? jwt_add_headers_json(jwt, "{\"crit\":[\"" EDGE_JWT_ONCE "\"],\"" EDGE_JWT_ONCE "\":true}") : 0;
-    rc |= jwt_set_alg(jwt, JWT_ALG_HS256, key.data, (int)key.size);
-    rc |= jwt_add_grants_json(jwt, times);
-    rc |= jwt_add_grant(jwt, "sub", claims->user);
-    rc |= jwt_add_grant(jwt, "tenant", claims->tenant);
-    rc |= jwt_add_grant(jwt, "jti", claims->jti);
-    rc |= claims->device[0] != '\0' ? jwt_add_grant(jwt, "device", claims->device) : 0;
-    if (claims->rights == EDGE_RIGHTS_READ_ONLY) {
-        rc |= jwt_add_grant(jwt, "rights", claims->guest ? "read_only " EDGE_JWT_GUEST_RIGHT : "read_only");
-    } else if (claims->guest) {
-        rc |= jwt_add_grant(jwt, "rights", EDGE_JWT_GUEST_RIGHT);
+    assert(mesh_id_user_valid(claims->user));
+    json_t *body = json_pack("{s:s, s:s, s:s}", "sub", claims->user, "tenant", claims->tenant, "jti", claims->jti);
+    add(body, "iat", json_real((double)claims->issued_ms / 1000));
+    add(body, "exp", json_real((double)claims->exp_ms / 1000));
+    if (claims->device[0] != '\0') {
+        add(body, "device", json_string(claims->device));
     }
-    rc |= claims->account != 0 ? jwt_add_grant(jwt, EDGE_JWT_ACCOUNT, account) : 0;
-    rc |= claims->app ? jwt_add_grant_bool(jwt, "app", 1) : 0;
-    rc |= claims->name[0] != '\0' ? jwt_add_grant(jwt, "name", claims->name) : 0;
-    char *encoded = jwt_encode_str(jwt);
-    assert(rc == 0 && encoded != NULL);
-    char *token = mesh_strdup(encoded);
-    free(encoded);
-    jwt_free(jwt);
+    if (claims->rights == EDGE_RIGHTS_READ_ONLY) {
+        add(body, "rights", json_string(claims->guest ? "read_only " EDGE_JWT_GUEST_RIGHT : "read_only"));
+    } else if (claims->guest) {
+        add(body, "rights", json_string(EDGE_JWT_GUEST_RIGHT));
+    }
+    if (claims->account != 0) {
+        add(body, EDGE_JWT_ACCOUNT, json_sprintf("%016llx", (unsigned long long)claims->account));
+    }
+    if (claims->app) {
+        add(body, "app", json_true());
+    }
+    if (claims->name[0] != '\0') {
+        add(body, "name", json_string(claims->name));
+    }
+    char *token = sign_json(key, body, once);
+    json_decref(body);
     return token;
 }
 

@@ -6,30 +6,38 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <jwt.h>
+#include <openssl/hmac.h>
 #include <sodium.h>
 
 #include "edge/auth/jwt.h"
 #include "edge/common/unicode.h"
 #include "mesh/fault.h"
+#include "mesh/jwt.h"
 #include "tests/fixtures/test.h"
 
 static const mesh_slice key = { (const uint8_t *)"0123456789abcdef0123456789abcdef", 32 };
 #define NOW INT64_C(1800000000)
 
-/* Signs arbitrary claims with libjwt and the given algorithm. The caller frees the token. */
-static char *sign(jwt_alg_t alg, mesh_slice with, const char *claims)
+/* Signs arbitrary claims. `digest` is NULL for an empty signature. The caller frees the token. */
+static char *sign_as(const char *alg, const EVP_MD *digest, const char *claims)
 {
-    jwt_t *jwt;
-    assert_int_equal(jwt_new(&jwt), 0);
-    if (alg != JWT_ALG_NONE) {
-        assert_int_equal(jwt_set_alg(jwt, alg, with.data, (int)with.size), 0);
+    json_t *header = json_pack("{s:s, s:s}", "alg", alg, "typ", "JWT"), *body = json_loads(claims, 0, NULL);
+    assert_non_null(body);
+    mesh_buf token = { 0 };
+    mesh_jwt_begin(header, body, &token);
+    json_decref(header);
+    json_decref(body);
+    uint8_t mac[EVP_MAX_MD_SIZE] = { 0 };
+    unsigned size = 0;
+    if (digest != NULL) {
+        assert_non_null(HMAC(digest, key.data, (int)key.size, token.data, token.size, mac, &size));
     }
-    assert_int_equal(jwt_add_grants_json(jwt, claims), 0);
-    char *token = jwt_encode_str(jwt);
-    assert_non_null(token);
-    jwt_free(jwt);
-    return token;
+    return mesh_jwt_finish(&token, (mesh_slice){ mac, size });
+}
+
+static char *sign(const char *claims)
+{
+    return sign_as("HS256", EVP_sha256(), claims);
 }
 
 static const char *audience = "parley chat.example";
@@ -59,7 +67,7 @@ static uint32_t check(const char *token, int64_t now, edge_jwt_claims *out)
 
 static uint32_t check_claims(const char *claims, edge_jwt_claims *out)
 {
-    char *token = sign(JWT_ALG_HS256, key, claims);
+    char *token = sign(claims);
     uint32_t fault = check(token, NOW, out);
     free(token);
     return fault;
@@ -171,7 +179,7 @@ TEST(each_rejection_has_a_reason)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_jwt_claims c;
-        char *token = sign(JWT_ALG_HS256, key, rows[i].claims);
+        char *token = sign(rows[i].claims);
         assert_string_equal(edge_jwt_refusal_get(reason_of(token, NOW, &c))->name, rows[i].name);
         free(token);
     }
@@ -320,16 +328,16 @@ TEST(other_algorithms_are_rejected)
 {
     edge_jwt_claims c;
     const char *good = "{\"sub\":\"a\",\"exp\":1800000100}";
-    jwt_alg_t others[] = { JWT_ALG_NONE, JWT_ALG_HS384, JWT_ALG_HS512 };
+    char *others[] = { sign_as("none", NULL, good), sign_as("HS384", EVP_sha384(), good),
+                       sign_as("HS512", EVP_sha512(), good) };
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        char *token = sign(others[i], key, good);
-        assert_int_equal(check(token, NOW, &c), FAULT_UNAUTHORIZED);
-        free(token);
+        assert_int_equal(check(others[i], NOW, &c), FAULT_UNAUTHORIZED);
+        free(others[i]);
     }
-    /* Headers with the algorithms none, RS256 and one that libjwt does not know, each with a nonempty signature. */
+    /* Headers with the algorithms none, RS256 and an unknown one, each with a nonempty signature. */
     static const char *heads[] = { "eyJhbGciOiJub25lIiwidHlwIjoiSldUIn0", "eyJhbGciOiJSUzI1NiIsInR5cCI6IkpXVCJ9",
                                    "eyJhbGciOiJYWCJ9" };
-    char *signed_one = sign(JWT_ALG_HS256, key, good);
+    char *signed_one = sign(good);
     const char *body = strchr(signed_one, '.');
     for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
         char token[512];
