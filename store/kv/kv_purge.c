@@ -32,7 +32,7 @@
 #define KV_TABLE_TRIES 1000
 #define KV_LAST_PREFIX 0xfffffeu /* follows the table and slot of every key */
 
-static const uint8_t slots_key[2] = STORE_KV_FILES_PURGE_KEY;
+static const mesh_slice slots_key = { (const uint8_t *)STORE_KV_FILES_PURGE_KEY, sizeof STORE_KV_FILES_PURGE_KEY - 1 };
 
 /* ---- slots to purge ---- */
 
@@ -65,16 +65,16 @@ static void put_slots(const store_kv *kv, store_kv_batch *batch)
         all.bits[i] |= kv->merging.bits[i];
     }
     if (is_empty(&all)) {
-        store_kv_batch_delete(batch, (mesh_slice){ slots_key, sizeof slots_key });
+        store_kv_batch_delete(batch, slots_key);
     } else {
-        store_kv_batch_put(batch, (mesh_slice){ slots_key, sizeof slots_key }, (mesh_slice){ all.bits, sizeof all });
+        store_kv_batch_put(batch, slots_key, (mesh_slice){ all.bits, sizeof all });
     }
 }
 
 mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size)
 {
     mesh_buf value = { 0 };
-    mesh_err err = store_kv_get(kv, (mesh_slice){ slots_key, sizeof slots_key }, &value);
+    mesh_err err = store_kv_get(kv, slots_key, &value);
     if (err == MESH_OK && value.size == sizeof kv->purge_slots.bits) {
         memcpy(kv->purge_slots.bits, value.data, value.size);
     } else if (err != MESH_NOT_FOUND) {
