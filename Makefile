@@ -1,5 +1,32 @@
-# `make` builds build/release/parley and the web app. `make check` builds with sanitizers and runs lint and all tests.
-# MODE selects release, plain, asan, tsan or fuzz. V=1 prints the full commands. See CONTRIBUTING.md.
+define HELP
+Building
+  make                         the server in build/release/parley, and the web app
+  make libparley               the C client library
+  make install                 installs both under PREFIX (/usr/local) and DESTDIR
+  make deb                     Debian packages in build/deb
+  make dist                    a self-contained tarball in build/dist
+  make docs                    the manual as a site in build/docs
+  make clean                   removes the folder build
+
+Developing (see CONTRIBUTING.md)
+  make test T=WORD [NAME=RE]   runs the test files with WORD in their path
+  make quick                   lints your changes, and runs their folders' unit tests
+  make check                   all tests and linters of the server, the JavaScript SDK and the web app
+  make lint                    the static checks
+  make format                  formats the code
+  make generate                updates the generated SDK types and reference pages
+  make bench                   the benchmarks
+  make compile_commands.json   the compilation database, for clangd and editors
+
+Variables
+  MODE=release|plain|asan|tsan   the default is release, or asan for tests
+  CC, AR, PKG_CONFIG, PROTOC     the tools
+  CPPFLAGS, CFLAGS, LDFLAGS      added to the mode's flags; run `make clean` after changing them
+  WERROR=1|0                     whether warnings are errors; by default only in tests with Debian 12's gcc
+  LTO=                           turns off link-time optimization
+  V=1                            prints the full commands
+endef
+
 MODE ?= release
 B := build/$(MODE)
 # Searching the built-in rules for every header and dependency file would take most of the time of a small build.
@@ -10,10 +37,20 @@ ifeq ($(MAKELEVEL)$(filter-out all libparley install install-% deb dist build/%,
 MAKEFLAGS += -j$(JOBS)
 endif
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
-PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libjwt libsodium libuv raft libmicrohttpd libcurl openssl zlib libedit libutf8proc libisal
-WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Werror
+OBJCOPY ?= objcopy
+PKG_CONFIG ?= pkg-config
+# protoc-c is deprecated, but older systems may have it without protoc.
+PROTOC ?= $(if $(shell command -v protoc),protoc,protoc-c)
+PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libsodium libuv raft libmicrohttpd libcurl openssl zlib libedit libutf8proc libisal
+# The caller's flags follow ours, so that they take precedence. Assertions protect stored data, and always stay enabled.
+USER_FLAGS := $(CPPFLAGS) $(CFLAGS) $(if $(findstring NDEBUG,$(CPPFLAGS) $(CFLAGS)),-UNDEBUG)
+# Warnings depend on the compiler and its flags, so they stop only a test build with the compiler and flags of CI.
+ifeq ($(filter release,$(MODE))$(strip $(USER_FLAGS)),)
+WERROR ?= $(shell $(CC) --version | grep -c 'Debian 12\.2\.')
+endif
+WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes $(if $(filter 1,$(WERROR)),-Werror)
 HARDEN := -fstack-protector-strong -fPIE
-CFLAGS_release := -O2 -g -fno-plt -D_FORTIFY_SOURCE=2
+CFLAGS_release := -O2 -g -fno-plt $(if $(findstring _FORTIFY_SOURCE,$(USER_FLAGS)),,-D_FORTIFY_SOURCE=2)
 # -g1 is enough for stack traces and builds faster. For a debugger, add `DEBUG=-g`.
 DEBUG ?= -g1
 # Without sanitizers or link-time optimization: the quickest way to build and run all tests.
@@ -30,13 +67,15 @@ LDFLAGS_tsan := -fsanitize=thread
 LDFLAGS_fuzz := -fsanitize=address,undefined
 # Link-time optimization of the release build. `LTO=` turns it off, which makes relinking much faster.
 LTO ?= $(if $(filter release/gcc,$(MODE)/$(CC)),-flto=auto)
-CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell pkg-config --cflags $(PKGS))
-CFLAGS := $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(WARN)
-LDLIBS := $(shell pkg-config --libs $(PKGS)) -lpthread -lm
+OWN_CPPFLAGS := -std=c11 -D_GNU_SOURCE -I. -I$(B)/proto $(shell $(PKG_CONFIG) --cflags $(PKGS))
+OWN_CFLAGS := $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(WARN)
+LINK_FLAGS := $(LDFLAGS_$(MODE)) $(LTO) $(CFLAGS) $(LDFLAGS)
+LDLIBS := $(shell $(PKG_CONFIG) --libs $(PKGS)) -lpthread -lm
 
 # LevelDB is linked statically, so that store/kv/kv_overrides.c can replace some of its calls. Where only the
 # shared library is installed, the replacements have no effect, and a large store uses more CPU and reads more data.
-LEVELDB_A := $(wildcard $(shell $(CC) -print-file-name=libleveldb.a))
+LEVELDB_A := $(firstword $(wildcard $(patsubst -L%,%/libleveldb.a,$(filter -L%,$(LDFLAGS))) \
+    $(shell $(CC) -print-file-name=libleveldb.a)))
 LEVELDB_WARNING := libleveldb.a was not found; with the shared LevelDB library, a large store is slower
 LEVELDB_WRAP := _ZN7leveldb7Version11UpdateStatsERKNS0_8GetStatsE \
     _ZN7leveldb7Version26PickLevelForMemTableOutputERKNS_5SliceES3_ _ZN7leveldb6crc32c6ExtendEjPKcm \
@@ -52,20 +91,22 @@ LDLIBS += $(foreach f,$(LEVELDB_WRAP),-Wl,--wrap=$(f),--undefined=__wrap_$(f))
 # Debian 12 ships llhttp as source (node-llhttp). Later releases ship it as a library (libllhttp-dev).
 LLHTTP := $(wildcard /usr/share/llhttp/*.c)
 LLHTTP_O := $(LLHTTP:/usr/share/%.c=$(B)/%.o)
-CPPFLAGS += $(if $(LLHTTP),-isystem /usr/share/include/llhttp)
+OWN_CPPFLAGS += $(if $(LLHTTP),-isystem /usr/share/include/llhttp)
 LDLIBS += $(if $(LLHTTP),,-lllhttp)
 
 # $(call show,LABEL) before a command prints the label and the target instead of the command, or nothing with `make -s`.
 Q := $(if $(filter 1,$(V)),,@)
 SILENT := $(findstring s,$(firstword -$(MAKEFLAGS)))
 show = $(Q)$(if $(Q),$(if $(SILENT),,printf '  %-6s %s\n' $(1) $@;))
-LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $^
+without_pie = $(filter-out -pie -no-pie,$(1))
+LINK = $(call show,LD) $(CC) $(LINK_FLAGS) -o $@ $^
 
 PROTOS := client mesh store
 PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h) $(B)/proto/client_descriptions.h
 PROTO_O := $(PROTOS:%=$(B)/proto/%.pack.o)
-sources = $(sort $(shell find $(1) -name '$(or $(2),*.c)'))
-LIB_C := $(filter-out command/main.c,$(call sources,mesh presence edge router push store client command))
+sources = $(sort $(shell find -H $(1) -name '$(or $(2),*.c)'))
+RAFT_PROBE := store/consensus/libraft_probe.c
+LIB_C := $(filter-out command/main.c $(RAFT_PROBE),$(call sources,mesh presence edge router push store client command))
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
 UNIT := $(patsubst %.c,$(B)/%,$(call sources,tests/unit,test_*.c))
 FIXTURE_O := $(patsubst %.c,$(B)/%.o,$(call sources,tests/fixtures))
@@ -81,7 +122,7 @@ build/web/index.html: | $(if $(filter all,$(or $(MAKECMDGOALS),all)),$(B)/parley
 
 $(B)/proto/%.pb-c.c $(B)/proto/%.pb-c.h &: proto/%.proto
 	@mkdir -p $(B)/proto
-	$(call show,PROTOC) protoc-c --proto_path=proto --c_out=$(B)/proto $<
+	$(call show,PROTOC) $(PROTOC) --proto_path=proto --c_out=$(B)/proto $<
 
 # SCHEMA.pack.c includes SCHEMA.pb-c.c, so a program that links a descriptor also links its pack functions.
 $(B)/proto/%.pack.c: $(B)/proto/%.pb-c.c proto/pack.awk
@@ -92,15 +133,15 @@ $(B)/proto/client_descriptions.h: proto/describe.awk proto/client.proto edge/aut
 	$(call show,GEN) awk -f $^ > $@.tmp && mv $@.tmp $@
 
 $(B)/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
-	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) -w -c -o $@ $<
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(USER_FLAGS) -w -c -o $@ $<
 
 $(B)/llhttp/%.o: /usr/share/llhttp/%.c
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1 $(CFLAGS_$(MODE)) $(HARDEN) -w -c -o $@ $<
+	$(call show,CC) $(CC) -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1 $(CFLAGS_$(MODE)) $(HARDEN) $(USER_FLAGS) -w -c -o $@ $<
 
 $(B)/%.o: %.c | $(PROTO_H)
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS) -MMD -MP -c -o $@ $<
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) $(OWN_CFLAGS) $(USER_FLAGS) -MMD -MP -c -o $@ $<
 
 $(B)/command/operator/cmd_console.o: $(wildcard web/console/*) web/app/theme.css web/app/style.css web/app/icon.svg
 $(B)/edge/openapi/openapi_descriptions.o: $(B)/proto/client_descriptions.h
@@ -109,31 +150,43 @@ $(B)/command/size/costs.o: command/size/costs.json
 # The commit that `parley version` and the status commands show. Set it yourself when building outside a Git clone.
 GIT_COMMIT ?= $(if $(wildcard .git),$(shell git rev-parse --short=8 HEAD 2>/dev/null))
 GIT_COMMIT := $(GIT_COMMIT)
-$(B)/command/main.o: private CPPFLAGS += -DGIT_COMMIT='"$(GIT_COMMIT)"'
+$(B)/command/main.o: private OWN_CPPFLAGS += -DGIT_COMMIT='"$(GIT_COMMIT)"'
 $(B)/command/main.o: $(if $(GIT_COMMIT),$(B)/commit.txt)
 $(B)/commit.txt: always
 	@mkdir -p $(@D) && { echo $(GIT_COMMIT) | cmp -s - $@ || echo $(GIT_COMMIT) > $@; }
 
-$(B)/libserver.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
+# The statuses 126, 127 and 255 mean that the probe could not start, as in a cross build.
+RAFT_ADVICE := Install libraft from the tag v0.22.1 of cowsql/raft. Its main branch has the same version number, but is incompatible.
+$(B)/raft-checked: $(RAFT_PROBE) $(wildcard $(shell $(PKG_CONFIG) --variable=libdir raft)/libraft.*)
+	@mkdir -p $(@D)
+	$(call show,PROBE) $(CC) $(OWN_CPPFLAGS) $(USER_FLAGS) $(LDFLAGS) -o $(B)/probe-raft $< $(shell $(PKG_CONFIG) --libs raft) && \
+	    $(B)/probe-raft; \
+	case $$? in \
+	0) touch $@ ;; \
+	126 | 127 | 255) echo 'warning: cannot check libraft on this host; it must be built from the tag v0.22.1' >&2 ;; \
+	*) echo 'error: $(RAFT_ADVICE)' >&2; exit 1 ;; \
+	esac
+
+$(B)/libserver.a: $(B)/raft-checked $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 	@rm -f $@
-	$(call show,AR) ar rcs $@ $^
+	$(call show,AR) $(AR) rcs $@ $(filter %.o,$^)
 
 $(B)/parley: $(B)/command/main.o $(B)/libserver.a
 	$(if $(LEVELDB_A),,$(warning warning: $(LEVELDB_WARNING)))
 	$(LINK) $(LDLIBS)
 
 # Optimizing the test cases takes longer than running them.
-$(foreach b,build/asan build/plain,$(b)/tests/unit/%.o $(b)/tests/simulation/%.o): private CFLAGS += -O0
+$(foreach b,build/asan build/plain,$(b)/tests/unit/%.o $(b)/tests/simulation/%.o): private OWN_CFLAGS += -O0
 
 # The library's copy of the generated code is slow to optimize, and its tests send few messages.
 build/asan/pic/proto/%.o build/plain/pic/proto/%.o: private CFLAGS_$(MODE) += -O0
 
 # Fixtures have short names. Hide them so that they cannot override symbols in shared libraries.
-$(B)/tests/fixtures/%.o: CFLAGS += -fvisibility=hidden
+$(B)/tests/fixtures/%.o: OWN_CFLAGS += -fvisibility=hidden
 
 $(B)/libfixtures.a: $(FIXTURE_O)
 	@rm -f $@
-	$(call show,AR) ar rcs $@ $^
+	$(call show,AR) $(AR) rcs $@ $^
 
 # tests/simulator/kv_mem.c implements store/kv/kv.h in memory. It is linked before the archive and therefore replaces
 # store/kv/kv.o in unit and simulation tests. Only tests/unit/disk uses LevelDB.
@@ -281,7 +334,15 @@ lint:
 
 # Generates the protobuf headers and prints the compiler flags, for clang-tidy. The examples include <parley.h>.
 lint-flags: $(PROTO_H)
-	@echo $(CPPFLAGS) -idirafter libparley $(filter-out -Werror,$(WARN))
+	@echo $(OWN_CPPFLAGS) $(CPPFLAGS) -idirafter libparley $(filter-out -Werror,$(WARN))
+
+compile_commands.json: always $(PROTO_H)
+	$(call show,GEN) $(MAKE) -nB V=1 $(LIB_O) $(patsubst %.c,$(B)/%.o,command/main.c $(call sources,libparley tests)) | \
+	    node scripts/compile-commands.mjs > $(B)/$@
+	@mv $(B)/$@ $@
+
+help:
+	@:$(info $(HELP))
 
 # Runs the tests of lint.sh and run-tests.sh.
 test-scripts:
@@ -338,18 +399,18 @@ dist: $(B)/parley page $(B)/archive/launcher $(B)/archive/overrides.so
 
 $(B)/archive/launcher: packaging/archive/launcher.c mesh/system.c mesh/system.h
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) $(CPPFLAGS) -O2 $(HARDEN) $(WARN) -static-pie -o $@ $(filter %.c,$^)
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) -O2 $(HARDEN) $(WARN) $(USER_FLAGS) $(call without_pie,$(LDFLAGS)) -static-pie -o $@ $(filter %.c,$^)
 
 $(B)/archive/overrides.so: packaging/archive/overrides.c
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) $(CPPFLAGS) -O2 $(PIC) $(WARN) -shared -o $@ $<
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) -O2 $(PIC) $(WARN) $(call without_pie,$(LDFLAGS)) -shared -o $@ $<
 
 clean:
 	rm -rf build
 
 -include $(shell find $(B) -name '*.d' 2>/dev/null)
 .SECONDARY:
-.PHONY: always all page unit simulation story random corpus live push http web client sdk phone fuzz chaos upgrade test quick \
+.PHONY: always all help page unit simulation story random corpus live push http web client sdk phone fuzz chaos upgrade test quick \
     check check-build check-readme check-ci check-server check-web check-phone check-sdk check-encryption \
     lint lint-flags test-scripts generate docs format install install-command deb dist clean \
     build-unit build-simulation build-random build-live build-push build-http build-web build-client build-sdk build-crypto \

@@ -11,13 +11,14 @@ LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pack.o $(B)
 # The HTTP parser is either linked as a library or compiled in (see LLHTTP in the Makefile).
 LIBPARLEY_O += $(LLHTTP:/usr/share/llhttp/%.c=$(B)/pic/llhttp/%.o)
 LIBPARLEY_LIBS := $(if $(LLHTTP),,-lllhttp)
-PIC := $(filter-out -fPIE,$(HARDEN)) -fPIC
+# objcopy cannot hide the symbols of objects that are compiled for link-time optimization.
+PIC := $(filter-out -fPIE,$(HARDEN)) $(filter-out -flto%,$(USER_FLAGS)) -fPIC
 
 libparley: $(B)/lib/$(LIBPARLEY_SO) $(B)/libparley/libparley.a
 
 $(B)/pic/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
 
 $(B)/pic/llhttp/%.o: /usr/share/llhttp/%.c
 	@mkdir -p $(@D)
@@ -25,22 +26,22 @@ $(B)/pic/llhttp/%.o: /usr/share/llhttp/%.c
 
 $(B)/pic/%.o: %.c | $(PROTO_H)
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) $(CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) $(WARN) -MMD -MP -c -o $@ $<
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) $(WARN) -MMD -MP -c -o $@ $<
 
 # Merge into one object and hide the internal symbols, so that even the static library cannot clash with a program's names.
 $(B)/libparley/parley.o: $(LIBPARLEY_O)
 	@mkdir -p $(@D)
 	$(call show,LD) $(CC) -r -nostdlib -o $@ $^
-	$(Q)objcopy --wildcard --keep-global-symbol='parley_*' $@
+	$(Q)$(OBJCOPY) --wildcard --keep-global-symbol='parley_*' $@
 
 $(B)/libparley/libparley.a: $(B)/libparley/parley.o
 	@rm -f $@
-	$(call show,AR) ar rcs $@ $^
+	$(call show,AR) $(AR) rcs $@ $^
 
 $(B)/lib/$(LIBPARLEY_SO): $(B)/libparley/parley.o libparley/libparley.map
 	@mkdir -p $(@D)
-	$(call show,LD) $(CC) -shared $(filter-out -pie -no-pie,$(LDFLAGS_$(MODE))) $(if $(filter asan,$(MODE)),,-Wl$(,)--no-undefined) \
-	    -Wl,-soname,$(LIBPARLEY_SO) -Wl,--version-script=libparley/libparley.map -o $@ $< $(shell pkg-config --libs $(LIBPARLEY_PKGS)) $(LIBPARLEY_LIBS)
+	$(call show,LD) $(CC) -shared $(call without_pie,$(LDFLAGS_$(MODE)) $(CFLAGS) $(LDFLAGS)) $(if $(filter asan,$(MODE)),,-Wl$(,)--no-undefined) \
+	    -Wl,-soname,$(LIBPARLEY_SO) -Wl,--version-script=libparley/libparley.map -o $@ $< $(shell $(PKG_CONFIG) --libs $(LIBPARLEY_PKGS)) $(LIBPARLEY_LIBS)
 
 install-lib: libparley
 	install -D -m 0644 libparley/parley.h $(DESTDIR)$(PREFIX)/include/parley.h

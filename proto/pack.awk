@@ -1,7 +1,7 @@
 # Usage: awk -f proto/pack.awk SCHEMA.pb-c.c > SCHEMA.pack.c
 #
 # Generates a size function and a pack function for each message of a schema. They call the helpers in mesh/wire_pack.h.
-# The input is the output of protoc-c, whose descriptor tables have resolved types and are sorted by field number.
+# The input is the output of protoc-gen-c, whose descriptor tables have resolved types and are sorted by field number.
 # See mesh/wire.h.
 
 BEGIN {

@@ -4,8 +4,8 @@ FUZZ_SECONDS ?= 6
 FUZZ_T := $(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
 ifeq ($(MODE),fuzz)
-CFLAGS += -w # lint and the other build modes check for warnings
-CFLAGS += -fno-inline-functions # reach.sh cannot see an inlined function
+OWN_CFLAGS += -w # lint and the other build modes check for warnings
+OWN_CFLAGS += -fno-inline-functions # reach.sh cannot see an inlined function
 build-fuzz: $(FUZZ_T:%=$(B)/tests/fuzz/fuzz_%)
 else
 build-fuzz:
@@ -21,7 +21,7 @@ fuzz-run:
 
 # The library comes last, so that the helpers can replace its disk and its clock.
 FUZZ_O := $(patsubst %,$(B)/tests/%.o,fuzz/fuzz fuzz/response fixtures/mesh/wire_reference fixtures/edge/json_reference)
-FUZZ_LINK = $(call show,LD) $(CC) $(LDFLAGS_$(MODE)) $(LTO) -o $@ $(filter %.o,$^) $(B)/libserver.a $(LDLIBS)
+FUZZ_LINK = $(call show,LD) $(CC) $(LINK_FLAGS) -o $@ $(filter %.o,$^) $(B)/libserver.a $(LDLIBS)
 
 FUZZ_CLUSTER := $(foreach t,edge http socket,$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t))
 $(FUZZ_CLUSTER): $(B)/tests/fuzz/cluster.o
