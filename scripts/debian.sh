@@ -2,7 +2,7 @@
 # Runs a command on a copy of this checkout in a minimal Debian tree, as an ordinary user with sudo. It needs root. The
 # tree is created in build/debianRELEASE from the mirror that apt uses. Later runs reuse it; delete it to start afresh.
 #
-# usage: debian.sh 11|12|13 COMMAND…
+# usage: debian.sh 11|12|13|testing COMMAND…
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=/dev/null
@@ -20,6 +20,8 @@ create_tree() { # SUITE
     # shellcheck disable=SC2016 # apt's own placeholder
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian-Security' | sed -n 1p)
     [ -n "$mirror" ] || die "apt has no mirror of Debian's security updates; enable them and run apt-get update"
+    mkdir -p "$tree/etc/dpkg/dpkg.cfg.d"
+    echo force-unsafe-io >"$tree/etc/dpkg/dpkg.cfg.d/unsafe-io" # the tree need not survive a crash
     debian_tree_create "$tree" "$1" --include=sudo
     echo "deb $mirror $1-security main" >"$tree/etc/apt/sources.list.d/security.list"
     chroot "$tree" useradd --create-home --uid 1000 tester
@@ -57,8 +59,8 @@ enter() { # TREE COMMAND…
         env -i HOME=/home/tester USER=tester LANG=C.UTF-8 PATH=/usr/local/bin:/usr/bin:/bin "${@:2}"
 }
 
-declare -A suites=([11]=bullseye [12]=bookworm [13]=trixie)
-[[ $# -gt 1 && -v suites[$1] ]] || die "usage: scripts/debian.sh 11|12|13 COMMAND…"
+declare -A suites=([11]=bullseye [12]=bookworm [13]=trixie [testing]=testing)
+[[ $# -gt 1 && -v suites[$1] ]] || die "usage: scripts/debian.sh 11|12|13|testing COMMAND…"
 [ "$(id -u)" -eq 0 ] || die "debootstrap needs root"
 tree=$PWD/build/debian$1
 [ -e "$tree/created" ] || create_tree "${suites[$1]}"

@@ -7,7 +7,7 @@ LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swi
 # The three lists of docs/internals/testing.md.
 LONG_FEATURE := long-helm long-recovery long-sick $(LONG_AGREEMENT) long-random
 LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
-    long-fuzz long-debian12 long-debian13
+    long-fuzz long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
     long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
     long-crypto long-crypto-native long-crypto-mixed long-phone long-openapi \
@@ -31,7 +31,7 @@ run_each = set -e; files=$$(node scripts/tiers.mjs $@); for file in $$files; do 
 # ---- other compilers and tools ----
 
 long-clang:
-	$(MAKE) -s -j$(JOBS) CC=clang MODE=release B=build/clang build/clang/parley libparley
+	$(MAKE) -s -j$(JOBS) CC=clang WERROR=1 MODE=release B=build/clang build/clang/parley libparley
 
 long-analyzer:
 	scripts/lint.sh clang-analyzer
@@ -143,10 +143,10 @@ long-helm:
 	$(call run_each,build/release/parley)
 
 # Runs the two commands of the README in a new, minimal Debian tree. They must enable no service.
-long-debian12 long-debian13: long-debian%:
-	rm -rf build/debian$*
-	scripts/debian.sh $* sh -c 'scripts/deps.sh && node tests/live/first_run.mjs && scripts/check.sh'
-	! ls build/debian$*/etc/systemd/system/multi-user.target.wants | grep -vxE 'e2scrub_reap.service|remote-fs.target'
+long-debian12 long-debian13 long-debian-testing: long-debian%:
+	rm -rf --one-file-system build/debian$(*:-%=%)
+	scripts/debian.sh $(*:-%=%) sh -c 'scripts/deps.sh && node tests/live/first_run.mjs && scripts/check.sh'
+	! ls build/debian$(*:-%=%)/etc/systemd/system/multi-user.target.wants | grep -vxE 'e2scrub_reap.service|remote-fs.target'
 
 # The other tests of `make check`, in the same tree.
 long-debian12-server long-debian13-server: long-debian%-server:
