@@ -13,9 +13,10 @@ debian_tree_create() { # TREE SUITE [DEBOOTSTRAP_OPTION…]
         debootstrap --variant=minbase "${@:3}" "$2" "$1" "$mirror" >/dev/null
 }
 
-# apt in the tree uses the host's name resolution and proxy. The host's certificate authorities are in host.crt.
+# apt in the tree uses the host's name resolution, proxy and expiry policy, which a snapshot mirror may need.
+# The host's certificate authorities are in host.crt.
 debian_tree_copy_settings() { # TREE
     cp /etc/hosts /etc/resolv.conf "$1/etc/"
-    apt-config dump Acquire::http Acquire::https >"$1/etc/apt/apt.conf.d/90host"
+    apt-config dump Acquire::http Acquire::https Acquire::Check-Valid-Until >"$1/etc/apt/apt.conf.d/90host"
     cp /etc/ssl/certs/ca-certificates.crt "$1/etc/ssl/host.crt"
 }
