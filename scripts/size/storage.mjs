@@ -6,13 +6,14 @@
 // - `user_bytes` counts a profile, one device and an inbox whose entries are all acknowledged.
 // - `search_bytes` is one filter, divided by its 128 messages.
 // - `block_bytes` is one row of the cold index. `cold_bytes` counts the segments' live bytes, without the filters.
-// - `index_share` counts the tables' uncompressed indexes and filters, and `row_factor` their keys and values.
+// - `row_factor` counts the tables' uncompressed keys and values.
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { Client } from '../../tests/lib/client.mjs';
 import { sleep } from '../../tests/lib/cluster.mjs';
 import { figure, ircLines, offload, UNLIMITED } from '../../tests/lib/cold.mjs';
 import { startServer } from '../../tests/lib/server.mjs';
+import { newUlid } from '../../tests/lib/ulid.mjs';
 import { rounded, SETTINGS, sum } from './cluster.mjs';
 import { measureTables } from './tables.mjs';
 
@@ -31,11 +32,6 @@ const TABLES = {
   hashes: 'D',
 };
 
-const BASE32 = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
-function ulid() {
-  const time = [...Date.now().toString(32).padStart(10, '0')].map((digit) => Number.parseInt(digit, 32));
-  return [...time, ...randomBytes(16)].map((value) => BASE32[value % 32]).join('');
-}
 const randomId = () => randomBytes(12).toString('hex');
 
 /** @type {(seed: string) => number} A repeatable random number between 0 and 1. */
@@ -113,7 +109,7 @@ async function storeAndOffload(messages, newId) {
 export async function measureStorage() {
   const messages = script();
   const bodyBytes = rounded(sum(messages.map(({ body }) => Buffer.byteLength(body))) / messages.length);
-  const { hot, cold, bucket, messageBytes, offloaded } = await storeAndOffload(messages, ulid);
+  const { hot, cold, bucket, messageBytes, offloaded } = await storeAndOffload(messages, newUlid);
   const untimed = await storeAndOffload(messages, randomId);
   // The entries that stay local have no neighbours in their chat, so they compress less. That surplus is the chat's.
   const keptSurplus = cold.messages.disk - cold.entries.rows * messageBytes;
@@ -128,7 +124,6 @@ export async function measureStorage() {
       hash_bytes: rounded(untimed.cold.hashes.disk / untimed.offloaded),
       cold_bytes: rounded((bucket - packBytes) / offloaded),
       cold_body_bytes: bodyBytes,
-      index_share: rounded(hot.all.memory / hot.all.disk),
       row_factor: rounded(hot.all.raw / hot.all.disk),
     },
   };

@@ -1,21 +1,20 @@
 // Measures single tables of a stopped store. store/kv/tables.h has their letters.
 import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { tempDir } from '../../tests/lib/cluster.mjs';
+import { dirname, join } from 'node:path';
+import { parley, tempDir } from '../../tests/lib/cluster.mjs';
 import { sum } from './cluster.mjs';
 
 const FOOTER_BYTES = 48;
 const FILTER_KEY = 'filter.leveldb.BuiltinBloomFilter2';
 
-/** @type {string | undefined} */
-let program;
-function buildProgram() {
-  const path = join(tempDir('keep-tables'), 'keep_tables');
-  const source = fileURLToPath(new URL('../../tests/lib/keep_tables.c', import.meta.url));
-  execFileSync('gcc', ['-o', path, source, '-lleveldb']);
-  return path;
+/** @type {(name: string) => string} The path of a program from tests/bench/tables, in the build of the binary. */
+export const tableTool = (name) => join(dirname(parley), 'tests/bench/tables', name);
+
+/** @type {(store: string, measure: (file: Buffer) => number) => number} */
+export function sumOverTables(store, measure) {
+  const names = readdirSync(store).filter((name) => name.endsWith('.ldb'));
+  return sum(names.map((name) => measure(readFileSync(join(store, name)))));
 }
 
 /** @type {(file: Buffer, at: number, count: number) => number[]} */
@@ -35,7 +34,7 @@ function varints(file, at, count) {
  * the index, and the block that locates the filter. A compressed index starts with its uncompressed size.
  * @param {Buffer} file
  */
-function memoryOf(file) {
+export function memoryOf(file) {
   const [metaAt, , indexAt, indexBytes] = varints(file, file.length - FOOTER_BYTES, 4);
   const isCompressed = file[indexAt + indexBytes] !== 0;
   const [, filterBytes] = varints(file, file.indexOf(FILTER_KEY, metaAt) + FILTER_KEY.length, 2);
@@ -43,17 +42,16 @@ function memoryOf(file) {
 }
 
 /**
- * Returns the rows of the tables, and their bytes: uncompressed, on disk after a full compaction, and in memory.
+ * Returns the rows of the tables, and their bytes: uncompressed, and on disk after a full compaction.
  * @param {string} store The store's directory.
  * @param {string} letters
  */
 export function measureTables(store, letters) {
-  program ??= buildProgram();
   const copy = tempDir('tables');
   cpSync(store, copy, { recursive: true, filter: (path) => !/(\.raft|\/reserve)$/i.test(path) });
-  const [rows, raw] = execFileSync(program, [copy, letters], { encoding: 'utf8' }).split(' ').map(Number);
-  const names = readdirSync(copy).filter((name) => name.endsWith('.ldb'));
-  const files = names.map((name) => readFileSync(join(copy, name)));
+  const output = execFileSync(tableTool('keep_tables'), [copy, letters], { encoding: 'utf8' });
+  const [rows, raw] = output.split(' ').map(Number);
+  const disk = sumOverTables(copy, (file) => file.length);
   rmSync(copy, { recursive: true });
-  return { rows, raw, disk: sum(files.map((file) => file.length)), memory: sum(files.map(memoryOf)) };
+  return { rows, raw, disk };
 }

@@ -5,7 +5,15 @@ BENCH_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/bench/*.c))
 $(B)/tests/bench/bench: $(BENCH_O) $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
-build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench
+TABLE_TOOLS := $(addprefix $(B)/tests/bench/tables/,keep_tables write_level)
+
+$(TABLE_TOOLS): %: %.o $(B)/tests/bench/tables/tool.o $(B)/libserver.a
+	$(LINK) $(LDLIBS)
+
+# This program replaces a function of the archive.
+$(B)/tests/bench/tables/write_level: private LDLIBS += -Wl,--allow-multiple-definition
+
+build-bench: $(B)/tests/capacity/capacity.o $(B)/tests/bench/bench $(TABLE_TOOLS)
 
 bench: $(B)/parley $(B)/tests/bench/bench
 	$(B)/tests/bench/bench --build $(B) $(BENCH_ARGS)
@@ -36,6 +44,13 @@ bench-disk: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/disk.mjs $(DISK_ARGS)
 .PHONY: bench-disk
+
+# Measures the memory, disk reads and purge of a store with four levels. LARGE_ARGS passes options to the script.
+bench-large-store: $(B)/parley $(B)/tests/bench/tables/write_level
+	$(if $(LEVELDB_A),,$(error this benchmark needs libleveldb.a))
+	scripts/npm-install.sh tests/http
+	PARLEY=$(B)/parley node tests/bench/large_store/run.mjs $(LARGE_ARGS)
+.PHONY: bench-large-store
 
 # Prints how the cost of reads and of background jobs grows with the data. GROWTH_ARGS passes options to the scripts.
 bench-growth: $(B)/parley
@@ -84,6 +99,8 @@ $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libse
 size-measure size-nodes size-storage size-tls size-validate: size-%: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node scripts/size/run.mjs $* $(SIZE_ARGS)
+
+size-measure size-storage: $(B)/tests/bench/tables/keep_tables
 
 size-simulate: $(B)/tests/capacity/capacity
 	scripts/npm-install.sh tests/http

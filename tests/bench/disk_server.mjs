@@ -11,7 +11,8 @@ export const USERS = 20000;
 export const SETTLE_MS = 10000; // a new leader scans its data in the background
 const CACHED_SHARE = 0.04;
 
-function compileLibrary() {
+/** Returns the path of the compiled slow_disk.c. */
+export function compileLibrary() {
   const library = join(tempDir('disk'), 'slow_disk.so');
   execFileSync('gcc', ['-O2', '-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, 'tests/lib/slow_disk.c']);
   return library;

@@ -152,9 +152,12 @@ async function fill(data, { binary, count }) {
   return users.cursors;
 }
 
-async function replicate(data, options) {
-  const single = await filled({ ...options, replicas: 1 });
-  execFileSync('cp', ['-a', single.data, data]);
+/**
+ * Adds stores to the data directory of a stopped `parley serve`, which has one.
+ * @param {string} data
+ * @param {{ replicas: number, binary?: string }} options
+ */
+export async function addReplicas(data, options) {
   const store = (n) =>
     `    store${n}\n        role = store\n        endpoint = "inproc://store${n}"\n        shard = 0\n`;
   const stores = Array.from({ length: options.replicas - 1 }, (_, i) => store(i + 2)).join('');
@@ -163,6 +166,12 @@ async function replicate(data, options) {
   const server = await startServer({ data, binary: options.binary, settings: SETTINGS });
   await server.until('the new replicas vote', async () => (await attempt(server, 'cluster', 'status')).code === 0);
   await settleAndStop(server);
+}
+
+async function replicate(data, options) {
+  const single = await filled({ ...options, replicas: 1 });
+  execFileSync('cp', ['-a', single.data, data]);
+  await addReplicas(data, options);
   return single.users.cursors;
 }
 
