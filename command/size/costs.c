@@ -34,6 +34,12 @@ static bool number(const json_t *object, const char *where, const char *key, dou
     return true;
 }
 
+/* Leaves *out unchanged if the key is missing. */
+static bool optional_number(const json_t *object, const char *where, const char *key, double *out, char *error)
+{
+    return json_object_get(object, key) == NULL || number(object, where, key, out, error);
+}
+
 static bool parse_points(const json_t *list, const char *role, size_role_costs *out, char *error)
 {
     out->n_points = json_array_size(list);
@@ -66,8 +72,21 @@ static bool parse_role(const json_t *object, const char *role, size_role_costs *
            number(object, role, "message_bytes", &out->message_bytes, error) &&
            number(object, role, "buffer_bytes", &out->buffer_bytes, error) &&
            number(object, role, "network_bytes", &out->network_bytes, error) &&
-           (json_object_get(object, "cross_shard_factor") == NULL ||
-            number(object, role, "cross_shard_factor", &out->cross_shard_factor, error));
+           optional_number(object, role, "cross_shard_factor", &out->cross_shard_factor, error);
+}
+
+/* visit_reads also applies to each kind of visit and replica for which the file has no number. */
+static bool parse_reads(const json_t *object, size_storage_costs *out, char *error)
+{
+    double reads;
+    if (!number(object, "storage", "visit_reads", &reads, error)) {
+        return false;
+    }
+    out->returning_device = (size_reads){ .leader = reads, .follower = reads };
+    out->new_device = out->returning_device;
+    return optional_number(object, "storage", "follower_visit_reads", &out->returning_device.follower, error) &&
+           optional_number(object, "storage", "new_visit_reads", &out->new_device.leader, error) &&
+           optional_number(object, "storage", "follower_new_visit_reads", &out->new_device.follower, error);
 }
 
 static bool parse_storage(const json_t *object, size_storage_costs *out, char *error)
@@ -80,8 +99,7 @@ static bool parse_storage(const json_t *object, size_storage_costs *out, char *e
            number(object, "storage", "cold_bytes", &out->cold_bytes, error) &&
            number(object, "storage", "cold_body_bytes", &out->cold_body_bytes, error) &&
            number(object, "storage", "index_share", &out->index_share, error) &&
-           number(object, "storage", "row_factor", &out->row_factor, error) &&
-           number(object, "storage", "visit_reads", &out->visit_reads, error) &&
+           number(object, "storage", "row_factor", &out->row_factor, error) && parse_reads(object, out, error) &&
            number(object, "storage", "archive_bytes", &out->archive_bytes, error);
 }
 

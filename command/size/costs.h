@@ -44,6 +44,11 @@ typedef struct size_link_costs {
     double frame_seconds; /* CPU time of one frame, at each end */
 } size_link_costs;
 
+/* The disk reads of one visit, if the data is not in memory. A follower reads only what the visit's writes need. */
+typedef struct size_reads {
+    double leader, follower;
+} size_reads;
+
 /* Sizes are in one replica, except those of cold storage and the archive. */
 typedef struct size_storage_costs {
     double untimed_bytes;               /* added to a local message whose ID does not contain its time */
@@ -54,7 +59,8 @@ typedef struct size_storage_costs {
     double cold_bytes, cold_body_bytes; /* of a message in cold storage; mean body of the measured messages */
     double index_share;                 /* memory of an open table, per byte of its file */
     double row_factor;                  /* uncompressed keys and values, as in a snapshot, per byte of the tables */
-    double visit_reads;                 /* disk reads per visit, if the data is not in memory */
+    size_reads returning_device;        /* in a file: visit_reads and follower_visit_reads */
+    size_reads new_device;              /* in a file: new_visit_reads and follower_new_visit_reads */
     double archive_bytes;               /* of archived log per message */
 } size_storage_costs;
 

@@ -7,7 +7,8 @@
 /* Counts are doubles because all arithmetic on them is approximate. */
 typedef struct size_input {
     double users, messages;          /* daily users; messages that each sends per day */
-    double visits;                   /* logins of a user per day, each with a chat list and a page of history */
+    double visits;                   /* logins of a user per day */
+    double new_devices;              /* percentage of the visits that load the chat list and a page of history */
     double peak;                     /* the peak rate as a multiple of the mean rate */
     double online;                   /* connections at the peak per 100 users */
     double recipients, body;         /* mean number of recipients of a message; mean body size in bytes */

@@ -157,7 +157,16 @@ static void count_reads(const size_input *in, const size_costs *costs, size_plan
     const double cache_bytes = p->machines * in->machine_memory_gb * 1e9 - p->total.memory_bytes;
     p->visit_rate = in->users * in->visits / SIZE_DAY_S * in->peak;
     p->uncached = p->disk_bytes > cache_bytes ? 1 - cache_bytes / p->disk_bytes : 0;
-    p->disk_reads = p->visit_rate * costs->storage.visit_reads * in->replicas * p->uncached;
+
+    const size_storage_costs *c = &costs->storage;
+    const double new_share = in->new_devices / 100;
+    p->visit_reads.leader = (1 - new_share) * c->returning_device.leader + new_share * c->new_device.leader;
+    p->visit_reads.follower = (1 - new_share) * c->returning_device.follower + new_share * c->new_device.follower;
+
+    size_tier *leaders = &p->tiers[SIZE_LEADER], *followers = &p->tiers[SIZE_FOLLOWER];
+    leaders->disk_reads = p->visit_rate * p->uncached * p->visit_reads.leader;
+    followers->disk_reads = p->visit_rate * p->uncached * p->visit_reads.follower * (in->replicas - 1);
+    p->total.disk_reads = leaders->disk_reads + followers->disk_reads;
 }
 
 /* A new base also starts when the log has outgrown the last one. The archive keeps the newest base from before its

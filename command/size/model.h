@@ -12,6 +12,7 @@
 typedef struct size_tier {
     double nodes, cores, memory_bytes, network_bytes_s;
     double frame_cores; /* the part of `cores` for size_plan.extra_frames, which ZeroMQ's I/O thread mostly handles */
+    double disk_reads;  /* per second */
     /* for_cpu is the number of nodes that the message rate requires. for_capacity is the number of edges or routers
      * that the connections require, or the number of shard leaders that the stored data requires. */
     double for_cpu, for_capacity;
@@ -33,8 +34,9 @@ typedef struct size_plan {
     double machines, for_cores, for_memory, for_disk;
     /* the number of machines if memory were no limit, and the memory that each of them then needs */
     double fewest_machines, machine_memory_bytes;
-    /* visits per second at the peak, the share of the data that is not in memory, and the resulting reads per second */
-    double visit_rate, uncached, disk_reads;
+    /* visits per second at the peak, and the share of the data that is not in memory */
+    double visit_rate, uncached;
+    size_reads visit_reads; /* the mean of returning and new devices */
 } size_plan;
 
 /* Returns the cores that a node uses at this rate. CPU use is not proportional to the rate, because larger batches make

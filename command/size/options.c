@@ -20,6 +20,8 @@ static const number_option numbers[] = {
     { "messages", "N", "messages that a user sends per day (default: 40)", AT(messages), 40, 0, 1e6, false },
     { "visits", "N", "times per day that a user logs in and opens a chat (default: 10)", AT(visits), 10, 0, 1e4,
       false },
+    { "new-devices", "PERCENT", "visits from a device without stored chats, which must load them (default: 10)",
+      AT(new_devices), 10, 0, 100, false },
     { "peak", "FACTOR", "peak rate as a multiple of the mean rate (default: 5)", AT(peak), 5, 1, 1000, false },
     { "online", "PERCENT", "connections at the peak per 100 users (default: 25)", AT(online), 25, 0, 1000, false },
     { "recipients", "N", "mean number of recipients of a message (default: 1)", AT(recipients), 1, 1, 1000, false },

@@ -77,13 +77,30 @@ static void put_archive(const size_input *in, const size_costs *costs, const siz
                     BYTES(costs->storage.archive_bytes), BYTES(p->archive.bytes));
 }
 
+static void put_visit(const size_input *in, double returning, double new_device, double mean, mesh_buf *out)
+{
+    mesh_buf_printf(out, "%g%% returning devices x %g + %g%% new devices x %g = %.1f reads", 100 - in->new_devices,
+                    returning, in->new_devices, new_device, mean);
+}
+
 static void put_reads(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
-    const double stores = p->tiers[SIZE_LEADER].nodes * in->replicas;
-    mesh_buf_printf(out,
-                    "disk reads %s visits/s x %g reads x %g replicas x %.0f%% uncached = %s/s, or %s/s per machine\n",
-                    COUNT(p->visit_rate), costs->storage.visit_reads, in->replicas, 100 * p->uncached,
-                    COUNT(p->disk_reads), COUNT(p->disk_reads / fmin(p->machines, stores)));
+    const size_storage_costs *c = &costs->storage;
+    const size_tier *leaders = &p->tiers[SIZE_LEADER], *followers = &p->tiers[SIZE_FOLLOWER];
+    mesh_buf_puts(out, "per visit  leader: ");
+    put_visit(in, c->returning_device.leader, c->new_device.leader, p->visit_reads.leader, out);
+    if (followers->nodes > 0) {
+        mesh_buf_puts(out, "\n           follower: ");
+        put_visit(in, c->returning_device.follower, c->new_device.follower, p->visit_reads.follower, out);
+    }
+    mesh_buf_printf(
+        out, "\ndisk reads %s visits/s x (%.1f + %g x %.1f) reads x %.0f%% uncached = %s/s, or %s/s per machine\n",
+        COUNT(p->visit_rate), p->visit_reads.leader, in->replicas - 1, p->visit_reads.follower, 100 * p->uncached,
+        COUNT(p->total.disk_reads), COUNT(p->total.disk_reads / fmin(p->machines, leaders->nodes + followers->nodes)));
+    if (followers->disk_reads > 0) {
+        mesh_buf_printf(out, "           %s/s per leader, and %s/s per follower\n",
+                        COUNT(leaders->disk_reads / leaders->nodes), COUNT(followers->disk_reads / followers->nodes));
+    }
 }
 
 static void put_links(const size_costs *costs, const size_plan *p, mesh_buf *out)
@@ -230,8 +247,9 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
 
 static void put_json_tier(const char *name, const size_tier *t, mesh_buf *out)
 {
-    mesh_buf_printf(out, ",\"%s\":{\"nodes\":%.0f,\"cores\":%.6g,\"memory_bytes\":%.0f,\"network_bytes_per_s\":%.0f}",
+    mesh_buf_printf(out, ",\"%s\":{\"nodes\":%.0f,\"cores\":%.6g,\"memory_bytes\":%.0f,\"network_bytes_per_s\":%.0f",
                     name, t->nodes, t->cores, t->memory_bytes, t->network_bytes_s);
+    mesh_buf_printf(out, ",\"disk_reads_per_s\":%.0f}", t->disk_reads);
 }
 
 static void put_json_ceilings(const size_ceilings *list, mesh_buf *out)
@@ -260,7 +278,7 @@ void size_print_json(const size_input *in, const size_costs *costs, const size_p
                     p->for_disk);
     mesh_buf_printf(out, ",\"fewest_machines\":{\"count\":%.0f,\"memory_bytes_each\":%.0f}", p->fewest_machines,
                     p->machine_memory_bytes);
-    mesh_buf_printf(out, ",\"disk_reads_per_s\":%.0f,\"archive_bytes\":%.0f", p->disk_reads, p->archive.bytes);
+    mesh_buf_printf(out, ",\"disk_reads_per_s\":%.0f,\"archive_bytes\":%.0f", p->total.disk_reads, p->archive.bytes);
     mesh_buf_printf(out, ",\"frame_cores\":%.6g", p->total.frame_cores);
     const size_ceilings ceilings = size_ceilings_of(in, costs, p);
     put_json_ceilings(&ceilings, out);

@@ -8,9 +8,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 export const PAGE = 'docs/operations/capacity-planning.md';
-const EXAMPLE = { '--users': '50e6', '--days': '1825', '--machine-memory': '1024' };
+const EXAMPLE = { '--users': '50e6', '--days': '1825' };
 const VARIANTS = [
-  { '--machine-memory': '128' },
+  { '--machine-memory': '256' },
   { '--chat-messages': '39' },
   { '--chat-days': '365' },
   { '--chat-days': '1825' },

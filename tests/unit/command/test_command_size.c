@@ -33,7 +33,8 @@ static size_costs round_costs(void)
                      .cold_bytes = 70,
                      .cold_body_bytes = 60,
                      .row_factor = 2,
-                     .visit_reads = 50,
+                     .returning_device = { .leader = 30, .follower = 20 },
+                     .new_device = { .leader = 100, .follower = 40 },
                      .archive_bytes = 250 },
         .has_tls = true,
         .tls = { .message_cpu_factor = 2, .socket_cpu_factor = 3, .socket_bytes = 9000, .network_bytes = 100 },
@@ -214,12 +215,13 @@ TEST(history_matches_a_simulation_of_the_daily_pass)
     }
 }
 
-TEST(five_years_of_50_million_users_fit_on_the_disks_of_12_machines)
+TEST(five_years_of_50_million_users_fit_on_20_default_machines)
 {
     const size_costs costs = built_in_costs();
     const size_plan p = plan_with(&costs, "--users 50e6 --days 1825");
     assert_true(p.for_disk <= 12);
-    assert_true(p.total.memory_bytes > p.disk_bytes / 30);
+    assert_true(p.machines <= 20);
+    assert_true(p.total.memory_bytes > p.disk_bytes / 100);
 }
 
 TEST(messages_across_shards_cost_more)
@@ -266,11 +268,23 @@ TEST(memory_includes_the_indexes_of_all_tables)
 
 TEST(visits_read_the_disk_once_the_data_outgrows_the_memory)
 {
-    assert_true(plan_for("--users 1e4").disk_reads <= 0);
+    assert_true(plan_for("--users 1e4").total.disk_reads <= 0);
     const size_plan p = plan_for("--users 864000 --visits 4 --cold-days 0");
     assert_near(p.visit_rate, 200);
     assert_near(p.uncached, 1 - (3 * 128e9 - p.total.memory_bytes) / p.disk_bytes);
-    assert_near(p.disk_reads, 200 * 50 * 3 * p.uncached);
+    assert_near(p.total.disk_reads, 200 * (37 + 2 * 22) * p.uncached);
+}
+
+TEST(reads_depend_on_the_role_of_the_replica_and_on_the_share_of_new_devices)
+{
+#define VISITS "--users 864000 --visits 4 --cold-days 0 "
+    const size_plan p = plan_for(VISITS "--new-devices 50 --replicas 5");
+    assert_near(p.tiers[SIZE_LEADER].disk_reads, 200 * 65 * p.uncached);
+    assert_near(p.tiers[SIZE_FOLLOWER].disk_reads, 4 * 200 * 30 * p.uncached);
+    const size_plan single = plan_for(VISITS "--new-devices 0 --replicas 1");
+    assert_near(single.total.disk_reads, 200 * 30 * single.uncached);
+    assert_true(prints(VISITS, "follower: 90% returning devices x 20 + 10% new devices x 40 = 22.0 reads"));
+    assert_false(prints(VISITS "--replicas 1", "per follower"));
 }
 
 TEST(archive_holds_the_bases_and_the_log_of_its_window)
@@ -285,18 +299,18 @@ TEST(archive_holds_the_bases_and_the_log_of_its_window)
 TEST(ceilings_are_listed_in_the_order_in_which_they_are_passed)
 {
     /* One shard grows by 0.8 GB a day. */
-#define GROWING "--users 1e5 --cold-days 0 --search-bytes 0 --machine-memory 32 --days "
+#define GROWING "--users 1e5 --cold-days 0 --search-bytes 0 --machine-memory 12 --days "
     assert_int_equal(ceilings_for(GROWING "201").n, 0);
     const size_ceilings list = ceilings_for(GROWING "1000");
     assert_int_equal(list.n, 3);
     assert_string_equal(list.passed[0].name, "archive_base");
     assert_near(list.passed[0].day, 202); /* 150 GiB */
     assert_string_equal(list.passed[1].name, "open_tables");
-    assert_near(list.passed[1].day, 230); /* indexes of 8 GB */
+    assert_near(list.passed[1].day, 240); /* indexes of 3 GB */
     assert_string_equal(list.passed[1].remedy, "Set store.max_open_files to at least 23845.");
     assert_string_equal(list.passed[2].name, "purge");
     assert_near(list.passed[2].day, 403); /* 300 GiB */
-    assert_true(prints(GROWING "1000 --archive-days 0", "First, on day 230, at 184 GB per replica: reads must reopen"));
+    assert_true(prints(GROWING "1000 --archive-days 0", "First, on day 240, at 192 GB per replica: reads must reopen"));
     assert_true(prints(GROWING "3000 --shards 1", "keeps at most 50000 of its 71529 tables open"));
     assert_true(prints("--users 1 --stored 1e9", "First, at 161 GB per replica"));
     assert_string_equal(ceilings_for("--users 50e6 --cold-days 0 --days 1825").passed[0].name, "nodes");
@@ -385,6 +399,22 @@ TEST(costs_file_of_an_earlier_release_is_valid)
     assert_true(size_costs_parse((mesh_slice){ (const uint8_t *)text, strlen(text) }, &costs, error));
     assert_near(costs.storage.index_share, built_in_costs().storage.index_share);
     assert_near(costs.roles[SIZE_LEADER].cross_shard_factor, 1);
+}
+
+TEST(costs_file_with_one_number_of_reads_applies_it_to_all_visits_and_replicas)
+{
+    char text[8192], error[SIZE_ERROR_MAX];
+    size_costs costs = built_in_costs();
+    const size_storage_costs built_in = costs.storage;
+    assert_true(built_in.new_device.follower < built_in.new_device.leader);
+    assert_true(built_in.returning_device.leader < built_in.new_device.leader);
+    snprintf(text, sizeof text, "%s", (const char *)size_costs_default().data);
+    for (char *key; (key = strstr(text, "_visit_reads")) != NULL;) {
+        key[0] = 'x';
+    }
+    assert_true(size_costs_parse((mesh_slice){ (const uint8_t *)text, strlen(text) }, &costs, error));
+    const size_plan p = plan_with(&costs, VISITS);
+    assert_near(p.total.disk_reads, 200 * built_in.returning_device.leader * 3 * p.uncached);
 }
 
 TEST(longer_bodies_need_more_disk)
