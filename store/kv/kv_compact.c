@@ -153,16 +153,7 @@ void *store_kv_compact_main(void *arg)
             kv->merge = KV_MERGE_DONE;
             continue;
         }
-        if (kv->rewrite.is_due) {
-            const uint64_t spare_bytes = kv->rewrite.spare_bytes;
-            pthread_mutex_unlock(&kv->lock);
-            const mesh_ms duration = store_kv_format_step(kv, spare_bytes);
-            pthread_mutex_lock(&kv->lock);
-            kv->rewrite.next_at += duration;
-            kv->rewrite.is_due = false;
-            continue;
-        }
-        if (!is_quiet(kv) || kv->closing) {
+        if (store_kv_format_step(kv) || !is_quiet(kv) || kv->closing) {
             continue;
         }
         kv_deleted_list list = kv->deleted;

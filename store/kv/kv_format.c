@@ -106,7 +106,8 @@ uint64_t store_kv_format_old_bytes(store_kv *kv)
 
 void store_kv_format_tick(store_kv *kv, uint32_t level, uint64_t spare_bytes, mesh_ms now)
 {
-    if (!allows_v2(level)) {
+    /* A view keeps the replaced files on the disk. */
+    if (!allows_v2(level) || kv->views > 0) {
         return;
     }
     pthread_mutex_lock(&kv->lock);
@@ -149,7 +150,8 @@ static mesh_err rewrite_step(store_kv *kv, uint32_t first, uint32_t last)
     return err == MESH_OK ? save(&kv->base, kv->path, last + 1) : err;
 }
 
-mesh_ms store_kv_format_step(store_kv *kv, uint64_t spare_bytes)
+/* Returns the time from the start of this step to the next. */
+static mesh_ms run_step(store_kv *kv, uint64_t spare_bytes)
 {
     const uint64_t total = store_kv_size(kv, 0, KV_LAST_PREFIX);
     mesh_ms duration = 0;
@@ -169,4 +171,18 @@ mesh_ms store_kv_format_step(store_kv *kv, uint64_t spare_bytes)
         store_kv_fail(kv, err);
     }
     return duration;
+}
+
+bool store_kv_format_step(store_kv *kv)
+{
+    if (!kv->rewrite.is_due) {
+        return false;
+    }
+    const uint64_t spare_bytes = kv->rewrite.spare_bytes;
+    pthread_mutex_unlock(&kv->lock);
+    const mesh_ms duration = run_step(kv, spare_bytes);
+    pthread_mutex_lock(&kv->lock);
+    kv->rewrite.next_at += duration;
+    kv->rewrite.is_due = false;
+    return true;
 }

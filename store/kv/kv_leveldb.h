@@ -239,8 +239,9 @@ void store_kv_format_close(const kv_database *base);
 MESH_MUST mesh_err store_kv_format_choose(kv_database *base, const char *path, mesh_slice key, mesh_slice value);
 /* Estimates the memory that open table files of this total size need. */
 uint64_t store_kv_format_memory(const kv_database *base, uint64_t table_bytes);
-/* Runs one step of the conversion on the compaction thread. Returns the time from its start to the next step. */
-mesh_ms store_kv_format_step(store_kv *kv, uint64_t spare_bytes);
+/* Runs one step of the conversion if it is due, and returns true if it has. The caller is the compaction thread, and
+ * holds the lock, which the step releases meanwhile. */
+bool store_kv_format_step(store_kv *kv);
 
 /* ---- kv_overrides.c ---- */
 

@@ -310,7 +310,9 @@ static bool merge(store_kv *kv, const key_range *range, uint64_t rate)
     struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     pthread_mutex_lock(&kv->lock);
     while (!kv->closing && kv->error == MESH_OK && mesh_clock_us() < until_us) {
-        pthread_cond_timedwait(&kv->compact_wake, &kv->lock, &until);
+        if (!store_kv_format_step(kv)) { /* a large store may purge constantly, so the conversion uses these pauses */
+            pthread_cond_timedwait(&kv->compact_wake, &kv->lock, &until);
+        }
     }
     bool more = !kv->closing && kv->error == MESH_OK;
     pthread_mutex_unlock(&kv->lock);

@@ -3,7 +3,9 @@
 #include "edge/handler/handle_media.h"
 #include "edge/upstream/pending.h"
 #include "mesh/num.h"
+#include "mesh/ulid.h"
 #include "scenario.h"
+#include "store/apply/predict/predict_chat.h"
 #include "store/apply/predict/predict_read.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/cold.h"
@@ -337,8 +339,8 @@ static void send_cold(sim *s, Mesh__Msg *msg, const char *key)
     check_loop_reads(s, mesh_msg_kind_name(msg));
 }
 
-/* Returns the number of state rows that the predictor asks for, over all its rounds. */
-static unsigned predicted_state_rows(store_fsm *fsm, const Mesh__Msg *msg)
+/* Returns the number of a table's rows that the predictor asks for, over all its rounds. */
+static unsigned predicted_rows(store_fsm *fsm, store_predictor *predict, const Mesh__Msg *msg, uint8_t table)
 {
     unsigned rows = 0;
     store_warm_set *warm = store_warm_set_new(fsm->hash_key, 1u << 27);
@@ -346,14 +348,14 @@ static unsigned predicted_state_rows(store_fsm *fsm, const Mesh__Msg *msg)
     for (bool is_incomplete = true; is_incomplete;) {
         store_kv_jobs jobs = STAILQ_HEAD_INITIALIZER(jobs);
         store_prediction p = { .fsm = fsm, .arena = fsm->arena, .warm = warm, .mark = mark, .jobs = &jobs };
-        store_predict_read_state(&p, msg);
+        predict(&p, msg);
         is_incomplete = p.is_incomplete;
         while (!STAILQ_EMPTY(&jobs)) {
             store_kv_job *job = STAILQ_FIRST(&jobs);
             STAILQ_REMOVE_HEAD(&jobs, link);
             store_kv_probe probe;
             for (size_t at = 0; store_kv_job_next(job, &at, &probe);) {
-                if (probe.key.data[0] == STORE_TABLE_STATE) {
+                if (probe.key.data[0] == table) {
                     rows += probe.kind == STORE_KV_GET ? 1 : probe.rows;
                 }
             }
@@ -384,8 +386,28 @@ TEST(a_returning_device_warms_only_the_changed_state_rows)
         }
         send_cold(w.s, &msg, ann);
         sim_disk_evict_at(w.s, NULL);
-        assert_int_equal(predicted_state_rows(fsm, &msg), changes_and_rows[i][1]);
+        assert_int_equal(predicted_rows(fsm, store_predict_read_state, &msg, STORE_TABLE_STATE),
+                         changes_and_rows[i][1]);
         send_cold(w.s, &msg, ann);
+    }
+    world_end(w);
+}
+
+TEST(a_send_to_a_cached_chat_warms_its_id_only_if_that_is_old)
+{
+    static char ann[] = "default/ann";
+    char chat[MESH_QID_MAX + 1], id[MESH_ULID_SIZE];
+    world w = world_new(1, 1);
+    store_fsm *fsm = sim_store_at(w.s, "store1")->fsm;
+    snprintf(chat, sizeof chat, "default/%s", chat_with_messages(w, 1));
+    Mesh__Send send = MESH__SEND__INIT;
+    MESH_MSG(msg, SEND, send, &send);
+    send.user = ann;
+    msg.key = send.chat = chat;
+    send.client_msg_id = id;
+    for (uint64_t minutes = 0; minutes <= 1; minutes++) {
+        mesh_ulid_format(fsm->stamp - minutes * 60000, 0, 1, id);
+        assert_int_equal(predicted_rows(fsm, store_predict_chat_send, &msg, STORE_TABLE_DEDUPE), minutes);
     }
     world_end(w);
 }

@@ -7,8 +7,18 @@
 #include "store/apply/common/cold_ids.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/predict/predict_member.h"
+#include "store/kv/id_time.h"
 
-/* The lookup of a new request's ID finds nothing, which LevelDB's Bloom filters answer from memory if the chat is in
+#define NEW_ID_MS 5000
+
+/* A filter cannot rule out an ID that is older than one in its table file (docs/internals/table-files.md). */
+static bool is_old(const store_fsm *fsm, const char *client_msg_id)
+{
+    const uint64_t ms = store_id_time_ms(client_msg_id);
+    return ms != 0 && ms + NEW_ID_MS < fsm->stamp;
+}
+
+/* The lookup of a new request's ID finds nothing, which the table files' filters answer from memory if the chat is in
  * use. Waiting for a thread would delay every message of an online user. */
 static void dedupe(store_prediction *p, const char *id, const char *user, const char *client_msg_id)
 {
@@ -18,10 +28,11 @@ static void dedupe(store_prediction *p, const char *id, const char *user, const 
         return;
     }
     const store_chat *chat = store_chats_cached(p->fsm->chats, id);
-    if (chat == NULL) {
+    if (chat == NULL || is_old(p->fsm, client_msg_id)) {
         store_key_dedupe(&key, slot, id, user, client_msg_id);
         store_prediction_row(p, &key);
-    } else if (store_cold_ids_key(&key, p->fsm, chat, user, client_msg_id)) {
+    }
+    if (chat != NULL && store_cold_ids_key(&key, p->fsm, chat, user, client_msg_id)) {
         store_prediction_row(p, &key);
     }
 }

@@ -205,7 +205,7 @@ void store_predict_read_history(store_prediction *p, const Mesh__Msg *msg)
     const uint64_t head = r.chat->head_seq, n = page_rows(ask->limit, STORE_HISTORY_ROWS);
     const uint64_t last = mesh_min(ask->before > 0 ? ask->before - 1 : head, head);
     if (store_search_criteria_is_search(ask)) {
-        search(&r, ask, last);
+        search(&r, ask, ask->prefetch ? mesh_min(last, r.chat->cold_seq) : last);
     } else if (ask->after > 0 || ask->from_start) {
         history_page(&r, ask->thread, mesh_min(ask->after, head) + 1, true, n);
     } else if (ask->around > 0 && ask->before == 0) {

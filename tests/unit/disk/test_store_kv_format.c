@@ -136,7 +136,7 @@ TEST(format_2_waits_for_the_level_and_survives_a_restart)
     }
 }
 
-TEST(the_rewrite_is_paced_waits_for_space_resumes_and_keeps_every_row)
+TEST(the_rewrite_is_paced_waits_for_space_and_views_resumes_and_keeps_every_row)
 {
     const char *path = kv_steps_dir_named("rewrite");
     store_kv *kv = open_filled(path, 2000);
@@ -146,6 +146,9 @@ TEST(the_rewrite_is_paced_waits_for_space_resumes_and_keeps_every_row)
     const uint64_t total = tick(kv, AFTER, PLENTY, 0);
     assert_true(total > KV_COMPACT_BYTES);
     assert_true(tick(kv, AFTER, KV_COMPACT_BYTES, 0) > KV_COMPACT_BYTES);
+    store_kv_view *view = store_kv_view_new(kv);
+    assert_true(tick(kv, AFTER, PLENTY, 0) > KV_COMPACT_BYTES);
+    store_kv_view_destroy(&view);
 
     assert_in_range(tick(kv, AFTER, PLENTY, 0), 1, total / 2);
     assert_in_range(tick(kv, AFTER, PLENTY, 3000), 1, total / 2);
@@ -162,6 +165,31 @@ TEST(the_rewrite_is_paced_waits_for_space_resumes_and_keeps_every_row)
     const census after = write_and_reopen(&kv, path);
     assert_int_equal(after.v1, 0);
     assert_in_range(after.index_bytes, 1, before.index_bytes / 5);
+}
+
+TEST(the_rewrite_advances_during_a_long_purge)
+{
+    store_kv *kv = open_filled(kv_steps_dir_named("purge"), 2000);
+    const uint64_t total = tick(kv, AFTER, PLENTY, 0);
+    store_kv_batch *batch = store_kv_batch_new();
+    for (mesh_slot slot = 0; slot < 2000; slot++) {
+        store_key key;
+        store_key_entry(&key, slot, "t/deleted", 1);
+        store_kv_batch_delete(batch, store_key_slice(&key));
+    }
+    store_kv_batch_needs_purge(batch);
+    assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
+    store_kv_batch_destroy(&batch);
+    kv->purge_rate_max = 1000; /* the first pause lasts for hours */
+    for (bool runs = false; !runs; usleep(1000)) {
+        assert_false(store_kv_purge(kv, 0));
+        pthread_mutex_lock(&kv->lock);
+        runs = kv->merge == KV_MERGE_RUNS;
+        pthread_mutex_unlock(&kv->lock);
+    }
+    assert_in_range(tick(kv, AFTER, PLENTY, 0), 1, total / 2);
+    assert_false(store_kv_purge(kv, 0));
+    store_kv_close(&kv);
 }
 
 TEST(a_damaged_format_file_restarts_the_rewrite)
