@@ -13,17 +13,11 @@ die() {
     exit 2
 }
 
-# Debian's installer and container images enable the security updates, but debootstrap does not. Without them, Debian 12
-# has Chromium 150, which can garbage collect the result of `page.evaluate`. Playwright reports that as a navigation.
 create_tree() { # SUITE
-    local mirror
-    # shellcheck disable=SC2016 # apt's own placeholder
-    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Label: Debian-Security' | sed -n 1p)
-    [ -n "$mirror" ] || die "apt has no mirror of Debian's security updates; enable them and run apt-get update"
     mkdir -p "$tree/etc/dpkg/dpkg.cfg.d"
     echo force-unsafe-io >"$tree/etc/dpkg/dpkg.cfg.d/unsafe-io" # the tree need not survive a crash
     debian_tree_create "$tree" "$1" --include=sudo
-    echo "deb $mirror $1-security main" >"$tree/etc/apt/sources.list.d/security.list"
+    debian_tree_enable_security "$tree" "$1"
     chroot "$tree" useradd --create-home --uid 1000 tester
     printf 'Defaults !fqdn\ntester ALL=(ALL) NOPASSWD: ALL\n' >"$tree/etc/sudoers.d/tester"
     touch "$tree/created"
@@ -32,7 +26,7 @@ create_tree() { # SUITE
 # apt and npm in the tree use the host's name resolution, proxy and certificate authorities.
 copy_settings() {
     debian_tree_copy_settings "$tree"
-    printf 'registry=%s\ncafile=/etc/ssl/host.crt\n' "$(npm config get registry)" >"$tree/home/tester/.npmrc"
+    debian_tree_npm_settings >"$tree/home/tester/.npmrc"
 }
 
 # The history is cloned, because .git may be a reference to a folder outside the checkout.

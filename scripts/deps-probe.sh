@@ -74,7 +74,7 @@ for package in "$@"; do
     pkgconf) program pkg-config ;;
     procps) program pkill ;;
     protobuf-c-compiler) program protoc-gen-c ;;
-    protobuf-compiler) program protoc ;;
+    protobuf-compiler) need protoc command -v protoc protoc-c ;; # either will do
     python3-venv) need "Python's venv module" python3 -c 'import ensurepip, venv' ;;
     time) need 'GNU time' type -P time ;;
     tzdata) need 'the time zone database' test -d "${TZDIR:-/usr/share/zoneinfo}" ;;

@@ -35,9 +35,10 @@ run_packages=(
     libisal-dev                               # checksums of stored data
     libraft-dev                               # consensus
     libprotobuf-c-dev protobuf-c-compiler     # wire format
+    protobuf-compiler                         # protoc
     libllhttp-dev                             # HTTP parsing
     libjansson-dev                            # JSON parsing
-    libjwt-dev libsodium-dev                  # tokens, hashes
+    libsodium-dev                             # tokens, hashes
     libcurl4-openssl-dev libssl-dev           # push notifications, webhooks, S3, TLS
     libmicrohttpd-dev                         # admin port
     zlib1g-dev                                # compression of the web app and of cold storage
@@ -61,13 +62,14 @@ test_packages=(
     chromium                                   # browser tests of notifications
     nftables libfaketime                       # live tests
     nginx haproxy caddy                        # the proxies in docs/operations/tls-and-proxies.md
+    libjwt-dev                                 # builds of releases up to 1.3.0
     nghttp2-server                             # third-party HTTP/2 server for the push tests
     prometheus                                 # monitoring/
 )
 long_packages=(
     valgrind llvm                              # llvm symbolizes the stack traces of the fuzzers
     debootstrap rsync                          # the tests in a bare Debian tree
-    podman                                     # builds the container image
+    buildah                                    # builds the container image
     systemd                                    # `parley install`
     firefox-esr webkit2gtk-driver xvfb xauth locales # web app tests in Firefox and WebKit
 )
@@ -90,7 +92,7 @@ die() {
 die_with_container_commands() { # LINE…
     die "$(printf '%s\n' "$@")
 With Docker or Podman, you need no other packages. The first command runs parley, and the second its tests:
-  docker build -t parley -f packaging/Containerfile . && docker run --rm -it -p 8080:8080 parley
+  docker build -t parley -f packaging/Containerfile . && docker run --rm -it -p 127.0.0.1:8080:8080 parley
   docker build -t parley-test --target test -f packaging/Containerfile . && docker run --rm parley-test"
 }
 

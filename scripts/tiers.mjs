@@ -79,7 +79,8 @@ const LONG = {
   'long-sdk': without(matching(/^sdk\/long\//), 'sdk/long/mutants', 'sdk/long/releases'),
   'long-engines': ['web/engines'],
   'long-phone': matching(/^phone\/long\//),
-  'long-dist': matching(/^dist\//),
+  'long-dist': without(matching(/^dist\//), 'dist/image'),
+  'long-image': ['dist/image'],
   'long-helm': matching(/^helm\/long\//),
   'long-openapi': matching(/^openapi\/long\//),
 };

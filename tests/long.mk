@@ -7,7 +7,7 @@ LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swi
 # The three lists of docs/internals/testing.md.
 LONG_FEATURE := long-helm long-recovery long-sick $(LONG_AGREEMENT) long-random
 LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
-    long-fuzz long-debian12 long-debian13 long-debian-testing
+    long-fuzz long-image long-image-tests long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
     long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
     long-crypto long-crypto-native long-crypto-mixed long-phone long-openapi \
@@ -135,6 +135,17 @@ long-dist:
 	$(MAKE) -s -j$(JOBS) dist
 	scripts/debian.sh 11 true
 	$(call run_each,build/release/parley)
+
+# Builds the container image without an engine, starts it in a chroot, and opens its login links.
+long-image:
+	scripts/image.sh build parley
+	scripts/npm-install.sh tests/web
+	node $$(node scripts/tiers.mjs $@)
+
+# Runs the README's tests in the Containerfile's test stage.
+long-image-tests:
+	scripts/image.sh build parley-test --target test
+	scripts/image.sh run parley-test
 
 # The pods use the release build, because the test limits the length of pauses.
 long-helm:

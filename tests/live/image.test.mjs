@@ -9,9 +9,12 @@ import { parley, tempDir } from '../lib/cluster.mjs';
 import { noMounts } from '../lib/mounts.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const containerfile = readFileSync('packaging/Containerfile', 'utf8').replaceAll('\\\n', '');
+const lastStage = readFileSync('packaging/Containerfile', 'utf8')
+  .replaceAll('\\\n', '')
+  .split(/^FROM /m)
+  .at(-1);
 /** @type {(name: string) => string} */
-const instruction = (name) => new RegExp(`^${name} (.*)`, 'm').exec(containerfile)?.[1] ?? '';
+const instruction = (name) => new RegExp(`^${name} (.*)`, 'm').exec(lastStage)?.[1] ?? '';
 const variables = Object.fromEntries(
   instruction('ENV')
     .split(' ')
@@ -61,7 +64,7 @@ test('health checks write nothing to the log', async (t) => {
 });
 
 test('a mount point of the image accepts files only while a volume is mounted', async (t) => {
-  assert.match(containerfile, /install -d -o 1000 -g 0 -m 770 \/data \/backups \/archive/);
+  assert.match(lastStage, /install -d -o 1000 -g 0 -m 770 \/data \/backups \/archive/);
   assert.deepEqual([variables.PARLEY_MOUNT_POINTS, instruction('VOLUME')], ['/backups:/archive', '/data']);
   const top = realpathSync(tempDir('image'));
   const [backups, archive, volume] = ['backups', 'archive', 'backups-volume'].map((name) => join(top, name));

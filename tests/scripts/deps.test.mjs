@@ -8,11 +8,12 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const script = fileURLToPath(new URL('../../scripts/deps.sh', import.meta.url));
-const PROGRAMS = 'bash grep awk sed sort comm cat dirname gcc make pkg-config curl protoc protoc-gen-c'.split(' ');
+const PROGRAMS = 'bash grep awk sed sort comm cat dirname gcc make pkg-config curl protoc-gen-c'.split(' ');
 const MOCKS = {
   id: 'echo 1000',
   node: '',
   npm: '',
+  protoc: '',
   'apt-get': '',
   // Like a new container, it knows no package before the first update.
   'apt-cache': `grep -q update "$MOCK/log" || exit 0
@@ -143,4 +144,11 @@ test('every library that the Makefile needs is named with its version', () => {
   const { stderr } = deps('run', { mocks: { ...NO_APT, 'pkg-config': null, gcc: null } });
   const [, modules] = /^PKGS := (.*)/m.exec(readFileSync('Makefile', 'utf8'));
   for (const name of [...modules.split(' '), 'leveldb']) assert.match(stderr, new RegExp(`^  ${name} [>= ]*\\d`, 'm'));
+});
+
+test("on macOS, it prints the README's container commands", () => {
+  const { status, stderr } = deps('run', { env: { OSTYPE: 'darwin24' }, mocks: NO_APT });
+  assert.equal(status, 1);
+  assert.match(stderr, /only on Linux/);
+  assert.deepEqual(stderr.match(/docker build.*/g), readFileSync('README.md', 'utf8').match(/docker build.*/g));
 });
