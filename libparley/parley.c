@@ -479,6 +479,9 @@ const parley_event *parley_next(parley *p, int timeout_ms)
 
 void parley_wake(parley *p)
 {
+    /* libuv skips the wake-up if an unordered read finds one pending. On arm64, that read could overtake the caller's
+     * write of an atomic flag, and the woken thread would miss the flag. TSan rejects atomic_thread_fence. */
+    __sync_synchronize();
     uv_async_send(&p->wake);
 }
 
