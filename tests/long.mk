@@ -7,7 +7,7 @@ LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swi
 # The three lists of docs/internals/testing.md.
 LONG_FEATURE := long-helm long-recovery long-sick $(LONG_AGREEMENT) long-random
 LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
-    long-fuzz long-image long-image-tests long-debian12 long-debian13 long-debian-testing
+    long-fuzz long-arm64 long-image long-image-tests long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
     long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
     long-crypto long-crypto-native long-crypto-mixed long-phone long-openapi \
@@ -62,6 +62,33 @@ long-bench:
 	    COMPARE_ARGS="--quick --only many_serve,group,paced,idle --rounds 1 --seconds 1 --out build/long-compare.json"
 
 long-docs: docs
+
+# ---- arm64, under qemu-user ----
+
+ARM64_DIR := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/parley/arm64
+ARM64_UNIT := $(call sources,tests/unit/disk tests/unit/store/kv tests/unit/store/apply/cold,test_*.c) \
+    tests/unit/store/test_store_command.c tests/unit/store/apply/read/test_store_search_filter.c \
+    $(patsubst %,tests/unit/mesh/test_mesh_%.c,base ring utf8 wire)
+ARM64_NODE := $(patsubst %,tests/live/%.test.mjs,old_data old_data_crashed old_archive)
+ARM64_PROGRAMS := parley $(ARM64_UNIT:.c=)
+
+long-arm64:
+	scripts/arm64-sysroot.sh $(ARM64_DIR) $(PKGS) cmocka
+	@PATH="$(ARM64_DIR)/bin:$$PATH" $(MAKE) -s -j$(JOBS) MODE=plain B=build/arm64 CC=aarch64-linux-gnu-gcc \
+	    $(ARM64_PROGRAMS:%=build/arm64/%) $(ARM64_PROGRAMS:%=build/qemu/%)
+	@TEST_SECONDS=1800 FILE_SECONDS=1800 NODE_JOBS=2 TEST_FILES="$(ARM64_UNIT) $(ARM64_NODE)" $(RUN) build/qemu files
+
+# Only the store and mesh/ run long enough here to repay their optimization.
+$(foreach d,client command edge presence push router tests,build/arm64/$(d)/%.o): private OWN_CFLAGS += -O0
+build/arm64/proto/%.o: private CFLAGS_plain += -O0
+
+# A script that runs the program of the same name. Without binfmt_misc, a program can start itself again only through
+# this script, which is therefore its argv[0]. parley uses argv[0] if the loader has started it, as in the tarball.
+build/qemu/%: always
+	@mkdir -p $(@D)
+	@printf '#!/bin/sh\nexec "%s" "%s" --argv0 "$$0" "%s" "$$@"\n' "$(ARM64_DIR)/bin/qemu-aarch64" \
+	    "$(ARM64_DIR)/sysroot/lib/ld-linux-aarch64.so.1" "$(CURDIR)/build/arm64/$*" >$@
+	@chmod +x $@
 
 # ---- more repetitions ----
 

@@ -5,6 +5,7 @@
 #include "tests/fixtures/disk/kv.h"
 #include "tests/fixtures/disk/kv_steps.h"
 #include <cmocka.h>
+#include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -155,7 +156,7 @@ static pid_t start_child(const char *what, const char *path, int fd)
     if (child == 0) {
         char number[16];
         snprintf(number, sizeof number, "%d", fd);
-        execl("/proc/self/exe", "test_store_kv", what, path, number, (char *)NULL);
+        execl(program_invocation_name, "test_store_kv", what, path, number, (char *)NULL);
         _exit(9);
     }
     return child;

@@ -103,7 +103,7 @@ static void expect_exit_with_message(const char *path, const char *how)
     char why[512] = "", command[512];
     store_kv *kv = NULL;
     /* Run this program again as the child, because LevelDB's threads do not survive a plain fork. */
-    snprintf(command, sizeof command, "/proc/%d/exe %s %s", (int)getpid(), how, path);
+    snprintf(command, sizeof command, "'%s' %s %s", program_invocation_name, how, path);
     int status = system(command);
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 1);
@@ -200,7 +200,7 @@ TEST(fault_outside_a_table_still_crashes)
 {
     const char *path = build("own");
     char why[512] = "", command[512];
-    snprintf(command, sizeof command, "ulimit -c 0; /proc/%d/exe own %s 2>%s.said", (int)getpid(), path, path);
+    snprintf(command, sizeof command, "ulimit -c 0; '%s' own %s 2>%s.said", program_invocation_name, path, path);
     assert_int_not_equal(system(command), 0); /* the child dies from the signal, or a sanitizer reports the signal */
     assert_int_equal(shell("! grep table_unreadable %s.said", path), 0);
     assert_false(store_kv_unreadable(path, why, sizeof why));

@@ -8,6 +8,7 @@
 #include "store/kv/omap.h"
 #include "tests/fixtures/disk/view.h"
 #include "tests/fixtures/fixture.h"
+#include <errno.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -283,7 +284,7 @@ TEST(incoming_database_resumes_after_sigkill)
         if (child == 0) { /* re-execute: LevelDB's thread does not survive a fork */
             char number[16];
             snprintf(number, sizeof number, "%d", fds[1]);
-            execl("/proc/self/exe", "test_store_kv_view", path, number, (char *)NULL);
+            execl(program_invocation_name, "test_store_kv_view", path, number, (char *)NULL);
             _exit(9);
         }
         close(fds[1]);
