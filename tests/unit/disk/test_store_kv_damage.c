@@ -4,12 +4,10 @@
 #include "store/kv/kv_files.h"
 #include "tests/fixtures/disk/kv.h"
 #include "tests/fixtures/disk/kv_steps.h"
-#include <cmocka.h>
+#include "tests/fixtures/test.h"
 #include <fcntl.h>
 #include <poll.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/resource.h>

@@ -12,9 +12,7 @@
 #include "store/replica/transfer.h"
 #include "tests/fixtures/disk/restore.h"
 #include "tests/fixtures/shell.h"
-#include <cmocka.h>
-#include <setjmp.h>
-#include <stdarg.h>
+#include "tests/fixtures/test.h"
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

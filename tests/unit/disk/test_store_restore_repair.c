@@ -15,9 +15,7 @@
 #include "tests/fixtures/disk/restore.h"
 #include "tests/fixtures/shell.h"
 #include "tests/fixtures/store/cold_blocks.h"
-#include <cmocka.h>
-#include <setjmp.h>
-#include <stdarg.h>
+#include "tests/fixtures/test.h"
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -12,10 +12,8 @@
 #include "tests/fixtures/replica/three_replicas.h"
 #include "tests/fixtures/shell.h"
 #include "tests/fixtures/store/cold_blocks.h"
-#include <cmocka.h>
+#include "tests/fixtures/test.h"
 #include <dirent.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

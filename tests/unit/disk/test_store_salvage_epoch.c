@@ -1,11 +1,7 @@
 /* Tests the ring epoch and the fences that a salvaged store starts with when the rest of the cluster has moved on. A
  * fence is the lowest ring epoch that a store accepts for a slot. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include <unistd.h>
 
@@ -15,6 +11,7 @@
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/replica/three_replicas.h"
 #include "tests/fixtures/shell.h"
+#include "tests/fixtures/test.h"
 
 static char root[64];
 

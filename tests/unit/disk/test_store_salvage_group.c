@@ -10,10 +10,8 @@
 #include "tests/fixtures/disk/salvage.h"
 #include "tests/fixtures/replica/three_replicas.h"
 #include "tests/fixtures/shell.h"
-#include <cmocka.h>
+#include "tests/fixtures/test.h"
 #include <dirent.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

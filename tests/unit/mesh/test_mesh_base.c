@@ -1,14 +1,10 @@
 /* Tests the basic utilities: IDs, buffers, random numbers, UTF-8, error codes, metrics and logging. */
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include "mesh/alloc.h"
 #include "mesh/buf.h"
@@ -21,6 +17,7 @@
 #include "mesh/stats.h"
 #include "mesh/utf8.h"
 #include "tests/fixtures/capture.h"
+#include "tests/fixtures/test.h"
 
 /* ---- IDs ---- */
 

@@ -14,7 +14,7 @@
 #define USERS 24
 #define STEPS 4000
 
-static const mesh_hash_key hash_key = { "0123456789abcdef" };
+static const mesh_hash_key hash_key = { "0123456789abcde" };
 
 typedef struct model_user { /* one user in the model */
     char id[32];

@@ -6,7 +6,7 @@
 
 #define ENTRIES (1024 * 1024 / 8) /* capacity of a cache of 1 MiB */
 
-static const mesh_hash_key hash_key = { "0123456789abcdef" };
+static const mesh_hash_key hash_key = { "0123456789abcde" };
 
 static unsigned known(presence_permits *permits, uint64_t version, const char *watcher, mesh_ms now)
 {

@@ -1,13 +1,10 @@
 /* Tests the simulator's in-memory key-value store against the same model as LevelDB, and its crash and failure
  * behaviour. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "tests/fixtures/disk/kv.h"
+#include "tests/fixtures/test.h"
 #include "tests/simulator/kv_mem.h"
 
 static store_kv *open_ok(const char *path)

@@ -1,11 +1,7 @@
 /* Tests that a store removed from its Raft group stays removed, under any leader and with any Raft ID, until it is
  * added again. Also tests that data from a later version is rejected. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include <cmocka.h>
 
 #include "mesh/log.h"
 #include "mesh/version.h"
@@ -15,6 +11,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/replica/group.h"
 #include "tests/fixtures/replica/group.h"
+#include "tests/fixtures/test.h"
 
 static mesh_conf *conf_new(void)
 {

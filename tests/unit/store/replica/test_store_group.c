@@ -1,12 +1,9 @@
 /* Randomized tests of a Raft group. The invariants of tests/fixtures/replica/group.h are checked at every step. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "tests/fixtures/replica/group.h"
+#include "tests/fixtures/test.h"
 
 TEST(groups_of_one_three_and_five_elect_and_commit)
 {

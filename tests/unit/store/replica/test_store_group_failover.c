@@ -1,12 +1,9 @@
 /* Tests Raft failover scenarios: crashed leaders, replaced log tails and lagging replicas. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "tests/fixtures/replica/group.h"
+#include "tests/fixtures/test.h"
 
 static void cut_off(group *g, const replica *r, bool cut)
 {

@@ -1,12 +1,9 @@
 /* Tests the validation of Raft messages: invalid messages change nothing, and no message can crash the process. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "tests/fixtures/replica/group.h"
+#include "tests/fixtures/test.h"
 
 /* Encodes a Raft configuration with n members and returns its size. */
 static size_t put_conf(uint8_t out[256], unsigned n, uint8_t role)

@@ -1,12 +1,9 @@
 /* Tests Raft membership changes and leadership transfer. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include <cmocka.h>
-
 #include "tests/fixtures/replica/group.h"
+#include "tests/fixtures/test.h"
 
 static size_t members(const replica *r, store_replica_role list[STORE_MEMBERS_MAX])
 {
