@@ -154,7 +154,7 @@ test('users with the longest IDs exchange messages', async (t) => {
 });
 
 test('the group example sends a raw protobuf request', async () => {
-  execFileSync('protoc-c', [`--c_out=${dir}`, '-I', config('--variable=protodir')[0], 'client.proto']);
+  execFileSync('protoc', [`--c_out=${dir}`, '-I', config('--variable=protodir')[0], 'client.proto']);
   const flags = execFileSync('pkg-config', ['--cflags', '--libs', 'libprotobuf-c'], { encoding: 'utf8' })
     .trim()
     .split(/\s+/);

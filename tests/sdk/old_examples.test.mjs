@@ -12,7 +12,7 @@ for (const [release, commit] of Object.entries(RELEASES)) {
   test(`the C examples of ${release} compile with this header and schema`, needs(commit), () => {
     const folder = join(extract(commit, ['examples/*.c']), 'examples');
     const sources = readdirSync(folder).map((name) => join(folder, name));
-    execFileSync('protoc-c', [`--c_out=${folder}`, '-Iproto', 'client.proto']);
+    execFileSync('protoc', [`--c_out=${folder}`, '-Iproto', 'client.proto']);
     execFileSync('gcc', ['-std=gnu11', '-Wall', '-Wextra', '-Werror', '-fsyntax-only', '-Ilibparley', ...sources]);
   });
 
