@@ -12,8 +12,8 @@ cd "$(dirname "$0")/.."
 
 dir=$PWD/build/image
 base=docker.io/library/debian:12
-# Each call has a private mount namespace, so no mount outlives it. /dev/shm has the size that Docker gives it.
-buildah=(unshare --mount --propagation private sh -ec 'mount -t tmpfs -o size=64m shm /dev/shm; exec "$@"' -
+# Each call has a private mount namespace, so no mount outlives it. /dev/shm has the size that the README asks for.
+buildah=(unshare --mount --propagation private sh -ec 'mount -t tmpfs -o size=1g shm /dev/shm; exec "$@"' -
     buildah --root "$dir/storage" --runroot "$dir/run")
 export BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker
 
