@@ -30,13 +30,13 @@ TEST(token_with_whole_seconds_is_unchanged)
     free(token);
 }
 
+/* The fraction .125 is exact in binary, so every version of jansson prints the same digits. */
 TEST(token_with_milliseconds_and_rights_is_unchanged)
 {
     static const char old[] =
-        "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.eyJhcHAiOnRydWUsImV4cCI6MTgwMTQ2NzUyOS44NjI5OTk5LCJpYXQiOjE3OTg"
-        "4NzU1MjkuODYyOTk5OSwianRpIjoiMTgxMDVlMDVkMDk1NjE3YmM1Y2M2YTRkNDMyMGY3MTciLCJuYW1lIjoiQW5uIiwicmlnaHR"
-        "zIjoicGFybGV5LWd1ZXN0Iiwic3ViIjoiYW5uIiwidGVuYW50IjoiZGVmYXVsdCJ9.guI3mjMbEaryQvBd5a6tERH8wI83HB_Sbz"
-        "6Zl3izMSc";
+        "eyJhbGciOiJIUzI1NiIsInR5cCI6IkpXVCJ9.eyJhcHAiOnRydWUsImV4cCI6MTgwMTQ2NzQ4MC4xMjUsImlhdCI6MTc5ODg3NTQ"
+        "4MC4xMjUsImp0aSI6ImRjYzkyNDRhZDkwYjA5NGViZDUzZDAxNWMwMGQ4YmRjIiwibmFtZSI6IkFubiIsInJpZ2h0cyI6InBhcmx"
+        "leS1ndWVzdCIsInN1YiI6ImFubiIsInRlbmFudCI6ImRlZmF1bHQifQ.98WNkfnu6htHdIzqTWrLXaizQ3G1-ig3SGzgIHvZBdI";
     const edge_jwt_claims c = claims_of(old, false);
     assert_true(c.app && c.guest);
     char *token = edge_jwt_sign(key, &c);
