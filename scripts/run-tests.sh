@@ -110,6 +110,7 @@ wait_for_any_job() {
         wait "$pid"
         status=$?
     fi
+    [ -n "${running[$pid]:-}" ] || return 0 # Bash 5.3 also reports process substitutions
     read -r handler name start limit <<<"${running[$pid]}"
     unset "running[$pid]"
     if ((limit > 0 && SECONDS - start >= limit && (status == 124 || status == 137))); then
