@@ -1,5 +1,6 @@
 // Starts the image that `make long-image` has built, with its own entry point and command, and opens its login links.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { run, until } from '../lib/cluster.mjs';
 import { isolate } from '../lib/isolate.mjs';
@@ -36,6 +37,7 @@ test('the image serves the web app, and its links log in two users', async (t) =
   }
   assert.match(names.join(), /ann.*,.*bob/is);
 
-  container.kill();
+  // Buildah would pass the signal on as SIGKILL. This PID namespace has no other server.
+  process.kill(Number(execFileSync('pgrep', ['-x', 'parley'])), 'SIGTERM');
   assert.equal((await container.ended).code, 0, output);
 });
