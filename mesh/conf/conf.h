@@ -163,6 +163,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_PUSH_CHAT_IDS,     /* push payloads include the chat ID and seq */
     MESH_TENANT_USER_SEARCH,       /* 1 if users may search for each other */
     MESH_TENANT_FOLLOW_ADDRESSEES, /* users follow a thread whose root mentions them, or that answers them */
+    MESH_TENANT_GUESTS_LAST,       /* a guest inherits a group only if no other member can */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 

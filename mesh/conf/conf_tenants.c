@@ -35,6 +35,7 @@ static const struct {
     [MESH_TENANT_RECREATE_CHATS] = { "recreate_chats", "cluster.recreate_chats" },
     [MESH_TENANT_LIST_SUBSCRIBERS] = { "list_subscribers", "cluster.list_subscribers" },
     [MESH_TENANT_FOLLOW_ADDRESSEES] = { "follow_addressees", "store.follow_addressees" },
+    [MESH_TENANT_GUESTS_LAST] = { "guests_inherit_last", "store.guests_inherit_last" },
 };
 
 bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name)

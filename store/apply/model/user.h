@@ -108,6 +108,7 @@ typedef struct store_erasing {
     store_erase_phase phase;
     uint32_t chats, unfinished_chats; /* number of chats asked to erase the user, and how many have not finished */
     char after[MESH_QID_MAX + 1];     /* ID of the last contact or chat that the erasure has processed */
+    bool guests_inherit_last;         /* the policy at the start; see store/apply/chat/succession.h */
 } store_erasing;
 
 typedef struct store_user {
@@ -125,6 +126,7 @@ typedef struct store_user {
     bool assigned_requests;
     bool name_from_token;   /* the name comes from a token */
     uint32_t name_version;  /* number of name changes */
+    uint32_t guest_version; /* see store/apply/user/guest_mark.h */
     uint32_t blocked_ever;  /* number of users ever blocked */
     uint32_t contacts;      /* current contacts */
     uint32_t contacts_ever; /* current plus removed contacts */
