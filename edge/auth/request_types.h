@@ -28,7 +28,10 @@ typedef enum edge_request_flag {
     /* This read carries a secret that must stay out of URLs, so GET is rejected. */
     EDGE_REQUEST_POST_ONLY = 1 << 4,
     /* A guest is denied this request, because it finds users, starts a chat or lets users into one. */
-    EDGE_REQUEST_NO_GUESTS = 1 << 5
+    EDGE_REQUEST_NO_GUESTS = 1 << 5,
+    /* A ban, revocation, suspension or erasure. From an API key's own user, it has limits of its own, which the
+     * tenant's other requests cannot use up (edge/limit/rate_tenant.h). */
+    EDGE_REQUEST_CUTS_OFF = 1 << 6
 } edge_request_flag;
 
 /* X(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)
@@ -114,7 +117,8 @@ typedef enum edge_request_flag {
       "Create a group, or a direct chat with one user.")                                                               \
     X(CHAT_UPDATE, chat_update, edge_handle_chat_update, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                \
       "Change the name or avatar of a group.")                                                                         \
-    X(CHAT_DELETE, chat_delete, edge_handle_chat_delete, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                \
+    X(CHAT_DELETE, chat_delete, edge_handle_chat_delete, MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,                         \
+      "ack", "chat client_msg_id",                                                                                     \
       "Delete a chat and its messages for everyone.")                                                                  \
     X(CHAT_ADD, chat_add, edge_handle_chat_add, MANAGE, WRITE, EDGE_REQUEST_NO_GUESTS,                                 \
       "ack", "chat client_msg_id members",                                                                             \
@@ -150,7 +154,8 @@ typedef enum edge_request_flag {
       "List the usable invite links of a chat, without their secrets.")                                                \
     X(CHAT_UNINVITE, chat_uninvite, edge_handle_chat_uninvite, MANAGE, WRITE, 0, "done", "chat invite_id",             \
       "Revoke an invite link.")                                                                                        \
-    X(CHAT_BAN, chat_ban, edge_handle_chat_ban, MANAGE, WRITE, 0, "ack", "chat client_msg_id user",                    \
+    X(CHAT_BAN, chat_ban, edge_handle_chat_ban, MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,                                  \
+      "ack", "chat client_msg_id user",                                                                                \
       "Ban or mute a user in a group or channel, or lift the ban.")                                                    \
     X(CHAT_BANS, chat_bans, edge_handle_chat_bans, READ, READ, 0, "bans", "chat",                                      \
       "List the bans and mutes of a chat, ordered by user ID.")                                                        \
@@ -255,19 +260,20 @@ typedef enum edge_request_flag {
     X(USER_PRESENCE, user_presence, edge_presence_query_handle, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                \
       "presence", "users",                                                                                             \
       "Get the current presence of up to 200 users.")                                                                  \
-    X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, 0, "done", "user",                                \
+    X(USER_REVOKE, user_revoke, edge_api_users_revoke, USERS, WRITE, EDGE_REQUEST_CUTS_OFF, "done", "user",            \
       "Revoke the tokens issued to a user so far: all of them, those of one device, or a single one.")                 \
-    X(USER_BAN, user_ban, edge_api_moderation_ban, USERS, WRITE, 0, "done", "user",                                    \
+    X(USER_BAN, user_ban, edge_api_moderation_ban, USERS, WRITE, EDGE_REQUEST_CUTS_OFF, "done", "user",                \
       "Ban a user from the tenant, permanently or until a time, or lift the ban.")                                     \
     X(USER_BANS, user_bans, edge_api_moderation_bans, USERS, READ, 0, "user_bans", "",                                 \
       "List the users who are banned from the tenant, paginated: pass `next` of a page as `after`.")                   \
     X(REPORTS, reports, edge_api_moderation_reports, ADMIN_READ, READ, EDGE_REQUEST_AUDIT_ALWAYS, "reports", "",       \
       "List the open reports of the tenant, paginated: pass `next` of a page as `after`.")                             \
-    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE, 0, "done", "chat seq",         \
+    X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,         \
+      "done", "chat seq",                                                                                              \
       "Close the report of a message.")                                                                                \
-    X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, 0, "user_erased", "user",                            \
+    X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",        \
       "Erase everything that a user has written. Repeating the request returns the progress.")                         \
-    X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, 0, "user_erased", "user",                          \
+    X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",      \
       "Get the progress of erasing a user.")                                                                           \
     X(USER_EXPORT, user_export, edge_export_take, EXPORT, READ, EDGE_REQUEST_AUDIT_ALWAYS, "user_export", "user",      \
       "Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`.")                \

@@ -43,6 +43,7 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     ADDRESS(EDGE_METRIC_ADDRESS_PASSWORDS, "passwords"),
     TENANT(EDGE_METRIC_TENANT_FULL, "sockets"),
     TENANT(EDGE_METRIC_TENANT_RATE, "rate"),
+    TENANT(EDGE_METRIC_TENANT_KEY_REQUESTS, "key_requests"),
     DAY(EDGE_METRIC_DAY_UPLOADS, "uploads"),
     DAY(EDGE_METRIC_DAY_LOOKUPS, "lookups"),
     DAY(EDGE_METRIC_DAY_CHATS, "new_chats"),

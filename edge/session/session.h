@@ -166,6 +166,7 @@ struct edge_session {
     char *key_user;
     bool by_key;    /* authenticated with an API key */
     bool moderated; /* with an API key: the request has the field `moderated` */
+    bool cuts_off;  /* with an API key: the request is a ban, revocation or erasure (EDGE_REQUEST_CUTS_OFF) */
     bool guest;     /* the token has the right `parley-guest`; never changes during a session */
     bool app_claim; /* the token has the claim `app`, and the application itself signed it */
     /* True if the store may not have received the current token yet. The session must then attach again, so that the

@@ -22,7 +22,8 @@ struct edge_request {
     uint64_t read_seq;                 /* the seq of a `read` request; 0 for other requests */
     Mesh__Msg__BodyCase response_type; /* expected type of a successful response */
     mesh_peer peer;
-    uint32_t shard; /* the shard that the request was sent to, for load shedding */
+    uint32_t shard;  /* the shard that the request was sent to, for load shedding */
+    uint64_t tenant; /* the account that load shedding charges */
     edge_login_step login_step;
     bool has_place; /* it uses a place that is reserved for that step */
     mesh_ms sent_at, deadline;

@@ -35,6 +35,7 @@ typedef struct store_overload {
     mesh_ms crowded_until; /* after a rejected read, new logins must not overtake its retry */
     mesh_ms contended_until;
     store_login_share login_share;
+    struct mesh_tenant_usage *admitted; /* the latest requests that were admitted under load */
 } store_overload;
 
 void store_overload_next_phase(store_overload *overload);
