@@ -257,6 +257,9 @@ typedef enum edge_request_flag {
       "List the tenant's users, paginated: pass `next` of a page as `after`.")                                         \
     X(CHAT_LIST, chat_list, edge_directory_scan_chats, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS, "chat_list", "",           \
       "List the tenant's chats, paginated: pass `next` of a page as `after`.")                                         \
+    X(TENANT_USAGE, tenant_usage, edge_directory_scan_usage, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                   \
+      "tenant_usage", "",                                                                                              \
+      "Count the tenant's users, active users and chats, paginated: add up the pages.")                                \
     X(USER_PRESENCE, user_presence, edge_presence_query_handle, ADMIN, READ, EDGE_REQUEST_AUDIT_ALWAYS,                \
       "presence", "users",                                                                                             \
       "Get the current presence of up to 200 users.")                                                                  \

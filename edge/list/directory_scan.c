@@ -1,7 +1,7 @@
-/* Handlers for `user.list`, `user.search` and `chat.list`. Users and chats are spread over all slots (hash
- * partitions). The edge scans the slots in order, one store at a time, until the page is full
+/* Handlers for `user.list`, `user.search`, `chat.list` and `tenant.usage`. Users and chats are spread over all slots
+ * (hash partitions). The edge scans the slots in order, one store at a time, until the page is full
  * (store/apply/read/read_directory.c). A cursor has the form SLOT.ID, where ID is the last user or chat that was
- * visited in that slot. */
+ * visited in that slot. `tenant.usage` scans the users and then the chats, whose cursors start with CHATS_CURSOR. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,11 +16,14 @@
 #include "mesh/version.h"
 
 #define STEPS_MAX 32 /* store requests per page */
-/* With thousands of tenants, a store must seek in nearly every slot, which costs far more than the rows that users pay
- * for at the edge. A tenant of a family therefore pays one request for this many visits to one table. */
+/* Without its tenant index, a store with thousands of tenants must seek in nearly every slot, which costs far more than
+ * the rows that users pay for at the edge. A tenant of a family therefore pays one request for this many visits to one
+ * table. */
 #define FAMILY_VISITS 64
 #define USER_TABLES 4 /* tables that `user.list` visits */
 #define PREFIX_MAX 64 /* code points */
+#define CHATS_CURSOR "c"
+#define USAGE_STEPS_MAX 8 /* each counts far more items than a page of a list has */
 
 static Client__ListedChat *listed_chat(mesh_arena *arena, const Mesh__ListedChat *from)
 {
@@ -67,6 +70,25 @@ static void reply(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
     edge_ctx_reply(ctx, &event);
 }
 
+static void reply_usage(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
+{
+    char next[MESH_QID_MAX + 16] = "";
+    if (scan->slot < MESH_SLOTS) {
+        const char *phase = scan->target == MESH__SCAN_TARGET__SCAN_CHATS ? CHATS_CURSOR : "";
+        (void)snprintf(next, sizeof next, "%s%u.%s", phase, scan->slot, scan->after);
+    }
+    Client__UsagePage page = CLIENT__USAGE_PAGE__INIT;
+    page.users = scan->usage->users;
+    page.active_day = scan->usage->active_day;
+    page.active_month = scan->usage->active_month;
+    page.chats = scan->usage->chats;
+    page.next = next;
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_TENANT_USAGE;
+    event.tenant_usage = &page;
+    edge_ctx_reply(ctx, &event);
+}
+
 static edge_on_response on_step;
 
 /* Sends the next store request of the scan. Only the first request is checked against the user's rate limit, so that
@@ -94,6 +116,19 @@ static void charge_tenant(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
     }
 }
 
+static void continue_usage(const edge_ctx *ctx, Mesh__DirectoryScan scan)
+{
+    if (scan.slot >= MESH_SLOTS && scan.target == MESH__SCAN_TARGET__SCAN_USERS) {
+        scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
+        scan.slot = 0;
+    }
+    if (scan.slot < MESH_SLOTS && scan.steps < USAGE_STEPS_MAX) {
+        send_step(ctx, scan);
+    } else {
+        reply_usage(ctx, &scan);
+    }
+}
+
 static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     (void)saved;
@@ -102,7 +137,9 @@ static bool on_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice s
     }
     const Mesh__DirectoryScan *scan = response->directory_scan;
     charge_tenant(ctx, scan);
-    if (scan->slot < MESH_SLOTS && scan->n_users + scan->n_chats < scan->limit && scan->steps < STEPS_MAX) {
+    if (scan->usage != NULL) {
+        continue_usage(ctx, *scan);
+    } else if (scan->slot < MESH_SLOTS && scan->n_users + scan->n_chats < scan->limit && scan->steps < STEPS_MAX) {
         send_step(ctx, *scan);
     } else {
         reply(ctx, scan);
@@ -149,6 +186,22 @@ void edge_directory_scan_chats(const edge_ctx *ctx, const Client__ChatListAll *l
     scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
     scan.kind = (Mesh__KindFilter)list->kind;
     start(ctx, scan, list->after, list->limit);
+}
+
+void edge_directory_scan_usage(const edge_ctx *ctx, const Client__TenantUsage *request)
+{
+    if (!edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_4, "tenant.usage")) {
+        return;
+    }
+    Mesh__UsageCounts usage = MESH__USAGE_COUNTS__INIT;
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
+    char *cursor = request->after;
+    scan.usage = &usage;
+    if (cursor[0] == CHATS_CURSOR[0] && cursor[1] != '\0') {
+        scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
+        cursor++;
+    }
+    start(ctx, scan, cursor, 0);
 }
 
 void edge_directory_scan_search(const edge_ctx *ctx, const Client__UserSearch *search)

@@ -27,6 +27,7 @@
 #include "store/leader/retention_scan.h"
 #include "store/leader/search_indexer.h"
 #include "store/leader/slot_move.h"
+#include "store/leader/tenant_indexer.h"
 #include "store/outbox/outbox.h"
 #include "store/push/pusher.h"
 #include "store/replica/fetch.h"
@@ -120,6 +121,7 @@ struct store_core {
     store_search_indexer *indexer;
     store_channel_passes passes;
     store_due_schedule due;
+    store_tenant_indexer tenant_indexer;
     const mesh_peer_levels *peers;
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_held *held;

@@ -106,6 +106,20 @@ void store_key_search_journal(store_key *key, uint64_t index)
     put_number(key, index);
 }
 
+void store_key_tenant_index(store_key *key, const char *tenant, char kind, mesh_slot slot)
+{
+    start(key, STORE_TABLE_TENANT_INDEX);
+    put_bytes(key, tenant, strcspn(tenant, "/"));
+    put_bytes(key, (char[2]){ '\0', kind }, 2);
+    put_slot(key, slot);
+}
+
+void store_key_tenant_index_fill(store_key *key)
+{
+    start(key, STORE_TABLE_SHARD);
+    put_bytes(key, "t", 1);
+}
+
 void store_key_generation(store_key *key)
 {
     start(key, STORE_TABLE_SHARD);

@@ -34,6 +34,9 @@ void store_key_shard(store_key *key);
 void store_key_last_backup(store_key *key);
 void store_key_search_checkpoint(store_key *key);
 void store_key_search_journal(store_key *key, uint64_t index);
+/* Keys of the tenant index (store/apply/common/tenant_index.h). `tenant` ends at its first slash, if it has one. */
+void store_key_tenant_index(store_key *key, const char *tenant, char kind, mesh_slot slot);
+void store_key_tenant_index_fill(store_key *key);
 void store_key_generation(store_key *key);
 void store_key_ring(store_key *key);
 void store_key_fence(store_key *key, mesh_slot slot);

@@ -35,6 +35,7 @@
     X(ACTIVE_THREADS, '6',   MOVES,   NO_TEXT, 17,  false)      \
     X(CHAIN_STEP,     '8',   MOVES,   TEXT,    0,   false)      \
     X(CHAIN_START,    '9',   MOVES,   NO_TEXT, 18,  false)      \
+    X(TENANT_INDEX,   '@',   STAYS,   NO_TEXT, 0,   false)      \
     X(DUE,            'A',   MOVES,   NO_TEXT, 0,   false)      \
     X(BAN,            'B',   MOVES,   NO_TEXT, 10,  false)      \
     X(COLD_BLOCK,     'C',   MOVES,   TEXT,    13,  false)      \

@@ -223,6 +223,7 @@ typedef struct store_fsm {
      * copies are skipped. */
     bool has_copies;
     store_sweep sweep;
+    bool has_tenant_index; /* the index is complete; see store/apply/common/tenant_index.h */
     struct store_cold_cache *cold_cache;
     store_cold_miss cold_miss;
     uint64_t cold_misses;    /* number of misses, including skipped ones */

@@ -14,6 +14,7 @@ static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user
     store_scan scan = store_scan_prefix(kv, &prefix);
     while (store_scan_next(&scan)) {
         const Store__UserChatRow *row = store_scan_unpack(&scan, &store__user_chat_row__descriptor, arena);
+        user->is_new = false;
         if (row != NULL && (!row->authored || row->inbox_seq > 0)) {
             user->head = row->inbox_seq > user->head ? row->inbox_seq : user->head;
             user->chats++;
@@ -34,6 +35,7 @@ mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user
         return err;
     }
     user->is_placeholder = true;
+    user->is_new = true;
     return load_positions(kv, arena, user);
 }
 

@@ -51,6 +51,8 @@ struct store_rows {
     void *watcher_arg;
     store_rows_watcher *tracker; /* called for every write and deletion (store_rows_track); may be NULL */
     void *tracker_arg;
+    store_rows_watcher *indexer; /* may be NULL */
+    void *indexer_arg;
     LIST_HEAD(row_list, row) slots[MESH_SLOTS]; /* so that a slot move need not walk a large cache */
 };
 
@@ -80,6 +82,19 @@ void store_rows_track(store_rows *rows, store_rows_watcher *tracker, void *arg)
 {
     rows->tracker = tracker;
     rows->tracker_arg = arg;
+}
+
+void store_rows_set_indexer(store_rows *rows, store_rows_watcher *indexer, void *arg)
+{
+    rows->indexer = indexer;
+    rows->indexer_arg = arg;
+}
+
+void store_rows_index(store_rows *rows, const store_key *key)
+{
+    if (rows->indexer != NULL) {
+        rows->indexer(rows->indexer_arg, key);
+    }
 }
 
 /* Every write and deletion passes through this function. */

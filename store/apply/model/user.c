@@ -296,6 +296,16 @@ mesh_err store_users_load_devices(store_users *users, store_user *user)
     return err;
 }
 
+void store_user_index(store_user *user, store_rows *rows)
+{
+    if (user->is_new) {
+        store_key key;
+        store_key_user(&key, user->slot, user->id);
+        store_rows_index(rows, &key);
+        user->is_new = false;
+    }
+}
+
 void store_user_rename(store_user *user, const char *name)
 {
     free(user->name);
@@ -315,7 +325,7 @@ static void put_erasing(const store_user *user, Store__UserRow *row, Store__Eras
     }
 }
 
-void store_user_save(const store_user *user, store_rows *rows)
+void store_user_save(store_user *user, store_rows *rows)
 {
     Store__UserRow row = STORE__USER_ROW__INIT;
     row.name = user->name;
@@ -346,11 +356,12 @@ void store_user_save(const store_user *user, store_rows *rows)
     store_revoked_tokens_put(user, &row, revoked, list);
     put_erasing(user, &row, &erasing);
     store_key key;
+    store_user_index(user, rows);
     store_key_user(&key, user->slot, user->id);
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
 }
 
-void store_user_save_device(const store_user *user, const store_device *device, store_rows *rows)
+void store_user_save_device(store_user *user, const store_device *device, store_rows *rows)
 {
     Store__DeviceRow row = STORE__DEVICE_ROW__INIT;
     row.cursor = device->cursor;
@@ -377,6 +388,7 @@ void store_user_save_device(const store_user *user, const store_device *device, 
         row.push = &push;
     }
     store_key key;
+    store_user_index(user, rows);
     store_key_device(&key, user->slot, user->id, device->id);
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
 }

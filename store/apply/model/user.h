@@ -115,6 +115,7 @@ typedef struct store_user {
     char *id;
     mesh_slot slot;
     bool devices_loaded; /* `devices` is loaded */
+    bool is_new;         /* the user has no user row, no device and no position in a chat */
     char *name;
     uint64_t head;    /* inbox_seq of the last row; 0 if there is none */
     uint64_t trimmed; /* inbox rows up to this inbox_seq were deleted or never written */
@@ -187,9 +188,11 @@ void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows);
 /* Evicts everything in a slot. Call only between log entries. */
 void store_users_evict_slot(store_users *users, mesh_slot slot);
 
+/* Call before writing the user row, a device or a position in a chat. Adds a new user to the tenant index. */
+void store_user_index(store_user *user, store_rows *rows);
 void store_user_rename(store_user *user, const char *name);
-void store_user_save(const store_user *user, store_rows *rows);
-void store_user_save_device(const store_user *user, const store_device *device, store_rows *rows);
+void store_user_save(store_user *user, store_rows *rows);
+void store_user_save_device(store_user *user, const store_device *device, store_rows *rows);
 
 /* The following functions require the user's devices to be loaded. */
 /* Returns NULL if the user has no such device. */
