@@ -48,6 +48,7 @@ typedef enum mesh_fault {
     FAULT_DISK_FULL = 403,    /* writes are rejected until space is freed; reads still work */
     FAULT_RESYNC = 404,       /* the inbox cursor is no longer valid; the client must resynchronize */
     FAULT_OUT_OF_ORDER = 405, /* the message names a predecessor that is not stored */
+    FAULT_SUSPENDED = 406,    /* the user's tenant is suspended */
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* sent to the wrong node, because the sender's hash ring is outdated */
     FAULT_NOT_LEADER = 501,
@@ -130,6 +131,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */
 #define FAULT_DETAIL_BANS "bans"       /* invalid: the chat has too many bans */
 #define FAULT_DETAIL_INVITES "invites" /* invalid: the chat has too many invite links */
+#define FAULT_DETAIL_TENANTS "tenants" /* invalid: too many tenants have a plan or a suspension */
 /* End-to-end encryption */
 #define FAULT_DETAIL_UNENCRYPTED "unencrypted" /* invalid, conflict: the request assumes that the chat is encrypted */
 #define FAULT_DETAIL_ENCRYPT_HISTORY "encrypt_history"     /* invalid: only a from_join group can be encrypted */

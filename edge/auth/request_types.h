@@ -274,6 +274,13 @@ typedef enum edge_request_flag {
     X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,         \
       "done", "chat seq",                                                                                              \
       "Close the report of a message.")                                                                                \
+    X(TENANT_GET, tenant_get, edge_api_tenant_get, ADMIN, READ, EDGE_REQUEST_CUTS_OFF, "tenant_state", "",             \
+      "Get the tenant's plan, and whether it is suspended.")                                                           \
+    X(TENANT_PLAN, tenant_plan, edge_api_tenant_plan, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF, "tenant_state", "",  \
+      "Set or remove the tenant's plan, which selects its limits and policies.")                                       \
+    X(TENANT_SUSPEND, tenant_suspend, edge_api_tenant_suspend, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,             \
+      "tenant_state", "",                                                                                              \
+      "Suspend the tenant's users and notifications, or lift the suspension.")                                         \
     X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",        \
       "Erase everything that a user has written. Repeating the request returns the progress.")                         \
     X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",      \

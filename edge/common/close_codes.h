@@ -20,6 +20,7 @@ typedef enum edge_close {
     EDGE_CLOSE_SLOW = 4102,          /* the send queue overflowed, or made no progress for two heartbeats */
     EDGE_CLOSE_FLOOD = 4103,         /* the client kept exceeding the rate limit; see EDGE_LIMITED_MAX */
     EDGE_CLOSE_UNAVAILABLE = 4104,   /* this edge cannot serve the client now */
+    EDGE_CLOSE_SUSPENDED = 4105,     /* the user's tenant is suspended */
     EDGE_CLOSE_DRAINING = 4200,      /* this edge is shutting down */
     EDGE_CLOSE_UNAUTHORIZED = 4300,
     EDGE_CLOSE_TOKEN_EXPIRED = 4301

@@ -41,6 +41,7 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     ADDRESS(EDGE_METRIC_ADDRESS_HELLOS, "hellos"),
     ADDRESS(EDGE_METRIC_ADDRESS_TOKENS, "refused_tokens"),
     ADDRESS(EDGE_METRIC_ADDRESS_PASSWORDS, "passwords"),
+    TENANT(EDGE_METRIC_TENANT_SUSPENDED, "suspended"),
     TENANT(EDGE_METRIC_TENANT_FULL, "sockets"),
     TENANT(EDGE_METRIC_TENANT_RATE, "rate"),
     TENANT(EDGE_METRIC_TENANT_KEY_REQUESTS, "key_requests"),

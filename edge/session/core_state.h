@@ -53,7 +53,9 @@ struct edge_core {
 
     mesh_rand rand;
     mesh_ring *ring;
-    mesh_ms registry_age_due; /* when to next update the metric EDGE_METRIC_REGISTRY_AGE */
+    struct mesh_tenant_table *tenant_table; /* plans and suspensions: mesh/msg/tenant_table.h */
+    struct edge_tenant_sync *tenant_sync;   /* edge/core/tenant_sync.h */
+    mesh_ms registry_age_due;               /* when to next update the metric EDGE_METRIC_REGISTRY_AGE */
     mesh_stats *stats;
     mesh_arena *arena; /* scratch memory for one call into the core */
     edge_codec_push push[EDGE_FORMS];

@@ -223,6 +223,7 @@ void mesh_conf_destroy(mesh_conf **conf_p)
     free(conf->nodes);
     free(conf->hooks);
     free(conf->tenants);
+    free(conf->plans);
     mesh_notes_fini(conf);
     free(conf->path);
     free(conf);

@@ -305,6 +305,15 @@ int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_
 int64_t mesh_conf_tenant_of(const mesh_conf *conf, const char *qid, mesh_tenant_limit limit);
 /* Returns the name of tenant i among those with their own limits, or NULL past the end. */
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
+/* A plan is a section with the same keys, which a tenant's row selects (mesh/msg/tenant_table.h). Its name follows the
+ * rules for tenants. Adds the plan if needed, and sets one limit unless `key` is NULL. The errors are those of
+ * mesh_conf_set_tenant. */
+MESH_MUST mesh_err mesh_conf_set_plan(mesh_conf *conf, const char *plan, const char *key, const char *value);
+bool mesh_conf_has_plan(const mesh_conf *conf, const char *plan);
+bool mesh_conf_any_plan_sets(const mesh_conf *conf, mesh_tenant_limit limit);
+/* Returns the limit that `plan` gives to `tenant`, which replaces that of its family and the global setting. Returns
+ * MESH_TENANT_UNSET if the plan is unknown or lacks the limit, or if the tenant's own section sets it. */
+int64_t mesh_conf_plan(const mesh_conf *conf, const char *plan, const char *tenant, mesh_tenant_limit limit);
 
 /* ---- webhooks (conf_webhooks.c) ---- */
 /* Appends a copy of hook to the webhook list. Errors: MESH_FULL if there are already MESH_HOOKS_MAX webhooks;

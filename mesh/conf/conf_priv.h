@@ -29,6 +29,8 @@ struct mesh_conf {
     size_t n_hooks;
     mesh_tenant_conf *tenants; /* tenants with their own limits */
     size_t n_tenants;
+    mesh_tenant_conf *plans;
+    size_t n_plans;
     /* for each per-tenant limit, its global setting in `values`, or NULL */
     const mesh_conf_value *tenant_defaults[MESH_TENANT_LIMITS];
     mesh_buf notes;           /* an array of mesh_note (notes.h) */

@@ -1,5 +1,5 @@
-/* The cluster's tenants and families, and their overrides of rate limits, quotas and policies: the `tenant` section.
- * edge/limit/rate_tenant.c and edge/handler/policy.c enforce them. */
+/* The cluster's tenants and families, and their overrides of rate limits, quotas and policies: the `tenant` and
+ * `plan` sections. edge/limit/rate_tenant.c and edge/handler/policy.c enforce them. */
 #include "mesh/conf/conf_priv.h"
 
 #include <stdlib.h>
@@ -99,27 +99,33 @@ static bool parse(mesh_tenant_limit limit, const char *text, int64_t *out)
     return setting != NULL ? *out >= setting->min && *out <= setting->max : *out >= 1 && *out <= SOCKETS_MAX;
 }
 
-static mesh_tenant_conf *find(const mesh_conf *conf, const char *tenant)
+static mesh_tenant_conf *find(mesh_tenant_conf *sections, size_t n, const char *name)
 {
     size_t i = 0;
-    while (i < conf->n_tenants && strcmp(conf->tenants[i].name, tenant) != 0) {
+    while (i < n && strcmp(sections[i].name, name) != 0) {
         i++;
     }
-    return i < conf->n_tenants ? &conf->tenants[i] : NULL;
+    return i < n ? &sections[i] : NULL;
 }
 
-static mesh_tenant_conf *add(mesh_conf *conf, const char *tenant)
+/* Returns NULL if there is no room for a new section. */
+static mesh_tenant_conf *find_or_add(mesh_tenant_conf **sections_p, size_t *n_p, const char *name)
 {
-    conf->tenants = mesh_realloc(conf->tenants, (conf->n_tenants + 1) * sizeof *conf->tenants);
-    mesh_tenant_conf *t = &conf->tenants[conf->n_tenants++];
-    memcpy(t->name, tenant, strlen(tenant) + 1);
+    mesh_tenant_conf *t = find(*sections_p, *n_p, name);
+    if (t != NULL || *n_p == MESH_TENANTS_MAX) {
+        return t;
+    }
+    *sections_p = mesh_realloc(*sections_p, (*n_p + 1) * sizeof **sections_p);
+    t = &(*sections_p)[(*n_p)++];
+    memcpy(t->name, name, strlen(name) + 1);
     for (unsigned i = 0; i < MESH_TENANT_LIMITS; i++) {
         t->limits[i] = MESH_TENANT_UNSET;
     }
     return t;
 }
 
-mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value)
+static mesh_err set_limit(mesh_tenant_conf **sections_p, size_t *n_p, const char *name, const char *key,
+                          const char *value)
 {
     unsigned limit = 0;
     int64_t number;
@@ -129,16 +135,56 @@ mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *k
     if (limit == MESH_TENANT_LIMITS) {
         return MESH_NOT_FOUND;
     }
-    if ((!mesh_tenant_valid(tenant) && !mesh_tenant_is_family(tenant)) || !parse(limit, value, &number)) {
+    if ((!mesh_tenant_valid(name) && !mesh_tenant_is_family(name)) || !parse(limit, value, &number)) {
         return MESH_MALFORMED;
     }
-    mesh_tenant_conf *t = find(conf, tenant);
-    if (t == NULL && conf->n_tenants == MESH_TENANTS_MAX) {
+    mesh_tenant_conf *t = find_or_add(sections_p, n_p, name);
+    if (t == NULL) {
         return MESH_FULL;
     }
-    t = t != NULL ? t : add(conf, tenant);
     t->limits[limit] = number;
     return MESH_OK;
+}
+
+mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value)
+{
+    return set_limit(&conf->tenants, &conf->n_tenants, tenant, key, value);
+}
+
+mesh_err mesh_conf_set_plan(mesh_conf *conf, const char *plan, const char *key, const char *value)
+{
+    if (!mesh_tenant_valid(plan)) {
+        return MESH_MALFORMED;
+    }
+    if (key == NULL) {
+        return find_or_add(&conf->plans, &conf->n_plans, plan) != NULL ? MESH_OK : MESH_FULL;
+    }
+    return set_limit(&conf->plans, &conf->n_plans, plan, key, value);
+}
+
+bool mesh_conf_has_plan(const mesh_conf *conf, const char *plan)
+{
+    return find(conf->plans, conf->n_plans, plan) != NULL;
+}
+
+bool mesh_conf_any_plan_sets(const mesh_conf *conf, mesh_tenant_limit limit)
+{
+    for (size_t i = 0; i < conf->n_plans; i++) {
+        if (conf->plans[i].limits[limit] != MESH_TENANT_UNSET) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t mesh_conf_plan(const mesh_conf *conf, const char *plan, const char *tenant, mesh_tenant_limit limit)
+{
+    const mesh_tenant_conf *section = find(conf->plans, conf->n_plans, plan);
+    if (section == NULL || section->limits[limit] == MESH_TENANT_UNSET) {
+        return MESH_TENANT_UNSET;
+    }
+    const mesh_tenant_conf *own = find(conf->tenants, conf->n_tenants, tenant);
+    return own == NULL || own->limits[limit] == MESH_TENANT_UNSET ? section->limits[limit] : MESH_TENANT_UNSET;
 }
 
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit)
@@ -187,11 +233,11 @@ void mesh_conf_tenants_overriding(const mesh_conf *conf, const char *setting, me
     }
 }
 
-void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to)
+static void dump_sections(const char *heading, const mesh_tenant_conf *sections, size_t n, FILE *to)
 {
-    for (size_t i = 0; i < conf->n_tenants; i++) {
-        const mesh_tenant_conf *t = &conf->tenants[i];
-        (void)fprintf(to, "%s    %s\n", i == 0 ? "tenant\n" : "", t->name);
+    for (size_t i = 0; i < n; i++) {
+        const mesh_tenant_conf *t = &sections[i];
+        (void)fprintf(to, "%s    %s\n", i == 0 ? heading : "", t->name);
         for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
             const mesh_setting *setting = setting_of((mesh_tenant_limit)limit);
             const char *word = setting != NULL ? mesh_conf_choice_word(setting->type, t->limits[limit] == 1) : NULL;
@@ -202,4 +248,10 @@ void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to)
             }
         }
     }
+}
+
+void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to)
+{
+    dump_sections("tenant\n", conf->tenants, conf->n_tenants, to);
+    dump_sections("plan\n", conf->plans, conf->n_plans, to);
 }

@@ -68,6 +68,7 @@ struct router_core {
     uint64_t boot;
     mesh_ms ttl_ms;
     mesh_ring *ring;
+    struct router_tenants *tenants; /* router/core/tenants.h */
     mesh_peer_levels levels;
     uint32_t stored_level; /* the highest cluster level that a store has stated */
     uint64_t stored_epoch; /* the highest epoch that a store has stated */

@@ -131,6 +131,7 @@ struct store_core {
     /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
      * the ring itself. */
     uint64_t ring_logged;
+    struct mesh_tenant_sync *tenant_sync; /* store/core/core_tenants.h */
     /* The current time and the queue of outgoing messages. Both are valid only during store_core_message and
      * store_core_turn. */
     mesh_time now;

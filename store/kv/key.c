@@ -126,6 +126,18 @@ void store_key_generation(store_key *key)
     put_bytes(key, "g", 1);
 }
 
+void store_key_tenant_version(store_key *key)
+{
+    start(key, STORE_TABLE_SHARD);
+    key->data[key->size++] = 'p';
+}
+
+void store_key_tenant_bucket(store_key *key, uint32_t index)
+{
+    store_key_tenant_version(key);
+    put_number(key, index);
+}
+
 void store_key_ring(store_key *key)
 {
     start(key, STORE_TABLE_RING);

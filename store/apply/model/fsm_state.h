@@ -219,6 +219,7 @@ typedef struct store_fsm {
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
     mesh_ring *ring;
+    struct mesh_tenant_table *tenant_table; /* store/apply/common/tenant_rows.h */
     /* True if this shard may hold copies of chat entries (store/apply/common/copy.h). While it is false, lookups of
      * copies are skipped. */
     bool has_copies;
