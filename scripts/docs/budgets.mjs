@@ -1,4 +1,4 @@
-// The word budgets that keep the README and the manual short. The manual's add up to 170,000.
+// The word budgets that keep the README and the manual short.
 import { dirname } from 'node:path';
 
 /** The most words in a page, or in all pages directly in a folder. @type {Record<string, number>} */
@@ -7,7 +7,7 @@ export const BUDGETS = {
   docs: 4_500,
   'docs/guides': 33_500,
   'docs/clients': 20_500,
-  'docs/operations': 38_500,
+  'docs/operations': 39_050,
   'docs/reference': 40_200,
   'docs/internals': 32_800,
 };

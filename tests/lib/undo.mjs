@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { run } from './cluster.mjs';
 
 const tool = fileURLToPath(new URL('../../scripts/undo', import.meta.url));
+const RIGHTS = 'read,send,manage,import,as,users,export,erase,admin';
 let requests = 0;
 
 /**
@@ -11,11 +12,12 @@ let requests = 0;
  *
  * @param {import('./server.mjs').Server} server
  * @param {string} name
+ * @param {string} [tenant] A tenant or a family.
  */
-export async function operate(server, name) {
-  const key = server.command('key', 'make', name, '--rights', 'read,send,manage,import,as,users,erase,admin');
+export async function operate(server, name, tenant = 'default') {
+  const key = server.command('key', 'make', name, '--rights', RIGHTS, '--tenant', tenant);
   server.child.kill('SIGHUP');
-  await server.until('the key works', async () => (await server.call(key, 'chat.list', {})).status === 200);
+  await server.until('the key works', async () => (await server.call(key, 'chat.list', {})).status !== 401);
   const call = async (type, fields) => {
     const { status, frame, text } = await server.call(key, type, { client_msg_id: `r${++requests}`, ...fields });
     assert.equal(status, 200, `${type}: ${text}`);
