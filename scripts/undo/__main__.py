@@ -1,12 +1,15 @@
-"""Sends the lines of undone.jsonl again, or copies chats from a trial restore. See docs/operations/undo.md."""
+"""Sends undone.jsonl again, or copies chats or a tenant from a trial restore. See docs/operations/undo.md."""
 
 import argparse
 import os
+import re
 import sys
 from pathlib import Path
 
-from api import Api, Failure, Rejected
+from api import Api, Failure, Json, Rejected
 from copy_chats import copy_chats
+from copy_tenant import TenantCopy
+from progress import Progress
 from send_lines import send_lines
 from undone import Journal, check_key_tenant, covers, read_lines, select_tenant
 
@@ -15,18 +18,22 @@ def parse_arguments() -> argparse.Namespace:
     common = argparse.ArgumentParser(add_help=False)
     common.add_argument("--to", required=True, metavar="URL", help="the cluster to change; its key is in PARLEY_KEY")
     common.add_argument("--tenant", help="the tenant to act in, if not `default`; `send` also takes a family")
+    copying = argparse.ArgumentParser(add_help=False, parents=[common])
+    copying.add_argument(
+        "--from", dest="trial", required=True, metavar="URL", help="the trial restore; its key is in PARLEY_TRIAL_KEY"
+    )
     parser = argparse.ArgumentParser(prog="undo", description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
     send = commands.add_parser("send", parents=[common], help="send the lines of undone.jsonl to a cluster")
     send.add_argument("file", type=Path, metavar="FILE")
-    copy = commands.add_parser("copy", parents=[common], help="copy chats from a trial restore")
+    copy = commands.add_parser("copy", parents=[copying], help="copy chats from a trial restore")
     copy.add_argument("chats", nargs="*", metavar="CHAT", help="the ID of a chat to copy")
-    copy.add_argument(
-        "--from", dest="trial", required=True, metavar="URL", help="the trial restore; its key is in PARLEY_TRIAL_KEY"
-    )
     copy.add_argument("--list", type=Path, metavar="FILE", help="copy the chats in this file, one ID per line")
     copy.add_argument("--deleted", type=Path, metavar="FILE", help="copy the chats that this undone.jsonl deletes")
     copy.add_argument("--beside", action="store_true", help="copy a chat that still exists, under a new ID")
+    tenant = commands.add_parser("tenant", parents=[copying], help="copy a whole tenant from a trial restore")
+    tenant.add_argument("--into", required=True, metavar="NAME", help="the tenant to fill, which must be empty")
+    tenant.add_argument("--progress", required=True, type=Path, metavar="FILE", help="records the finished steps")
     return parser.parse_args()
 
 
@@ -54,13 +61,24 @@ def deleted_chats(arguments: argparse.Namespace, trial: Api) -> list[str]:
     tenant, journal = select_tenant(lines, arguments.tenant), Journal(arguments.deleted, trial.url)
     check_key_tenant(arguments.deleted, key_in("PARLEY_TRIAL_KEY"), tenant)
     requests = [line for line in lines.values() if line["tenant"] == tenant and "type" in line]
-    if unsent := sum(line["type"] != "chat.delete" and not journal.has(line) for line in requests):
-        print(
-            f"warning: the trial has not received {unsent} of the file's other requests, so the copies may contain "
-            "deleted messages, erased users or removed members",
-            file=sys.stderr,
+    chats = [line["request"]["chat"] for line in requests if line["type"] == "chat.delete"]
+    if unsent := [line for line in requests if line["type"] != "chat.delete" and not journal.has(line)]:
+        print(f"warning: {describe_unsent(unsent)}", file=sys.stderr)
+    return chats
+
+
+def describe_unsent(lines: list[Json]) -> str:
+    """A line does not say whether it was intended, and an erasure destroys in the trial what should be copied."""
+    text = (
+        f"the trial has not received {len(lines)} of the file's other requests. If any were intended, the copies may "
+        "contain deleted messages, erased users or removed members. Never send a line of the mistake to the trial."
+    )
+    if erasures := sum(line["type"] == "user.erase" for line in lines):
+        text += (
+            f" The user.erase lines ({erasures}) would delete those users' messages there. If the tenant was erased "
+            "by mistake, send nothing and run `undo tenant`, which also copies the profiles."
         )
-    return [line["request"]["chat"] for line in requests if line["type"] == "chat.delete"]
+    return text
 
 
 def copy(arguments: argparse.Namespace) -> bool:
@@ -84,10 +102,25 @@ def copy(arguments: argparse.Namespace) -> bool:
     return copy_chats(trial, live, list(dict.fromkeys(chats)), beside=arguments.beside)
 
 
+def copy_tenant(arguments: argparse.Namespace) -> bool:
+    old, new = arguments.tenant or "default", arguments.into
+    for name in (old, new):
+        if not re.fullmatch("[a-z0-9-]{1,32}", name):
+            raise Failure(f"'{name}' is not the name of one tenant, which has 1 to 32 characters of a-z 0-9 -")
+    trial = Api(arguments.trial, key_in("PARLEY_TRIAL_KEY"), old)
+    live = Api(arguments.to, key_in("PARLEY_KEY"), new)
+    trial.check_tenant(old)
+    live.check_tenant(new)
+    if trial.url == live.url:
+        raise Failure("--from and --to are the same cluster")
+    return TenantCopy(trial, live, Progress(arguments.progress, f"{old} into {new} at {live.url}")).run()
+
+
 def main() -> int:
     arguments = parse_arguments()
+    commands = {"send": send, "copy": copy, "tenant": copy_tenant}
     try:
-        return 0 if (send if arguments.command == "send" else copy)(arguments) else 1
+        return 0 if commands[arguments.command](arguments) else 1
     except (Failure, Rejected, OSError, UnicodeError) as error:
         print(f"undo: {error}", file=sys.stderr)
         return 2

@@ -28,6 +28,11 @@ class Rejected(Exception):
         self.name: str = frame["name"]
 
 
+def has_ended(until_ms: int) -> bool:
+    """Returns true if the API would reject this end of a ban or a status as past. 0 never ends."""
+    return 0 < until_ms < (time.time() + 1) * 1000
+
+
 class Api:
     def __init__(self, url: str, key: str, tenant: str) -> None:
         """Checks for admin access, without which a chat would seem not to exist. Only a family's key sends `tenant`."""
@@ -63,12 +68,23 @@ class Api:
             time.sleep(min(frame.get("after_ms", 200) / 1000, 10))
         return frame
 
-    def history(self, chat: str) -> Iterator[Json]:
-        """Yields all entries of a chat, oldest first."""
+    def history(self, chat: str, user: str | None = None) -> Iterator[Json]:
+        """Yields all entries of a chat, or those that a user can read, oldest first."""
         position: Json = {"from_start": True}
-        while entries := self.call("history", {"chat": chat, "limit": 200, **position}).get("messages"):
+        while entries := self.call("history", {"chat": chat, "as": user, "limit": 200, **position}).get("messages"):
             yield from entries
             position = {"after": entries[-1]["seq"]}
+
+    def pages(self, type: str, fields: Json) -> Iterator[Json]:
+        """Yields the pages of a list that is paginated by `next`."""
+        yield (page := self.call(type, fields))
+        while page.get("next"):
+            yield (page := self.call(type, fields | {"after": page["next"]}))
+
+    def items(self, type: str, field: str) -> Iterator[Json]:
+        """Yields the items of one of the tenant's lists."""
+        for page in self.pages(type, {"limit": 100}):
+            yield from page.get(field, ())
 
     def users(self, type: str, chat: str, field: str) -> Iterator[Json]:
         """Yields the items of a list that is paginated by user ID."""

@@ -31,9 +31,7 @@ def copy_chats(trial: Api, live: Api, chats: list[str], *, beside: bool) -> bool
             failures += 1
             continue
         print(id, copy.id, flush=True)
-        for what, where in copy.losses.items():
-            more = f" and {len(where) - 10} more" if len(where) > 10 else ""
-            print(f"{id}: left out {what}: {', '.join(where[:10])}{more}", file=sys.stderr)
+        copy.print_losses()
     print(f"{len(chats) - failures} of {len(chats)} chats copied", file=sys.stderr)
     return failures == 0
 
@@ -65,7 +63,7 @@ class Copy:
         self._pair = source.pair() if source.is_direct else []
         self._hides_history = source.hides_history()
         self._open()
-        self._is_direct = source.is_direct and self.id == source.id
+        self._is_direct = self.id.startswith("d:")
         self._stored = {entry.get("client_msg_id", ""): entry["seq"] for entry in self._live.history(self.id)}
         if not self._is_direct:  # a live message would end the import
             self._step("close", "chat.rules", {"post": "owner"})
@@ -74,11 +72,17 @@ class Copy:
             self._step(f"delete {seq}", "message.delete", {"seq": self._seq_of(stand_in)})
         self._copy_reactions()
         self._copy_pins()
+        self._hide_unreceived()
         if not source.is_direct:
             self._copy_picture()
             self._copy_roles_and_bans()
         self._copy_rules()
         self._hand_over()
+
+    def print_losses(self) -> None:
+        for what, where in self.losses.items():
+            more = f" and {len(where) - 10} more" if len(where) > 10 else ""
+            print(f"{self._source.id}: left out {what}: {', '.join(where[:10])}{more}", file=sys.stderr)
 
     # ---- The new chat ----
 
@@ -102,7 +106,7 @@ class Copy:
         old = self._source.id
         ids = [] if old.startswith("g:") else [old]
         ids.append(f"restored:{old if len(old) <= 55 else _digest(old)}")
-        if not any(map(self._adopt, ids)) and not any(self._create(id) and self._adopt(id) for id in ids):
+        if not any(map(self._adopt, ids)) and not any(map(self._create, ids)):
             raise Skipped(f"{ids[-1]} is another chat, or was deleted while the policy recreate_chats is off")
 
     def _create(self, id: str) -> bool:
@@ -114,12 +118,12 @@ class Copy:
             history = "from_join" if self._hides_history else None
             fields |= {"chat": id, "name": summary.get("name"), "channel": summary.get("channel"), "history": history}
         try:
-            self._live.call("chat.create", fields)
+            ack = self._live.call("chat.create", fields)
         except Rejected as error:
             if error.name == "conflict":
                 return False
             raise
-        return True
+        return self._adopt(ack["chat"])  # a direct chat has another ID in another tenant
 
     def _id_of(self, purpose: str) -> str:
         return f"copy-{_digest(self._created['message_id'] + purpose)}"
@@ -258,6 +262,13 @@ class Copy:
         for seq in self._source.summary.get("pinned", ()):
             if message := self._messages.get(seq):
                 self._step(f"pin {seq}", "message.pin", {"seq": self._seq_of(message), "ts_ms": message["ts_ms"]})
+
+    def _hide_unreceived(self) -> None:
+        """An import reaches both users of a direct chat, even with a message that a block had withheld."""
+        for user in self._pair:
+            for seq in sorted(self._messages.keys() - self._source.received(user)):
+                fields = {"as": user, "seq": self._seq_of(self._messages[seq]), "for_me": True}
+                self._step(f"hide {seq} {user}", "message.delete", fields)
 
     # ---- Settings ----
 

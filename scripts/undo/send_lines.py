@@ -4,7 +4,7 @@ import json
 import time
 from collections import Counter
 
-from api import Api, Json, Rejected
+from api import Api, Json, Rejected, has_ended
 from undone import Journal, covers
 
 ERASURE_S = 600  # the longest wait for one erasure
@@ -71,10 +71,10 @@ def _attempt(api: Api, line: Json) -> tuple[str, str]:
 
 def _send(api: Api, type: str, request: Json) -> Json:
     # The API rejects a ban that has ended. It still replaces an earlier ban, and in a chat it has removed the user.
-    has_ended = 0 < request.get("until_ms", 0) < (time.time() + 1) * 1000
-    if has_ended and type == "user.ban":
+    is_over = has_ended(request.get("until_ms", 0))
+    if is_over and type == "user.ban":
         return api.call(type, {"user": request["user"], "off": True})
-    if has_ended and type == "chat.ban":
+    if is_over and type == "chat.ban":
         api.call(type, request | {"until_ms": None})
         lift = {"chat": request["chat"], "user": request["user"], "off": True}
         return api.call(type, lift | {"client_msg_id": f"{request['client_msg_id']}-off"})

@@ -33,6 +33,15 @@ class Source:
             raise Skipped("both users have left it, and it has no message of theirs")
         return [user, self.api.call("chat.get", {"chat": self.id, "as": user}).get("peer", user)]
 
+    def received(self, user: str) -> set[int]:
+        """Returns the seqs that a user of a direct chat can read. They lack what was sent during a block."""
+        try:
+            return {entry["seq"] for entry in self.api.history(self.id, user)}
+        except Rejected as error:
+            if error.name in ("not_found", "not_member"):
+                return set()
+            raise
+
     def hides_history(self) -> bool:
         """No response has the rule `history`, so this adds a user to the trial's group and tests what they can read."""
         if self.is_direct or self.summary.get("channel"):

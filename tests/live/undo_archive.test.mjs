@@ -1,10 +1,12 @@
-// Tests undone.jsonl from `parley restore --archive --at`, and the procedure of docs/operations/undo.md.
+// Tests undone.jsonl from `parley restore --archive --at`, and the procedures of docs/operations/undo.md.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { parley, tempDir, until } from '../lib/cluster.mjs';
+import { commandsOf, runAsWritten } from '../lib/drill.mjs';
 import { startServer } from '../lib/server.mjs';
 import { operate, undo } from '../lib/undo.mjs';
 
@@ -89,4 +91,46 @@ test('a deleted chat returns without what was rightly removed from it', async (t
     (await call('members', { chat })).members.map(({ user }) => user),
     ['ann', 'bob'],
   );
+});
+
+test("the manual's commands restore an erased tenant", async (t) => {
+  const dir = tempDir('undo');
+  const server = await startServer({ data: `${dir}/data`, settings: { BACKUP_INTERVAL_S: 1 } });
+  t.after(() => server.stop());
+  const conf = `${server.data}/cluster.conf`;
+  writeFileSync(conf, readFileSync(conf, 'utf8').replace(/tenants = .*/, 'tenants = "default org-*"'));
+  server.command('archive', 'init', '--to', `${dir}/archive`);
+  await server.restart();
+  const { call } = await operate(server, 'live', 'org-*');
+  const direct = { tenant: 'org-17', as: 'ann', to: 'bob' };
+  const file = { content_type: 'image/png', size: 7 };
+  await call('user.set', { tenant: 'org-17', user: 'ann', name: 'Ann' });
+  const { url, ref } = await call('upload', { ...direct, ...file });
+  await fetch(new URL(url, server.url), { method: 'PUT', body: 'picture', headers: { 'Content-Type': 'image/png' } });
+  await call('send', { ...direct, body: 'kept', attachments: [{ ref, ...file }] });
+
+  const [restore, , ...rest] = commandsOf('Restoring an erased tenant', 'undo');
+  const restores = async (time, check) => {
+    const line = restore.replace('/backups/', '').replace('backup.key', 'data/backup.key').replace('--at 14:04', time);
+    return (await runAsWritten(`rm -rf trial && ${line} && ${check}`, dir)).code === 0;
+  };
+  await until('the archive has the file', () => restores('', 'grep -rqx picture trial'), 90000);
+  const at = Date.now();
+  server.command('tenant', 'erase', 'org-17', '--yes');
+  await until('the archive has the erasure', () => restores(`--at ${at}`, 'grep user.erase trial/undone.jsonl'), 90000);
+  const trial = await startServer({ data: `${dir}/trial` });
+  t.after(() => trial.stop());
+  const script = ['set -e', ...commandsOf('Undoing a mistake', 'undo'), ...rest]
+    .join('\n')
+    .replace('/usr/share/parley/undo', resolve('scripts/undo'))
+    .replace('http://127.0.0.1:9090', trial.url)
+    .replace('http://127.0.0.1:8080', server.url);
+  const { code, text } = await runAsWritten(script, dir);
+  assert.equal(code, 0, text);
+
+  const place = { tenant: 'org-17b', as: 'bob', chat: readFileSync(`${dir}/ids.txt`, 'utf8').trim().split(' ')[1] };
+  const { seq, body, sender_name, attachments } = (await call('history', place)).messages.find((entry) => entry.body);
+  const link = await call('download', { ...place, seq, ref: attachments[0].ref });
+  const content = await (await fetch(new URL(link.url, server.url))).text();
+  assert.deepEqual([body, sender_name, content], ['kept', 'Ann', 'picture']);
 });
