@@ -20,6 +20,7 @@
 #include "edge/http/http_app_version.h"
 #include "edge/http/http_media.h"
 #include "edge/limit/rate_tenant.h"
+#include "edge/limit/suspension.h"
 #include "edge/listener.h"
 #include "edge/media/media_sharing.h"
 #include "edge/media_check.h"
@@ -419,6 +420,12 @@ static size_t max_transfers(void *arg, const char *user)
     return edge_rate_tenant_transfers(s->core, user);
 }
 
+static bool is_suspended(void *arg, const char *user)
+{
+    const serve *s = arg;
+    return edge_suspension_covers(s->core, user);
+}
+
 static void on_damage_record(void *arg)
 {
     serve *s = arg;
@@ -444,6 +451,7 @@ static void start_files(serve *s)
                                        .release_arg = s,
                                        .check_user = check_uploader,
                                        .max_transfers = max_transfers,
+                                       .is_suspended = is_suspended,
                                        .on_record = on_damage_record };
         s->files = edge_media_conns_new(&conf);
         edge_media_gc_measure(s->media_gc, edge_media_conns_dir_wait(s->files));

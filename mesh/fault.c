@@ -37,6 +37,7 @@ static const mesh_fault_info faults[] = {
     { FAULT_RESYNC, "resync", MESH_RETRY_RESYNC, 0, "The cursor is no longer valid. Resynchronize." },
     { FAULT_OUT_OF_ORDER, "out_of_order", MESH_RETRY_SAME, 250,
       "The predecessor is not stored. Wait for its result, then resend this message without naming it." },
+    { FAULT_SUSPENDED, "suspended", MESH_RETRY_LATER, 10000, "This workspace is suspended." },
     { FAULT_NOT_OWNER, "not_owner", MESH_RETRY_SAME, 500, "The request was routed with an outdated ring epoch." },
     { FAULT_NOT_LEADER, "not_leader", MESH_RETRY_SAME, 500, "This replica is not the leader." },
     { FAULT_ASK_ROOM, "ask_room", MESH_RETRY_SAME, 250, "Chat limits on other shards must be checked first." },

@@ -37,6 +37,7 @@ const char *cmd_push_format_reason(const char *why)
         { "seen", "an active device received the message before the notification was due" },
         { "muted", "the chat was muted" },
         { "held", "notifications to this user are on hold" },
+        { "suspended", "the user's tenant is suspended" },
         { "owed", "the notification is pending: it is due within seconds or is waiting for a push node" },
         { "under_way", "a notification to this user is in flight; try again" },
         { "busy", "too many notifications are pending; try again" },

@@ -1,362 +1,157 @@
-/* `parley tenant erase`: deletes a tenant's chats, closes its reports and erases its users. The server SDKs run the
- * same rounds over HTTP (web/client/server/erasure.js, sdk/python/src/parley_server/_erasure.py).
- *
- * The server has no request that erases a tenant. The caller loops over requests that exist anyway, so the erasure has
- * no state of its own, and repeating it is the only recovery. The command sends their node messages to the stores.
- *
- * A round pages through three lists, and removes the items of each page before it requests the next:
- * 1. `chat.list` and `chat.delete`. Erasing a user first would delete each message separately, and recall cold blocks.
- * 2. `reports` and `report.resolve`. Reports outlive their chat, and a deleted chat gets no new ones.
- * 3. `user.list`, `user.erase`, and then `user.erased` until it is done. This also removes the user's name from the
- *    rows that a deleted chat keeps.
- *
- * The erasure ends with the first round that finds nothing, and fails after five rounds. Later rounds find what
- * connected users created before their tokens were revoked.
- * - The first round lists users with `include_erased`. It therefore waits for the erasures of an interrupted run, and
- *   finds users who got data after an earlier erasure, or who have only a ban or encryption keys. The field needs store
- *   level 13.
- * - In later rounds, the SDKs skip the key's own user (`key_user` in `pong`). With accounts or `cluster.users = known`,
- *   each request of the key registers that user again.
- *
- * Files and cold segments are left to their garbage collection (docs/internals/deletion.md). Rows without text remain
- * in these tables, and tests/http/tenant_erasure.test.mjs fails if another table has the tenant's name:
- * - 'c', 'd', 'D', 'm', 'p' and the counter of 'q' mark a deleted chat (store/apply/chat/delete_chat.h).
- * - 'h', 'z' and 'J' keep revoked tokens, deleted accounts and bans in effect.
- * - 'u', 'i', 'k', 'l', '4' and 'b' hold an erased user's blocks, and the positions and versions that must not go back
- *   if the ID returns. */
+/* `parley tenant`: shows a tenant, sets its plan, suspends it, or erases it. */
 #include <stdio.h>
 #include <string.h>
 
 #include "command/node/args.h"
-#include "command/operator/report_review.h"
-#include "command/operator/user.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
-#include "mesh/ulid.h"
+#include "command/operator/tenant_erasure.h"
+#include "command/operator/tenant_row.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
 
-#define PAGE_ITEMS 100
-#define ROUNDS_MAX 5
-#define POLL_MS 200
+typedef enum action { SHOW, PLAN, SUSPEND, RESUME, ERASE, N_ACTIONS } action;
 
-/* in the order of their removal */
-typedef enum item_kind { CHATS, REPORTS, USERS, N_KINDS } item_kind;
+static const char *const action_names[N_ACTIONS] = { "show", "plan", "suspend", "resume", "erase" };
 
-typedef struct position {
-    uint32_t slot;
-    size_t size;
-    char after[MESH_QID_MAX + 1]; /* binary for REPORTS */
-} position;
+typedef struct request {
+    action action;
+    const char *tenant;
+    const char *plan, *off, *erasing; /* NULL if not given */
+} request;
 
-typedef struct item_page {
-    size_t n;
-    mesh_qid ids[PAGE_ITEMS];
-    uint64_t seqs[PAGE_ITEMS]; /* REPORTS */
-    position next;
-} item_page;
-
-typedef struct erasure {
-    cmd_user u;
-    char prefix[MESH_TENANT_MAX + 2]; /* the tenant and a slash */
-    bool is_first_round;
-    size_t counts[N_KINDS];
-} erasure;
-
-/* ---- listing ---- */
-
-static void add_item(item_page *page, const char *id, uint64_t seq)
+static Mesh__TenantSet change_of(const request *r)
 {
-    if (page->n < PAGE_ITEMS) {
-        (void)snprintf(page->ids[page->n].s, sizeof page->ids[page->n].s, "%s", id);
-        page->seqs[page->n++] = seq;
+    Mesh__TenantSet set = MESH__TENANT_SET__INIT;
+    set.name = (char *)(uintptr_t)r->tenant;
+    if (r->action == PLAN) {
+        set.has_plan = true;
+        set.plan = (char *)(uintptr_t)(r->plan != NULL ? r->plan : "");
+    } else if (r->erasing != NULL) {
+        set.erasing = MESH__SWITCH__SWITCH_OFF;
+    } else {
+        set.suspended = r->action == SUSPEND ? MESH__SWITCH__SWITCH_ON : MESH__SWITCH__SWITCH_OFF;
+    }
+    return set;
+}
+
+static void print_row(const mesh_conf *conf, const mesh_tenant_row *row)
+{
+    printf("tenant: %s\nplan: %s\nsuspended: %s\nerasing: %s\n", row->name, row->plan[0] != '\0' ? row->plan : "(none)",
+           row->suspended ? "yes" : "no", row->erasing ? "yes" : "no");
+    if (row->plan[0] != '\0' && !mesh_conf_has_plan(conf, row->plan)) {
+        fprintf(stderr, "warning: the config has no plan %s, so it has no effect\n", row->plan);
+    }
+    if (row->erasing) {
+        fprintf(stderr,
+                "An unfinished erasure suspends this tenant. Finish it with `parley tenant erase %s`, or lift its "
+                "suspension with `parley tenant resume %s --erasing`.\n",
+                row->name, row->name);
     }
 }
 
-static void set_next(item_page *page, uint32_t slot, const void *after, size_t size)
+static bool is_possible(cmd_cluster *c, const request *r)
 {
-    page->next = (position){ .slot = slot };
-    if (size > 0 && size <= MESH_QID_MAX) {
-        memcpy(page->next.after, after, size);
-        page->next.size = size;
-    }
-}
-
-static void on_page(void *arg, const Mesh__Msg *answer)
-{
-    item_page *page = arg;
-    if (answer->body_case == MESH__MSG__BODY_DIRECTORY_SCAN) {
-        const Mesh__DirectoryScan *scan = answer->directory_scan;
-        for (size_t i = 0; i < scan->n_chats; i++) {
-            add_item(page, scan->chats[i]->chat, 0);
-        }
-        for (size_t i = 0; i < scan->n_users; i++) {
-            add_item(page, scan->users[i]->user, 0);
-        }
-        set_next(page, scan->slot, scan->after, strlen(scan->after));
-    } else if (answer->body_case == MESH__MSG__BODY_TENANT_PAGE) {
-        const Mesh__TenantPage *found = answer->tenant_page;
-        for (size_t i = 0; i < found->n_reports; i++) {
-            if (found->reports[i]->entry != NULL) {
-                add_item(page, found->reports[i]->entry->chat, found->reports[i]->entry->seq);
-            }
-        }
-        set_next(page, found->slot, found->after.data, found->after.len);
-    }
-}
-
-static mesh_fault request_page(erasure *e, item_kind kind, position at, item_page *page)
-{
-    mesh_qid key = { 0 };
-    mesh_id_in_slot(mesh_conf_hash_key(e->u.cluster.conf), e->prefix, at.slot, &key);
-    if (kind == REPORTS) {
-        Mesh__TenantScan reports = MESH__TENANT_SCAN__INIT;
-        MESH_MSG(msg, TENANT_SCAN, tenant_scan, &reports);
-        msg.key = key.s;
-        reports.reports = true;
-        reports.after = (ProtobufCBinaryData){ at.size, (uint8_t *)at.after };
-        reports.limit = (uint32_t)(PAGE_ITEMS - page->n);
-        return cmd_user_request(&e->u, &msg, on_page, page);
-    }
-    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
-    MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
-    msg.key = key.s;
-    scan.tenant = e->prefix;
-    scan.target = kind == CHATS ? MESH__SCAN_TARGET__SCAN_CHATS : MESH__SCAN_TARGET__SCAN_USERS;
-    scan.include_erased = kind == USERS && e->is_first_round;
-    scan.slot = at.slot;
-    scan.after = at.after;
-    scan.limit = (uint32_t)(PAGE_ITEMS - page->n);
-    return cmd_user_request(&e->u, &msg, on_page, page);
-}
-
-/* Advances page->next, and adds the items that it passes. */
-static mesh_fault extend_page(erasure *e, item_kind kind, item_page *page)
-{
-    const position at = page->next;
-    const mesh_ms end = mesh_clock_now().mono + e->u.timeout_ms;
-    while (mesh_clock_now().mono < end) {
-        mesh_fault fault = request_page(e, kind, at, page);
-        if (fault != FAULT_NONE || page->next.slot != at.slot || page->next.size != at.size ||
-            memcmp(page->next.after, at.after, at.size) != 0) {
-            return fault;
-        }
-        /* The slot is moving, or has moved to another shard. */
-        cmd_operator_sleep(e->u.cluster.op, POLL_MS);
-        cmd_cluster_poll(&e->u.cluster);
-    }
-    return FAULT_UNAVAILABLE;
-}
-
-/* ---- removing ---- */
-
-static void ignore(void *arg, const Mesh__Msg *answer)
-{
-    (void)arg;
-    (void)answer;
-}
-
-static mesh_fault delete_chat(erasure *e, char *chat)
-{
-    char request_id[MESH_ULID_SIZE];
-    cmd_report_admin admin = { 0 };
-    Mesh__ChatDelete request = MESH__CHAT_DELETE__INIT;
-    MESH_MSG(msg, CHAT_DELETE, chat_delete, &request);
-    mesh_ulid_new((uint64_t)mesh_clock_now().wall, request_id);
-    request.user = cmd_report_review_as_admin(&admin, chat, &msg);
-    request.chat = chat;
-    request.client_msg_id = request_id;
-    return cmd_user_request(&e->u, &msg, ignore, NULL);
-}
-
-static mesh_fault close_report(erasure *e, char *chat, uint64_t seq)
-{
-    Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
-    MESH_MSG(msg, REPORT_DONE, report_done, &done);
-    msg.key = done.chat = chat;
-    done.seq = seq;
-    mesh_fault fault = cmd_user_request(&e->u, &msg, ignore, NULL);
-    return fault == FAULT_NOT_FOUND ? FAULT_NONE : fault; /* an earlier attempt may have succeeded */
-}
-
-static mesh_fault revoke_tokens(erasure *e, char *user)
-{
-    bool unknown_user;
-    Mesh__Revoke all = MESH__REVOKE__INIT;
-    all.user = user;
-    const mesh_ms end = mesh_clock_now().mono + e->u.timeout_ms;
-    mesh_fault fault;
-    do {
-        fault = cmd_revoke_request(e->u.cluster.op, &all, &unknown_user);
-    } while (fault != FAULT_NONE && fault != FAULT_INVALID && mesh_clock_now().mono < end && !mesh_loop_stopping());
-    return fault;
-}
-
-static mesh_fault await_erasure(erasure *e, char *user)
-{
-    Mesh__EraseTold progress = MESH__ERASE_TOLD__INIT;
-    mesh_fault fault = cmd_user_erase(&e->u, user, true, &progress);
-    while (fault == FAULT_NONE && !progress.done) {
-        cmd_operator_sleep(e->u.cluster.op, POLL_MS);
-        fault = cmd_user_erase(&e->u, user, true, &progress);
-    }
-    return fault;
-}
-
-/* The users of a page share one delay, and the stores erase them in parallel. */
-static mesh_fault erase_users(erasure *e, item_page *page)
-{
-    mesh_fault fault = FAULT_NONE;
-    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
-        fault = revoke_tokens(e, page->ids[i].s);
-    }
-    if (fault == FAULT_NONE) {
-        cmd_operator_sleep(e->u.cluster.op, CMD_USER_QUIET_MS);
-    }
-    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
-        Mesh__EraseTold progress;
-        fault = cmd_user_erase(&e->u, page->ids[i].s, false, &progress);
-    }
-    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
-        fault = await_erasure(e, page->ids[i].s);
-    }
-    return fault;
-}
-
-static mesh_fault remove_page(erasure *e, item_kind kind, item_page *page)
-{
-    if (kind == USERS) {
-        return erase_users(e, page);
-    }
-    mesh_fault fault = FAULT_NONE;
-    for (size_t i = 0; i < page->n && fault == FAULT_NONE; i++) {
-        fault = kind == CHATS ? delete_chat(e, page->ids[i].s) : close_report(e, page->ids[i].s, page->seqs[i]);
-    }
-    return fault;
-}
-
-/* Removes all items of one kind, and sets *found_p if there was one. */
-static mesh_fault remove_all(erasure *e, item_kind kind, bool *found_p)
-{
-    item_page page = { 0 };
-    mesh_fault fault = FAULT_NONE;
-    while (fault == FAULT_NONE && page.next.slot < MESH_SLOTS) {
-        page.n = 0;
-        /* A response ends at the first slot of another shard, so it can have very few items. */
-        while (fault == FAULT_NONE && page.next.slot < MESH_SLOTS && page.n < PAGE_ITEMS) {
-            fault = extend_page(e, kind, &page);
-        }
-        if (fault == FAULT_NONE && page.n > 0) {
-            fault = remove_page(e, kind, &page);
-        }
-        if (fault == FAULT_NONE && page.n > 0) {
-            *found_p = true;
-            e->counts[kind] += page.n;
-            printf("chats: %zu, reports: %zu, users: %zu\n", e->counts[CHATS], e->counts[REPORTS], e->counts[USERS]);
-            (void)fflush(stdout);
-        }
-    }
-    return fault;
-}
-
-static int erase(erasure *e, const char *tenant)
-{
-    for (int round = 0; round < ROUNDS_MAX; round++) {
-        bool found = false;
-        mesh_fault fault = FAULT_NONE;
-        e->is_first_round = round == 0;
-        for (int kind = 0; kind < N_KINDS && fault == FAULT_NONE; kind++) {
-            fault = remove_all(e, (item_kind)kind, &found);
-        }
-        if (fault != FAULT_NONE) {
-            cmd_args_fail("the erasure has not finished (%s); run the same command to continue",
-                          mesh_loop_stopping() ? "interrupted" : mesh_fault_get(fault)->name);
-            return 1;
-        }
-        if (!found && e->is_first_round) {
-            fprintf(stderr, "warning: tenant %s has no chats or users; check that the name is correct\n", tenant);
-        }
-        if (!found) {
-            printf("tenant %s erased; its files are deleted after media.trash_days, and backups still have its data\n",
-                   tenant);
-            return 0;
-        }
-    }
-    cmd_args_fail("tenant %s is still in use; stop its tokens and API requests, and run the command again", tenant);
-    return 1;
-}
-
-/* ---- command ---- */
-
-static bool is_confirmed(const char *tenant)
-{
-    char line[MESH_TENANT_MAX + 8] = "";
-    fprintf(stderr, "This erases all chats, users and files of tenant %s, and cannot be undone.\n", tenant);
-    fputs("Type the tenant's name to continue: ", stderr);
-    if (fgets(line, sizeof line, stdin) != NULL) {
-        line[strcspn(line, "\r\n")] = '\0';
-    }
-    if (strcmp(line, tenant) != 0 || mesh_loop_stopping()) {
-        cmd_args_fail("nothing was erased; type the name, or pass --yes in a script");
+    /* The row of a tenant that has left the config can still be read and removed. */
+    if ((r->action == SUSPEND || r->plan != NULL) && !mesh_conf_has_tenant(c->conf, r->tenant)) {
+        cmd_args_fail("tenant %s is not in cluster.tenants", r->tenant);
         return false;
     }
-    return true;
-}
-
-static bool is_supported(cmd_cluster *c)
-{
+    if (r->plan != NULL && !mesh_conf_has_plan(c->conf, r->plan)) {
+        cmd_args_fail("unknown plan '%s': add a section for it under `plan` in cluster.conf", r->plan);
+        return false;
+    }
     cmd_cluster_poll(c);
-    uint64_t level = cmd_view_level(c->view);
+    const uint64_t level = cmd_view_level(c->view);
     if (level == 0) {
         cmd_args_fail("no store responds; check that the cluster is running");
-    } else if (level < STORE_GROUP_LEVEL_V1_3) {
-        cmd_args_fail("erasing a tenant needs this release on every node; upgrade, and run `parley cluster finalize`");
+    } else if (level < STORE_GROUP_LEVEL_V1_4) {
+        cmd_args_fail(
+            "plans and suspension need this release on every node; upgrade, and run `parley cluster finalize`");
     }
-    return level >= STORE_GROUP_LEVEL_V1_3;
+    return level >= STORE_GROUP_LEVEL_V1_4;
 }
 
-static int run(const char *dir, const char *tenant, bool asks)
+static bool send_request(cmd_user *u, const request *r)
 {
-    erasure e = { .u.timeout_ms = CMD_USER_TIMEOUT_MS };
-    if (!cmd_cluster_open(&e.u.cluster, dir)) {
+    mesh_tenant_row row;
+    mesh_fault fault;
+    if (r->action == SHOW) {
+        fault = cmd_tenant_row_get(u, r->tenant, &row);
+    } else {
+        Mesh__TenantSet set = change_of(r);
+        fault = cmd_tenant_row_set(u, &set, &row);
+    }
+    if (fault == FAULT_NONE) {
+        print_row(u->cluster.conf, &row);
+    } else if (fault == FAULT_INVALID) {
+        cmd_args_fail("%d tenants have a plan or a suspension, which is the limit", MESH_TENANT_TABLE_ROWS);
+    } else {
+        cmd_args_fail("the request has failed (%s)", mesh_fault_get(fault)->name);
+    }
+    return fault == FAULT_NONE;
+}
+
+static int run(const char *dir, const request *r)
+{
+    cmd_user u = { .timeout_ms = CMD_USER_TIMEOUT_MS, .corr = (uint64_t)mesh_clock_now().wall << 8 };
+    if (!cmd_cluster_open(&u.cluster, dir)) {
         return 1;
     }
-    (void)snprintf(e.prefix, sizeof e.prefix, "%s/", tenant);
-    e.u.corr = (uint64_t)mesh_clock_now().wall << 8;
-    int status = 1;
-    if (is_supported(&e.u.cluster) && (!asks || is_confirmed(tenant))) {
-        status = erase(&e, tenant);
+    const bool done = is_possible(&u.cluster, r) && send_request(&u, r);
+    cmd_cluster_close(&u.cluster);
+    return done ? 0 : 1;
+}
+
+static const char *usage_error(const request *r)
+{
+    if (r->action == PLAN && (r->plan != NULL) == (r->off != NULL)) {
+        return "plan needs either the name of a plan or --off";
     }
-    cmd_cluster_close(&e.u.cluster);
-    return status;
+    if (r->action != PLAN && (r->plan != NULL || r->off != NULL)) {
+        return "only the action plan accepts a second name or --off";
+    }
+    return r->action != RESUME && r->erasing != NULL ? "only the action resume accepts --erasing" : NULL;
 }
 
 int cmd_tenant_run(int argc, char **argv)
 {
-    const char *dir = "data", *yes = NULL, *words[2] = { 0 };
+    const char *dir = "data", *yes = NULL, *words[3] = { 0 };
+    request r = { 0 };
     const cmd_option options[] = {
-        { "yes", NULL, "do not ask for confirmation", &yes },
+        { "off", NULL, "plan: remove the tenant's plan", &r.off },
+        { "erasing", NULL, "resume: lift the suspension of an unfinished erasure instead", &r.erasing },
+        { "yes", NULL, "erase: do not ask for confirmation", &yes },
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley tenant erase NAME",
-                            .about = "Erases all chats, users and files of a tenant. This cannot be undone.\n"
-                                     "Stop issuing the tenant's tokens first. To continue after an interruption, run "
-                                     "the command again.",
+    const cmd_args args = { .usage = "parley tenant show|plan|suspend|resume|erase NAME [PLAN]",
+                            .about = "show     prints the tenant's plan and suspension\n"
+                                     "plan     selects a `plan` section of the config for it\n"
+                                     "suspend  rejects its users and stops its notifications\n"
+                                     "resume   lifts that suspension\n"
+                                     "erase    erases all its chats, users and files. This cannot be undone.\n"
+                                     "         Stop issuing its tokens first. After an interruption, run it again.",
                             .options = options,
                             .words = words,
                             .words_min = 2,
-                            .words_max = 2 };
+                            .words_max = 3 };
     int status;
     if (cmd_args_parse(&args, argc, argv, &status) < 0) {
         return status;
     }
-    if (strcmp(words[0], "erase") != 0) {
-        return cmd_args_fail("unknown action '%s': use erase", words[0]);
+    while (r.action < N_ACTIONS && strcmp(words[0], action_names[r.action]) != 0) {
+        r.action++;
     }
-    if (!mesh_tenant_valid(words[1])) {
-        return cmd_args_fail("invalid tenant '%s': a name has 1 to %d characters of a-z 0-9 -", words[1],
+    r.tenant = words[1];
+    r.plan = words[2];
+    if (r.action == N_ACTIONS) {
+        return cmd_args_fail("unknown action '%s': use show, plan, suspend, resume or erase", words[0]);
+    }
+    if (!mesh_tenant_valid(r.tenant)) {
+        return cmd_args_fail("invalid tenant '%s': a name has 1 to %d characters of a-z 0-9 -", r.tenant,
                              MESH_TENANT_MAX);
     }
-    return run(dir, words[1], yes == NULL);
+    const char *error = usage_error(&r);
+    if (error != NULL) {
+        return cmd_args_fail("%s", error);
+    }
+    return r.action == ERASE ? cmd_tenant_erasure_run(dir, r.tenant, yes == NULL) : run(dir, &r);
 }

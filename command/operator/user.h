@@ -20,7 +20,7 @@ typedef struct cmd_user {
 typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
 /* Sends msg to the shard that owns msg->key, and retries until the shard responds with a result or a permanent error.
  * Calls `take` once with that response, and returns its error code or FAULT_NONE. On a timeout, prints an error and
- * returns FAULT_UNAVAILABLE. */
+ * returns FAULT_UNAVAILABLE. An empty key selects shard 0. */
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg);
 /* Returns the level that the leader of a user's or chat's shard supports, or 0 if there is no leader. */
 uint64_t cmd_user_leader_level(const cmd_user *u, const char *id);

@@ -57,7 +57,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
 static mesh_peer leader_of(const cmd_user *u, const char *id)
 {
     const cmd_view *view = u->cluster.view;
-    uint32_t shard = cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(u->cluster.conf), id));
+    uint32_t shard = id[0] == '\0' ? 0 : cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(u->cluster.conf), id));
     return shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
 }
 
@@ -85,7 +85,9 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take
             cmd_cluster_poll(&u->cluster);
         }
     }
-    if (!mesh_loop_stopping()) {
+    if (!mesh_loop_stopping() && msg->key[0] == '\0') {
+        cmd_args_fail("shard 0 does not respond; try again");
+    } else if (!mesh_loop_stopping()) {
         cmd_args_fail("the shard of %s does not respond, or cannot read cold storage; try again", msg->key);
     }
     return FAULT_UNAVAILABLE;

@@ -56,7 +56,12 @@ void cmd_restore_settings_revert(mesh_buf *text, const char *earlier)
     }
 }
 
-/* Prints the webhooks and tenants in a result of cmd_conf_text_diff, except those that `other` has too. */
+static bool has_blocks(const char *section)
+{
+    return strcmp(section, "hook") == 0 || strcmp(section, "tenant") == 0 || strcmp(section, "plan") == 0;
+}
+
+/* Prints the webhooks, tenants and plans in a result of cmd_conf_text_diff, except those that `other` has too. */
 static void print_blocks(const char *diff, const char *other)
 {
     char section[16] = "", name[MESH_FILE_PATH], value[MESH_SETTING_MAX + 1];
@@ -66,7 +71,7 @@ static void print_blocks(const char *diff, const char *other)
         const bool is_head = indent == 4 || (indent == 1 && line[0] == '\t');
         if (indent == 0 && length > 0) {
             snprintf(section, sizeof section, "%.*s", length, line);
-        } else if (is_head && length > 0 && (strcmp(section, "hook") == 0 || strcmp(section, "tenant") == 0) &&
+        } else if (is_head && length > 0 && has_blocks(section) &&
                    !cmd_conf_text_get(other, cmd_contents_path(name, "%s.%.*s", section, length, line + indent),
                                       value)) {
             printf("%s differs from the restored time\n", name);

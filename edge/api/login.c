@@ -11,6 +11,7 @@
 #include "edge/common/unicode.h"
 #include "edge/handler/app_user.h"
 #include "edge/limit/auth_throttle.h"
+#include "edge/limit/suspension.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/field_check.h"
@@ -321,7 +322,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     if (claims.guest && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_3, EDGE_JWT_GUEST_RIGHT)) {
         return; /* the code stays usable */
     }
-    if (!edge_upstream_require_tenant(ctx, claims.tenant)) {
+    if (!edge_upstream_require_tenant(ctx, claims.tenant) || edge_suspension_rejects(ctx, claims.tenant)) {
         return;
     }
     s->user = mesh_strdup(qid.s);

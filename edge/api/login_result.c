@@ -8,6 +8,7 @@
 #include "edge/codec/json.h"
 #include "edge/handler/app_user.h"
 #include "edge/handler/moderation.h"
+#include "edge/limit/suspension.h"
 #include "edge/session/core_state.h"
 #include "edge/session/user_ban.h"
 #include "mesh/alloc.h"
@@ -204,6 +205,8 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
             set_first_password(&ctx, job->new_hash);
         } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
+        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_suspension_covers(core, s->user)) {
+            (void)edge_suspension_rejects(&ctx, s->user);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && in->banned) {
             /* Report the ban only after the password has been verified, so that only the account's owner learns of
              * it. */

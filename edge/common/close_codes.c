@@ -14,6 +14,7 @@ static const edge_close_info closes[] = {
     { EDGE_CLOSE_SLOW, "slow", "client reads too slowly" },
     { EDGE_CLOSE_FLOOD, "flood", "rate limit exceeded repeatedly" },
     { EDGE_CLOSE_UNAVAILABLE, "unavailable", "server is cut off from its cluster" },
+    { EDGE_CLOSE_SUSPENDED, "suspended", "tenant is suspended" },
     { EDGE_CLOSE_DRAINING, "draining", "server is shutting down" },
     { EDGE_CLOSE_UNAUTHORIZED, "unauthorized", "token is missing or invalid" },
     { EDGE_CLOSE_TOKEN_EXPIRED, "token_expired", "token has expired" },
@@ -40,6 +41,8 @@ edge_close edge_close_of_fault(uint32_t fault)
         return EDGE_CLOSE_FLOOD;
     case FAULT_UNAVAILABLE:
         return EDGE_CLOSE_UNAVAILABLE;
+    case FAULT_SUSPENDED:
+        return EDGE_CLOSE_SUSPENDED;
     case FAULT_UNAUTHORIZED:
         return EDGE_CLOSE_UNAUTHORIZED;
     case FAULT_TOKEN_EXPIRED:
@@ -61,6 +64,7 @@ unsigned edge_close_status(uint32_t fault)
         { FAULT_NO_SUCH_USER, 404 }, { FAULT_REFUSED, 403 },       { FAULT_BANNED, 403 },
         { FAULT_UNSUPPORTED, 501 },  { FAULT_RATE_LIMITED, 429 },  { FAULT_BUSY, 503 },
         { FAULT_UNAVAILABLE, 503 },  { FAULT_DISK_FULL, 503 },     { FAULT_OUT_OF_ORDER, 409 },
+        { FAULT_SUSPENDED, 403 }, /* with 503, a load balancer could count the edge as failing */
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         if ((uint32_t)rows[i].fault == fault) {

@@ -319,6 +319,8 @@ static unsigned status_of_close(uint16_t code)
         return 400;
     case EDGE_CLOSE_REPLACED:
         return 409;
+    case EDGE_CLOSE_SUSPENDED:
+        return 403;
     case EDGE_CLOSE_FLOOD:
         return 429;
     case EDGE_CLOSE_UNAUTHORIZED:

@@ -13,6 +13,7 @@
 #include "edge/core/health.h"
 #include "edge/core/key_wait.h"
 #include "edge/core/session_cleanup.h"
+#include "edge/core/tenant_sync.h"
 #include "edge/handler/discovery.h"
 #include "edge/handler/moderation.h"
 #include "edge/inbox/acks.h"
@@ -86,6 +87,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     edge_key_wait_init(core);
     edge_moderation_init(core);
     edge_auth_throttle_init(core);
+    edge_tenant_sync_init(core);
     edge_rate_tenant_init(core);
     edge_core_set_limits(core, conf->conf);
     edge_discovery_init(core, now);
@@ -138,6 +140,7 @@ void edge_core_destroy(edge_core **core_p)
     edge_moderation_fini(core);
     edge_auth_throttle_fini(core);
     edge_rate_tenant_fini(core);
+    edge_tenant_sync_fini(core);
     edge_discovery_fini(core);
     edge_health_fini(core);
     edge_focus_fini(core);

@@ -7,6 +7,7 @@
 #include "edge/core/health.h"
 #include "edge/core/response.h"
 #include "edge/core/session_timeout.h"
+#include "edge/core/tenant_sync.h"
 #include "edge/handler/discovery.h"
 #include "edge/handler/handle_media.h"
 #include "edge/handler/moderation.h"
@@ -40,10 +41,13 @@ static void follow_ring(const mesh_turn *turn, edge_core *core)
     edge_watch_update_routers(core);
 }
 
-static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *ring)
+static void take_ring(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Ring *ring)
 {
     if (mesh_ring_is_epoch_jump(core->ring, ring->epoch)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
+        return;
+    }
+    if (!edge_tenant_sync_on_ring(turn, core, from, ring)) {
         return;
     }
     if (mesh_ring_set(core->ring, ring) != MESH_OK) {
@@ -51,6 +55,14 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
         return;
     }
     follow_ring(turn, core);
+}
+
+static void take_tenant_diff(const mesh_turn *turn, edge_core *core, const Mesh__TenantDiff *diff)
+{
+    const Mesh__Ring *first = edge_tenant_sync_on_diff(turn, core, diff);
+    if (first != NULL && mesh_ring_set(core->ring, first) == MESH_OK) {
+        follow_ring(turn, core);
+    }
 }
 
 void edge_core_nodes_added(edge_core *core, mesh_time now, mesh_out *out)
@@ -72,7 +84,10 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     mesh_arena_reset(core->arena);
     switch (msg->body_case) {
     case MESH__MSG__BODY_RING:
-        take_ring(&turn, core, msg->ring);
+        take_ring(&turn, core, from, msg->ring);
+        break;
+    case MESH__MSG__BODY_TENANT_DIFF:
+        take_tenant_diff(&turn, core, msg->tenant_diff);
         break;
     case MESH__MSG__BODY_LIVE:
         if (msg->trace != 0) {
@@ -118,6 +133,7 @@ void edge_core_message(edge_core *core, mesh_peer from, const Mesh__Msg *msg, me
     case MESH__MSG__BODY_WHO_LIST:
     case MESH__MSG__BODY_BLOCK_LIST:
     case MESH__MSG__BODY_TENANT_PAGE:
+    case MESH__MSG__BODY_TENANT_ROW:
     case MESH__MSG__BODY_CONTACT_LIST:
     case MESH__MSG__BODY_PUSH_TOLD:
     case MESH__MSG__BODY_ACCOUNT:

@@ -10,6 +10,7 @@
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/daily_quota.h"
 #include "edge/limit/rate_user.h"
+#include "edge/limit/suspension.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
@@ -180,6 +181,9 @@ static bool on_preview(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slic
     /* The store does not check the link of a member, so a member's ID must never serve as a visitor's. */
     if (response->chat_list->n_chats != 1 || response->chat_list->chats[0]->role != MESH__ROLE__ROLE_NONE) {
         edge_ctx_error(ctx, FAULT_NOT_FOUND, NULL);
+        return true;
+    }
+    if (edge_suspension_rejects(ctx, ctx->session->user)) {
         return true;
     }
     const Mesh__Summary *summary = response->chat_list->chats[0];

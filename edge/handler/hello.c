@@ -15,6 +15,7 @@
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/limit/rate_user.h"
+#include "edge/limit/suspension.h"
 #include "edge/presence/activity.h"
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
@@ -64,6 +65,9 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
 /* Returns FAULT_NONE, or responds with an error and returns the fault whose close code suits it. */
 static uint32_t check_tenant(const edge_ctx *ctx, const char *tenant)
 {
+    if (edge_suspension_rejects(ctx, tenant)) {
+        return FAULT_SUSPENDED;
+    }
     if (edge_upstream_require_tenant(ctx, tenant)) {
         return FAULT_NONE;
     }

@@ -466,6 +466,12 @@ static bool exceeds_share(const transfer *t, mesh_fair_owner owner)
            mesh_fair_queue_tenant_items(t->set->shares, owner) > conf->max_transfers(conf->release_arg, t->m.link.user);
 }
 
+static bool is_suspended(const transfer *t)
+{
+    const edge_media_conns_conf *conf = &t->set->conf;
+    return conf->is_suspended != NULL && conf->is_suspended(conf->release_arg, t->m.link.user);
+}
+
 static void validate_request(transfer *t)
 {
     const bool is_put = t->head.method == EDGE_PUT, upload = is_put || t->m.is_resumable;
@@ -479,6 +485,8 @@ static void validate_request(transfer *t)
     }
     if (error != NULL) {
         refuse(t, status != 0 ? FAULT_INVALID : FAULT_DENIED, status, error);
+    } else if (!upload && is_suspended(t)) { /* a client would give up the message of a rejected upload */
+        refuse(t, FAULT_SUSPENDED, 0, NULL);
     } else if (is_put && !t->m.chunked && t->head.length != t->m.link.size) {
         refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
     } else if (is_put && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_UPLOADS_PER_URL) {

@@ -49,6 +49,8 @@ typedef struct edge_media_conns_conf {
     uint64_t (*check_user)(void *arg, const char *user);
     /* Optional callback that returns the maximum concurrent transfers of the tenant of `user`. `arg` is release_arg. */
     size_t (*max_transfers)(void *arg, const char *user);
+    /* Optional callback that returns true if the tenant of `user` is suspended. `arg` is release_arg. */
+    bool (*is_suspended)(void *arg, const char *user);
     /* Optional callback after a download has created or removed the record of a damaged file. `arg` is release_arg. */
     void (*on_record)(void *arg);
 } edge_media_conns_conf;

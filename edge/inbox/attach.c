@@ -28,6 +28,7 @@
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/tenant_table.h"
 #include "mesh/version.h"
 
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
@@ -215,8 +216,9 @@ static void put_welcome(const mesh_turn *turn, edge_core *core, edge_session *s)
         welcome.tenant = named_tenant(turn->arena, s->user);
         welcome.policies = edge_tenant_policy_describe(turn->arena, s);
         welcome.push_key = (char *)(uintptr_t)mesh_conf_str(core->conf, "push.web_public_key");
-        welcome.default_previews = mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&
-                                   mesh_conf_tenant_of(core->conf, s->user, MESH_TENANT_PUSH_PREVIEWS) == 1;
+        welcome.default_previews =
+            mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1 &&
+            mesh_tenant_table_policy(core->tenant_table, core->conf, s->user, MESH_TENANT_PUSH_PREVIEWS) == 1;
     }
     /* The client shows no threads during this session, so it must keep all replies in the timeline after finalize. */
     if (mesh_ring_level(core->ring) < STORE_GROUP_LEVEL_V1_2) {

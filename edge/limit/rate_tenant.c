@@ -9,6 +9,8 @@
 #include "mesh/alloc.h"
 #include "mesh/conf/family_limits.h"
 #include "mesh/fault.h"
+#include "mesh/log.h"
+#include "mesh/msg/tenant_table.h"
 #include "mesh/num.h"
 
 #define EVICTION_TRIES 8
@@ -32,7 +34,7 @@ static bool has_several_tenants(const edge_core *core)
 /* Returns the number of sockets that the tenant may use on this edge. */
 static size_t sockets_of(const edge_core *core, const char *tenant)
 {
-    int64_t own = mesh_conf_tenant(core->limits, tenant, MESH_TENANT_SOCKETS);
+    int64_t own = mesh_tenant_table_policy(core->tenant_table, core->limits, tenant, MESH_TENANT_SOCKETS);
     if (own != MESH_TENANT_UNSET) {
         return (size_t)own;
     }
@@ -46,9 +48,18 @@ static size_t sockets_of(const edge_core *core, const char *tenant)
 static void set_limits(const edge_core *core, edge_rate_tenant *t)
 {
     const bool in_family = mesh_conf_in_family(core->conf, t->name);
+    const mesh_tenant_row *row = mesh_tenant_table_get(core->tenant_table, t->name);
+    const char *plan = row != NULL ? row->plan : "";
+    if (plan[0] != '\0' && !mesh_conf_has_plan(core->limits, plan)) {
+        mesh_log(MESH_WARN, "plan_unknown", "tenant=%s plan=%s", t->name, plan);
+    }
     for (unsigned i = 0; i < MESH_TENANT_LIMITS; i++) {
-        t->limits[i] = in_family ? mesh_family_limits_get(core->limits, t->name, (mesh_tenant_limit)i)
-                                 : mesh_conf_tenant(core->limits, t->name, (mesh_tenant_limit)i);
+        const mesh_tenant_limit limit = (mesh_tenant_limit)i;
+        t->limits[i] = mesh_conf_plan(core->limits, plan, t->name, limit);
+        if (t->limits[i] == MESH_TENANT_UNSET) {
+            t->limits[i] = in_family ? mesh_family_limits_get(core->limits, t->name, limit)
+                                     : mesh_conf_tenant(core->limits, t->name, limit);
+        }
     }
     t->limits[MESH_TENANT_SOCKETS] = (int64_t)sockets_of(core, t->name);
 }
@@ -64,6 +75,16 @@ void edge_rate_tenant_set_limits(edge_core *core)
     for (edge_rate_tenant *t = mesh_table_first(core->tenants); t != NULL; t = mesh_table_next(core->tenants)) {
         set_limits(core, t);
     }
+}
+
+size_t edge_rate_tenant_update(edge_core *core, const char *name)
+{
+    edge_rate_tenant *t = mesh_table_get(core->tenants, mesh_table_str(name));
+    if (t == NULL) {
+        return 0;
+    }
+    set_limits(core, t);
+    return t->sessions;
 }
 
 void edge_rate_tenant_fini(edge_core *core)

@@ -24,6 +24,8 @@ typedef struct edge_rate_tenant edge_rate_tenant;
 void edge_rate_tenant_init(edge_core *core);
 /* Recomputes the tenants' limits from core->limits and core->max_sessions. */
 void edge_rate_tenant_set_limits(edge_core *core);
+/* The same for one tenant whose row has changed. Returns the number of its sessions. */
+size_t edge_rate_tenant_update(edge_core *core, const char *name);
 void edge_rate_tenant_fini(edge_core *core); /* all sessions must have been freed */
 
 /* Counts the authenticated session s towards its tenant's socket limit. At the limit, responds with an error and

@@ -520,6 +520,9 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
     if (strchr(mesh_conf_str(conf, "cluster.tenants"), '*') != NULL) {
         report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "every family of tenants");
     }
+    if (conf->n_plans > 0) {
+        report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "the section plan");
+    }
     if (mesh_conf_int(conf, "store.max_open_files") < 64) {
         report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "store.max_open_files below 64");
     }

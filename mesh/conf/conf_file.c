@@ -337,23 +337,50 @@ static mesh_err load_hook(load *l, zconfig_t *item)
     return err == MESH_OK ? MESH_OK : reject(l, "%s: %s", where, mesh_conf_webhooks_problem(err));
 }
 
-static mesh_err load_tenant(load *l, zconfig_t *item)
+typedef mesh_err set_limit(mesh_conf *conf, const char *section, const char *key, const char *value);
+
+/* Loads one section under `tenant` or `plan`. */
+static mesh_err load_limits(load *l, const char *heading, zconfig_t *item, set_limit *set_one)
 {
+    char prefix[16];
+    const char *invalid = streq(heading, "plan") ? "invalid value" : "invalid value or invalid tenant name";
+    (void)snprintf(prefix, sizeof prefix, "%s.", heading);
     zconfig_t *first = zconfig_child(item);
     for (zconfig_t *key = first; key != NULL; key = zconfig_next(key)) {
         const char *name = zconfig_name(key);
         mesh_err err = is_duplicate(first, key) || zconfig_child(key) != NULL
                            ? MESH_CONFLICT
-                           : mesh_conf_set_tenant(l->conf, zconfig_name(item), name, zconfig_value(key));
-        if (err != MESH_OK && !(err == MESH_NOT_FOUND && skip(l, "tenant.", item, key))) {
-            return reject(l, "%s: tenant %s: %s: %s", l->path, zconfig_name(item), name,
+                           : set_one(l->conf, zconfig_name(item), name, zconfig_value(key));
+        if (err != MESH_OK && !(err == MESH_NOT_FOUND && skip(l, prefix, item, key))) {
+            return reject(l, "%s: %s %s: %s: %s", l->path, heading, zconfig_name(item), name,
                           err == MESH_NOT_FOUND   ? "unknown key"
                           : err == MESH_CONFLICT  ? "given twice, or has indented lines below it"
-                          : err == MESH_MALFORMED ? "invalid value or invalid tenant name"
-                                                  : "too many tenants");
+                          : err == MESH_MALFORMED ? invalid
+                                                  : "too many tenants; give them plans instead");
         }
     }
     return MESH_OK;
+}
+
+static mesh_err load_tenant(load *l, zconfig_t *item)
+{
+    return load_limits(l, "tenant", item, mesh_conf_set_tenant);
+}
+
+static mesh_err load_plan(load *l, zconfig_t *item)
+{
+    const char *name = zconfig_name(item), *value = zconfig_value(item);
+    if (value != NULL && value[0] != '\0') {
+        return reject(l, "%s: plan: %s must be indented below the name of a plan", l->path, name);
+    }
+    mesh_err err = mesh_conf_set_plan(l->conf, name, NULL, NULL);
+    if (err == MESH_FULL) {
+        return reject(l, "%s: plan %s: the limit is %d plans", l->path, name, MESH_TENANTS_MAX);
+    }
+    if (err != MESH_OK) {
+        return reject(l, "%s: plan %s: a name has 1 to %d characters from [a-z0-9-]", l->path, name, MESH_TENANT_MAX);
+    }
+    return load_limits(l, "plan", item, mesh_conf_set_plan);
 }
 
 static mesh_err load_tree(load *l, zconfig_t *root)
@@ -372,14 +399,15 @@ static mesh_err load_tree(load *l, zconfig_t *root)
         mesh_err (*load_item)(load *, zconfig_t *) = streq(name, "hook")     ? load_hook
                                                      : streq(name, "node")   ? load_node
                                                      : streq(name, "tenant") ? load_tenant
+                                                     : streq(name, "plan")   ? load_plan
                                                                              : NULL;
         if (load_item == NULL) {
             err = load_section(l, root, section);
             continue;
         }
         for (zconfig_t *item = zconfig_child(section); item != NULL && err == MESH_OK; item = zconfig_next(item)) {
-            err = is_duplicate(zconfig_child(section), item) && load_item == load_tenant
-                      ? reject(l, "%s: tenant %s given twice", l->path, zconfig_name(item))
+            err = is_duplicate(zconfig_child(section), item) && (load_item == load_tenant || load_item == load_plan)
+                      ? reject(l, "%s: %s %s given twice", l->path, name, zconfig_name(item))
                       : load_item(l, item);
         }
     }

@@ -98,6 +98,14 @@ static void print_tenants(const mesh_conf *conf, mesh_buf *out)
             }
         }
     }
+    for (size_t i = 0; i < conf->n_plans; i++) {
+        mesh_buf_printf(&all, "\nplan %s", conf->plans[i].name);
+        for (size_t limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
+            if (conf->plans[i].limits[limit] != MESH_TENANT_UNSET) {
+                mesh_buf_printf(&all, " %zu=%" PRId64, limit, conf->plans[i].limits[limit]);
+            }
+        }
+    }
     print_fingerprint("setting", "the tenant section", mesh_buf_slice(&all), out);
     mesh_buf_fini(&all);
 }

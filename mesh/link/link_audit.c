@@ -50,6 +50,13 @@ static audit_action of_cold_command(const Mesh__ColdCommand *command)
     }
 }
 
+static audit_action of_tenant_set(const Mesh__TenantSet *set)
+{
+    const bool suspends = set->suspended == MESH__SWITCH__SWITCH_ON || set->erasing == MESH__SWITCH__SWITCH_ON;
+    const char *other = set->has_plan ? "tenant-plan" : "tenant-resume";
+    return (audit_action){ suspends ? "tenant-suspend" : other, set->name, 0 };
+}
+
 static audit_action action_of(const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -57,6 +64,8 @@ static audit_action action_of(const Mesh__Msg *msg)
         return of_command(msg->operate);
     case MESH__MSG__BODY_COLD_COMMAND:
         return of_cold_command(msg->cold_command);
+    case MESH__MSG__BODY_TENANT_SET:
+        return of_tenant_set(msg->tenant_set);
     case MESH__MSG__BODY_SLOT_MOVE:
         return (audit_action){ "move-slot", "", msg->slot_move->slot };
     case MESH__MSG__BODY_REVOKE:

@@ -131,7 +131,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
  * - `hooks` reads the webhook backlog.
  * - `cold` manages cold storage.
  * - `user` exports or erases a user's data.
- * - `tenant` also lists a tenant's chats, reports and users, and deletes the chats. */
+ * - `tenant` also lists a tenant's chats, reports and users, deletes the chats, and reads and sets its row. */
 static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -152,6 +152,8 @@ static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
     case MESH__MSG__BODY_HEADS:
     case MESH__MSG__BODY_DIRECTORY_SCAN:
     case MESH__MSG__BODY_TENANT_SCAN:
+    case MESH__MSG__BODY_TENANT_GET:
+    case MESH__MSG__BODY_TENANT_SET:
     case MESH__MSG__BODY_CHAT_DELETE:
         return link->node->role == MESH_STORE;
     case MESH__MSG__BODY_CHANGE:

@@ -18,6 +18,7 @@
 #include "router/core/lease.h"
 #include "router/core/links.h"
 #include "router/core/response.h"
+#include "router/core/tenants.h"
 #include "router/handler/attach.h"
 #include "router/handler/chat_quota.h"
 #include "router/handler/chats.h"
@@ -132,6 +133,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->boot = conf->boot;
     core->ttl_ms = mesh_conf_int(conf->conf, "router.ttl_ms");
     core->ring = mesh_ring_new(conf->conf);
+    core->tenants = router_tenants_new(conf->conf);
     mesh_peer_levels_init(&core->levels, conf->conf, now);
     core->generations = router_generation_new(conf->conf);
     core->leaders = router_leaders_new(conf->conf);
@@ -188,6 +190,7 @@ void router_core_destroy(router_core **core_p)
         free(core->ages);
         free(core->edges);
         mesh_ring_destroy(&core->ring);
+        router_tenants_destroy(&core->tenants);
         mesh_stats_destroy(&core->stats);
         mesh_arena_destroy(&core->arena);
         free(core->stat_infos);
@@ -283,6 +286,13 @@ static void relay(const mesh_turn *turn, router_core *core, mesh_peer from, cons
     (void)router_upstream_shard(turn, core, ROUTER_RELAY, shard, msg, from);
 }
 
+static void relay_tenant_row(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    Mesh__Msg keyless = *msg;
+    keyless.key = (char *)(uintptr_t) "";
+    relay(turn, core, from, &keyless, MAP_SHARD);
+}
+
 static void call_handler(const mesh_turn *turn, router_core *core, router_handler handler, mesh_peer from,
                          const Mesh__Msg *msg, mesh_slice packed)
 {
@@ -358,6 +368,15 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
         break;
     case ROUTER_HANDLE_RING:
         router_lease_ring(turn, core, from, msg);
+        break;
+    case ROUTER_HANDLE_TENANT_ROW:
+        relay_tenant_row(turn, core, from, msg);
+        break;
+    case ROUTER_HANDLE_TENANT_PULL:
+        router_tenants_on_pull(turn, core, from, msg->tenant_pull);
+        break;
+    case ROUTER_HANDLE_TENANT_DIFF:
+        router_tenants_on_diff(turn, core, from, msg->tenant_diff);
         break;
     case ROUTER_HANDLE_LEADING:
         router_response_leading(turn, core, from, msg->leading);
@@ -511,6 +530,9 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out)
     if (now.mono >= core->next_lease) {
         router_links_check(&turn, core);
         router_lease_renew(&turn, core);
+    }
+    if (router_tenants_take_announcement(core, now)) { /* needs no deadline, because leases are more frequent */
+        router_lease_announce(&turn, core);
     }
     router_request *oldest;
     while ((oldest = router_requests_oldest(core->requests)) && oldest->deadline <= now.mono) {

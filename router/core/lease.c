@@ -8,6 +8,7 @@
 
 #include "mesh/num.h"
 #include "router/core/links.h"
+#include "router/core/tenants.h"
 #include "router/inbox/session.h"
 #include "router/inbox/state_feed.h"
 #include "router/presence/focus.h"
@@ -34,9 +35,19 @@ void router_lease_push(const mesh_turn *turn, router_core *core, mesh_peer peer)
     if (!needs_ring(core, peer) || mesh_ring_epoch(core->ring) == 0) {
         return;
     }
-    MESH_MSG(msg, RING, ring, mesh_ring_message(core->ring, turn->arena));
+    MESH_MSG(msg, RING, ring, router_tenants_ring(core, turn->arena));
     msg.epoch = mesh_ring_epoch(core->ring);
     mesh_out_put(turn->out, peer, &msg);
+}
+
+void router_lease_announce(const mesh_turn *turn, router_core *core)
+{
+    for (mesh_peer peer = 0; peer < mesh_conf_nodes(core->conf); peer++) {
+        const mesh_node_conf *node = mesh_conf_node(core->conf, peer);
+        if (core->up[peer] && (node->role != MESH_STORE || router_leaders_target(core->leaders, node->shard) == peer)) {
+            router_lease_push(turn, core, peer);
+        }
+    }
 }
 
 void router_lease_behind(const mesh_turn *turn, router_core *core, mesh_peer store, uint64_t epoch)
@@ -92,6 +103,9 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         router_upstream_replied(core, from, turn->now);
         core->leased_at = turn->now.mono;
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
+    }
+    if (from_maker && !router_tenants_on_ring(turn, core, from, msg->ring)) {
+        return;
     }
     /* mesh_ring_set fails if the received ring is not newer than this router's ring, which is the usual case. */
     if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) {

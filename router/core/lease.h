@@ -18,6 +18,8 @@ void router_lease_moved(router_core *core, mesh_peer store, mesh_time now);
 
 /* Sends the ring to `peer` if it is an edge or a store outside shard 0. Does nothing for other peers. */
 void router_lease_push(const mesh_turn *turn, router_core *core, mesh_peer peer);
+/* Sends the ring again to the edges and the shard leaders, for its version of the tenant table. */
+void router_lease_announce(const mesh_turn *turn, router_core *core);
 /* Resends the ring to a store if the epoch in its message is out of date. */
 void router_lease_behind(const mesh_turn *turn, router_core *core, mesh_peer store, uint64_t epoch);
 

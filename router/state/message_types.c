@@ -70,6 +70,8 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_THREADS] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_CHAT_THREADS] = { ROW(EDGE, FORWARD) },
     [MESH__MSG__BODY_OWNER_CHECK] = { ROW(EDGE, RELAY_TO_MAP), .keyless = true },
+    [MESH__MSG__BODY_TENANT_GET] = { ROW(EDGE, TENANT_ROW) },
+    [MESH__MSG__BODY_TENANT_SET] = { ROW(EDGE, TENANT_ROW) },
 
     /* The router handles these edge messages itself. */
     [MESH__MSG__BODY_CHATS] = { ROW(EDGE, CHATS) },
@@ -85,6 +87,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_WATCH] = { ROW(EDGE, WATCH) },
     [MESH__MSG__BODY_PRESENCE_QUERY] = { ROW(EDGE, PRESENCE_QUERY) },
     [MESH__MSG__BODY_EDGE_STATE] = { ROW(EDGE, EDGE_STATE), .keyless = true },
+    [MESH__MSG__BODY_TENANT_PULL] = { ROW(EDGE | STORE, TENANT_PULL), .keyless = true },
 
     /* Messages from stores. */
     [MESH__MSG__BODY_DELIVER] = { ROW(STORE, DELIVER) },
@@ -93,6 +96,7 @@ static const router_message_type types[] = {
     [MESH__MSG__BODY_PUSH_AWAKE] = { ROW(STORE, PUSH_AWAKE) },
     [MESH__MSG__BODY_PUSH_LOOKUP] = { ROW(STORE, RELAY_TO_KEY) },
     [MESH__MSG__BODY_RING] = { ROW(STORE, RING) },
+    [MESH__MSG__BODY_TENANT_DIFF] = { ROW(STORE, TENANT_DIFF) },
     [MESH__MSG__BODY_LEADING] = { ROW(STORE, LEADING) },
     [MESH__MSG__BODY_GENERATIONS] = { ROW(STORE, GENERATIONS) },
     [MESH__MSG__BODY_SLOT_ROWS] = { ROW(STORE, RELAY_ROWS) },

@@ -19,6 +19,7 @@ typedef enum router_handler {
     ROUTER_HANDLE_RELAY_ROWS, /* relayed to the shard in SlotRows.shard */
     ROUTER_HANDLE_RELAY_TO_KEY,
     ROUTER_HANDLE_RELAY_TO_MAP, /* relayed to shard 0, which maintains the ring and its slot map */
+    ROUTER_HANDLE_TENANT_ROW,   /* relayed to shard 0 without its key, which only selected the router */
     ROUTER_HANDLE_CHATS,
     ROUTER_HANDLE_HEADS,
     ROUTER_HANDLE_ATTACH,
@@ -37,6 +38,8 @@ typedef enum router_handler {
     ROUTER_HANDLE_PERMIT,
     ROUTER_HANDLE_PUSH_AWAKE,
     ROUTER_HANDLE_RING,
+    ROUTER_HANDLE_TENANT_PULL,
+    ROUTER_HANDLE_TENANT_DIFF,
     ROUTER_HANDLE_LEADING,
     ROUTER_HANDLE_GENERATIONS
 } router_handler;

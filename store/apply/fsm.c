@@ -296,7 +296,7 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     fsm->read_ms = now_ms;
     store_cold_miss_clear(fsm);
-    if (store_fsm_owns(fsm, fsm->slot)) {
+    if (store_fsm_owns(fsm, fsm->slot) || store_message_type_of(msg)->shard_wide) {
         uint64_t work = store_kv_work(fsm->kv)->done;
         fsm->message =
             (store_fsm_message){ .api_key = store_admin_key(msg), .guest = msg->guest, .cold_readable = true };

@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/msg/tenant_table.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_cache.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/cache_limits.h"
@@ -119,6 +121,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     store_cache_limits_set(fsm, 0);
     store_rows_watch(fsm->rows, store_totals_before_write, fsm);
     fsm->ring = mesh_ring_new(conf);
+    fsm->tenant_table = mesh_tenant_table_new(fsm->hash_key);
     fsm->slots = mesh_alloc(MESH_SLOTS * sizeof *fsm->slots);
     fsm->sharded = mesh_conf_shards(conf) > 1;
     fsm->arena = mesh_arena_new();
@@ -139,6 +142,9 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     }
     if (err == MESH_OK) {
         err = load_ring(fsm);
+    }
+    if (err == MESH_OK) {
+        err = store_tenant_rows_load(fsm);
     }
     if (err == MESH_OK) {
         err = load_fences(fsm);
@@ -171,6 +177,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     store_chats_destroy(&fsm->chats);
     store_users_destroy(&fsm->users);
     mesh_ring_destroy(&fsm->ring);
+    mesh_tenant_table_destroy(&fsm->tenant_table);
     mesh_arena_destroy(&fsm->arena);
     mesh_arena_destroy(&fsm->row_arena);
     mesh_arena_destroy(&fsm->ban_arena);

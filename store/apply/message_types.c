@@ -35,6 +35,7 @@
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/common/search_journal.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
@@ -466,6 +467,13 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_OWNER_CHECK] = {
         .kind = STORE_KIND_WRITE, .apply = store_ownership_check, .validate = store_ownership_validate,
         .level = STORE_GROUP_LEVEL_V1_1, .purpose = store_purpose_essential },
+    [MESH__MSG__BODY_TENANT_GET] = {
+        .kind = STORE_KIND_READ, .read = store_tenant_rows_get, .validate = store_tenant_rows_validate_get,
+        .shard_wide = true, .from_operator = true, .predict = store_predict_read_access,
+        .priority = STORE_PRIORITY_READ },
+    [MESH__MSG__BODY_TENANT_SET] = {
+        .kind = STORE_KIND_WRITE, .apply = store_tenant_rows_set, .validate = store_tenant_rows_validate_set,
+        .level = STORE_GROUP_LEVEL_V1_4, .purpose = store_purpose_tenant_set, .from_operator = true },
     [MESH__MSG__BODY_BACKUP_DONE] = {
         .kind = STORE_KIND_WRITE, .apply = store_last_backup_apply, .validate = always,
         .level = STORE_GROUP_LEVEL_V1_2, .purpose = store_purpose_essential, .from_operator = true },
@@ -551,6 +559,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_LEASE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_lease },
     [MESH__MSG__BODY_DELIVERED] = { .kind = STORE_KIND_OTHER, .validate = store_validate_delivered },
     [MESH__MSG__BODY_PUSH_AWAKE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_push_awake },
+    [MESH__MSG__BODY_TENANT_PULL] = { .kind = STORE_KIND_OTHER, .validate = always },
+    [MESH__MSG__BODY_TENANT_DIFF] = { .kind = STORE_KIND_OTHER, .apply = store_tenant_rows_apply_diff,
+        .validate = store_tenant_rows_validate_diff, .level = STORE_GROUP_LEVEL_V1_4 },
     [MESH__MSG__BODY_RING] = { .kind = STORE_KIND_OTHER, .apply = store_apply_ring,
         .validate = ring_level_is_known, .body_level = ring_level },
 

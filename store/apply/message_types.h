@@ -42,6 +42,7 @@ typedef struct store_message_type {
     store_priority priority;
     uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */
     bool keyed;         /* applied only if this shard owns the slot of the message's key */
+    bool shard_wide;    /* a read that has no key, because it concerns no slot */
     bool from_operator; /* also accepted directly from operator commands, such as `parley user export` */
     /* Charged to the payer's balance for messages, instead of the one for other writes (store/core/allowance.h). */
     bool message_allowance;

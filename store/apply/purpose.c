@@ -115,3 +115,9 @@ store_purpose store_purpose_user_add(const Mesh__Msg *msg)
 {
     return removal_if(msg->user_add->password[0] == '\0' && msg->user_add->card == NULL);
 }
+
+/* Lifting a suspension counts too, because an erasure ends with that. */
+store_purpose store_purpose_tenant_set(const Mesh__Msg *msg)
+{
+    return msg->tenant_set->has_plan ? STORE_PURPOSE_OTHER : STORE_PURPOSE_REVOCATION;
+}

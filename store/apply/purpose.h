@@ -29,6 +29,7 @@ store_purpose store_purpose_keys(const Mesh__Msg *msg);
 store_purpose store_purpose_push_set(const Mesh__Msg *msg);
 store_purpose store_purpose_revoke(const Mesh__Msg *msg);
 store_purpose store_purpose_state_set(const Mesh__Msg *msg);
+store_purpose store_purpose_tenant_set(const Mesh__Msg *msg);
 store_purpose store_purpose_user_add(const Mesh__Msg *msg);
 
 #endif

@@ -20,6 +20,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/msg/tenant_sync.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
@@ -361,6 +362,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         core->hooks = store_webhooks_new(core->fsm, ~seed);
         core->expiry = store_retention_scan_new(core->fsm, now);
         store_core_cold_reset(core, seed + 1);
+        core->tenant_sync = mesh_alloc(sizeof *core->tenant_sync);
         core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring, core->peers) : NULL;
         store_snapshot_tail_open(core);
         err = store_generation_open(core, conf);
@@ -402,6 +404,7 @@ void store_core_destroy(store_core **core_p)
     store_search_indexer_destroy(&core->indexer);
     store_cold_destroy(&core->cold);
     store_leases_destroy(&core->leases);
+    free(core->tenant_sync);
     store_held_destroy(&core->held);
     store_follower_warming_destroy(&core->follower_warming);
     store_warming_destroy(&core->warming);

@@ -20,6 +20,7 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
 #include "store/core/core_state.h"
+#include "store/core/core_tenants.h"
 
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100
@@ -60,6 +61,9 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         store_outbox_delivered(core->outbox, from, msg->delivered, core->now, core->out);
     } else if (msg->body_case == MESH__MSG__BODY_RING) {
         store_leader_ring(core, msg->ring);
+        store_core_tenants_message(core, from, msg);
+    } else if (msg->body_case == MESH__MSG__BODY_TENANT_PULL || msg->body_case == MESH__MSG__BODY_TENANT_DIFF) {
+        store_core_tenants_message(core, from, msg);
     } else if (msg->body_case == MESH__MSG__BODY_PUSH_AWAKE) {
         store_pusher_inactive(core->pusher, msg->push_awake);
     } else if (core->leases == NULL) {

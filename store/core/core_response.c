@@ -9,6 +9,7 @@
 #include "store/apply/read/read.h"
 #include "store/apply/user/presence.h"
 #include "store/core/core_state.h"
+#include "store/core/core_tenants.h"
 
 void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer)
 {
@@ -64,7 +65,7 @@ bool store_core_check_allowance(store_core *core, mesh_peer from, const Mesh__Ms
 
 void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr)
 {
-    MESH_MSG(msg, RING, ring, mesh_ring_message(core->fsm->ring, core->arena));
+    MESH_MSG(msg, RING, ring, store_core_tenants_ring(core));
     msg.corr = corr;
     msg.epoch = mesh_ring_epoch(core->fsm->ring);
     mesh_out_put(core->out, to, &msg);

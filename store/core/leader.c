@@ -11,11 +11,13 @@
 #include <stdlib.h>
 
 #include "mesh/log.h"
+#include "mesh/msg/tenant_table.h"
 #include "mesh/num.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
 #include "store/core/core_state.h"
+#include "store/core/core_tenants.h"
 #include "store/core/lost_tail.h"
 
 /* How long the deletion of a delivered outbox row waits for other writes with which it can share a log entry. If none
@@ -242,6 +244,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     if (msg->body_case == MESH__MSG__BODY_PUSH_FATES) {
         store_pusher_applied(core->pusher, msg->push_fates, core->now);
     }
+    if (msg->body_case == MESH__MSG__BODY_TENANT_DIFF) {
+        store_core_tenants_applied(core);
+    }
     if (msg->body_case == MESH__MSG__BODY_HOOK_DONE) {
         store_webhooks_applied(core->hooks, msg->hook_done);
     }
@@ -301,12 +306,14 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
     }
     core->applying = own ? store_batch_committed(core->batch) : NULL;
     core->fsm->durable = core->cons != NULL && store_consensus_voters(core->cons) > 1 ? "quorum" : "disk";
+    const uint64_t tenants_digest = mesh_tenant_table_digest(core->fsm->tenant_table);
     const uint64_t began_us = store_clock_us(core->overload.clock);
     mesh_err err = store_fsm_apply(core->fsm, index, term, payload, on_answer, core);
     if (core->applying != NULL) {
         store_batch_entry *entry = core->applying;
         if (err == MESH_OK) {
             applied_own(core, index);
+            store_core_tenants_announce_change(core, tenants_digest);
             store_leader_reads_confirm(&core->reads, index);
             store_overload_spend(&core->overload, STORE_COST_APPLY, began_us, entry->n);
         }
@@ -327,7 +334,9 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring)
         return;
     }
     core->ring_logged = ring->epoch;
-    MESH_MSG(msg, RING, ring, (Mesh__Ring *)(uintptr_t)ring);
+    Mesh__Ring stored = *ring;
+    stored.tenants = NULL;
+    MESH_MSG(msg, RING, ring, &stored);
     store_leader_log(core, &msg);
 }
 

@@ -67,6 +67,7 @@ export const READS = [
   read('user.bans', () => ({ limit: 10 }), BY_KEY),
   read('reports', () => ({ limit: 10 }), BY_KEY),
   read('user.erased', () => ({ user: 'quiet' }), BY_KEY),
+  read('tenant.get', undefined, BY_KEY),
   read('user.export, 20 messages', () => ({ user: 'quiet' }), BY_KEY, ALL_PAGES),
 ];
 

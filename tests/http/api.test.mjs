@@ -361,6 +361,8 @@ test('requests and responses match /v1/openapi.json', async () => {
   await server.reload('event=api_keys_read');
   const [reported] = (await call('reports', {}, 200, moderator)).reports;
   await call('report.resolve', { chat: reported.chat, seq: reported.seq }, 200, moderator);
+  await call('tenant.get', {}, 200, moderator);
+  for (const type of ['tenant.plan', 'tenant.suspend']) await call(type, { off: true }, 200, moderator);
   for (const type of ['user.export', 'user.erase', 'user.erased']) await call(type, { user: 'dov' }, 200, backend);
   const listed = await call('chat.create', { client_msg_id: 'o-listed', name: 'listed', members: ['ann'] });
   await call('chat.tag', { chat: listed.chat, tags: ['work'] });

@@ -11,7 +11,7 @@ import { PERMISSIONS, authenticationError, credentials, expectedErrors } from '.
 import { Fixture, SECRET, TENANT_SECRET } from './authorization/fixture.mjs';
 import { ALLOWED_TO_GUESTS, DENIED_TO_GUESTS } from './authorization/guests.mjs';
 import { phases, rows } from './authorization/requests.mjs';
-import { Server } from './authorization/server.mjs';
+import { Server, SUSPENDED } from './authorization/server.mjs';
 import { AUTH_ID, transports } from './authorization/transports.mjs';
 
 const BATCH = 30; // requests per batch, few enough to fit in the 8 KiB limit of a message with `hello`
@@ -21,6 +21,7 @@ const STATUS = {
   token_expired: [401],
   denied: [403],
   banned: [403],
+  suspended: [403],
   not_found: [404],
   conflict: [409],
   unknown_type: [404],
@@ -237,6 +238,7 @@ test('every request type is either allowed or denied to guests', () => {
 describe('authorization', () => {
   before(async () => {
     await server.start();
+    await server.suspend(SUSPENDED);
     await server.createKeys(
       credentials.filter(({ permissions }) => permissions),
       PERMISSIONS,

@@ -17,7 +17,7 @@ import { readRows } from '../lib/rows.mjs';
 const RIGHTS = 'read,send,manage,as,users,erase,admin';
 const TENANTS = ['by-command', 'by-sdk', 'by-sdk-2', 'busy'];
 const KEPT = 'by-sdk-2'; // its name starts with that of an erased tenant
-// The tables in which an erased tenant keeps rows, without text. command/operator/cmd_tenant.c explains each.
+// The tables in which an erased tenant keeps rows, without text. command/operator/tenant_erasure.c explains each.
 const MARKERS = 'cdDmpqJhzukli4b';
 const keys = {};
 let cluster, url;
@@ -41,6 +41,11 @@ push
 
 const backendOf = (tenant, options) => new Backend({ url, key: keys[tenant], ...options });
 const secretOf = (tenant) => `Secret+${tenant}+`;
+const isSuspended = (key) =>
+  new Backend({ url, key }).call('ping').then(
+    () => false,
+    ({ name }) => name === 'suspended',
+  );
 
 before(async () => {
   const env = { all: { ...UNLIMITED, CLUSTER_TENANTS: TENANTS.join(' '), CLUSTER_ACCOUNTS: 'on' } };
@@ -173,7 +178,10 @@ test('the SDK waits for a rate limit, and gives up on a tenant that stays in use
     return realFetch(address, options);
   };
   const erasure = busy.eraseTenant('busy', { confirm: true }).finally(() => (globalThis.fetch = realFetch));
-  await assert.rejects(erasure, { name: 'conflict', message: /still in use/ });
+  await assert.rejects(erasure, { name: 'conflict', message: /still in use.*erasing: true, off: true/ });
+  assert.equal((await busy.call('tenant.get')).erasing, true);
+  assert.match((await start('tenant', 'resume', 'busy').result()).stderr, /tenant resume busy --erasing/);
+  assert.match((await start('tenant', 'resume', 'busy', '--erasing').result()).stdout, /erasing: no/);
 });
 
 test('an interrupted erasure can be repeated, survives a killed store, and leaves only markers', async () => {
@@ -184,10 +192,20 @@ test('an interrupted erasure can be repeated, survives a killed store, and leave
   const interrupted = start('tenant', 'erase', 'by-command', '--yes');
   await once(interrupted.child.stdout, 'data');
   interrupted.child.kill('SIGINT');
-  assert.match((await interrupted.result()).stderr, /has not finished \(interrupted\)/);
+  assert.match(
+    (await interrupted.result()).stderr,
+    /has not finished \(interrupted\).*tenant resume by-command --erasing/s,
+  );
   const [backend, abort] = [backendOf('by-sdk'), new AbortController()];
   const options = { confirm: true, signal: abort.signal, onProgress: () => abort.abort() };
+  const warning = once(process, 'warning');
   await assert.rejects(backend.eraseTenant('by-sdk', options), { name: 'AbortError' });
+  assert.match((await warning)[0].message, /by-sdk may stay suspended/);
+  for (const tenant of ['by-command', 'by-sdk']) {
+    const token = signToken(cluster.data, 'ann', { tenant });
+    await until('the tenant is suspended', () => isSuspended(token));
+    await backendOf(tenant).call('tenant.suspend'); // the erasures must leave this one in place
+  }
 
   const progress = [];
   const repeated = start('tenant', 'erase', 'by-command', '--yes');
@@ -203,6 +221,8 @@ test('an interrupted erasure can be repeated, survives a killed store, and leave
   assert.ok(chats < 44, 'the first call has deleted some chats');
   assert.deepEqual(others, { reports: 1, users: 48 });
   assert.deepEqual(progress.at(-1), await erased);
+  for (const tenant of ['by-command', 'by-sdk'])
+    assert.deepEqual(await backendOf(tenant).call('tenant.get'), { type: 'tenant.state', suspended: true });
   assert.match(await succeed(cluster, 'reports'), new RegExp(`^${KEPT}/`));
 
   let left;

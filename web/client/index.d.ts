@@ -161,6 +161,7 @@ export type ErrorName =
   | 'busy'
   | 'unavailable'
   | 'disk_full'
+  | 'suspended'
   | (string & {});
 
 export interface ErrorData {

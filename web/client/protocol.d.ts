@@ -935,6 +935,8 @@ export interface Member<M = Metadata> {
   avatar?: string;
   /** the member has no display name, and `name` is their last `as_name` */
   alias?: boolean;
+  /** the latest login or the backend has marked the user as a guest */
+  guest?: boolean;
 }
 
 export interface ChatList<M = Metadata> {
@@ -1280,6 +1282,8 @@ export interface CardShown<M = Metadata> {
   metadata?: M;
   /** a larger version of `avatar`; only for `card` with `large`, and in an export */
   largeAvatar?: string;
+  /** the latest login or the backend has marked the user as a guest */
+  guest?: boolean;
 }
 
 export interface CardList<M = Metadata> {
@@ -1320,6 +1324,19 @@ export interface ChatPage<M = Metadata> {
   next?: string;
 }
 
+export interface UsagePage {
+  /** number of users, as in `user.list` */
+  users?: number;
+  /** users who logged in, received a message or read a chat in the last 24 hours */
+  activeDay?: number;
+  /** users who did so in the last 30 days */
+  activeMonth?: number;
+  /** number of chats, as in `chat.list` */
+  chats?: number;
+  /** `after` of the next page; absent on the last page */
+  next?: string;
+}
+
 /** A user's ban from the tenant. */
 export interface TenantBan {
   /** the banned user */
@@ -1338,6 +1355,16 @@ export interface TenantBanList {
   bans?: TenantBan[];
   /** pass it as `after`; absent on the last page */
   next?: string;
+}
+
+/** A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true. */
+export interface TenantState {
+  /** the tenant's plan; absent if it has none */
+  plan?: string;
+  /** the backend or an operator has suspended the tenant */
+  suspended?: boolean;
+  /** an erasure has suspended the tenant, and has not finished */
+  erasing?: boolean;
 }
 
 /** One user's report of a message. */

@@ -27,6 +27,8 @@ export const LOW_PRIORITY = new Set([
   'pushes',
   'reports',
   'search',
+  'tenant.get',
+  'tenant.usage',
   'threads',
   'typing',
   'unread',

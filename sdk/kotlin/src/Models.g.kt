@@ -2318,6 +2318,7 @@ class Member(json: Json) : Model(json) {
         metadata: Json? = null,
         avatar: String? = null,
         alias: Boolean? = null,
+        guest: Boolean? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("role", role),
@@ -2327,6 +2328,7 @@ class Member(json: Json) : Model(json) {
         Field("metadata", metadata),
         Field("avatar", avatar),
         Field("alias", alias),
+        Field("guest", guest),
     ))
     constructor(
         user: String? = null,
@@ -2344,6 +2346,25 @@ class Member(json: Json) : Model(json) {
         Field("app", app),
         Field("metadata", metadata),
         Field("avatar", avatar),
+    ))
+    constructor(
+        user: String? = null,
+        role: Role? = null,
+        readSeq: Long? = null,
+        name: String? = null,
+        app: Boolean? = null,
+        metadata: Json? = null,
+        avatar: String? = null,
+        alias: Boolean? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("role", role),
+        Field("read_seq", readSeq),
+        Field("name", name),
+        Field("app", app),
+        Field("metadata", metadata),
+        Field("avatar", avatar),
+        Field("alias", alias),
     ))
     val user: String get() = json.string("user")
     /** the member's role */
@@ -2363,6 +2384,8 @@ class Member(json: Json) : Model(json) {
     val avatar: String get() = json.string("avatar")
     /** the member has no display name, and `name` is their last `as_name` */
     val alias: Boolean get() = json.bool("alias")
+    /** the latest login or the backend has marked the user as a guest */
+    val guest: Boolean get() = json.bool("guest")
 }
 
 class ChatList(json: Json) : Model(json) {
@@ -3149,6 +3172,25 @@ class CardShown(json: Json) : Model(json) {
         zone: String? = null,
         metadata: Json? = null,
         largeAvatar: String? = null,
+        guest: Boolean? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("name", name),
+        Field("avatar", avatar),
+        Field("locale", locale),
+        Field("zone", zone),
+        Field("metadata", metadata),
+        Field("large_avatar", largeAvatar),
+        Field("guest", guest),
+    ))
+    constructor(
+        user: String? = null,
+        name: String? = null,
+        avatar: String? = null,
+        locale: String? = null,
+        zone: String? = null,
+        metadata: Json? = null,
+        largeAvatar: String? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("name", name),
@@ -3171,6 +3213,8 @@ class CardShown(json: Json) : Model(json) {
     val metadata: Json get() = json.child("metadata")
     /** a larger version of `avatar`; only for `card` with `large`, and in an export */
     val largeAvatar: String get() = json.string("large_avatar")
+    /** the latest login or the backend has marked the user as a guest */
+    val guest: Boolean get() = json.bool("guest")
 }
 
 class CardList(json: Json) : Model(json) {
@@ -3249,6 +3293,32 @@ class ChatPage(json: Json) : Model(json) {
     val next: String get() = json.string("next")
 }
 
+class UsagePage(json: Json) : Model(json) {
+    constructor(
+        users: Long? = null,
+        activeDay: Long? = null,
+        activeMonth: Long? = null,
+        chats: Long? = null,
+        next: String? = null,
+    ) : this(jsonOf(
+        Field("users", users),
+        Field("active_day", activeDay),
+        Field("active_month", activeMonth),
+        Field("chats", chats),
+        Field("next", next),
+    ))
+    /** number of users, as in `user.list` */
+    val users: Long get() = json.long("users")
+    /** users who logged in, received a message or read a chat in the last 24 hours */
+    val activeDay: Long get() = json.long("active_day")
+    /** users who did so in the last 30 days */
+    val activeMonth: Long get() = json.long("active_month")
+    /** number of chats, as in `chat.list` */
+    val chats: Long get() = json.long("chats")
+    /** `after` of the next page; absent on the last page */
+    val next: String get() = json.string("next")
+}
+
 /** A user's ban from the tenant. */
 class TenantBan(json: Json) : Model(json) {
     constructor(
@@ -3285,6 +3355,25 @@ class TenantBanList(json: Json) : Model(json) {
     val bans: List<TenantBan> get() = json.list<Json>("bans").map { TenantBan(it) }
     /** pass it as `after`; absent on the last page */
     val next: String get() = json.string("next")
+}
+
+/** A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true. */
+class TenantState(json: Json) : Model(json) {
+    constructor(
+        plan: String? = null,
+        suspended: Boolean? = null,
+        erasing: Boolean? = null,
+    ) : this(jsonOf(
+        Field("plan", plan),
+        Field("suspended", suspended),
+        Field("erasing", erasing),
+    ))
+    /** the tenant's plan; absent if it has none */
+    val plan: String get() = json.string("plan")
+    /** the backend or an operator has suspended the tenant */
+    val suspended: Boolean get() = json.bool("suspended")
+    /** an erasure has suspended the tenant, and has not finished */
+    val erasing: Boolean get() = json.bool("erasing")
 }
 
 /** One user's report of a message. */
@@ -6325,6 +6414,25 @@ class UserSetRequest(json: Json) : Request<Done>("user.set", json) {
         locale: String? = null,
         zone: String? = null,
         metadata: Json? = null,
+        guest: Boolean? = null,
+        noGuest: Boolean? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("name", name),
+        Field("avatar", avatar),
+        Field("locale", locale),
+        Field("zone", zone),
+        Field("metadata", metadata),
+        Field("guest", guest),
+        Field("no_guest", noGuest),
+    ))
+    constructor(
+        user: String? = null,
+        name: String? = null,
+        avatar: String? = null,
+        locale: String? = null,
+        zone: String? = null,
+        metadata: Json? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("name", name),
@@ -6345,6 +6453,10 @@ class UserSetRequest(json: Json) : Request<Done>("user.set", json) {
     val zone: String get() = json.string("zone")
     /** replaces the user's metadata; {} removes it */
     val metadata: Json get() = json.child("metadata")
+    /** marks the user as a guest until the next login; the mark grants and denies nothing */
+    val guest: Boolean get() = json.bool("guest")
+    /** removes the mark; in JSON, `guest` set to false does the same */
+    val noGuest: Boolean get() = json.bool("no_guest")
 }
 
 /** Revokes tokens issued to the user so far: all of them, those for one device, or the one with this jti. */
@@ -6502,6 +6614,46 @@ class ChatImportRequest(json: Json) : Request<Imported>("chat.import", json) {
     val messages: List<OldMessage> get() = json.list<Json>("messages").map { OldMessage(it) }
 }
 
+/** Reads the tenant's plan and suspension. The response is `tenant.state`. */
+class TenantGetRequest(json: Json) : Request<TenantState>("tenant.get", json) {
+    constructor(
+    ) : this(jsonOf(
+    ))
+    override fun readResponse(frame: Json) = TenantState(frame)
+}
+
+/** Sets the tenant's plan. The response is `tenant.state`. */
+class TenantPlanRequest(json: Json) : Request<TenantState>("tenant.plan", json) {
+    constructor(
+        plan: String? = null,
+        off: Boolean? = null,
+    ) : this(jsonOf(
+        Field("plan", plan),
+        Field("off", off),
+    ))
+    override fun readResponse(frame: Json) = TenantState(frame)
+    /** the name of a `plan` section in the server's config; required without `off` */
+    val plan: String get() = json.string("plan")
+    /** removes the tenant's plan */
+    val off: Boolean get() = json.bool("off")
+}
+
+/** Suspends the tenant, or lifts the suspension. The response is `tenant.state`. */
+class TenantSuspendRequest(json: Json) : Request<TenantState>("tenant.suspend", json) {
+    constructor(
+        off: Boolean? = null,
+        erasing: Boolean? = null,
+    ) : this(jsonOf(
+        Field("off", off),
+        Field("erasing", erasing),
+    ))
+    override fun readResponse(frame: Json) = TenantState(frame)
+    /** lifts the suspension */
+    val off: Boolean get() = json.bool("off")
+    /** sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged */
+    val erasing: Boolean get() = json.bool("erasing")
+}
+
 /**
  * Looks up at most 200 users and returns the profiles of those who are registered. Requires the server
  * setting cluster.users = known.
@@ -6586,6 +6738,18 @@ class ChatListRequest(json: Json) : Request<ChatPage>("chat.list", json) {
     val limit: Long get() = json.long("limit")
     /** only chats of this kind */
     val kind: KindFilter get() = json.choice("kind", KindFilter.entries)
+}
+
+/** Counts the tenant's users and chats. The response is `tenant.usage`. Add up the counts of all pages. */
+class TenantUsageRequest(json: Json) : Request<UsagePage>("tenant.usage", json) {
+    constructor(
+        after: String? = null,
+    ) : this(jsonOf(
+        Field("after", after),
+    ))
+    override fun readResponse(frame: Json) = UsagePage(frame)
+    /** `next` of the previous page */
+    val after: String get() = json.string("after")
 }
 
 /** Finds users by name, if edge.user_search is enabled. The response is `users`. */

@@ -88,3 +88,25 @@ def test_a_tenant_is_erased_despite_a_rate_limit(site, connect, family, request)
     assert chats_of(family.tenant(name)) == []
     assert family.tenant(name).user_erased(user="ann")["done"]
     assert chats_of(family.tenant(f"{name}-2")) == [sent["chat"]]
+
+
+def test_an_erasure_lifts_only_its_own_suspension(site, connect, family, request, caplog):
+    name = f"org-suspended-{request.node.callspec.id}"
+    backend, tenant = connect(url=site.url, key=site.family), family.tenant(name)
+    tenant.send(as_="ann", to="bob", body="hello")
+
+    def stop(_):
+        raise RuntimeError("stop")
+
+    with pytest.raises(RuntimeError, match="stop"):
+        backend.erase_tenant(name, confirm=True, on_progress=stop)
+    assert "tenant_suspend(erasing=True, off=True)" in caplog.text
+    assert tenant.tenant_suspend() == {"type": "tenant.state", "suspended": True, "erasing": True}
+    backend.erase_tenant(name, confirm=True)
+    assert tenant.tenant_get() == {"type": "tenant.state", "suspended": True}
+
+
+def test_a_server_without_suspension_still_erases(site, connect, request):
+    proxy = Proxy(forward, forward, {"type": "error", "name": "unknown_type"}, forward)
+    connect(proxy, url=site.url, key=site.family).erase_tenant(f"org-old-{request.node.callspec.id}", confirm=True)
+    assert [sent.url.path for sent in proxy.requests].count("/v1/tenant.suspend") == 1

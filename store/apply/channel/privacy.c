@@ -1,5 +1,6 @@
 /* Decides who may see the subscribers of a channel. */
 #include "store/apply/channel/privacy.h"
+#include "store/apply/common/tenant_rows.h"
 
 #include <string.h>
 
@@ -10,7 +11,7 @@ bool store_privacy_hides_subscribers(const store_fsm *fsm, const store_chat *cha
     }
     return chat->list_subscribers != MESH__SWITCH__SWITCH_NONE
                ? chat->list_subscribers == MESH__SWITCH__SWITCH_OFF
-               : mesh_conf_tenant_of(fsm->conf, chat->id, MESH_TENANT_LIST_SUBSCRIBERS) == 0;
+               : store_tenant_rows_policy(fsm, chat->id, MESH_TENANT_LIST_SUBSCRIBERS) == 0;
 }
 
 static bool is_visible(const store_chat *chat, const char *reader, const char *user)

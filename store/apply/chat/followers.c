@@ -11,6 +11,7 @@
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/tenant_rows.h"
 
 #define NO_PLACE SIZE_MAX
 
@@ -429,7 +430,7 @@ bool store_followers_is_busy(const store_fsm *fsm, const Mesh__Entry *message)
 bool store_followers_wants_addressees(const store_fsm *fsm, const Mesh__Msg *msg, bool posts)
 {
     return posts && msg->send->reply_to != 0 && fsm->level >= STORE_GROUP_LEVEL_V1_3 &&
-           mesh_conf_tenant_of(fsm->conf, msg->key, MESH_TENANT_FOLLOW_ADDRESSEES) != 0;
+           store_tenant_rows_policy(fsm, msg->key, MESH_TENANT_FOLLOW_ADDRESSEES) != 0;
 }
 
 /* Returns NULL if the entry has expired, or is cold (store_cold_miss_is_pending). */

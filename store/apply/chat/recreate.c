@@ -9,6 +9,7 @@
 #include "store/apply/chat/epoch.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/tenant_rows.h"
 
 static bool may_be_deleted(const store_fsm *fsm, const char *id)
 {
@@ -34,7 +35,7 @@ static bool depends_on_policy(const store_fsm *fsm, const Mesh__Msg *msg, bool p
 bool store_recreate_is_wanted(const store_fsm *fsm, const Mesh__Msg *msg, bool posts)
 {
     return fsm->level >= STORE_GROUP_LEVEL_V1 && depends_on_policy(fsm, msg, posts) &&
-           mesh_conf_tenant_of(fsm->conf, msg->key, MESH_TENANT_RECREATE_CHATS) != 0;
+           store_tenant_rows_policy(fsm, msg->key, MESH_TENANT_RECREATE_CHATS) != 0;
 }
 
 bool store_recreate_is_allowed(const store_fsm *fsm, const Mesh__Msg *msg)

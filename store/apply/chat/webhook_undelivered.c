@@ -18,6 +18,7 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
 
 /* A check ends at this number of threads, because it loads the followers of each. Danger: this value affects how log
@@ -207,6 +208,9 @@ static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const stor
                               const Mesh__HookNews *due, late *l)
 {
     mesh_err err = find_late(fsm, chat, hook, due->seq, l);
+    if (store_tenant_rows_is_suspended(fsm, chat->id)) {
+        return err;
+    }
     awaited *members = mesh_arena_alloc(fsm->arena, (chat->n_members + 1) * sizeof *members);
     if (err == MESH_OK && l->last > 0 && fsm->level >= STORE_GROUP_LEVEL_V1_1) {
         err = find_writers(fsm, chat, l->last, members);

@@ -12,6 +12,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/read/read_preview.h"
 #include "store/apply/user/followed.h"
 #include "store/apply/user/inbox_row.h"
@@ -440,7 +441,7 @@ static mesh_err put_shown(const builder *m, Mesh__PushJob *job)
 
 static bool has_policy(const builder *m, mesh_tenant_limit policy)
 {
-    return mesh_conf_tenant_of(m->fsm->conf, m->user->id, policy) == 1;
+    return store_tenant_rows_policy(m->fsm, m->user->id, policy) == 1;
 }
 
 static void apply_policies(builder *m, Mesh__PushJob *job)
@@ -485,7 +486,8 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
     *later_ms = 0;
     *saw_earlier = false;
     mesh_err err = get_user(fsm, id, &user);
-    if (err != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot)) {
+    if (err != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot) ||
+        (!test && store_tenant_rows_is_suspended(fsm, id))) {
         return err;
     }
     builder m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };

@@ -4,6 +4,7 @@
 
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/mentions.h"
 #include "store/apply/user/push.h"
@@ -147,6 +148,9 @@ static const char *why_silent(query *q, const Store__UserChatRow *row, const Mes
     if (state != NULL && state->muted_until_ms > entry->ts_ms && !store_mentions_contain(row, entry->seq)) {
         q->told->until_ms = state->muted_until_ms;
         return "muted";
+    }
+    if (store_tenant_rows_is_suspended(q->fsm, q->user->id)) {
+        return "suspended";
     }
     return q->told->until_ms > 0 ? "held" : "owed";
 }

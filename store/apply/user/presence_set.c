@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "store/apply/common/state_feed.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/presence.h"
 
@@ -158,5 +159,5 @@ mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__S
 
 bool store_presence_is_shared_in_groups(const store_fsm *fsm, const char *qid)
 {
-    return mesh_conf_tenant_of(fsm->conf, qid, MESH_TENANT_GROUP_PRESENCE) == 1;
+    return store_tenant_rows_policy(fsm, qid, MESH_TENANT_GROUP_PRESENCE) == 1;
 }

@@ -18,7 +18,7 @@
 //   slow            the credential is also tested with the requests that requests.mjs marks as `slow`
 //   audited         each successful write with the credential must change the result of fixture.snapshot()
 import { DENIED_TO_GUESTS, guestCredentials } from './guests.mjs';
-import { FAMILY, OTHER_TENANT, SIBLING } from './server.mjs';
+import { FAMILY, OTHER_TENANT, SIBLING, SUSPENDED } from './server.mjs';
 
 export const PERMISSIONS = ['read', 'send', 'manage', 'import', 'users', 'export', 'erase', 'as'];
 
@@ -45,6 +45,7 @@ export const credentials = [
   user('a token of a user who never connected', {}, { neverConnected: true }),
   user('a token of another tenant', { tenant: OTHER_TENANT }, { foreign: OTHER_TENANT }),
   user('a token of another tenant of the family', { tenant: SIBLING }, { foreign: SIBLING, names: 'default' }),
+  user('a token of a suspended tenant', { tenant: SUSPENDED }, { foreign: SUSPENDED, rejected: 'suspended' }),
   user('an expired token', { iat: seconds(-7200), exp: seconds(-3600) }, { rejected: 'token_expired' }),
   user('a token revoked by its jti', { iat: seconds(-60), jti: 'stolen' }, revoked({ jti: 'stolen' })),
   user('a token of a revoked user', { iat: seconds(-60) }, revoked({})),
@@ -66,6 +67,7 @@ export const credentials = [
   key('an admin key acting as a non-member', ['read', 'send', 'manage', 'as', 'admin'], { relation: 'outsider' }),
   key('an API key of another tenant', PERMISSIONS, { foreign: OTHER_TENANT }),
   key('an API key of another tenant of the family', PERMISSIONS, { foreign: SIBLING, names: 'default' }),
+  key('an API key of a suspended tenant', PERMISSIONS, { foreign: SUSPENDED }),
   key('a family key', PERMISSIONS, { keyTenant: FAMILY, names: 'default', audited: true }),
   key('a family key in another tenant', PERMISSIONS, { keyTenant: FAMILY, names: SIBLING, foreign: SIBLING }),
   key('a family key outside its family', PERMISSIONS, { keyTenant: FAMILY, names: OTHER_TENANT, refused: 'denied' }),

@@ -272,6 +272,10 @@ export const rows = [
     key: ['manage', 'admin'],
     error: 'not_found',
   }),
+  row('tenant.get', 'tenant.state', none, backend('admin'), { get: true }),
+  row('tenant.plan', 'tenant.state', () => ({ off: true }), backend('admin'), { key: ['manage', 'admin'] }),
+  // All columns share the tenant, so this row must not suspend it.
+  row('tenant.suspend', 'tenant.state', () => ({ off: true }), backend('admin'), { key: ['manage', 'admin'] }),
   row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
 
   // Account requests. A caller with an API key does not need the user's password.

@@ -15,6 +15,7 @@ import { request } from '../../lib/poller.mjs';
 export const OTHER_TENANT = 'other';
 export const FAMILY = 'def*'; // includes `default`, the tenant of the fixtures
 export const SIBLING = 'def-2'; // exists only through that family
+export const SUSPENDED = 'def-suspended';
 
 export class Server {
   keys = new Map(); // API keys by the name of their credential
@@ -101,7 +102,8 @@ export class Server {
         created.set(id, this.command('key', 'make', name, '--rights', permissions.join(), '--tenant', tenant));
       return created.get(id);
     };
-    for (const tenant of ['default', OTHER_TENANT, SIBLING]) this.#backendKeys[tenant] = create(allPermissions, tenant);
+    for (const tenant of ['default', OTHER_TENANT, SIBLING, SUSPENDED])
+      this.#backendKeys[tenant] = create(allPermissions, tenant);
     this.adminKey = create(['manage', 'admin'], 'default');
     for (const { name, permissions, foreign, keyTenant, rejected } of credentials) {
       this.keys.set(name, create(permissions, keyTenant ?? foreign ?? 'default', Boolean(rejected)));
@@ -110,6 +112,15 @@ export class Server {
     await this.#reloadUntil(revoked, 200);
     this.command('key', 'revoke', 'revoked');
     await this.#reloadUntil(revoked, 401);
+  }
+
+  async suspend(tenant) {
+    this.command('tenant', 'suspend', tenant);
+    const token = this.#server.token('ann', { tenant });
+    await this.#server.until(
+      'the edge rejects the tenant',
+      async () => (await this.post(token, 'ping', {})).frame.name === 'suspended',
+    );
   }
 
   #reloadUntil(key, status) {

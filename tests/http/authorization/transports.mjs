@@ -137,8 +137,14 @@ function get(server, token, { type, ...fields }) {
   return server.call(`/v1/${type}?${query}`, { token });
 }
 
-const WEBSOCKET = { session: true, closeCodes: { unauthorized: 4300, banned: 4300, token_expired: 4301 } };
-const HTTP_SESSION = { session: true, closeCodes: { unauthorized: 401, banned: 401, token_expired: 401 } };
+const WEBSOCKET = {
+  session: true,
+  closeCodes: { unauthorized: 4300, banned: 4300, token_expired: 4301, suspended: 4105 },
+};
+const HTTP_SESSION = {
+  session: true,
+  closeCodes: { unauthorized: 401, banned: 401, token_expired: 401, suspended: 403 },
+};
 
 export const webSocket = (codec) =>
   onSocket(async (socket, { token, hello: fields }, requests) => {

@@ -279,7 +279,7 @@ TEST(every_error_has_a_name)
 TEST(error_codes_are_distinct_and_complete)
 {
     /* Error codes are grouped by hundreds. sections[i] is the first unused code in the group that starts at i * 100. */
-    static const unsigned sections[] = { 0, 108, 208, 306, 406, 504 };
+    static const unsigned sections[] = { 0, 108, 208, 306, 407, 504 };
     unsigned rows = 0;
     const mesh_fault_info *row;
     for (; (row = mesh_fault_at(rows)) != NULL; rows++) {
@@ -291,7 +291,7 @@ TEST(error_codes_are_distinct_and_complete)
             assert_string_not_equal(mesh_fault_at(i)->name, row->name);
         }
     }
-    assert_int_equal(rows, 8 + 8 + 6 + 6 + 4);
+    assert_int_equal(rows, 8 + 8 + 6 + 7 + 4);
     assert_int_equal(mesh_fault_get(12345)->code, FAULT_UNAVAILABLE);
 }
 

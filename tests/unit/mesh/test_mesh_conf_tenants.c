@@ -211,3 +211,31 @@ TEST(family_without_protection_causes_warnings)
     }
     mesh_conf_destroy(&conf);
 }
+
+TEST(plans_are_validated_and_survive_a_dump)
+{
+    char *text = NULL;
+    size_t size = 0;
+    mesh_conf *conf = mesh_conf_new(), *copy = mesh_conf_new();
+    assert_int_equal(load(conf, KEY "plan\n    empty\n    pro\n        rate = 0\ntenant\n    acme\n        rate = 5\n"),
+                     MESH_OK);
+    FILE *to = open_memstream(&text, &size);
+    mesh_conf_dump(conf, to);
+    fclose(to);
+    assert_int_equal(load(copy, text), MESH_OK);
+    assert_true(mesh_conf_has_plan(copy, "empty"));
+    assert_int_equal(mesh_conf_plan(copy, "pro", "other", MESH_TENANT_RATE), 0);
+    assert_int_equal(mesh_conf_plan(copy, "pro", "acme", MESH_TENANT_RATE), MESH_TENANT_UNSET);
+    assert_rejected(KEY "plan\n    rate = 5\n", "must be indented below the name of a plan");
+    assert_rejected(KEY "plan\n    Pro\n", "plan Pro: a name has");
+    assert_rejected(KEY "plan\n    pro\n    pro\n", "plan pro given twice");
+    assert_rejected(KEY "plan\n    pro\n        speed = 5\n", "plan pro: speed: unknown key");
+    for (unsigned i = 2; i <= MESH_TENANTS_MAX; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "plan-%u", i);
+        assert_int_equal(mesh_conf_set_plan(conf, name, NULL, NULL), i < MESH_TENANTS_MAX ? MESH_OK : MESH_FULL);
+    }
+    free(text);
+    mesh_conf_destroy(&conf);
+    mesh_conf_destroy(&copy);
+}

@@ -1,16 +1,21 @@
-// Erases a tenant in the rounds that command/operator/cmd_tenant.c describes.
+// Erases a tenant in the rounds that command/operator/tenant_erasure.c describes.
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ParleyError } from '../errors.js';
+import { warn } from './arguments.js';
 
 /**
  * @typedef {Record<string, any>} Fields
  * @typedef {Omit<import('./index.js').EraseTenantOptions, 'confirm'>} Options
+ * @typedef {ReturnType<typeof requesterOf>} Requester
  */
 
 const PAGE_ITEMS = 32; // removed in parallel, because each user.erase takes two seconds
 const ROUNDS_MAX = 5;
 const POLL_MS = 200;
+// The erasure continues without a suspension after these errors: the server is older, its upgrade is not finalized, its
+// tenant table is full, or the key lacks a permission that a later request reports if it matters.
+const CANNOT_SUSPEND = ['unknown_type', 'unsupported', 'invalid', 'denied'];
 
 /** @type {[kind: 'chats' | 'reports' | 'users', list: string][]} In the order of their removal. */
 const KINDS = [
@@ -38,14 +43,14 @@ export async function eraseTenant(name, backend, { onProgress, signal }) {
   signal?.throwIfAborted();
   signal?.addEventListener('abort', abort);
   try {
-    return await runRounds(name, backend, { onProgress, signal: inner.signal });
+    return await runSuspended(name, requesterOf(backend, inner.signal), onProgress);
   } finally {
     signal?.removeEventListener('abort', abort);
   }
 }
 
-/** @param {string} name @param {import('./backend.js').Backend} backend @param {Options} options */
-async function runRounds(name, backend, { onProgress, signal }) {
+/** @param {import('./backend.js').Backend} backend @param {AbortSignal} signal */
+function requesterOf(backend, signal) {
   // After an abort, the next request throws the signal's reason.
   const pause = (/** @type {number} */ ms) => sleep(ms, undefined, { signal }).catch(() => {});
 
@@ -64,7 +69,32 @@ async function runRounds(name, backend, { onProgress, signal }) {
       }
     }
   }
+  return { ask, pause };
+}
 
+/** @param {string} name @param {Requester} requester @param {Options['onProgress']} onProgress */
+async function runSuspended(name, requester, onProgress) {
+  const { keyUser } = await requester.ask('ping', {});
+  let suspends = true; // also while the result is unknown
+  try {
+    await requester.ask('tenant.suspend', { erasing: true }).catch((error) => {
+      if (!CANNOT_SUSPEND.includes(error?.name)) throw error;
+      suspends = false;
+    });
+    const counts = await runRounds(name, keyUser, requester, onProgress);
+    if (suspends) await requester.ask('tenant.suspend', { erasing: true, off: true });
+    return counts;
+  } catch (error) {
+    if (!suspends) throw error;
+    const advice = `${name} may stay suspended until eraseTenant finishes, or you call tenant.suspend with { erasing: true, off: true }`;
+    if (error instanceof ParleyError) error.message += ` (${advice})`;
+    else warn(advice); // the error is the caller's own, such as the reason of an abort
+    throw error;
+  }
+}
+
+/** @param {string} name @param {string} keyUser @param {Requester} requester @param {Options['onProgress']} onProgress */
+async function runRounds(name, keyUser, { ask, pause }, onProgress) {
   /** @type {Record<string, (items: Fields[]) => Promise<void>>} */
   const remove = {
     chats: (chats) => all(chats.map(({ chat }) => ask('chat.delete', { chat }))),
@@ -75,7 +105,6 @@ async function runRounds(name, backend, { onProgress, signal }) {
     },
   };
 
-  const { keyUser } = await ask('ping', {});
   const counts = { chats: 0, reports: 0, users: 0 };
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let isEmpty = true;

@@ -121,7 +121,7 @@ export declare class Backend<M extends Metadata = Metadata> {
   tenant(name: string): Backend<M>;
   /**
    * Erases all chats, users and files of a tenant. Stop issuing its tokens first. After a failure, repeat the call. The
-   * key needs the permissions `read`, `manage`, `erase` and `admin`.
+   * key needs the permissions `read`, `manage`, `erase` and `admin`. The tenant is suspended until a call finishes.
    */
   eraseTenant(name: string, options: EraseTenantOptions): Promise<EraseTenantProgress>;
   /**

@@ -1602,7 +1602,17 @@ final class ChatSummary extends Model {
 }
 
 final class Member extends Model {
-  Member({String? user, Role? role, int? readSeq, String? name, bool? app, Json? metadata, String? avatar, bool? alias})
+  Member({
+      String? user,
+      Role? role,
+      int? readSeq,
+      String? name,
+      bool? app,
+      Json? metadata,
+      String? avatar,
+      bool? alias,
+      bool? guest,
+  })
     : super(writeFields({
       'user': user,
       'role': role,
@@ -1612,6 +1622,7 @@ final class Member extends Model {
       'metadata': metadata,
       'avatar': avatar,
       'alias': alias,
+      'guest': guest,
   }));
   const Member.fromJson(super.json);
   String get user => json['user'] as String? ?? '';
@@ -1630,6 +1641,8 @@ final class Member extends Model {
   String get avatar => json['avatar'] as String? ?? '';
   /// the member has no display name, and `name` is their last `as_name`
   bool get alias => json['alias'] as bool? ?? false;
+  /// the latest login or the backend has marked the user as a guest
+  bool get guest => json['guest'] as bool? ?? false;
 }
 
 final class ChatList extends Model {
@@ -2166,6 +2179,7 @@ final class CardShown extends Model {
       String? zone,
       Json? metadata,
       String? largeAvatar,
+      bool? guest,
   })
     : super(writeFields({
       'user': user,
@@ -2175,6 +2189,7 @@ final class CardShown extends Model {
       'zone': zone,
       'metadata': metadata,
       'large_avatar': largeAvatar,
+      'guest': guest,
   }));
   const CardShown.fromJson(super.json);
   String get user => json['user'] as String? ?? '';
@@ -2190,6 +2205,8 @@ final class CardShown extends Model {
   Json get metadata => json['metadata'] as Json? ?? const {};
   /// a larger version of `avatar`; only for `card` with `large`, and in an export
   String get largeAvatar => json['large_avatar'] as String? ?? '';
+  /// the latest login or the backend has marked the user as a guest
+  bool get guest => json['guest'] as bool? ?? false;
 }
 
 final class CardList extends Model {
@@ -2260,6 +2277,28 @@ final class ChatPage extends Model {
   String get next => json['next'] as String? ?? '';
 }
 
+final class UsagePage extends Model {
+  UsagePage({int? users, int? activeDay, int? activeMonth, int? chats, String? next})
+    : super(writeFields({
+      'users': users,
+      'active_day': activeDay,
+      'active_month': activeMonth,
+      'chats': chats,
+      'next': next,
+  }));
+  const UsagePage.fromJson(super.json);
+  /// number of users, as in `user.list`
+  int get users => json['users'] as int? ?? 0;
+  /// users who logged in, received a message or read a chat in the last 24 hours
+  int get activeDay => json['active_day'] as int? ?? 0;
+  /// users who did so in the last 30 days
+  int get activeMonth => json['active_month'] as int? ?? 0;
+  /// number of chats, as in `chat.list`
+  int get chats => json['chats'] as int? ?? 0;
+  /// `after` of the next page; absent on the last page
+  String get next => json['next'] as String? ?? '';
+}
+
 /// A user's ban from the tenant.
 final class TenantBan extends Model {
   TenantBan({String? user, int? untilMs, String? reason, int? tsMs})
@@ -2284,6 +2323,19 @@ final class TenantBanList extends Model {
   List<TenantBan> get bans => readModels(json['bans'], TenantBan.fromJson);
   /// pass it as `after`; absent on the last page
   String get next => json['next'] as String? ?? '';
+}
+
+/// A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true.
+final class TenantState extends Model {
+  TenantState({String? plan, bool? suspended, bool? erasing})
+    : super(writeFields({'plan': plan, 'suspended': suspended, 'erasing': erasing}));
+  const TenantState.fromJson(super.json);
+  /// the tenant's plan; absent if it has none
+  String get plan => json['plan'] as String? ?? '';
+  /// the backend or an operator has suspended the tenant
+  bool get suspended => json['suspended'] as bool? ?? false;
+  /// an erasure has suspended the tenant, and has not finished
+  bool get erasing => json['erasing'] as bool? ?? false;
 }
 
 /// One user's report of a message.
@@ -4325,7 +4377,16 @@ final class DownloadRequest extends Request<FileLink> {
 
 /// Creates or updates a user. Absent fields are unchanged. An empty avatar, locale or zone clears that value.
 final class UserSetRequest extends Request<Done> {
-  UserSetRequest({String? user, String? name, String? avatar, String? locale, String? zone, Json? metadata})
+  UserSetRequest({
+      String? user,
+      String? name,
+      String? avatar,
+      String? locale,
+      String? zone,
+      Json? metadata,
+      bool? guest,
+      bool? noGuest,
+  })
     : super(writeFields({
       'user': user,
       'name': name,
@@ -4333,6 +4394,8 @@ final class UserSetRequest extends Request<Done> {
       'locale': locale,
       'zone': zone,
       'metadata': metadata,
+      'guest': guest,
+      'no_guest': noGuest,
   }));
   const UserSetRequest.fromJson(super.json);
   @override String get type => 'user.set';
@@ -4348,6 +4411,10 @@ final class UserSetRequest extends Request<Done> {
   String get zone => json['zone'] as String? ?? '';
   /// replaces the user's metadata; {} removes it
   Json get metadata => json['metadata'] as Json? ?? const {};
+  /// marks the user as a guest until the next login; the mark grants and denies nothing
+  bool get guest => json['guest'] as bool? ?? false;
+  /// removes the mark; in JSON, `guest` set to false does the same
+  bool get noGuest => json['no_guest'] as bool? ?? false;
 }
 
 /// Revokes tokens issued to the user so far: all of them, those for one device, or the one with this jti.
@@ -4465,6 +4532,41 @@ final class ChatImportRequest extends Request<Imported> {
   List<OldMessage> get messages => readModels(json['messages'], OldMessage.fromJson);
 }
 
+/// Reads the tenant's plan and suspension. The response is `tenant.state`.
+final class TenantGetRequest extends Request<TenantState> {
+  TenantGetRequest()
+    : super(writeFields({}));
+  const TenantGetRequest.fromJson(super.json);
+  @override String get type => 'tenant.get';
+  @override TenantState readResponse(Json frame) => TenantState.fromJson(frame);
+}
+
+/// Sets the tenant's plan. The response is `tenant.state`.
+final class TenantPlanRequest extends Request<TenantState> {
+  TenantPlanRequest({String? plan, bool? off})
+    : super(writeFields({'plan': plan, 'off': off}));
+  const TenantPlanRequest.fromJson(super.json);
+  @override String get type => 'tenant.plan';
+  @override TenantState readResponse(Json frame) => TenantState.fromJson(frame);
+  /// the name of a `plan` section in the server's config; required without `off`
+  String get plan => json['plan'] as String? ?? '';
+  /// removes the tenant's plan
+  bool get off => json['off'] as bool? ?? false;
+}
+
+/// Suspends the tenant, or lifts the suspension. The response is `tenant.state`.
+final class TenantSuspendRequest extends Request<TenantState> {
+  TenantSuspendRequest({bool? off, bool? erasing})
+    : super(writeFields({'off': off, 'erasing': erasing}));
+  const TenantSuspendRequest.fromJson(super.json);
+  @override String get type => 'tenant.suspend';
+  @override TenantState readResponse(Json frame) => TenantState.fromJson(frame);
+  /// lifts the suspension
+  bool get off => json['off'] as bool? ?? false;
+  /// sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged
+  bool get erasing => json['erasing'] as bool? ?? false;
+}
+
 /// Looks up at most 200 users and returns the profiles of those who are registered. Requires the server setting
 /// cluster.users = known.
 final class CardsRequest extends Request<CardList> {
@@ -4527,6 +4629,17 @@ final class ChatListRequest extends Request<ChatPage> {
   int get limit => json['limit'] as int? ?? 0;
   /// only chats of this kind
   KindFilter get kind => readEnum(json['kind'], KindFilter.values);
+}
+
+/// Counts the tenant's users and chats. The response is `tenant.usage`. Add up the counts of all pages.
+final class TenantUsageRequest extends Request<UsagePage> {
+  TenantUsageRequest({String? after})
+    : super(writeFields({'after': after}));
+  const TenantUsageRequest.fromJson(super.json);
+  @override String get type => 'tenant.usage';
+  @override UsagePage readResponse(Json frame) => UsagePage.fromJson(frame);
+  /// `next` of the previous page
+  String get after => json['after'] as String? ?? '';
 }
 
 /// Finds users by name, if edge.user_search is enabled. The response is `users`.

@@ -28,6 +28,8 @@ internal val LOW_PRIORITY = setOf(
     "pushes",
     "reports",
     "search",
+    "tenant.get",
+    "tenant.usage",
     "threads",
     "typing",
     "unread",

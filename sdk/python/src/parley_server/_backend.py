@@ -62,6 +62,8 @@ class Backend(Requests):
     def erase_tenant(self, name: str, *, confirm: bool, on_progress: OnProgress | None = None) -> EraseTenantProgress:
         """Erases all chats, users and files of a tenant. Stop issuing its tokens first. Repeat it after a failure.
 
+        The tenant is suspended until a call finishes.
+
         Args:
             name: The tenant. The key needs the permissions `read`, `manage`, `erase` and `admin` in it.
             confirm: Must be True, because the erasure cannot be undone.

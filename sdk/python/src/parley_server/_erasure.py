@@ -1,5 +1,6 @@
-"""Erases a tenant in the rounds that command/operator/cmd_tenant.c describes."""
+"""Erases a tenant in the rounds that command/operator/tenant_erasure.c describes."""
 
+import logging
 from collections.abc import Callable
 from typing import Literal, TypedDict
 
@@ -10,6 +11,9 @@ from ._transport import Transport
 _PAGE_ITEMS = 32  # removed in parallel, because each user.erase takes two seconds
 _ROUNDS_MAX = 5
 _POLL_S = 0.2
+# The erasure continues without a suspension after these errors: the server is older, its upgrade is not finalized, its
+# tenant table is full, or the key lacks a permission that a later request reports if it matters.
+_CANNOT_SUSPEND = ("unknown_type", "unsupported", "invalid", "denied")
 
 _Kind = Literal["chats", "reports", "users"]
 
@@ -54,10 +58,45 @@ async def _remove(transport: Transport, kind: _Kind, items: list[Fields]) -> Non
                 await transport.io.sleep(_POLL_S)
 
 
+async def _suspend(transport: Transport) -> bool:
+    try:
+        await _ask(transport, "tenant.suspend", {"erasing": True})
+    except ParleyError as error:
+        if error.name not in _CANNOT_SUSPEND:
+            raise
+        return False
+    return True
+
+
+def _explain_suspension(transport: Transport, error: BaseException) -> None:
+    advice = (
+        f"{transport.tenant} may stay suspended until erase_tenant finishes, "
+        "or you call tenant_suspend(erasing=True, off=True)"
+    )
+    if isinstance(error, ParleyError):
+        error.message += f" ({advice})"
+    else:  # a filter could turn a warning into an exception, which would replace a cancellation
+        logging.getLogger("parley_server").warning(advice)
+
+
 async def erase_tenant(transport: Transport, confirm: bool, on_progress: OnProgress | None) -> EraseTenantProgress:
     if confirm is not True:
         raise ValueError(f"confirm: must be True, because erasing {transport.tenant} cannot be undone")
     key_user = (await _ask(transport, "ping", {}))["key_user"]
+    suspends = True  # also while the result is unknown
+    try:
+        suspends = await _suspend(transport)
+        counts = await _run_rounds(transport, key_user, on_progress)
+        if suspends:
+            await _ask(transport, "tenant.suspend", {"erasing": True, "off": True})
+    except BaseException as error:
+        if suspends:
+            _explain_suspension(transport, error)
+        raise
+    return counts
+
+
+async def _run_rounds(transport: Transport, key_user: str, on_progress: OnProgress | None) -> EraseTenantProgress:
     counts = EraseTenantProgress(chats=0, reports=0, users=0)
     for round in range(_ROUNDS_MAX):
         before = counts.copy()

@@ -265,6 +265,8 @@ class CardShown(TypedDict, total=False):
     """The user's metadata, which only the backend can set."""
     large_avatar: str
     """A larger version of `avatar`; only for `card` with `large`, and in an export."""
+    guest: bool
+    """The latest login or the backend has marked the user as a guest."""
 
 
 class CardSetArguments(TypedDict, total=False):
@@ -2072,6 +2074,8 @@ class Member(TypedDict, total=False):
     """The user's avatar."""
     alias: bool
     """The member has no display name, and `name` is their last `as_name`."""
+    guest: bool
+    """The latest login or the backend has marked the user as a guest."""
 
 
 class MemberList(TypedDict, total=False):
@@ -2727,6 +2731,95 @@ class StreamStopArguments(TypedDict, total=False):
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
 
+class TenantGetArguments(TypedDict, total=False):
+    """The fields of `tenant.get`."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class TenantState(TypedDict, total=False):
+    """A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true."""
+    plan: str
+    """The tenant's plan; absent if it has none."""
+    suspended: bool
+    """The backend or an operator has suspended the tenant."""
+    erasing: bool
+    """An erasure has suspended the tenant, and has not finished."""
+
+
+class TenantPlanArguments(TypedDict, total=False):
+    """The fields of `tenant.plan`."""
+    plan: str | None
+    """The name of a `plan` section in the server's config; required without `off`."""
+    off: bool | None
+    """Removes the tenant's plan."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class TenantSuspendArguments(TypedDict, total=False):
+    """The fields of `tenant.suspend`."""
+    off: bool | None
+    """Lifts the suspension."""
+    erasing: bool | None
+    """Sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class TenantUsageArguments(TypedDict, total=False):
+    """The fields of `tenant.usage`."""
+    after: str | None
+    """`next` of the previous page."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class UsagePage(TypedDict, total=False):
+    users: int
+    """Number of users, as in `user.list`."""
+    active_day: int
+    """Users who logged in, received a message or read a chat in the last 24 hours."""
+    active_month: int
+    """Users who did so in the last 30 days."""
+    chats: int
+    """Number of chats, as in `chat.list`."""
+    next: str
+    """`after` of the next page; absent on the last page."""
+
+
 class ThreadFollowArguments(TypedDict, total=False):
     """The fields of `thread.follow`."""
     chat: Required[str]
@@ -3237,6 +3330,10 @@ class UserSetArguments(TypedDict, total=False):
     """Time zone, such as Europe/Berlin."""
     metadata: Mapping[str, Any] | None
     """Replaces the user's metadata; {} removes it."""
+    guest: bool | None
+    """Marks the user as a guest until the next login; the mark grants and denies nothing."""
+    no_guest: bool | None
+    """Removes the mark; in JSON, `guest` set to false does the same."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

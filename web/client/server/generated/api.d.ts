@@ -397,6 +397,26 @@ export interface Requests<M = protocol.Metadata> {
     request: { chat: string; seq: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: StreamStatusData & IgnoredData & { id?: number; type: "stream" };
   };
+  /** Get the tenant's plan, and whether it is suspended. */
+  'tenant.get': {
+    request: { as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    response: TenantStateData & IgnoredData & { id?: number; type: "tenant.state" };
+  };
+  /** Set or remove the tenant's plan, which selects its limits and policies. */
+  'tenant.plan': {
+    request: { plan?: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    response: TenantStateData & IgnoredData & { id?: number; type: "tenant.state" };
+  };
+  /** Suspend the tenant's users and notifications, or lift the suspension. */
+  'tenant.suspend': {
+    request: { off?: boolean; erasing?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    response: TenantStateData & IgnoredData & { id?: number; type: "tenant.state" };
+  };
+  /** Count the tenant's users, active users and chats, paginated: add up the pages. */
+  'tenant.usage': {
+    request: { after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    response: UsagePageData & IgnoredData & { id?: number; type: "tenant.usage" };
+  };
   /** Follow a thread, or unfollow it. */
   'thread.follow': {
     request: { chat: string; thread: number; off?: boolean; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
@@ -474,7 +494,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Create a user or update their name and profile. Omitted fields keep their values. */
   'user.set': {
-    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: M; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; name?: string; avatar?: string; locale?: string; zone?: string; metadata?: M; guest?: boolean; noGuest?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the delivery and read receipts of a message, ordered by user ID. */
@@ -544,7 +564,9 @@ type ShownFields = { to?: "known" | "contacts" | "nobody"; except?: Array<string
 type StreamStatusData = { state?: "none" | "open" | "finished" | "stopped" | "interrupted"; pieces?: number; patchIgnored?: boolean };
 type TenantBanData = { user: string; untilMs?: number; reason?: string; tsMs: number };
 type TenantBanListData = { bans?: Array<TenantBanData>; next?: string };
+type TenantStateData = { plan?: string; suspended?: boolean; erasing?: boolean };
 type ThreadListData = { threads?: Array<ThreadStateData>; next?: string; inboxSeq?: number };
 type ThreadStateData = { chat: string; thread: number; following?: boolean; lastSeq?: number; lastMs?: number; readSeq?: number; unread?: number; mentions?: number };
 type UnreadTotalsData = { unread?: number; mentions?: number; chats?: number; approximate?: boolean; threads?: number; threadMentions?: number };
+type UsagePageData = { users?: number; activeDay?: number; activeMonth?: number; chats?: number; next?: string };
 type UserPageData<M> = { users?: Array<protocol.CardShown<M>>; next?: string };

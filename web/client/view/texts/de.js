@@ -319,6 +319,7 @@ export default {
     offline: 'Keine Verbindung. Versuche es später erneut.',
     disk_full:
       'Der Speicher des Servers ist voll. Nachrichten können erst gesendet werden, wenn ein Administrator Platz schafft.',
+    suspended: 'Dieser Arbeitsbereich ist gesperrt.',
     rate_limited: 'Du sendest zu schnell. Versuche es gleich noch einmal.',
     busy: 'Der Server ist ausgelastet.',
     unavailable: 'Der Dienst ist vorübergehend nicht verfügbar.',

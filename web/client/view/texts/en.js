@@ -313,6 +313,7 @@ export default {
     text_too_long: 'This message is too long.',
     offline: 'No connection. Try again later.',
     disk_full: 'The server is out of storage. Messages can’t be sent until an administrator frees up space.',
+    suspended: 'This workspace is suspended.',
     rate_limited: 'You’re sending too fast. Try again in a moment.',
     busy: 'The server is busy.',
     unavailable: 'The service is temporarily unavailable.',

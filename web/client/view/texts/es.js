@@ -327,6 +327,7 @@ export default {
     text_too_long: 'Este mensaje es demasiado largo.',
     offline: 'Sin conexión. Inténtalo más tarde.',
     disk_full: 'El servidor no tiene espacio. No se pueden enviar mensajes hasta que un administrador libere espacio.',
+    suspended: 'Este espacio de trabajo está suspendido.',
     rate_limited: 'Estás enviando demasiado rápido. Inténtalo de nuevo en un momento.',
     busy: 'El servidor está ocupado.',
     unavailable: 'El servicio no está disponible temporalmente.',

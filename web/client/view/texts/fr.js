@@ -320,6 +320,7 @@ export default {
     offline: 'Pas de connexion. Réessayez plus tard.',
     disk_full:
       'Le serveur n’a plus d’espace. Aucun message ne peut être envoyé tant qu’un administrateur n’en a pas libéré.',
+    suspended: 'Cet espace de travail est suspendu.',
     rate_limited: 'Vous envoyez trop vite. Réessayez dans un instant.',
     busy: 'Le serveur est occupé.',
     unavailable: 'Le service est temporairement indisponible.',

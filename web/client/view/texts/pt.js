@@ -315,6 +315,7 @@ export default {
     text_too_long: 'Esta mensagem é longa demais.',
     offline: 'Sem conexão. Tente de novo mais tarde.',
     disk_full: 'O servidor está sem espaço. Não é possível enviar mensagens até que um administrador libere espaço.',
+    suspended: 'Este espaço de trabalho está suspenso.',
     rate_limited: 'Você está enviando rápido demais. Tente de novo em instantes.',
     busy: 'O servidor está ocupado.',
     unavailable: 'O serviço está temporariamente indisponível.',

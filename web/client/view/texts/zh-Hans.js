@@ -290,6 +290,7 @@ export default {
     text_too_long: '此消息太长。',
     offline: '没有连接。请稍后重试。',
     disk_full: '服务器存储空间不足。管理员释放空间后才能发送消息。',
+    suspended: '此工作区已暂停使用。',
     rate_limited: '发送过于频繁。请稍后重试。',
     busy: '服务器繁忙。',
     unavailable: '服务暂时不可用。',

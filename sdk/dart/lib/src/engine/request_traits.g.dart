@@ -27,6 +27,8 @@ const lowPriority = {
   'pushes',
   'reports',
   'search',
+  'tenant.get',
+  'tenant.usage',
   'threads',
   'typing',
   'unread',

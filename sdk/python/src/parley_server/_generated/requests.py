@@ -378,6 +378,22 @@ class Requests(ABC):
         """Stop a streamed message as a reader, and keep its text so far. An API key needs the `send` permission."""
         return cast(types.StreamStatus, self.request("stream.stop", **known("stream.stop", types.StreamStopArguments, fields)))
 
+    def tenant_get(self, **fields: Unpack[types.TenantGetArguments]) -> types.TenantState:
+        """Get the tenant's plan, and whether it is suspended. An API key needs the `admin` permission."""
+        return cast(types.TenantState, self.request("tenant.get", **known("tenant.get", types.TenantGetArguments, fields)))
+
+    def tenant_plan(self, **fields: Unpack[types.TenantPlanArguments]) -> types.TenantState:
+        """Set or remove the tenant's plan, which selects its limits and policies. An API key needs the `manage` and `admin` permissions."""
+        return cast(types.TenantState, self.request("tenant.plan", **known("tenant.plan", types.TenantPlanArguments, fields)))
+
+    def tenant_suspend(self, **fields: Unpack[types.TenantSuspendArguments]) -> types.TenantState:
+        """Suspend the tenant's users and notifications, or lift the suspension. An API key needs the `manage` and `admin` permissions."""
+        return cast(types.TenantState, self.request("tenant.suspend", **known("tenant.suspend", types.TenantSuspendArguments, fields)))
+
+    def tenant_usage(self, **fields: Unpack[types.TenantUsageArguments]) -> types.UsagePage:
+        """Count the tenant's users, active users and chats, paginated: add up the pages. An API key needs the `admin` permission."""
+        return cast(types.UsagePage, self.request("tenant.usage", **known("tenant.usage", types.TenantUsageArguments, fields)))
+
     def thread_follow(self, **fields: Unpack[types.ThreadFollowArguments]) -> types.Done:
         """Follow a thread, or unfollow it. An API key needs the `manage` permission."""
         return cast(types.Done, self.request("thread.follow", **known("thread.follow", types.ThreadFollowArguments, fields)))
@@ -837,6 +853,22 @@ class AsyncRequests(ABC):
     async def stream_stop(self, **fields: Unpack[types.StreamStopArguments]) -> types.StreamStatus:
         """Stop a streamed message as a reader, and keep its text so far. An API key needs the `send` permission."""
         return cast(types.StreamStatus, await self.request("stream.stop", **known("stream.stop", types.StreamStopArguments, fields)))
+
+    async def tenant_get(self, **fields: Unpack[types.TenantGetArguments]) -> types.TenantState:
+        """Get the tenant's plan, and whether it is suspended. An API key needs the `admin` permission."""
+        return cast(types.TenantState, await self.request("tenant.get", **known("tenant.get", types.TenantGetArguments, fields)))
+
+    async def tenant_plan(self, **fields: Unpack[types.TenantPlanArguments]) -> types.TenantState:
+        """Set or remove the tenant's plan, which selects its limits and policies. An API key needs the `manage` and `admin` permissions."""
+        return cast(types.TenantState, await self.request("tenant.plan", **known("tenant.plan", types.TenantPlanArguments, fields)))
+
+    async def tenant_suspend(self, **fields: Unpack[types.TenantSuspendArguments]) -> types.TenantState:
+        """Suspend the tenant's users and notifications, or lift the suspension. An API key needs the `manage` and `admin` permissions."""
+        return cast(types.TenantState, await self.request("tenant.suspend", **known("tenant.suspend", types.TenantSuspendArguments, fields)))
+
+    async def tenant_usage(self, **fields: Unpack[types.TenantUsageArguments]) -> types.UsagePage:
+        """Count the tenant's users, active users and chats, paginated: add up the pages. An API key needs the `admin` permission."""
+        return cast(types.UsagePage, await self.request("tenant.usage", **known("tenant.usage", types.TenantUsageArguments, fields)))
 
     async def thread_follow(self, **fields: Unpack[types.ThreadFollowArguments]) -> types.Done:
         """Follow a thread, or unfollow it. An API key needs the `manage` permission."""

@@ -27,6 +27,8 @@ let lowPriority: Set<String> = [
   "pushes",
   "reports",
   "search",
+  "tenant.get",
+  "tenant.usage",
   "threads",
   "typing",
   "unread",

@@ -2280,7 +2280,8 @@ public struct Member: ParleyModel {
     app: Bool? = nil,
     metadata: JSONObject? = nil,
     avatar: String? = nil,
-    alias: Bool? = nil
+    alias: Bool? = nil,
+    guest: Bool? = nil
   ) {
     json = JSONObject()
     json.set("user", user)
@@ -2291,6 +2292,7 @@ public struct Member: ParleyModel {
     json.set("metadata", metadata)
     json.set("avatar", avatar)
     json.set("alias", alias)
+    json.set("guest", guest)
   }
   public init(
     user: String?,
@@ -2310,6 +2312,26 @@ public struct Member: ParleyModel {
     json.set("metadata", metadata)
     json.set("avatar", avatar)
   }
+  public init(
+    user: String?,
+    role: Role?,
+    readSeq: Int?,
+    name: String?,
+    app: Bool?,
+    metadata: JSONObject?,
+    avatar: String?,
+    alias: Bool?
+  ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("role", role)
+    json.set("read_seq", readSeq)
+    json.set("name", name)
+    json.set("app", app)
+    json.set("metadata", metadata)
+    json.set("avatar", avatar)
+    json.set("alias", alias)
+  }
   public var user: String { json.get("user", or: "") }
   /// the member's role
   public var role: Role { json.get("role", or: .fallback) }
@@ -2326,6 +2348,8 @@ public struct Member: ParleyModel {
   public var avatar: String { json.get("avatar", or: "") }
   /// the member has no display name, and `name` is their last `as_name`
   public var alias: Bool { json.get("alias", or: false) }
+  /// the latest login or the backend has marked the user as a guest
+  public var guest: Bool { json.get("guest", or: false) }
 }
 
 public struct ChatList: ParleyModel {
@@ -3082,7 +3106,27 @@ public struct CardShown: ParleyModel {
     locale: String? = nil,
     zone: String? = nil,
     metadata: JSONObject? = nil,
-    largeAvatar: String? = nil
+    largeAvatar: String? = nil,
+    guest: Bool? = nil
+  ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("name", name)
+    json.set("avatar", avatar)
+    json.set("locale", locale)
+    json.set("zone", zone)
+    json.set("metadata", metadata)
+    json.set("large_avatar", largeAvatar)
+    json.set("guest", guest)
+  }
+  public init(
+    user: String?,
+    name: String?,
+    avatar: String?,
+    locale: String?,
+    zone: String?,
+    metadata: JSONObject?,
+    largeAvatar: String?
   ) {
     json = JSONObject()
     json.set("user", user)
@@ -3106,6 +3150,8 @@ public struct CardShown: ParleyModel {
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
   /// a larger version of `avatar`; only for `card` with `large`, and in an export
   public var largeAvatar: String { json.get("large_avatar", or: "") }
+  /// the latest login or the backend has marked the user as a guest
+  public var guest: Bool { json.get("guest", or: false) }
 }
 
 public struct CardList: ParleyModel {
@@ -3188,6 +3234,35 @@ public struct ChatPage: ParleyModel {
   public var next: String { json.get("next", or: "") }
 }
 
+public struct UsagePage: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(
+    users: Int? = nil,
+    activeDay: Int? = nil,
+    activeMonth: Int? = nil,
+    chats: Int? = nil,
+    next: String? = nil
+  ) {
+    json = JSONObject()
+    json.set("users", users)
+    json.set("active_day", activeDay)
+    json.set("active_month", activeMonth)
+    json.set("chats", chats)
+    json.set("next", next)
+  }
+  /// number of users, as in `user.list`
+  public var users: Int { json.get("users", or: 0) }
+  /// users who logged in, received a message or read a chat in the last 24 hours
+  public var activeDay: Int { json.get("active_day", or: 0) }
+  /// users who did so in the last 30 days
+  public var activeMonth: Int { json.get("active_month", or: 0) }
+  /// number of chats, as in `chat.list`
+  public var chats: Int { json.get("chats", or: 0) }
+  /// `after` of the next page; absent on the last page
+  public var next: String { json.get("next", or: "") }
+}
+
 /// A user's ban from the tenant.
 public struct TenantBan: ParleyModel {
   public private(set) var json: JSONObject
@@ -3222,6 +3297,24 @@ public struct TenantBanList: ParleyModel {
   public var bans: [TenantBan] { json.get("bans", or: []) }
   /// pass it as `after`; absent on the last page
   public var next: String { json.get("next", or: "") }
+}
+
+/// A tenant's plan and suspension. Its users are rejected while `suspended` or `erasing` is true.
+public struct TenantState: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(plan: String? = nil, suspended: Bool? = nil, erasing: Bool? = nil) {
+    json = JSONObject()
+    json.set("plan", plan)
+    json.set("suspended", suspended)
+    json.set("erasing", erasing)
+  }
+  /// the tenant's plan; absent if it has none
+  public var plan: String { json.get("plan", or: "") }
+  /// the backend or an operator has suspended the tenant
+  public var suspended: Bool { json.get("suspended", or: false) }
+  /// an erasure has suspended the tenant, and has not finished
+  public var erasing: Bool { json.get("erasing", or: false) }
 }
 
 /// One user's report of a message.
@@ -6225,8 +6318,21 @@ public struct UserSetRequest: ParleyRequest {
     avatar: String? = nil,
     locale: String? = nil,
     zone: String? = nil,
-    metadata: JSONObject? = nil
+    metadata: JSONObject? = nil,
+    guest: Bool? = nil,
+    noGuest: Bool? = nil
   ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("name", name)
+    json.set("avatar", avatar)
+    json.set("locale", locale)
+    json.set("zone", zone)
+    json.set("metadata", metadata)
+    json.set("guest", guest)
+    json.set("no_guest", noGuest)
+  }
+  public init(user: String?, name: String?, avatar: String?, locale: String?, zone: String?, metadata: JSONObject?) {
     json = JSONObject()
     json.set("user", user)
     json.set("name", name)
@@ -6246,6 +6352,10 @@ public struct UserSetRequest: ParleyRequest {
   public var zone: String { json.get("zone", or: "") }
   /// replaces the user's metadata; {} removes it
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
+  /// marks the user as a guest until the next login; the mark grants and denies nothing
+  public var guest: Bool { json.get("guest", or: false) }
+  /// removes the mark; in JSON, `guest` set to false does the same
+  public var noGuest: Bool { json.get("no_guest", or: false) }
 }
 
 /// Revokes tokens issued to the user so far: all of them, those for one device, or the one with this jti.
@@ -6406,6 +6516,51 @@ public struct ChatImportRequest: ParleyRequest {
   public var messages: [OldMessage] { json.get("messages", or: []) }
 }
 
+/// Reads the tenant's plan and suspension. The response is `tenant.state`.
+public struct TenantGetRequest: ParleyRequest {
+  public typealias Response = TenantState
+  public var type: String { "tenant.get" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init() {
+    json = JSONObject()
+  }
+}
+
+/// Sets the tenant's plan. The response is `tenant.state`.
+public struct TenantPlanRequest: ParleyRequest {
+  public typealias Response = TenantState
+  public var type: String { "tenant.plan" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(plan: String? = nil, off: Bool? = nil) {
+    json = JSONObject()
+    json.set("plan", plan)
+    json.set("off", off)
+  }
+  /// the name of a `plan` section in the server's config; required without `off`
+  public var plan: String { json.get("plan", or: "") }
+  /// removes the tenant's plan
+  public var off: Bool { json.get("off", or: false) }
+}
+
+/// Suspends the tenant, or lifts the suspension. The response is `tenant.state`.
+public struct TenantSuspendRequest: ParleyRequest {
+  public typealias Response = TenantState
+  public var type: String { "tenant.suspend" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(off: Bool? = nil, erasing: Bool? = nil) {
+    json = JSONObject()
+    json.set("off", off)
+    json.set("erasing", erasing)
+  }
+  /// lifts the suspension
+  public var off: Bool { json.get("off", or: false) }
+  /// sets or lifts the separate suspension of an erasure, and leaves `suspended` unchanged
+  public var erasing: Bool { json.get("erasing", or: false) }
+}
+
 /// Looks up at most 200 users and returns the profiles of those who are registered. Requires the server setting
 /// cluster.users = known.
 public struct CardsRequest: ParleyRequest {
@@ -6492,6 +6647,20 @@ public struct ChatListRequest: ParleyRequest {
   public var limit: Int { json.get("limit", or: 0) }
   /// only chats of this kind
   public var kind: KindFilter { json.get("kind", or: .fallback) }
+}
+
+/// Counts the tenant's users and chats. The response is `tenant.usage`. Add up the counts of all pages.
+public struct TenantUsageRequest: ParleyRequest {
+  public typealias Response = UsagePage
+  public var type: String { "tenant.usage" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(after: String? = nil) {
+    json = JSONObject()
+    json.set("after", after)
+  }
+  /// `next` of the previous page
+  public var after: String { json.get("after", or: "") }
 }
 
 /// Finds users by name, if edge.user_search is enabled. The response is `users`.
