@@ -38,6 +38,7 @@ static void send_pull(const mesh_turn *turn, mesh_tenant_sync *sync, const mesh_
 {
     sync->retry_at = turn->now.mono + MESH_TENANT_SYNC_RETRY_MS;
     sync->again = false;
+    sync->digest = mesh_tenant_table_digest(table);
     MESH_MSG(msg, TENANT_PULL, tenant_pull, mesh_tenant_table_pull(table, turn->arena));
     msg.epoch = mesh_ring_epoch(own);
     mesh_out_put(turn->out, sync->source, &msg);
@@ -90,7 +91,9 @@ void mesh_tenant_sync_on_applied(const mesh_turn *turn, mesh_tenant_sync *sync, 
                                  const mesh_ring *own)
 {
     sync->retry_at = 0;
-    if (sync->again || !mesh_tenant_table_is_complete(table)) {
+    /* Without progress, wait for an announcement, so that a faulty peer causes no loop. */
+    const bool has_changed = mesh_tenant_table_digest(table) != sync->digest;
+    if (sync->again || (has_changed && !mesh_tenant_table_is_complete(table))) {
         send_pull(turn, sync, table, own);
     }
 }

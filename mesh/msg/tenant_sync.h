@@ -21,6 +21,7 @@
 /* Starts zeroed. */
 typedef struct mesh_tenant_sync {
     mesh_ms retry_at; /* 0 unless a pull is pending */
+    uint64_t digest;  /* of the table at the last pull */
     mesh_peer source; /* the last peer that announced a different table */
     bool again;       /* it did so while the pull was pending */
 } mesh_tenant_sync;

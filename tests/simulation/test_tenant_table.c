@@ -3,7 +3,7 @@
 #include "scenario.h"
 
 #include "edge/session/core_state.h"
-#include "mesh/msg/tenant_table.h"
+#include "mesh/msg/tenant_sync.h"
 #include "store/apply/fsm.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/suspension.h"
@@ -174,6 +174,21 @@ TEST(row_is_read_wherever_the_empty_key_hashes_to)
         assert_true(answer.tenant_row->suspended);
     }
     mesh_arena_destroy(&arena);
+    sim_destroy(&s);
+}
+
+TEST(table_that_cannot_be_completed_is_not_pulled_in_a_loop)
+{
+    sim *s = new_cluster(11208);
+    const edge_core *edge = sim_edge(s, "edge1");
+    Mesh__TenantVersion version = *mesh_tenant_table_version(edge->tenant_table);
+    Mesh__TenantDiff empty = MESH__TENANT_DIFF__INIT;
+    version.digest = 1;
+    empty.version = &version;
+    assert_int_equal(mesh_tenant_table_apply(edge->tenant_table, &empty, NULL, NULL), MESH_OK);
+    mesh_tenant_sync sync = { .retry_at = 1 };
+    mesh_tenant_sync_on_applied(&(mesh_turn){ .arena = edge->arena }, &sync, edge->tenant_table, edge->ring);
+    assert_int_equal(sync.retry_at, 0);
     sim_destroy(&s);
 }
 
