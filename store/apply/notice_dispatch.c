@@ -14,6 +14,7 @@
 #include "store/apply/chat/group_presence.h"
 #include "store/apply/chat/import_author.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/chat/webhook_undelivered.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
@@ -40,6 +41,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_import_author_apply_notice(fsm, marks);
     } else if (marks->thread_request != NULL) {
         store_followers_apply_notice(fsm, marks);
+    } else if (marks->undelivered_seq != 0) {
+        store_webhook_undelivered_apply_notice(fsm, marks);
     } else if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {
@@ -51,6 +54,9 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     } else if (marks->user[0] != '\0') {
         store_receipts_chat_apply(fsm, marks);
         store_notices_from_user(fsm, marks);
+        if (marks->banned) {
+            store_webhook_undelivered_withdraw(fsm, marks->to, marks->user);
+        }
     } else {
         store_receipts_user_apply(fsm, marks);
     }

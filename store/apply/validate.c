@@ -193,6 +193,11 @@ static bool check_thread_request(const Mesh__Marks *m, const char *to)
            m->channel_notice == NULL && m->purge_step == 0 && m->keys_drop.len == 0;
 }
 
+static bool check_undelivered(const Mesh__Marks *m, const char *to)
+{
+    return m->user[0] != '\0' ? user_and_chat(to, m->user, m->to) : user_and_chat(m->chat, m->to, m->chat);
+}
+
 /* Validates an update between shards (a notice) that is addressed to `to`. A notice to a chat must name the user who
  * sent it. A notice to a user must name a chat or another user, unless it only starts the next batch of a scan over the
  * user's chats (`sweep`). */
@@ -201,6 +206,9 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
     /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not
      * normally use them. */
     if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
+        return false;
+    }
+    if (m->undelivered_seq != 0 && !check_undelivered(m, to)) {
         return false;
     }
     if (m->thread_request != NULL) {

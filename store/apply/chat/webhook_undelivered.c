@@ -8,7 +8,11 @@
  * STORE_WEBHOOK_QUEUE_REPORTED row, so that a failover or restart does not repeat the event.
  *
  * With the setting `undelivered_threads`, a thread-only reply is awaited too, but only by the followers who have not
- * read it. */
+ * read it.
+ *
+ * A user who is banned from the tenant is not reported. Only the user's shard knows of the ban, so from level 14 on the
+ * check sends it a notice. That shard returns the notice unless the user is banned, and the chat then queues the event.
+ */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>
@@ -18,8 +22,10 @@
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/notice.h"
 #include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
+#include "store/apply/user/user_ban.h"
 
 /* A check ends at this number of threads, because it loads the followers of each. Danger: this value affects how log
  * entries are applied. */
@@ -137,26 +143,110 @@ static bool is_read_in_thread(store_fsm *fsm, const store_chat *chat, const Mesh
     return i == n;
 }
 
-/* `thread` is 0 unless the message `seq` is a thread-only reply. */
-static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, const char *user,
-                              uint64_t seq, uint64_t thread)
+static bool is_awaited(store_fsm *fsm, const store_chat *chat, const Mesh__HookNews *news)
 {
-    Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
-    Mesh__HookNews *reported;
+    return !store_webhook_undelivered_is_resolved(chat, news) && !is_read_in_thread(fsm, chat, news);
+}
+
+static store_key reported_key(const store_chat *chat, const store_webhook *hook, const char *user)
+{
     store_key key;
     store_key_webhook_update(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, user, 0);
-    mesh_err err = store_webhook_queue_row(fsm, &key, &reported);
-    if (err != MESH_OK || (reported != NULL && !store_webhook_undelivered_is_resolved(chat, reported) &&
-                           !is_read_in_thread(fsm, chat, reported))) {
-        return err;
+    return key;
+}
+
+/* Returns false if the user still lacks the message of an earlier event. */
+static bool may_report(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, const char *user)
+{
+    const store_key key = reported_key(chat, hook, user);
+    Mesh__HookNews *reported;
+    if (store_webhook_queue_row(fsm, &key, &reported) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
     }
-    row.user = (char *)(uintptr_t)user;
-    row.seq = seq;
-    row.thread = thread;
-    store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    row.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
-    store_webhook_queue_put(fsm, chat, row);
-    return MESH_OK;
+    return reported == NULL || !is_awaited(fsm, chat, reported);
+}
+
+/* `thread` is 0 unless the message `seq` is a thread-only reply. */
+static Mesh__HookNews overdue(char *user, uint64_t seq, uint64_t thread)
+{
+    Mesh__HookNews news = MESH__HOOK_NEWS__INIT;
+    news.user = user;
+    news.seq = seq;
+    news.thread = thread;
+    return news;
+}
+
+static void queue_event(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, Mesh__HookNews news)
+{
+    const store_key key = reported_key(chat, hook, news.user);
+    store_rows_pack(fsm->rows, &key, &news, STORE_ROW_ENTRY);
+    news.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
+    store_webhook_queue_put(fsm, chat, news);
+}
+
+static void report_member(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, Mesh__HookNews news)
+{
+    const bool checks_bans = fsm->level >= STORE_GROUP_LEVEL_V1_4;
+    if (checks_bans && !store_fsm_owns_id(fsm, news.user)) {
+        Mesh__Marks question = MESH__MARKS__INIT;
+        question.to = news.user;
+        question.chat = chat->id;
+        question.undelivered_seq = news.seq;
+        question.undelivered_thread = news.thread;
+        store_notice_enqueue(fsm, &question);
+    } else if (!checks_bans || !store_user_ban_applies(fsm, news.user)) {
+        queue_event(fsm, chat, hook, news);
+    }
+}
+
+/* The notice can be late or a duplicate, and a restore can have removed its message. */
+static void on_not_banned(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    const store_webhook *hook = store_webhook_queue_undelivered(fsm);
+    const Mesh__HookNews news = overdue(marks->user, marks->undelivered_seq, marks->undelivered_thread);
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    }
+    if (err == MESH_OK && hook != NULL && news.seq <= chat->head_seq && is_awaited(fsm, chat, &news) &&
+        may_report(fsm, chat, hook, news.user)) {
+        queue_event(fsm, chat, hook, news);
+    }
+}
+
+void store_webhook_undelivered_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    if (marks->user[0] != '\0') {
+        on_not_banned(fsm, marks);
+    } else if (!store_user_ban_applies(fsm, marks->to)) {
+        Mesh__Marks response = MESH__MARKS__INIT;
+        response.to = marks->chat;
+        response.user = marks->to;
+        response.undelivered_seq = marks->undelivered_seq;
+        response.undelivered_thread = marks->undelivered_thread;
+        store_notice_enqueue(fsm, &response);
+    }
+}
+
+void store_webhook_undelivered_withdraw(store_fsm *fsm, const char *chat, const char *user)
+{
+    const store_webhook *hook = store_webhook_queue_undelivered(fsm);
+    if (hook == NULL || fsm->level < STORE_GROUP_LEVEL_V1_4) {
+        return;
+    }
+    const mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
+    Mesh__HookNews *event;
+    store_key key;
+    store_key_webhook_update(&key, slot, chat, hook->name, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, 0);
+    if (store_webhook_queue_row(fsm, &key, &event) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    } else if (event != NULL) {
+        store_webhook_queue_drop(fsm, &key);
+        store_key_webhook_update(&key, slot, chat, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, user, 0);
+        store_webhook_queue_drop(fsm, &key);
+    }
 }
 
 /* `members` runs parallel to chat->members. Returns NULL if the user is not among them. */
@@ -220,13 +310,13 @@ static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const stor
         err = find_writers(fsm, chat, l->replies[0], members);
     }
     for (size_t i = 0; i < chat->n_members && err == MESH_OK; i++) {
-        const store_member *member = chat->members[i];
+        store_member *member = chat->members[i];
         const awaited *a = &members[i];
         uint64_t in_timeline = a->wrote >= l->last ? 0 : member == l->by ? l->last_others : l->last;
         uint64_t in_thread = a->wrote >= a->reply ? 0 : a->reply;
         uint64_t last = mesh_max(in_timeline, in_thread);
-        if (last > 0 && last > received_upto(chat, member)) {
-            err = report_member(fsm, chat, hook, member->user, last, last == in_thread ? a->thread : 0);
+        if (last > 0 && last > received_upto(chat, member) && may_report(fsm, chat, hook, member->user)) {
+            report_member(fsm, chat, hook, overdue(member->user, last, last == in_thread ? a->thread : 0));
         }
     }
     return err;
@@ -243,6 +333,9 @@ void store_apply_webhook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg 
     (void)answer;
     if (hook == NULL) {
         return;
+    }
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_4 && store_notice_budget_spent(fsm)) {
+        return; /* the chat stays due, so the leader's next scan repeats the request */
     }
     store_key_webhook_update(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &due);

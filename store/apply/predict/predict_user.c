@@ -7,6 +7,7 @@
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/common/webhook_queue.h"
 #include "store/apply/predict/predict_chat.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/user/apply_inbox.h"
@@ -124,7 +125,8 @@ static bool swept_chat(store_prediction *p, const store_user *user, const Mesh__
         store_predict_member_receipt(p, chat, user->id, position->last_seq, true);
     } else if (sweep->from < position->inbox_seq && position->inbox_seq <= sweep->upto) {
         store_predict_member_receipt(p, chat, user->id, position->last_seq, false);
-    } else if (sweep->hide != 0 || sweep->named != 0 || sweep->banned || sweep->keys_changed) {
+    } else if (sweep->hide != 0 || sweep->named != 0 || sweep->banned || sweep->keys_changed ||
+               sweep->guest_version != 0) {
         store_prediction_chat(p, chat);
     } else {
         return false;
@@ -278,6 +280,25 @@ static void notice_for_chat(store_prediction *p, const Mesh__Marks *marks)
     }
 }
 
+/* The question whether the recipient of an overdue message is banned, or its response. */
+static void undelivered(store_prediction *p, const Mesh__Marks *marks)
+{
+    const store_webhook *hook = store_webhook_queue_undelivered(p->fsm);
+    mesh_slot slot;
+    store_key key;
+    if (!store_prediction_owns(p, marks->to, &slot)) {
+        return;
+    }
+    if (marks->user[0] == '\0') {
+        store_key_user_ban(&key, slot, marks->to);
+        store_prediction_row(p, &key);
+    } else if (hook != NULL && store_prediction_fits(marks->user)) {
+        store_prediction_chat(p, marks->to);
+        store_key_webhook_update(&key, slot, marks->to, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, marks->user, 0);
+        store_prediction_row(p, &key);
+    }
+}
+
 static void chain_step(store_prediction *p, const Mesh__Marks *marks)
 {
     mesh_slot slot;
@@ -294,7 +315,9 @@ void store_predict_user_append(store_prediction *p, const Mesh__Msg *msg)
     for (size_t i = 0; i < entry->n_marks; i++) {
         const Mesh__Marks *marks = entry->marks[i];
         chain_step(p, marks);
-        if (marks->user[0] != '\0') {
+        if (marks->undelivered_seq != 0) {
+            undelivered(p, marks);
+        } else if (marks->user[0] != '\0') {
             notice_for_chat(p, marks);
         } else if (marks->chat[0] != '\0' || marks->sweep != NULL) {
             notice_for_user(p, marks);

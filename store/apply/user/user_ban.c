@@ -10,15 +10,30 @@ bool store_user_ban_is_current(const Mesh__UserBan *ban, uint64_t now_ms)
     return ban->until_ms == 0 || now_ms < ban->until_ms;
 }
 
-mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
-                            Mesh__UserBan **ban_p)
+static mesh_err load(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, uint64_t now_ms,
+                     Mesh__UserBan **ban_p)
 {
     store_key key;
     Mesh__UserBan *ban;
-    store_key_user_ban(&key, user->slot, user->id);
+    store_key_user_ban(&key, slot, user);
     mesh_err err = store_rows_read(fsm->rows, &key, &mesh__user_ban__descriptor, arena, &ban);
     *ban_p = err == MESH_OK && store_user_ban_is_current(ban, now_ms) ? ban : NULL;
     return err == MESH_OK || err == MESH_NOT_FOUND ? MESH_OK : MESH_CORRUPT;
+}
+
+mesh_err store_user_ban_get(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
+                            Mesh__UserBan **ban_p)
+{
+    return load(fsm, arena, user->slot, user->id, now_ms, ban_p);
+}
+
+bool store_user_ban_applies(store_fsm *fsm, const char *user)
+{
+    Mesh__UserBan *ban;
+    if (load(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, user), user, fsm->stamp, &ban) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+    }
+    return ban != NULL;
 }
 
 bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t now_ms,
@@ -36,8 +51,9 @@ bool store_user_ban_admits(store_fsm *fsm, mesh_arena *arena, const store_user *
     return ban == NULL;
 }
 
-/* A banned user could otherwise return to their chats with another account. */
-static void revoke_invite_links(store_fsm *fsm, const store_user *user)
+/* The chats withdraw the user's `undelivered` events. They also revoke the user's invite links, with which the user
+ * could return under another account. */
+static void notify_chats(store_fsm *fsm, const store_user *user)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -62,7 +78,7 @@ void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__User
     row.ts_ms = fsm->stamp;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     if (fsm->level >= STORE_GROUP_LEVEL_V1 && user->chats > 0 && store_user_ban_is_current(&row, fsm->stamp)) {
-        revoke_invite_links(fsm, user);
+        notify_chats(fsm, user);
     }
 }
 

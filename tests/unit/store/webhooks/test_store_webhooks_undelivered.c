@@ -3,6 +3,7 @@
 #include "mesh/version.h"
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"
 #include "tests/fixtures/store/webhooks.h"
@@ -391,5 +392,81 @@ TEST(threads_affect_the_event_only_after_finalize)
     fixture_raise_level(r, STORE_GROUP_LEVEL_V1_3);
     fixture_sleep(r, 1000);
     expect_undelivered(r, "default/ann", answer(r, "bob", 2));
+    fixture_destroy(r);
+}
+
+/* ---- users who are banned from the tenant ---- */
+
+static void ban_for(harness *r, const char *user, mesh_ms duration)
+{
+    Mesh__Revoke revoke = MESH__REVOKE__INIT;
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    MESH_MSG(msg, REVOKE, revoke, &revoke);
+    msg.key = revoke.user = fixture_qualify(r, user);
+    ban.until_ms = (uint64_t)(r->now.wall + duration);
+    revoke.ban = &ban;
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+/* Delivers a notice from another shard. */
+static void receive_notice(harness *r, Mesh__Marks *marks)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.chat = marks->to;
+    entry.marks = &marks;
+    entry.n_marks = 1;
+    ASSERT_KIND(fixture_append(r, &entry, 0, mesh_qid_bare(marks->to)), APPENDED);
+}
+
+static void accept_event_for(harness *r, const char *user)
+{
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
+    assert_int_equal(job->hook_job->n_news, 1);
+    assert_string_equal(job->hook_job->news[0]->user, fixture_qualify(r, user));
+    fixture_respond_webhook(r, job, true, "");
+}
+
+TEST(banned_user_is_reported_only_after_the_ban_has_ended)
+{
+    harness *r = with_undelivered();
+    ban_for(r, "bob", 2 * MISSED_S * 1000);
+    fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_post_text(r, "ann", "g1", "during the ban");
+    accept_event_for(r, "cat");
+    fixture_sleep(r, MISSED_S * 1000);
+    fixture_post_text(r, "ann", "g1", "after the ban");
+    accept_event_for(r, "bob");
+    fixture_destroy(r);
+}
+
+TEST(ban_withdraws_a_queued_event)
+{
+    harness *r = with_undelivered();
+    fixture_send_direct(r, "ann", "bob", "hi");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
+    ban_for(r, "bob", MISSED_S * 1000);
+    relay routers = { 0 };
+    delivery_relay_for(r, &routers, 1000);
+    assert_int_equal(delivery_pending(r), 0);
+    fixture_respond_webhook(r, job, false, "down");
+    fixture_sleep(r, MISSED_S * 1000);
+    assert_null(fixture_find_webhook_job(r));
+    fixture_send_direct(r, "ann", "bob", "after the ban");
+    accept_event_for(r, "bob");
+    fixture_destroy(r);
+}
+
+TEST(repeated_response_from_the_shard_of_the_user_causes_one_event)
+{
+    harness *r = with_undelivered();
+    Mesh__Marks response = MESH__MARKS__INIT;
+    response.undelivered_seq = fixture_send_direct(r, "ann", "bob", "hi")->seq;
+    response.to = fixture_direct(r, "ann", "bob");
+    response.user = fixture_qualify(r, "bob");
+    receive_notice(r, &response);
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 1000), true, "");
+    receive_notice(r, &response);
+    fixture_sleep(r, 2 * MISSED_S * 1000);
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
