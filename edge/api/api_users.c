@@ -14,6 +14,7 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/version.h"
 
 /* Prefixes a user ID with the tenant. If the ID is invalid, responds with an error and returns NULL. */
 static char *qualify_user(const edge_ctx *ctx, const char *user)
@@ -23,6 +24,23 @@ static char *qualify_user(const edge_ctx *ctx, const char *user)
         edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", user));
     }
     return qid;
+}
+
+/* Returns false after responding with an error. Before level 14 no user has the mark, so there is none to remove. */
+static bool accept_guest_mark(const edge_ctx *ctx, const Client__UserSet *set, Mesh__Switch *mark)
+{
+    if (set->guest && set->no_guest) {
+        edge_upstream_invalid(ctx, "guest, no_guest: at most one may be set");
+        return false;
+    }
+    if (set->guest) {
+        *mark = MESH__SWITCH__SWITCH_ON;
+        return edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_4, "guest");
+    }
+    if (set->no_guest && mesh_ring_level(ctx->core->ring) >= STORE_GROUP_LEVEL_V1_4) {
+        *mark = MESH__SWITCH__SWITCH_OFF;
+    }
+    return true;
 }
 
 void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
@@ -46,6 +64,9 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
         return;
     }
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
+    if (!accept_guest_mark(ctx, set, &to.guest)) {
+        return;
+    }
     to.user = qualify_user(ctx, set->user);
     to.name = set->name;
     to.card = &fields;

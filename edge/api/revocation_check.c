@@ -11,6 +11,7 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
+#include "mesh/version.h"
 
 /* an HTTP request that waits for the revocation check; `bytes` holds its name, query and body */
 struct edge_held_request {
@@ -116,7 +117,13 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     }
     const char *name = answer->block_list->name;
     s->web->held->user_name = name[0] != '\0' ? mesh_strdup(name) : NULL;
-    if (!edge_revocation_check_registers_users(core) || answer->block_list->registered) {
+    s->web->as_guest = s->moderated && answer->block_list->guest_version % 2 == 1;
+    bool registers = edge_revocation_check_registers_users(core) && !answer->block_list->registered;
+    /* A guest who uses only HTTP never logs in. Later changes are left to logins and the backend, so that requests with
+     * an old token do not undo them. */
+    bool marks =
+        s->guest && answer->block_list->guest_version == 0 && mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1_4;
+    if (!registers && !marks) {
         return false;
     }
     if (s->web->as_other && (mesh_conf_int(core->conf, "cluster.users") != 0 || ends_account(s->web->held))) {
@@ -127,7 +134,8 @@ bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_sess
     }
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
     add.user = s->user;
-    add.name = s->name != NULL ? s->name : (char *)"";
+    add.name = registers && s->name != NULL ? s->name : (char *)"";
+    add.guest = marks ? MESH__SWITCH__SWITCH_ON : MESH__SWITCH__SWITCH_NONE;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     /* if this fails, ask has already sent the client an error */
     (void)ask(turn, core, s, &msg, MESH__MSG__BODY_DONE, on_response);

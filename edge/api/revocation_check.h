@@ -30,9 +30,9 @@ bool edge_revocation_check_registers_users(const edge_core *core);
  * error. */
 bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                                edge_on_response *on_response);
-/* Registers the user if the user is unknown and edge_revocation_check_registers_users is true. Call this when the store
- * has accepted the token. Returns true if the caller must not run the request now, because a registration is in flight
- * or the client got an error. The response to the registration goes to on_response. */
+/* Registers the user if the user is unknown and edge_revocation_check_registers_users is true, and marks a new guest.
+ * Call this when the store has accepted the token. Returns true if the caller must not run the request now, because a
+ * registration is in flight or the client got an error. The response to the registration goes to on_response. */
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                edge_on_response *on_response);
 /* Called when the store has accepted the token. Caches that result and returns the request that was saved during the

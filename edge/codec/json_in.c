@@ -302,6 +302,8 @@ static bool read_fields(reader *r, json_t *object, const ProtobufCMessageDescrip
     }
     if (desc == &client__chat_rules__descriptor) {
         read_zero_timer(object, (Client__ChatRules *)message);
+    } else if (desc == &client__user_set__descriptor && json_is_false(json_object_get(object, "guest"))) {
+        ((Client__UserSet *)message)->no_guest = true; /* the message cannot tell false from an absent field */
     }
     return true;
 }

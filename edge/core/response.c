@@ -90,6 +90,7 @@ static void put_members(const edge_ctx *ctx, const Mesh__MemberList *from)
         m->read_seq = from->members[i]->read_seq;
         m->avatar = from->members[i]->avatar;
         m->metadata = from->members[i]->metadata;
+        m->guest = from->members[i]->guest;
         if (ctx->session->features != 0) {
             m->name = from->members[i]->name;
             m->alias = from->members[i]->alias;
@@ -137,6 +138,10 @@ static void put_contacts(const edge_ctx *ctx, const Mesh__ContactList *from)
 static void put_card(const edge_ctx *ctx, const Mesh__Card *from)
 {
     Client__CardShown card = edge_client_event_card(from);
+    /* Clients pass their own card back to `setCard`, and the SDK of 1.3.0 rejects a field that it does not know. */
+    if (ctx->session->device != NULL && strcmp(from->user, ctx->session->user) == 0) {
+        card.guest = false;
+    }
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CARD;
     event.card = &card;

@@ -279,7 +279,9 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
     held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
-    mesh_wire_pack(msg, &held->msg);
+    Mesh__Msg shown = *msg; /* `guest` is only for the webhook; the request to the store gets the token's value */
+    shown.guest = ctx->session->guest || (ctx->session->web != NULL && ctx->session->web->as_guest);
+    mesh_wire_pack(&shown, &held->msg);
     TAILQ_INSERT_TAIL(&ctx->session->held, held, of_session);
     ctx->session->n_held++;
     b->n++;

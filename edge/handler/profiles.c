@@ -12,6 +12,7 @@ typedef struct item {
     char *user;
     int *missing;              /* points to the flag profile_elsewhere: the profile still has to be fetched */
     char **avatar, **metadata; /* Point to the fields to fill in. `metadata` is NULL for an item of a chat list. */
+    int *guest;                /* like `metadata`; the chat's copy of the mark can be late */
 } item;
 
 static size_t count_items(const Mesh__Msg *list)
@@ -23,10 +24,10 @@ static item item_at(const Mesh__Msg *list, size_t i)
 {
     if (list->body_case == MESH__MSG__BODY_MEMBER_LIST) {
         Mesh__Member *member = list->member_list->members[i];
-        return (item){ member->user, &member->profile_elsewhere, &member->avatar, &member->metadata };
+        return (item){ member->user, &member->profile_elsewhere, &member->avatar, &member->metadata, &member->guest };
     }
     Mesh__Summary *chat = list->chat_list->chats[i];
-    return (item){ chat->peer, &chat->profile_elsewhere, &chat->peer_avatar, NULL };
+    return (item){ chat->peer, &chat->profile_elsewhere, &chat->peer_avatar, NULL, NULL };
 }
 
 static void put_card(const Mesh__Msg *list, const Mesh__Card *card)
@@ -37,6 +38,7 @@ static void put_card(const Mesh__Msg *list, const Mesh__Card *card)
             *one.avatar = card->avatar;
             if (one.metadata != NULL) {
                 *one.metadata = card->metadata;
+                *one.guest = card->guest;
             }
         }
     }

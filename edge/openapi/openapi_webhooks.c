@@ -65,6 +65,7 @@ static const char BEFORE_FIELDS[] =
              "\"enum\":[\"text\",\"edited\",\"renamed\",\"created\",\"profile\",\"status\",\"event\"]") ","
     FIELD("text", "string", "For the kind `status`: the status text.") ","
     FIELD("data", "string", "For the kind `event`: the data of the custom event.") ","
+    FIELD("sender_guest", "boolean", "The sender is a guest.") ","
     FIELD("body_from", "integer", "With edge.stream_overlap: the number of UTF-8 bytes that precede `body`.") ","
     FIELD("to", "string", "ID of the recipient of a direct message.") ","
     FIELD("encrypted", "boolean", "The content is end-to-end encrypted, so there is no body to check or replace.") ","

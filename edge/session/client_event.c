@@ -635,6 +635,7 @@ Client__CardShown edge_client_event_card(const Mesh__Card *from)
     card.locale = from->locale;
     card.zone = from->zone;
     card.metadata = from->metadata;
+    card.guest = from->guest;
     return card;
 }
 

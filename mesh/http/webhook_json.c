@@ -312,6 +312,7 @@ static void put_members(json_t *to, Mesh__Member *const *members, size_t n)
         put_string(one, "user", mesh_qid_bare(members[i]->user));
         put_string(one, "name", members[i]->name);
         put_role(one, "role", members[i]->role);
+        put_true(one, "guest", members[i]->guest);
         json_array_append_new(list, one);
     }
     put_list(to, "members", list);
@@ -463,6 +464,7 @@ static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_
     put_text(root, "tenant", user, strcspn(user, "/"));
     put_string(payload, "kind", status ? "status" : "profile");
     put_string(payload, "sender", mesh_qid_bare(user));
+    put_true(payload, "sender_guest", msg->guest);
     if (status) {
         put_string(payload, "text", msg->state_set->status->text);
     } else {
@@ -508,6 +510,7 @@ void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_b
         payload = moderation_of_send(msg->send);
         break;
     }
+    put_true(payload, "sender_guest", msg->guest);
     json_t *root = begin(hook, chat);
     json_object_set_new(root, "before", payload);
     finish(root, out);

@@ -89,6 +89,11 @@ static uint32_t slot_rows_level(const Mesh__Msg *msg)
     return msg->slot_rows->level;
 }
 
+static uint32_t user_add_level(const Mesh__Msg *msg)
+{
+    return msg->user_add->guest != MESH__SWITCH__SWITCH_NONE ? STORE_GROUP_LEVEL_V1_4 : 0;
+}
+
 static uint32_t card_set_level(const Mesh__Msg *msg)
 {
     return msg->card_set->large_avatar[0] != '\0' ? STORE_GROUP_LEVEL_V1 : 0;
@@ -409,10 +414,10 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_USER_ADD] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_user_add, .keyed = true, .validate = store_validate_user_add,
         .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_CONVERSATION,
-        .purpose = store_purpose_user_add },
+        .body_level = user_add_level, .purpose = store_purpose_user_add },
     [MESH__MSG__BODY_USER_PUT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_user_add, .keyed = true, .validate = store_validate_user_add,
-        .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_APPS },
+        .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_APPS, .body_level = user_add_level },
     [MESH__MSG__BODY_CARD_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_card_set, .keyed = true, .validate = store_validate_card_set,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = card_set_level },

@@ -12,6 +12,7 @@
 #include "store/apply/chat/post_limits.h"
 #include "store/apply/chat/recreate.h"
 #include "store/apply/chat/reports.h"
+#include "store/apply/chat/succession.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/identity.h"
 #include "store/apply/message_types.h"
@@ -125,6 +126,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     form.recreate = store_recreate_is_wanted(core->fsm, msg, store_message_type_of(msg)->posts);
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     form.follow_addressees = store_followers_wants_addressees(core->fsm, msg, store_message_type_of(msg)->posts);
+    form.guests_inherit_last = store_succession_wants_guests_last(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
         attach.marks = attach.receipts;
@@ -149,7 +151,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
         begin.apps_known = true;
         form.begin = &begin;
     } else if (form.group_presence == msg->group_presence && form.recreate == msg->recreate &&
-               form.follow_addressees == msg->follow_addressees) {
+               form.follow_addressees == msg->follow_addressees &&
+               form.guests_inherit_last == msg->guests_inherit_last) {
         return packed;
     }
     mesh_buf_clear(&core->scratch);

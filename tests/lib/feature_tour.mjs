@@ -135,6 +135,12 @@ export async function tourFeatures(cluster, phase) {
     await call(owner, 'message.delete', { chat, seq: await post(owner, { reply_to: await post(owner) }) });
   }
 
+  // Level 14 marks a guest, who then inherits last. Below level 13, the token is rejected or its right is ignored.
+  const marked = `contractor|${phase}`;
+  const inherited = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [marked, member] });
+  await attempt(marked, 'chats', {}, { rights: 'parley-guest' });
+  await call(owner, 'chat.leave', { chat: inherited.chat });
+
   // Level 13 numbers the steps of a deletion.
   const doomed = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
   await call(owner, 'chat.delete', { chat: doomed.chat });

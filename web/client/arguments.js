@@ -239,9 +239,18 @@ export const ASYNCHRONOUS = {
   addContact: { user, name: optional(text) },
   removeContact: { user },
   setName: { name: text },
-  // `user`, `name` and `metadata` are accepted, so that the result of card() can be changed and passed back.
+  // `user` and the later fields are accepted, so that the result of card() can be changed and passed back.
   setCard: {
-    card: object({ avatar: text, largeAvatar: text, locale: text, zone: text, user, name: text, metadata: record }),
+    card: object({
+      avatar: text,
+      largeAvatar: text,
+      locale: text,
+      zone: text,
+      user,
+      name: text,
+      metadata: record,
+      guest: flag,
+    }),
   },
   saveSettings: { settings: object({ hideRead: flag, requests: flag, push }) },
   setAudience: { audience: object({ online: shown, lastSeen: shown }) },

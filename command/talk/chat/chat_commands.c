@@ -65,8 +65,8 @@ void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list)
         const Client__Member *member = list->members[i];
         unsigned role = (unsigned)member->role;
         const char *name = chat->conf.tty ? member->name : "";
-        mesh_utf8_format(text, sizeof text, "  @%s  %s%s%s", member->user, role < 4 ? roles[role] : "?",
-                         name[0] ? "  " : "", name);
+        mesh_utf8_format(text, sizeof text, "  @%s  %s%s%s%s", member->user, role < 4 ? roles[role] : "?",
+                         member->guest && chat->conf.tty ? ", guest" : "", name[0] ? "  " : "", name);
         talk_presence_row(chat, member->user, text);
     }
     if (list->has_more) {

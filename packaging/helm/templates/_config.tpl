@@ -49,6 +49,10 @@ Arguments: the context, the name of the annotation, and the value for a new inst
 {{- include "parley.recorded" (list . "parley/follow-addressees" "on") }}
 {{- end }}
 
+{{- define "parley.guestsInheritLast" -}}
+{{- include "parley.recorded" (list . "parley/guests-inherit-last" "on") }}
+{{- end }}
+
 {{/* The settings on which the templates depend. An empty value is not written. */}}
 {{- define "parley.fixed" -}}
 {{- $cluster := eq .Values.mode "cluster" -}}
@@ -88,6 +92,9 @@ backup:
 {{- end }}
 {{- with include "parley.followAddressees" . }}
 {{- $_ := set $settings "store" (mergeOverwrite (dict "follow_addressees" .) (default (dict) $settings.store)) }}
+{{- end }}
+{{- with include "parley.guestsInheritLast" . }}
+{{- $_ := set $settings "store" (mergeOverwrite (dict "guests_inherit_last" .) (default (dict) $settings.store)) }}
 {{- end }}
 {{- range $section, $fixed := include "parley.fixed" . | fromYaml }}
 {{- range $key, $value := $fixed }}

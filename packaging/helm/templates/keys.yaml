@@ -16,6 +16,9 @@ kind: Secret
     {{- with include "parley.followAddressees" . }}
     parley/follow-addressees: {{ quote . }}
     {{- end }}
+    {{- with include "parley.guestsInheritLast" . }}
+    parley/guests-inherit-last: {{ quote . }}
+    {{- end }}
 # `helm template` generates new keys every time. The API server must refuse them.
 immutable: true
 data:

@@ -73,8 +73,9 @@ bool store_apply_ban_allow_change(mesh_arena *arena, const store_chat *chat, con
 }
 
 /* Takes away the user's access. Returns false if that failed, in which case `answer` is the error. */
-static bool expel(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Mesh__Msg *answer)
+static bool expel(store_fsm *fsm, store_chat *chat, const Mesh__Msg *request, Mesh__Msg *answer)
 {
+    const Mesh__BanSet *set = request->ban_set;
     const store_member *target = store_subscriber_lookup(fsm, fsm->arena, chat, set->ban->user);
     if (target == NULL || !store_member_present(target)) {
         if (chat->channel) {
@@ -94,19 +95,21 @@ static bool expel(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, Mes
     edit.op = MESH__EDIT_OP__EDIT_REMOVE;
     edit.members = &set->ban->user;
     edit.n_members = 1;
+    msg.guests_inherit_last = request->guests_inherit_last;
     store_apply_chat_edit(fsm, &msg, answer);
     return answer->body_case == MESH__MSG__BODY_SENT;
 }
 
-static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__BanSet *set, bool was_member, Mesh__Msg *answer)
+static bool impose(store_fsm *fsm, store_chat *chat, const Mesh__Msg *request, bool was_member, Mesh__Msg *answer)
 {
     static char full[] = FAULT_DETAIL_BANS;
+    const Mesh__BanSet *set = request->ban_set;
     if (!store_bans_reserve(fsm, chat, set->ban->user)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         answer->fault->detail = full;
         return false;
     }
-    if (!set->ban->mute && !expel(fsm, chat, set, answer)) {
+    if (!set->ban->mute && !expel(fsm, chat, request, answer)) {
         return false;
     }
     Mesh__Ban ban = MESH__BAN__INIT;
@@ -156,7 +159,7 @@ void store_apply_ban(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     if (set->off) {
         store_invite_rows_prune(fsm, chat);
         store_bans_remove(fsm, chat, set->ban->user);
-    } else if (!impose(fsm, chat, set, was_member, answer)) {
+    } else if (!impose(fsm, chat, msg, was_member, answer)) {
         return;
     }
     store_ban_notice_send(fsm, chat, set, was_member);

@@ -17,6 +17,7 @@
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/metadata_patch.h"
 #include "store/apply/chat/receipts_chat.h"
+#include "store/apply/chat/succession.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/invite_rows.h"
@@ -30,7 +31,8 @@ static char empty[] = "";
 /* The state of an edit, filled in by check_edit. Nothing is changed until the check has passed. */
 typedef struct edit {
     const Mesh__ChatEdit *request;
-    bool forced; /* see apply_edit */
+    bool forced;      /* see apply_edit */
+    bool guests_last; /* Msg.guests_inherit_last */
     store_chat *chat;
     store_member *by; /* the requesting member */
     char **users;     /* users to add or remove, without duplicates */
@@ -239,24 +241,10 @@ static Mesh__EntryKind kind_of(Mesh__EditOp op)
     }
 }
 
-/* Chooses a new owner after the owner has left: the admin who joined first or, without admins, the member who joined
- * first. Ties go to the lowest ID. */
-static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
+/* Returns the new owner, or NULL if no member is left. */
+static store_member *pass_ownership(store_fsm *fsm, store_chat *chat, bool guests_last)
 {
-    store_member *successor = NULL;
-    for (size_t i = 0; i < chat->n_members; i++) {
-        store_member *m = chat->members[i];
-        if (!store_member_present(m)) {
-            continue;
-        }
-        uint64_t since = m->spans[m->n_spans - 1].from;
-        bool admin = m->role == MESH__ROLE__ROLE_ADMIN;
-        bool successor_is_admin = successor != NULL && successor->role == MESH__ROLE__ROLE_ADMIN;
-        if (successor == NULL || (admin && !successor_is_admin) ||
-            (admin == successor_is_admin && since < successor->spans[successor->n_spans - 1].from)) {
-            successor = m;
-        }
-    }
+    store_member *successor = store_succession_choose(chat, guests_last);
     if (successor != NULL) {
         store_invite_rows_prune(fsm, chat);
         successor->role = MESH__ROLE__ROLE_OWNER;
@@ -310,7 +298,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     if (e->n_users > 0 && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_receipts_chat_members_changed(fsm, e->chat, &marks, e->users, e->n_users);
     }
-    store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
+    store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat, e->guests_last) : NULL;
     if (successor != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
         fsm->entry.n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         announce_owner(fsm, e, successor);
@@ -466,7 +454,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         answer->fault->detail = mesh_arena_strdup(fsm->arena, FAULT_DETAIL_OLD_REF);
         return;
     }
-    edit e = { .request = request, .forced = forced, .metadata = empty };
+    edit e = { .request = request, .forced = forced, .guests_last = msg->guests_inherit_last, .metadata = empty };
     mesh_err err = store_chats_get(fsm->chats, request->chat, &e.chat);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);

@@ -112,6 +112,7 @@ static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *mar
     edit.client_msg_id = mesh_arena_strdup(fsm->arena, id);
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     msg.key = chat->id;
+    msg.guests_inherit_last = marks->erasing->guests_inherit_last;
     fsm->slot = chat->slot;
     size_t queued = fsm->entry.n_pending;
     store_apply_chat_dismiss(fsm, &msg, &answer);

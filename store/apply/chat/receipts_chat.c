@@ -451,6 +451,10 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
     if (marks->banned) { /* only sent after finalize, so it also applies if this shard's level has yet to rise */
         store_invite_rows_revoke_all(fsm, chat, marks->user);
     }
+    if (marks->guest_version > member->guest_version) {
+        member->guest_version = marks->guest_version;
+        store_chat_save_member(chat, member, fsm->rows);
+    }
     uint64_t end = store_member_end(member, chat->head_seq);
     apply_hide(fsm, chat, member, marks->hide);
     apply_delivered(fsm, chat, member, marks->delivered_seq < end ? marks->delivered_seq : end);

@@ -128,6 +128,7 @@ static void load_erasing(store_user *user, const Store__UserRow *row)
     if (of != NULL) {
         user->erasing = mesh_alloc(sizeof *user->erasing);
         *user->erasing = (store_erasing){ .number = of->number,
+                                          .guests_inherit_last = of->guests_inherit_last,
                                           .phase = (store_erase_phase)of->phase,
                                           .chats = of->chats,
                                           .unfinished_chats = of->left };
@@ -157,6 +158,7 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->unanswered_chats = row->asked;
     user->assigned_requests = row->assigned_requests;
     user->name_version = row->name_version;
+    user->guest_version = row->guest_version;
     user->blocked_ever = row->blocked_ever;
     user->n_push_devices = row->n_push_devices;
     user->seen = row->seen;
@@ -321,6 +323,7 @@ static void put_erasing(const store_user *user, Store__UserRow *row, Store__Eras
         erasing->chats = user->erasing->chats;
         erasing->left = user->erasing->unfinished_chats;
         erasing->after = user->erasing->after;
+        erasing->guests_inherit_last = user->erasing->guests_inherit_last;
         row->erasing = erasing;
     }
 }
@@ -335,6 +338,7 @@ void store_user_save(store_user *user, store_rows *rows)
     row.asked = user->unanswered_chats;
     row.assigned_requests = user->assigned_requests;
     row.name_version = user->name_version;
+    row.guest_version = user->guest_version;
     row.blocked_ever = user->blocked_ever;
     row.n_push_devices = user->n_push_devices;
     row.seen = user->seen;

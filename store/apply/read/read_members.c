@@ -12,6 +12,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/guest_mark.h"
 
 /* A position in the chat's sorted member list, and in a sorted page of its subscribers. */
 typedef struct cursor {
@@ -58,6 +59,7 @@ static void fill_list(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
         m->role = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? MESH__ROLE__ROLE_MEMBER : member->role;
         m->read_seq = store_member_visible_read_seq(member, ask->user);
         m->app = member->app;
+        m->guest = store_guest_mark_of_member(fsm, arena, member);
         m->name = store_names_listed(fsm, arena, member, &m->alias);
         m->profile_elsewhere =
             ask->profiles && !store_account_local_profile(fsm, arena, m->user, &m->avatar, &m->metadata);

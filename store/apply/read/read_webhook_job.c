@@ -15,6 +15,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/read/read.h"
+#include "store/apply/user/guest_mark.h"
 
 typedef struct builder {
     store_fsm *fsm;
@@ -212,6 +213,7 @@ static void add_chat(builder *m)
             one->user = (char *)(uintptr_t)member->user;
             one->role = direct ? MESH__ROLE__ROLE_MEMBER : member->role;
             one->name = store_names_listed(m->fsm, m->arena, member, &one->alias);
+            one->guest = store_guest_mark_is_set(member->guest_version);
         }
     }
 }

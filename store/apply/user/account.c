@@ -9,6 +9,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/guest_mark.h"
 #include "store/apply/user/large_avatar.h"
 #include "store/apply/user/user_ban.h"
 
@@ -154,6 +155,9 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     if (fresh || add->card != NULL) {
         save(fsm, user, &row);
     }
+    if (add->guest != MESH__SWITCH__SWITCH_NONE) {
+        store_guest_mark_set(fsm, user, add->guest == MESH__SWITCH__SWITCH_ON);
+    }
     if (add->card == NULL) {
         store_blocks_set_token_name(fsm, user, add->name);
     } else if (add->name[0] != '\0') {
@@ -281,6 +285,7 @@ mesh_err store_account_read_card(store_fsm *fsm, mesh_arena *arena, const char *
         card->locale = row.locale;
         card->zone = row.zone;
         card->metadata = row.metadata;
+        card->guest = store_guest_mark_is_set(user->guest_version);
     }
     return err;
 }

@@ -17,6 +17,7 @@
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
+#include "store/apply/user/guest_mark.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/key_directory.h"
 #include "store/apply/user/presence.h"
@@ -175,6 +176,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
+    }
+    if (attach->fresh) { /* a session that attaches again may be older than the latest login */
+        store_guest_mark_set(fsm, user, fsm->message.guest);
     }
     uint64_t had = store_user_highest_cursor(user), state_head;
     bool hides;

@@ -15,6 +15,7 @@
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/guest_mark.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/receipts_user.h"
 #include "store/apply/user/user_ban.h"
@@ -219,6 +220,9 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     }
     if (first) {
         notify_name(fsm, user, entry->chat);
+    }
+    if (user->guest_version != 0 && (first || names(entry, user->id))) {
+        store_guest_mark_send(fsm, user, entry->chat);
     }
     if (entry->chat_encrypted && !position->encrypted) {
         position->encrypted = true;
@@ -484,6 +488,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
     list->registered = registered;
+    list->guest_version = ask_for->token != NULL ? user->guest_version : 0;
     list->name = ask_for->token != NULL ? mesh_arena_strdup(arena, user->name) : list->name;
     if (ask_for->token == NULL) { /* a token check does not need the list */
         store_scan scan = store_state_feed_scan_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);

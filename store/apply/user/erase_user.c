@@ -17,6 +17,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/erase.h"
 #include "store/apply/user/followed.h"
+#include "store/apply/user/guest_mark.h"
 #include "store/apply/user/key_directory.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
@@ -99,6 +100,7 @@ static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
     }
     drop_draft_and_tags(fsm, user, chat);
     erasing.number = user->erasing->number;
+    erasing.guests_inherit_last = user->erasing->guests_inherit_last;
     marks.to = chat;
     marks.user = user->id;
     marks.erasing = &erasing;
@@ -203,7 +205,7 @@ static void drop_settings(store_fsm *fsm, store_user *user)
     (void)store_presence_audience(fsm, user, &everybody);
 }
 
-static void begin(store_fsm *fsm, store_user *user)
+static void begin(store_fsm *fsm, store_user *user, bool guests_inherit_last)
 {
     Mesh__Revoke all = MESH__REVOKE__INIT;
     uint64_t before = user->erasing != NULL ? user->erasing->number : 0;
@@ -212,6 +214,7 @@ static void begin(store_fsm *fsm, store_user *user)
         user->erasing = mesh_alloc(sizeof *user->erasing);
     }
     *user->erasing = (store_erasing){ .number = mesh_max(fsm->stamp, before + 1), .phase = STORE_ERASE_IN_CONTACTS };
+    user->erasing->guests_inherit_last = guests_inherit_last;
     store_revoked_tokens_add(user, &all, fsm->stamp);
     store_push_drop(fsm, user);
     store_key_directory_erase(fsm, user);
@@ -221,6 +224,7 @@ static void begin(store_fsm *fsm, store_user *user)
     user->name_from_token = false;
     store_blocks_rename_user(fsm, user, "");
     store_account_erase(fsm, user);
+    store_guest_mark_set(fsm, user, false);
     store_user_ban_erase(fsm, user);
     store_followed_erase(fsm, user);
     run_batch(fsm, user);
@@ -255,7 +259,7 @@ void store_apply_erase(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     if (!msg->erase->look && !runs) {
-        begin(fsm, user);
+        begin(fsm, user, msg->guests_inherit_last);
     }
     respond_progress(fsm, user, answer);
 }

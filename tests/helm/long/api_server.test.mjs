@@ -296,17 +296,20 @@ test('only a new installation derives the sizes of the caches', async () => {
   assert.deepEqual(await sizesAfter('upgrade'), []);
 });
 
-test('only a new installation turns on store.follow_addressees', async () => {
-  const policyAfter = async (verb, values) => {
-    await helm(verb, 'follows', { mode: 'single', ...values });
-    const config = await kubectl('get configmap follows-parley -o jsonpath={.data.cluster\\.conf}');
-    return /^ +follow_addressees = "?(\w+)/m.exec(config)?.[1];
-  };
-  assert.equal(await policyAfter('install'), 'on');
-  assert.equal(await policyAfter('upgrade', { settings: { store: { follow_addressees: false } } }), 'off');
-  await kubectl('annotate secret follows-parley-keys parley/follow-addressees-');
-  assert.equal(await policyAfter('upgrade'), undefined);
-});
+for (const policy of ['follow_addressees', 'guests_inherit_last']) {
+  test(`only a new installation turns on store.${policy}`, async () => {
+    const name = policy.replaceAll('_', '-');
+    const policyAfter = async (verb, values) => {
+      await helm(verb, name, { mode: 'single', ...values });
+      const config = await kubectl(`get configmap ${name}-parley -o jsonpath={.data.cluster\\.conf}`);
+      return new RegExp(`^ +${policy} = "?(\\w+)`, 'm').exec(config)?.[1];
+    };
+    assert.equal(await policyAfter('install'), 'on');
+    assert.equal(await policyAfter('upgrade', { settings: { store: { [policy]: false } } }), 'off');
+    await kubectl(`annotate secret ${name}-parley-keys parley/${name}-`);
+    assert.equal(await policyAfter('upgrade'), undefined);
+  });
+}
 
 test('a restored volume outlives its job, a new volume size and the release', async () => {
   await kubectl('create secret generic own-keys --from-literal hash.key=0');

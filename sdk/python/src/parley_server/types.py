@@ -3586,6 +3586,8 @@ class WebhookBefore(TypedDict, total=False):
     """For the kind `status`: the status text."""
     data: str
     """For the kind `event`: the data of the custom event."""
+    sender_guest: bool
+    """The sender is a guest."""
     body_from: int
     """With edge.stream_overlap: the number of UTF-8 bytes that precede `body`."""
     to: str

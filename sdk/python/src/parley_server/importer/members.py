@@ -37,7 +37,7 @@ def update_members(target: Target, chat: Chat, summary: Json, stored: Stored, *,
         target.request("chat.convert", chat=id, channel=True)
         summary["channel"] = True
     _change(target, "chat.add", "added members", id, joined)
-    # The server would pass ownership to any member of a group, even a guest, and to no subscriber of a channel.
+    # The server could pass ownership to any member of a group, even a guest, and to no subscriber of a channel.
     if not chat.legacy and "owner" not in roles.values() and chat.owner in (*roles, *joined):
         _set_role(target, chat, id, chat.owner, "owner")
         roles[chat.owner] = "owner"

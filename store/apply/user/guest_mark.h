@@ -1,0 +1,24 @@
+/* The guest mark, which shows other users and the backend who is a guest. The latest login or the backend sets it. It
+ * grants and denies nothing, because only the token restricts a guest (Msg.guest). Level 14.
+ *
+ * `guest_version` in the user's row counts the changes of the mark, so it is odd for a guest. Notices copy it to the
+ * user's member rows, because the choice of a group's next owner cannot read another shard. The higher version wins. */
+#ifndef STORE_GUEST_MARK_H
+#define STORE_GUEST_MARK_H
+
+#include "store/apply/model/fsm_state.h"
+
+static inline bool store_guest_mark_is_set(uint32_t version)
+{
+    return version % 2 == 1;
+}
+
+/* Sets or removes the mark, and sends a change to the user's chats. Does nothing below level 14. */
+void store_guest_mark_set(store_fsm *fsm, store_user *user, bool is_guest);
+/* Sends the mark to a chat in which the user may have a new member row. */
+void store_guest_mark_send(store_fsm *fsm, const store_user *user, char *chat);
+/* Returns the mark for a member list. A subscriber has no copy of it, so one on another shard gives false. The edge
+ * takes that user's mark from the profile. */
+bool store_guest_mark_of_member(store_fsm *fsm, mesh_arena *arena, const store_member *member);
+
+#endif
