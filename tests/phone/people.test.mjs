@@ -47,6 +47,20 @@ test("NewChat finds the people of the user's chats, those on the server, and a t
   );
 });
 
+test('ChatInfo and NewChat label guests', async (t) => {
+  for (const user of ['gwen', 'gabe']) {
+    const headers = { authorization: `Bearer ${server.token(user, { rights: ['parley-guest'] })}` };
+    await fetch(`${server.url}/v1/profile`, { method: 'POST', headers, body: JSON.stringify({ name: `Dr ${user}` }) });
+  }
+  const { chat } = await bob.createGroup('Audit', ['hope', 'gwen']);
+  const { phone } = await open(t, 'hope', info(chat));
+  await seeRow(phone, 'member-gwen', 'Dr gwen, gwen, guest');
+  await seeRow(phone, 'member-bob', 'Bob Miller, bob, owner');
+  await phone.setProps(NEW_CHAT);
+  await phone.type(FIELD, 'Dr ga');
+  await seeRow(phone, 'member-gabe', 'Dr gabe, gabe, guest');
+});
+
 test('a guest is offered only existing chats', async (t) => {
   await bob.createGroup('Support', ['visitor', 'cat']);
   await bob.send({ to: 'visitor', body: 'Welcome' });

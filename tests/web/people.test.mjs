@@ -222,6 +222,24 @@ test('the name field counts the characters that users see', async () => {
   await done(fay);
 });
 
+test('the member list and the search for people label guests, also one who has just been added', async () => {
+  for (const user of ['gwen', 'gabe']) await call(token(user, user, { rights: 'parley-guest' }), 'chats', {});
+  const host = (type, fields) => call(token('hope', 'Hope'), type, { client_msg_id: type, ...fields });
+  const { chat } = await host('chat.create', { name: 'Audit', members: ['gwen'] });
+  const hope = await login('hope', 'Hope');
+  const { page } = hope;
+  await openChat(page, 'Audit');
+  await chooseForChat(page, 'Group info');
+  await page.locator('#members [data-user=gwen] .role', { hasText: 'guest' }).waitFor();
+  assert.equal(await page.locator('#members li.member .role').innerText(), 'owner');
+  await host('chat.add', { chat, members: ['gabe'] });
+  await page.locator('#members [data-user=gabe]').scrollIntoViewIfNeeded();
+  await page.locator('#members [data-user=gabe] .role', { hasText: 'guest' }).waitFor();
+  await page.fill('#new-who', 'gwen');
+  await page.locator('[role=option][data-user=gwen]', { hasText: 'guest' }).waitFor();
+  await done(hope);
+});
+
 test('a guest is offered no way to find users, start chats or let others in', async () => {
   const gus = await login('gus', 'Gus', { claims: { rights: 'parley-guest' } });
   const { page } = gus;

@@ -32,8 +32,9 @@ function missingUsers(/** @type {Model} */ model) {
 async function fetchMissing(model) {
   for (const user of missingUsers(model)) {
     try {
-      const { avatar = '', largeAvatar, name } = await model.client.request('card', { user, large: true });
+      const { avatar = '', largeAvatar, name, guest } = await model.client.request('card', { user, large: true });
       model.names.learn(user, name);
+      if (user !== model.me) model.names.setGuest(user, guest); // the user's own card has no mark
       applyAvatar(model, user, largeAvatar ?? avatar);
     } catch (error) {
       const { name } = /** @type {Error} */ (error);

@@ -181,8 +181,9 @@ async function findMember(model, chat, text) {
 function member(model, [user, role]) {
   const person = model.presenceOf(user);
   const name = user === model.me ? t.You : model.names.listLabelOf(user);
+  const rank = [t.roles[role], model.names.isGuest(user) && t.guest].filter(Boolean).join(' · ');
   const inside = html`${avatar(model, { id: user, name: model.names.of(user), state: person?.state })}<span class="who"><b dir="auto">${name}</b> <span class="state">${presenceText(person) || (name === user ? '' : user)}</span></span><span
-    class="role">${t.roles[role]}</span>`;
+    class="role">${rank}</span>`;
   if (user === model.me) return html`<li class="member">${inside}</li>`;
   return html`<li><button type="button" class="member" data-user=${user} aria-haspopup="menu" @click=${(/** @type {Event} */ e) => model.chat && openMember(model, model.chat, user, at(e))}>${inside}</button></li>`;
 }

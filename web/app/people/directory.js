@@ -52,9 +52,9 @@ export async function lookUp(model, user) {
   const state = model.state(State);
   if (!model.client.connection.live || !USER_ID.test(user) || model.names.isKnown(user)) return;
   const request = model.client.request('card', { user }).then(
-    ({ name }) => {
+    (card) => {
       state.missing.delete(user);
-      model.names.learn(user, name);
+      model.names.learnCard(card);
     },
     ({ name }) => name === 'no_such_user' && state.missing.add(user),
   );
@@ -68,7 +68,7 @@ async function searchDirectory(model, text) {
   const prefix = [...text].slice(0, PREFIX_MAX).join('');
   try {
     const { users = [] } = await model.client.request('user.search', { prefix, limit: RESULTS_MAX });
-    for (const { user, name } of users) model.names.learn(user, name);
+    for (const card of users) model.names.learnCard(card);
     model.changed();
   } catch (error) {
     if (/** @type {Error} */ (error).name === 'unsupported') state.hasDirectory = false;

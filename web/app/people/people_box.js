@@ -176,7 +176,8 @@ export class PeopleBox {
   /** @param {string} user @returns {Suggestion} */
   #person(user) {
     const name = this.#model.names.of(user);
-    const content = html`${avatar(this.#model, { id: user, name })}<span><b dir="auto">${name}</b> <small dir="auto">${user}</small></span>`;
+    const details = this.#model.names.isGuest(user) ? `${t.guest} · ${user}` : user;
+    const content = html`${avatar(this.#model, { id: user, name })}<span><b dir="auto">${name}</b> <small dir="auto">${details}</small></span>`;
     return { key: user, user, heading: this.#o.others && t.people, content, take: () => this.#o.take(user) };
   }
   /** @param {string} user @returns {Suggestion} */

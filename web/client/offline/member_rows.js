@@ -2,7 +2,7 @@
 // chats, most recently saved last. The engine deletes a list, because no component may be showing it at that time.
 
 /**
- * @typedef {{user: string, name?: string, alias?: boolean}} Named
+ * @typedef {{user: string, name?: string, alias?: boolean, guest?: boolean}} Named
  * @typedef {object} StoredList
  * @property {(Named & {role: import('../index.js').Role})[]} members
  * @property {boolean} hasMore

@@ -4,7 +4,7 @@ import { isLocalImage } from '../view/avatars.js';
 import { Names } from '../view/names.js';
 
 /** @typedef {import('../index.js').Client} Client */
-/** @typedef {import('./people_types.js').Names} Lookup */
+/** @typedef {import('./people_types.js').People} Lookup */
 
 /** After these errors, a later lookup of a profile may succeed. */
 const TEMPORARY = ['offline', 'closed', 'rate_limited', 'busy', 'unavailable'];
@@ -28,6 +28,7 @@ const lookupOf = (names) => ({
   publicOf: (user) => names.publicOf(user),
   avatarUrl: (user) => names.avatarUrl(user),
   isKnown: (user) => names.isKnown(user),
+  isGuest: (user) => names.isGuest(user),
 });
 
 export class Directory {
@@ -172,8 +173,9 @@ export class Directory {
   async #fetchProfile(user) {
     const client = this.#client;
     try {
-      const { name, avatar = '', largeAvatar = avatar } = await client.request('card', { user, large: true });
+      const { name, guest, avatar = '', largeAvatar = avatar } = await client.request('card', { user, large: true });
       this.names.learn(user, name);
+      if (user !== client.user) this.names.setGuest(user, guest); // the user's own card has no mark
       this.names.setAvatar(user, isLocalImage({ client }, largeAvatar) ? largeAvatar : '');
     } catch (error) {
       if (TEMPORARY.includes(/** @type {Error} */ (error).name)) {

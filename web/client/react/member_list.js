@@ -135,6 +135,7 @@ export class MemberList {
       if (!alias) names.learn(user, name, atMs);
       else if (!this.#roles) names.learnListed({ user, name, alias });
     }
+    if (!this.#roles) for (const { user, guest } of members) if (guest) names.setGuest(user, true);
     this.kept = [...new Set([...kept.map(({ user }) => user), ...this.kept])];
     this.#restored = { members: members.map(({ user, role }) => ({ user, role })), hasMore };
     this.#directory.publish();
@@ -146,7 +147,9 @@ export class MemberList {
     const { names } = this.#directory;
     const { members, hasMore } = this.#state;
     const list = {
-      members: members.slice(0, STORED_MAX).map(({ user, role }) => ({ ...withName(names, user), role })),
+      members: members
+        .slice(0, STORED_MAX)
+        .map(({ user, role }) => ({ ...withName(names, user), role, ...(names.isGuest(user) && { guest: true }) })),
       hasMore: hasMore || members.length > STORED_MAX,
       kept: this.kept.map((user) => withName(names, user)),
     };

@@ -10,7 +10,7 @@ const NO_CHAT = { subscribe: () => () => {}, snapshot: () => NO_MEMBERS };
  * Returns `read(names)`. The component re-renders when that value changes.
  * @template T
  * @param {import('./directory.js').Directory} directory
- * @param {(names: import('./people_types.js').Names) => T} read
+ * @param {(names: import('./people_types.js').People) => T} read
  */
 const useDirectory = ({ subscribe, snapshot, initial }, read) =>
   useSyncExternalStore(

@@ -17,11 +17,17 @@ export interface Names {
   isKnown(user: string): boolean;
 }
 
+/** The result of `useNames`. */
+export interface People extends Names {
+  /** Returns true if a loaded member list or profile marks the user as a guest. */
+  isGuest(user: string): boolean;
+}
+
 /**
  * Returns the names from the client's chats, contacts, new messages and loaded members. The result is a new object
  * whenever one of them changes. Pass the `messages` of a history page to add their names.
  */
-export declare function useNames<M extends Metadata = Metadata>(messages?: readonly Message<M>[]): Names;
+export declare function useNames<M extends Metadata = Metadata>(messages?: readonly Message<M>[]): People;
 /** Returns `labelOf(user)`, and re-renders only when that label changes. */
 export declare function useName(user: string | null | undefined): string;
 /** Returns the URL of a user's photo, or ''. The first use for a user fetches the profile. */

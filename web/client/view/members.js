@@ -69,9 +69,10 @@ export class Members extends Map {
     const page = await this.#model.client.members(id, after ? { after } : {}).catch(() => null);
     if (!page || (after && after !== this.ends.get(id))) return;
     const members = new Map(after ? this.get(id) : []);
-    for (const { user, role, name, alias, app } of page.members ?? []) {
+    for (const { user, role, name, alias, app, guest } of page.members ?? []) {
       if (app) this.#apps.add(user);
       this.#model.names.learnListed({ user, name, alias });
+      this.#model.names.setGuest(user, guest);
       members.set(user, role);
     }
     this.set(id, members);

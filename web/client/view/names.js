@@ -49,6 +49,8 @@ export class Names {
   #aliases = new Map();
   /** @type {Map<string, string>} User ID -> avatar URL. */
   #avatars = new Map();
+  /** @type {Set<string>} The users who are marked as guests. */
+  #guests = new Set();
   /** @type {Record<string, string>} User ID -> contact name; may be empty. */
   #contacts = {};
   /** @type {Map<string, number>} User ID -> the server time at which the name was valid; -1 if there is no name. */
@@ -133,6 +135,18 @@ export class Names {
     this.#avatars.set(user, address);
     this.version++;
   }
+  /** Records a name and guest mark from a profile. @param {{user: string, name?: string, guest?: boolean}} card */
+  learnCard({ user, name, guest }) {
+    this.learn(user, name);
+    this.setGuest(user, guest);
+  }
+  /** @param {string} user */
+  setGuest(user, isGuest = false) {
+    if (this.isGuest(user) === isGuest) return;
+    if (isGuest) this.#guests.add(user);
+    else this.#guests.delete(user);
+    this.version++;
+  }
   /** @param {Record<string, string>} contacts */
   setContacts(contacts) {
     // Use an object without a prototype, because "constructor" is a valid user ID.
@@ -144,6 +158,10 @@ export class Names {
   /** @param {string} user */
   avatarUrl(user) {
     return this.#avatars.get(user) ?? '';
+  }
+  /** @param {string} user */
+  isGuest(user) {
+    return this.#guests.has(user);
   }
   /** @param {string} user */
   isKnown(user) {

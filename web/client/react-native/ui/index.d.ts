@@ -547,6 +547,8 @@ export interface MemberRowProps {
   name: string;
   /** Set in the list of a chat's members. */
   role?: sdk.Role;
+  /** True if the user is marked as a guest. */
+  isGuest?: boolean;
   /** Set while the user is selecting several people. */
   isSelected?: boolean;
   onPress?: () => void;

@@ -480,6 +480,7 @@ export default {
   removePicture: 'إزالة الصورة',
   notAPicture: 'صيغة الصورة غير مدعومة.',
   roles: { owner: 'المالك', admin: 'مشرف', member: '', none: '' },
+  guest: 'ضيف',
   members: (n) => count(n, MEMBERS),
   addPeople: 'إضافة أعضاء',
   findMember: 'البحث عن عضو',

@@ -473,6 +473,7 @@ export default {
   removePicture: 'Foto entfernen',
   notAPicture: 'Dieses Bildformat wird nicht unterstützt.',
   roles: { owner: 'Inhaber', admin: 'Admin', member: '', none: '' },
+  guest: 'Gast',
   members: (n) => count(n, 'Mitglied', 'Mitglieder'),
   addPeople: 'Mitglieder hinzufügen',
   findMember: 'Mitglieder suchen',

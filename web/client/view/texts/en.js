@@ -460,6 +460,7 @@ export default {
   removePicture: 'Remove photo',
   notAPicture: 'This image format isn’t supported.',
   roles: { owner: 'owner', admin: 'admin', member: '', none: '' },
+  guest: 'guest',
   members: (/** @type {number} */ n) => count(n, 'member'),
   addPeople: 'Add members',
   findMember: 'Search members',

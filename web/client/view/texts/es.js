@@ -476,6 +476,7 @@ export default {
   removePicture: 'Quitar foto',
   notAPicture: 'Este formato de imagen no es compatible.',
   roles: { owner: 'propietario', admin: 'admin.', member: '', none: '' },
+  guest: 'invitado',
   members: (n) => count(n, 'miembro'),
   addPeople: 'Añadir miembros',
   findMember: 'Buscar miembros',

@@ -473,6 +473,7 @@ export default {
   removePicture: 'Retirer la photo',
   notAPicture: 'Ce format d’image n’est pas pris en charge.',
   roles: { owner: 'propriétaire', admin: 'admin', member: '', none: '' },
+  guest: 'invité',
   members: (n) => count(n, 'membre'),
   addPeople: 'Ajouter des membres',
   findMember: 'Rechercher un membre',

@@ -451,6 +451,7 @@ export default {
   removePicture: '写真を削除',
   notAPicture: 'この画像形式には対応していません。',
   roles: { owner: 'オーナー', admin: '管理者', member: '', none: '' },
+  guest: 'ゲスト',
   members: (n) => `メンバー${n}人`,
   addPeople: 'メンバーを追加',
   findMember: 'メンバーを検索',

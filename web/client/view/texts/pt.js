@@ -466,6 +466,7 @@ export default {
   removePicture: 'Remover foto',
   notAPicture: 'Este formato de imagem não é compatível.',
   roles: { owner: 'proprietário', admin: 'admin', member: '', none: '' },
+  guest: 'convidado',
   members: (n) => count(n, 'membro'),
   addPeople: 'Adicionar membros',
   findMember: 'Pesquisar membros',

@@ -434,6 +434,7 @@ export default {
   removePicture: '移除照片',
   notAPicture: '不支持此图片格式。',
   roles: { owner: '所有者', admin: '管理员', member: '', none: '' },
+  guest: '访客',
   members: (n) => `${n} 位成员`,
   addPeople: '添加成员',
   findMember: '搜索成员',

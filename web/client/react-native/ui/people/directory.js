@@ -28,7 +28,7 @@ export async function lookUp(client, user) {
   const directory = directoryOf(client);
   if (!directory.names.isKnown(user) && client.connection.live && USER_ID.test(user)) {
     try {
-      directory.names.learn(user, (await client.card(user)).name);
+      directory.names.learnCard(await client.card(user));
       directory.publish();
     } catch (error) {
       if (Object(error).name === 'no_such_user') return 'missing';
@@ -43,7 +43,7 @@ async function searchByName(client, text) {
   const directory = directoryOf(client);
   try {
     const { users = [] } = await client.searchUsers([...text].slice(0, PREFIX_MAX).join(''), { limit: RESULTS_MAX });
-    for (const { user, name } of users) directory.names.learn(user, name);
+    for (const card of users) directory.names.learnCard(card);
     directory.publish();
   } catch (error) {
     if (Object(error).name === 'unsupported') withoutSearch.add(client);

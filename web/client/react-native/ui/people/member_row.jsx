@@ -21,13 +21,13 @@ function Check({ isOn }) {
 }
 
 /** @param {import('../index.js').MemberRowProps} props */
-export function MemberRow({ user, name, role, isSelected, onPress }) {
+export function MemberRow({ user, name, role, isGuest, isSelected, onPress }) {
   const t = useTexts();
   const isLarge = useTheme().scale >= LARGE_SCALE;
   const isMe = useClient().user === user;
   const isBlocked = useBlocked().includes(user);
   const title = isMe ? t.You : name;
-  const rank = role ? t.roles[role] : '';
+  const rank = [role && t.roles[role], isGuest && t.guest].filter(Boolean).join(' · ');
   // The ID tells apart users who have chosen the same name.
   const details = [title !== user && user, isBlocked && t.isBlocked].filter(Boolean);
   const rankLabel = rank ? (

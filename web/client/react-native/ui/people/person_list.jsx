@@ -15,7 +15,7 @@ import { useLatest } from '../stable.js';
 /** @param {Person} person */
 const keyOf = ({ user }) => user;
 
-/** @param {Person & {name: string, onPress?: {current: OnPress}}} props */
+/** @param {Person & {name: string, isGuest: boolean, onPress?: {current: OnPress}}} props */
 function PersonItem({ onPress, ...props }) {
   const { MemberRow } = useParts();
   return <MemberRow {...props} onPress={onPress && (() => onPress.current(props.user, props.role))} />;
@@ -35,6 +35,7 @@ export function PersonList({ people, onPress, header, footer, onEndReached }) {
       <Item
         {...item}
         name={names.listLabelOf(item.user)}
+        isGuest={names.isGuest(item.user)}
         onPress={item.role && item.user === me ? undefined : latest}
       />
     ),
