@@ -37,6 +37,8 @@ export class Fixture {
     await Promise.all(
       [user, peer, member, guest].map((id) => server.backend('user.set', { user: id, name }, { tenant })),
     );
+    // A guest's valid token would set the mark, which would look like the effect of a denied request.
+    if (this.credential.guest) await server.backend('user.set', { user, guest: true }, { tenant });
     if (this.credential.neverConnected) return;
     await Promise.all([
       server.backend('settings', { as: user, requests: true }, { tenant }),
