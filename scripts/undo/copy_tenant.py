@@ -85,7 +85,11 @@ class TenantCopy:
     def _claim_target(self) -> None:
         """A mistyped name must not give one customer's data to another."""
         if not _has_users(self._live) and not any(self._live.items("chat.list", "chats")):
-            self._progress.start()  # any earlier progress is that of a copy which has been erased
+            # Earlier progress is that of a copy which was erased, or which stopped before its first user.
+            holds_suspension = self._progress.results.get("suspension") == "temporary"
+            self._progress.start()
+            if holds_suspension:
+                self._progress.add("suspension", "temporary")
         elif not self._progress.has_started:
             raise Failure(
                 "the target tenant has users or chats; pass an unused name as --into, or the --progress file of the "
@@ -108,7 +112,8 @@ class TenantCopy:
 
     def _lift_own_suspension(self) -> None:
         if self._progress.results["suspension"] == "temporary":
-            self._once("tenant.suspend", {"off": True})
+            self._live.call("tenant.suspend", {"off": True})
+            self._progress.add("suspension", "")
         if _state_of(self._live).get("suspended"):
             print("the tenant is still suspended; lift that with the request tenant.suspend", file=sys.stderr)
 
