@@ -107,6 +107,7 @@ before(async () => {
   const server = await startServer({ settings });
   const conf = `${server.data}/cluster.conf`;
   writeFileSync(conf, readFileSync(conf, 'utf8').replace(/tenants = .*/, 'tenants = "default org-*"'));
+  appendFileSync(conf, '\nplan\n    pro\n        rate = 5000\n');
   await server.restart();
   live = await operate(server, 'live', 'org-*');
   for (const step of [createUsers, createChats, changeState]) await step(within(live, 'org-1'));
@@ -169,4 +170,36 @@ test('the tool warns against repeating an erasure in the trial, and refuses a tr
   const { status, stderr } = await undo(command(tenant, tenant), live, trial);
   assert.match(stderr, /has no users in the trial/);
   assert.equal(status, 2);
+});
+
+test("the plan and an operator's suspension return, but not the suspension of an erasure", async () => {
+  const source = within(trial, 'org-plan');
+  const stateOf = async (tenant) => {
+    const { plan, suspended = false, erasing = false } = await live.call('tenant.get', { tenant });
+    return { plan, isClosed: suspended || erasing };
+  };
+  await source('user.set', { user: 'gil' });
+  await source('tenant.plan', { plan: 'pro' });
+  await source('tenant.suspend', { erasing: true });
+
+  // Without the permission `users`, the run stops at the first profile.
+  const key = trial.server.command('key', 'make', 'weak', '--tenant', 'org-*', '--rights', 'read,export,admin');
+  assert.equal((await undo(command('org-plan', 'org-open'), live, { ...trial, key })).status, 2);
+  assert.deepEqual(await stateOf('org-open'), { plan: 'pro', isClosed: true });
+  assert.equal((await undo(command('org-plan', 'org-open'), live, trial)).status, 0);
+  assert.deepEqual(await stateOf('org-open'), { plan: 'pro', isClosed: false });
+
+  await live.call('tenant.suspend', { tenant: 'org-erasing', erasing: true });
+  assert.match((await undo(command('org-plan', 'org-erasing'), live, trial)).stderr, /erasure .* has not finished/);
+  await live.call('tenant.suspend', { tenant: 'org-held' });
+  assert.match((await undo(command('org-plan', 'org-held'), live, trial)).stderr, /still suspended/);
+  await source('tenant.suspend');
+  await undo(command('org-plan', 'org-unpaid'), live, trial);
+  for (const tenant of ['org-held', 'org-unpaid']) assert.equal((await stateOf(tenant)).isClosed, true, tenant);
+});
+
+test('a guest keeps the mark', async () => {
+  await trial.call('user.set', { tenant: 'org-guests', user: 'gil', guest: true });
+  const { stderr } = await undo(command('org-guests', 'org-guests'), live, trial);
+  assert.equal((await live.call('card', { tenant: 'org-guests', user: 'gil' })).guest, true, stderr);
 });
