@@ -24,6 +24,7 @@
  * Files and cold segments are left to their garbage collection (docs/internals/deletion.md). Rows without text remain
  * in these tables, and tests/http/tenant_erasure.test.mjs fails if another table has the tenant's name:
  * - 'c', 'd', 'D', 'm', 'p' and the counter of 'q' mark a deleted chat (store/apply/chat/delete_chat.h).
+ * - '@' is the tenant index, which names the slots of these rows.
  * - 'h', 'z' and 'J' keep revoked tokens, deleted accounts and bans in effect.
  * - 'u', 'i', 'k', 'l', '4' and 'b' hold an erased user's blocks, and the positions and versions that must not go back
  *   if the ID returns. */

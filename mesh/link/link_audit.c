@@ -82,6 +82,8 @@ static audit_action action_of(const Mesh__Msg *msg)
     case MESH__MSG__BODY_REPORTS_READ:
     case MESH__MSG__BODY_TENANT_SCAN:
         return (audit_action){ "reports", "", 0 };
+    case MESH__MSG__BODY_TENANT_NAMES:
+        return (audit_action){ "list", "", 0 };
     case MESH__MSG__BODY_DIRECTORY_SCAN:
         return (audit_action){ "list", msg->directory_scan->tenant, 0 };
     case MESH__MSG__BODY_CHAT_DELETE:

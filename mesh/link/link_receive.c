@@ -150,6 +150,7 @@ static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
     case MESH__MSG__BODY_COLD_COMMAND:
     case MESH__MSG__BODY_CARD_ASK:
     case MESH__MSG__BODY_HEADS:
+    case MESH__MSG__BODY_TENANT_NAMES:
     case MESH__MSG__BODY_DIRECTORY_SCAN:
     case MESH__MSG__BODY_TENANT_SCAN:
     case MESH__MSG__BODY_TENANT_GET:

@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
@@ -130,6 +131,7 @@ static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, m
     if (fsm->level >= STORE_GROUP_LEVEL_OPERATIONS && key->data[0] == STORE_TABLE_CHAT) {
         hide_deleted_chat(fsm, key, value);
     }
+    store_tenant_index_add(fsm, key);
     store_rows_put(fsm->rows, key, value, chat != NULL ? STORE_ROW_ENTRY : STORE_ROW_ONLY);
     if (chat != NULL) {
         store_copy_strip(fsm, chat, store_key_number(store_key_slice(key)));

@@ -9,6 +9,7 @@
 #include "mesh/msg/tenant_table.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_cache.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
@@ -158,6 +159,9 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     }
     if (err == MESH_OK) {
         err = store_inbox_sweep_load(fsm);
+    }
+    if (err == MESH_OK) {
+        err = store_tenant_index_load(fsm);
     }
     if (err != MESH_OK) {
         store_fsm_destroy(&fsm);

@@ -35,6 +35,7 @@
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/search_index.h"
 #include "store/apply/common/search_journal.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/key_requests.h"
@@ -42,6 +43,7 @@
 #include "store/apply/ownership.h"
 #include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_chat.h"
+#include "store/apply/predict/predict_directory.h"
 #include "store/apply/predict/predict_keys.h"
 #include "store/apply/predict/predict_read.h"
 #include "store/apply/predict/predict_user.h"
@@ -49,6 +51,7 @@
 #include "store/apply/read/read_preview.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
+#include "store/apply/read/read_tenant_names.h"
 #include "store/apply/read/search_criteria.h"
 #include "store/apply/slot_cleanup.h"
 #include "store/apply/user/account.h"
@@ -546,7 +549,10 @@ static const store_message_type types[] = {
         .predict = store_predict_read_unread, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_DIRECTORY_SCAN] = {
         .kind = STORE_KIND_READ, .read = store_read_directory, .validate = store_validate_directory_scan,
-        .from_operator = true, .predict = store_predict_read_directory, .priority = STORE_PRIORITY_READ },
+        .from_operator = true, .predict = store_predict_directory_scan, .priority = STORE_PRIORITY_READ },
+    [MESH__MSG__BODY_TENANT_NAMES] = {
+        .kind = STORE_KIND_READ, .read = store_read_tenant_names, .validate = store_read_tenant_names_validate,
+        .from_operator = true, .predict = store_predict_directory_tenants, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_PRESENCE_QUERY] = {
         .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query,
         .predict = store_predict_account_presence, .priority = STORE_PRIORITY_READ },
@@ -625,6 +631,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_SEARCH_CHECKPOINT] = {
         .apply = store_search_journal_apply, .validate = store_search_journal_validate,
         .level = STORE_GROUP_LEVEL_V1_4 },
+    [MESH__MSG__BODY_TENANT_INDEX_FILL] = {
+        .apply = store_tenant_index_apply, .validate = store_tenant_index_validate, .level = STORE_GROUP_LEVEL_V1_4 },
     [MESH__MSG__BODY_OWNER_ADOPT] = {
         .apply = store_ownership_adopt, .validate = store_ownership_validate, .level = STORE_GROUP_LEVEL_V1_1 },
     [MESH__MSG__BODY_EXPIRE] = {

@@ -7,6 +7,7 @@
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/names.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/inbox_legacy.h"
@@ -99,6 +100,7 @@ static mesh_err delete_some(store_fsm *fsm, mesh_slot slot, char table, gone *g)
          * immediately, so the second step cannot decrement the count again. */
         bool counted = table == STORE_TABLE_INBOX && fsm->has_copies;
         (counted ? store_rows_remove : store_rows_delete)(fsm->rows, &key);
+        store_tenant_index_remove(fsm, &key);
         g->rows++;
         g->last = key;
     }

@@ -106,6 +106,7 @@ static void reset(store_core *core)
     core->hooks_logged_level = 0;
     core->done_since = MESH_NEVER;
     core->due = (store_due_schedule){ 0 };
+    core->tenant_indexer = (store_tenant_indexer){ 0 };
     core->passes = (store_channel_passes){ 0 };
     mesh_stats_set(core->stats, STORE_M_PASSES_DUE, 0);
     store_outbox_destroy(&core->outbox);
@@ -237,6 +238,9 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     }
     if (msg->body_case == MESH__MSG__BODY_SEARCH_FILTER) {
         store_search_indexer_applied(core->indexer);
+    }
+    if (msg->body_case == MESH__MSG__BODY_TENANT_INDEX_FILL) {
+        store_tenant_indexer_applied(&core->tenant_indexer);
     }
     if (msg->body_case == MESH__MSG__BODY_DUE) {
         store_due_schedule_applied(&core->due);
@@ -416,6 +420,20 @@ static mesh_ms log_search_filters(store_core *core)
                                                           : store_search_indexer_turn(core->indexer, core->now);
 }
 
+static mesh_ms log_tenant_index(store_core *core)
+{
+    Mesh__TenantIndexFill fill;
+    if (core->fsm->has_tenant_index || store_kv_full(core->kv) || !core->enough_space) {
+        return MESH_NEVER;
+    }
+    mesh_arena_reset(core->arena);
+    if (store_tenant_indexer_turn(&core->tenant_indexer, core->fsm, core->now, core->arena, &fill)) {
+        MESH_MSG(msg, TENANT_INDEX_FILL, tenant_index_fill, &fill);
+        store_leader_log(core, &msg);
+    }
+    return store_tenant_indexer_deadline(&core->tenant_indexer, core->fsm);
+}
+
 /* Appends no-op entries to the Raft log while background work on inboxes remains (store/apply/user/inbox_sweep.h). That
  * work advances only when a Raft log entry is applied, so it would otherwise never finish on an idle shard. Returns the
  * next deadline. */
@@ -530,6 +548,7 @@ mesh_ms store_leader_turn(store_core *core)
         next = mesh_earlier(next, log_due(core));
         next = mesh_earlier(next, log_passes(core));
         next = mesh_earlier(next, log_search_filters(core));
+        next = mesh_earlier(next, log_tenant_index(core));
         next = mesh_earlier(next, store_cold_turn(core->cold, core->now, core->enough_space));
         if (core->done_since != MESH_NEVER) {
             next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);

@@ -107,6 +107,8 @@ mesh_err store_salvage_era_row(store_kv *kv, uint64_t era, const char *cluster, 
         mesh_buf value = { 0 };
         store_key key;
         forget_ownership(batch);
+        store_key_tenant_index_fill(&key); /* rows may have been added or lost, so the leader indexes all again */
+        store_kv_batch_delete(batch, store_key_slice(&key));
         row.era = era;
         row.cluster = cluster != NULL ? (char *)(uintptr_t)cluster : row.cluster;
         store_key_shard(&key);

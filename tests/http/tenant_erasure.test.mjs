@@ -18,7 +18,7 @@ const RIGHTS = 'read,send,manage,as,users,erase,admin';
 const TENANTS = ['by-command', 'by-sdk', 'by-sdk-2', 'busy'];
 const KEPT = 'by-sdk-2'; // its name starts with that of an erased tenant
 // The tables in which an erased tenant keeps rows, without text. command/operator/tenant_erasure.c explains each.
-const MARKERS = 'cdDmpqJhzukli4b';
+const MARKERS = 'cdDmpqJhzukli4b@';
 const keys = {};
 let cluster, url;
 

@@ -7,6 +7,7 @@
 
 #include "store.pb-c.h"
 #include "store/apply/model/metrics.h"
+#include "store/core/core_state.h"
 #include "store/kv/key.h"
 
 #define CATCH_UP_MS 10000
@@ -112,6 +113,9 @@ void sim_check_replicas(sim *s)
     for (size_t i = 0; i < s->n_nodes; i++) {
         sim_node *a = &s->nodes[i];
         uint64_t applied = a->role == MESH_STORE ? applied_of(a) : 0;
+        if (applied && a->store->fsm->has_tenant_index && !sim_disk_is_flipped(a->disk)) {
+            (void)sim_check_tenant_index(a);
+        }
         for (sim_node *b = applied ? next_replica(a) : NULL; b; b = next_replica(b)) {
             if (applied_of(b) == applied && !sim_disk_is_flipped(a->disk) && !sim_disk_is_flipped(b->disk)) {
                 compare_rows(a, b);

@@ -371,6 +371,9 @@ unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const
 /* check_chains.c */
 void sim_check_chains(sim *s);
 
+/* check_tenant_index.c */
+size_t sim_check_tenant_index(sim_node *n); /* returns the number of index rows that the store needs */
+
 /* check_replica.c */
 void sim_check_replicas_wait(sim *s); /* waits, with a timeout, until the replicas of each shard are in sync */
 

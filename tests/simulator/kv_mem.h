@@ -95,6 +95,7 @@ typedef struct sim_disk_speed { /* all zero by default */
     int64_t late_us;            /* some warming jobs take up to this much longer, and so finish out of order */
     unsigned evict_one_in;      /* how rarely sim_disk_run_threads empties the cache; 0 for never */
     bool without_threads;       /* like store.read_threads = 0 */
+    bool warms_range_end;       /* as in LevelDB, a probe also caches the row at which it finds the end of its range */
 } sim_disk_speed;
 
 void sim_disk_set_speed(sim_disk *disk, sim_disk_speed speed);

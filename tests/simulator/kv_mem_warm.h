@@ -77,6 +77,9 @@ static bool run_probe(const sim_disk *disk, const store_kv_probe *probe, bool lo
     bool is_cold = false;
     for (uint32_t left = probe->kind == STORE_KV_GET ? 1 : probe->rows; node != NULL && left > 0; left--) {
         if (node->key.size < probe->prefix || memcmp(node->key.data, probe->key.data, probe->prefix) != 0) {
+            if (loads && disk->speed.warms_range_end) {
+                (void)load_row(disk, node);
+            }
             break;
         }
         is_cold |= loads ? load_row(disk, node) : row_of(node)->cached_in != disk->evictions;

@@ -12,6 +12,7 @@
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
 
@@ -26,6 +27,7 @@ static store_chat *open_chat(store_fsm *fsm, const Mesh__ChatCreate *create)
         return chat;
     }
     const char *name = create->kind == MESH__CHAT_KIND__CHAT_DIRECT ? "" : create->name;
+    store_tenant_index_add_chat(fsm, create->chat);
     return store_chats_add(fsm->chats, create->chat, create->kind, create->history, name, create->user, fsm->stamp);
 }
 

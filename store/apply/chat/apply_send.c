@@ -26,6 +26,7 @@
 #include "store/apply/common/bans.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
@@ -61,6 +62,7 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
     }
     store_chat *chat = store_chats_add(fsm->chats, send->chat, MESH__CHAT_KIND__CHAT_DIRECT,
                                        MESH__HISTORY_RULE__HISTORY_ALL, "", send->user, fsm->stamp);
+    store_tenant_index_add_chat(fsm, chat->id);
     store_redelivery_chat_created(fsm, chat);
     for (unsigned i = 0; i < 2; i++) {
         if (store_chat_member(chat, users[i]) == NULL) {

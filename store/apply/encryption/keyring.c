@@ -8,12 +8,13 @@
 
 store_keyring store_keyring_load(store_fsm *fsm, mesh_arena *arena, char *user)
 {
-    store_keyring ring = { fsm, arena, user, mesh_id_slot(fsm->hash_key, user), STORE__KEYRING_ROW__INIT };
+    store_keyring ring = { fsm, arena, user, mesh_id_slot(fsm->hash_key, user), STORE__KEYRING_ROW__INIT, false };
     store_key key;
     store_key_keyring(&key, ring.slot, user);
     const Store__KeyringRow *row = store_row_load(fsm, &key, &store__keyring_row__descriptor, arena);
     if (row != NULL) {
         ring.row = *row;
+        ring.is_stored = true;
     }
     return ring;
 }
@@ -22,6 +23,9 @@ void store_keyring_save(const store_keyring *ring)
 {
     store_key key;
     store_key_keyring(&key, ring->slot, ring->user);
+    if (!ring->is_stored) {
+        store_rows_index(ring->fsm->rows, &key);
+    }
     store_rows_pack(ring->fsm->rows, &key, &ring->row, STORE_ROW_ENTRY);
 }
 

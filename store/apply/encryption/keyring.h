@@ -44,6 +44,7 @@ typedef struct store_keyring {
     char *user;        /* borrowed */
     mesh_slot slot;
     Store__KeyringRow row; /* empty if the user has no keys */
+    bool is_stored;        /* `row` existed when it was loaded */
 } store_keyring;
 
 store_keyring store_keyring_load(store_fsm *fsm, mesh_arena *arena, char *user);

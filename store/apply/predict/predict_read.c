@@ -513,7 +513,7 @@ void store_predict_read_quota(store_prediction *p, const Mesh__Msg *msg)
 
 /* ---- scans of a tenant ---- */
 
-/* The rows of a table from the start of a slot on. The handlers then look up some rows for each result, which are not
+/* The rows of a table from the start of a slot on. The handler then looks up some rows for each result, which are not
  * covered. */
 static void table_from(store_prediction *p, char table, mesh_slot slot, uint64_t rows)
 {
@@ -521,13 +521,6 @@ static void table_from(store_prediction *p, char table, mesh_slot slot, uint64_t
     store_key from;
     store_key_slot_rows(&from, table, slot);
     store_prediction_range(p, &prefix, &from, rows);
-}
-
-void store_predict_read_directory(store_prediction *p, const Mesh__Msg *msg)
-{
-    for (const char *table = store_read_directory_tables(msg->directory_scan); *table != '\0'; table++) {
-        table_from(p, *table, (mesh_slot)msg->directory_scan->slot, STORE_PREDICTION_ROWS);
-    }
 }
 
 void store_predict_read_tenant(store_prediction *p, const Mesh__Msg *msg)

@@ -19,7 +19,6 @@ store_fsm_reader store_read_user_chats;
 store_fsm_reader store_read_unread;
 store_fsm_reader store_read_threads;
 store_fsm_reader store_read_directory;
-const char *store_read_directory_tables(const Mesh__DirectoryScan *scan); /* the letters of the tables that it scans */
 store_fsm_reader store_read_key_members;
 store_fsm_reader store_read_presence_query;
 store_fsm_reader store_read_state;

@@ -1,19 +1,28 @@
-/* Serves directory_scan: one bounded step of listing or searching a tenant's users or chats.
+/* Serves directory_scan: one bounded step of listing, searching or counting a tenant's users or chats.
  *
  * Rows are sorted by slot and then by qualified ID, which starts with the tenant. A tenant therefore has one contiguous
- * range in each slot. A step visits these ranges in order, and ends at the first slot of another shard. The scan's
- * position is a slot and an ID, not a shard, so a scan neither skips nor repeats an item when a slot moves. */
+ * range in each slot. A step visits the ranges that the tenant index names, in order, and ends at the first slot of
+ * another shard. The scan's position is a slot and an ID, not a shard, so a scan neither skips nor repeats an item when
+ * a slot moves. */
+#include "store/apply/read/read_directory.h"
+
 #include <string.h>
 
 #include "mesh/num.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/tenant_index.h"
 #include "store/apply/read/read.h"
-#include "store/apply/read/search_text.h"
 #include "store/apply/user/account.h"
+#include "store/kv/kv_warm.h"
 
-/* Limits the work for one request. Examining an ID counts as one visit, and so does skipping ahead to another slot. */
-#define VISITS_MAX 2000
 #define TABLES_MAX 6
+/* While the store is disk-bound, a step reads no more than its predictor can warm. */
+#define WARMED_SLOTS 256
+#define WARMED_ITEMS_MIN 32
+#define COUNTED_USERS 256 /* per step */
+
+#define DAY_MS (24 * 3600 * UINT64_C(1000))
+#define MONTH_MS (30 * DAY_MS)
 
 /* The tables to scan for each target, one letter each. An ID is a user if it has a profile, an account, a device or
  * a chat membership. */
@@ -29,30 +38,77 @@ static const char all_user_tables[TABLES_MAX + 1] = {
     STORE_TABLE_USER_CHAT, STORE_TABLE_USER_BAN, STORE_TABLE_KEYRING
 };
 
-const char *store_read_directory_tables(const Mesh__DirectoryScan *scan)
-{
-    bool lists_all = scan->target == MESH__SCAN_TARGET__SCAN_USERS && scan->include_erased;
-    return lists_all ? all_user_tables : tables[scan->target];
-}
-
 typedef struct scanner {
     store_fsm *fsm;
     mesh_arena *arena;
-    Mesh__DirectoryScan *scan;
-    store_search_text *search;
-    const char *tables;
-    size_t n_tables;
+    Mesh__DirectoryScan *scan; /* the response */
+    store_directory_step step;
+    size_t n_items;
+    uint32_t next_row_slot; /* the slots before this one have no further rows */
     store_scan iters[TABLES_MAX];
 } scanner;
 
-/* ---- items ---- */
+/* ---- the step ---- */
 
-static bool is_match(store_search_text *search, const char *name)
+void store_read_directory_init(store_directory_step *step, const store_fsm *fsm, const Mesh__DirectoryScan *request)
+{
+    const bool lists_all = request->target == MESH__SCAN_TARGET__SCAN_USERS && request->include_erased;
+    const bool is_chats = request->target == MESH__SCAN_TARGET__SCAN_CHATS;
+    const bool is_warmed = store_kv_warm_is_on(fsm->kv);
+    *step = (store_directory_step){
+        .request = request,
+        .tables = lists_all ? all_user_tables : tables[request->target],
+        .index_kind = is_chats ? STORE_TENANT_INDEX_CHATS : STORE_TENANT_INDEX_USERS,
+        .slots_max = is_warmed ? WARMED_SLOTS : MESH_SLOTS,
+        .items_max = STORE_READ_DIRECTORY_VISITS,
+    };
+    if (request->usage != NULL && !is_chats) {
+        step->items_max = COUNTED_USERS;
+    } else if (request->usage == NULL && is_warmed) {
+        step->items_max = mesh_max(request->limit, WARMED_ITEMS_MIN);
+    }
+    const bool has_terms = store_search_text_init_name(&step->search, request->prefix);
+    step->can_match = has_terms || request->target != MESH__SCAN_TARGET__SCAN_NAMES;
+}
+
+void store_read_directory_fini(store_directory_step *step)
+{
+    store_search_text_fini(&step->search);
+}
+
+static bool is_match(store_search_text *search, const Store__UserRow *row)
 {
     store_search_text_clear(search);
-    store_search_text_add(search, (mesh_slice){ (const uint8_t *)name, strlen(name) });
+    store_search_text_add(search, (mesh_slice){ (const uint8_t *)row->name, strlen(row->name) });
     return store_search_text_matches(search);
 }
+
+static bool is_listed(const Store__ChatRow *row, Mesh__KindFilter wanted)
+{
+    Mesh__KindFilter kind = row->channel ? MESH__KIND_FILTER__KIND_CHANNEL : MESH__KIND_FILTER__KIND_GROUP;
+    if (row->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
+        kind = MESH__KIND_FILTER__KIND_DIRECT;
+    }
+    return (wanted == MESH__KIND_FILTER__KIND_ANY || wanted == kind) && !row->deleted &&
+           !mesh_id_is_probe(row->creator);
+}
+
+mesh_err store_read_directory_selects(store_directory_step *step, mesh_arena *arena, mesh_slice value)
+{
+    if (step->request->target == MESH__SCAN_TARGET__SCAN_USERS) {
+        return MESH_OK;
+    }
+    const bool is_chat = step->request->target == MESH__SCAN_TARGET__SCAN_CHATS;
+    const void *row =
+        store_row_unpack(value, is_chat ? &store__chat_row__descriptor : &store__user_row__descriptor, arena);
+    if (row == NULL) {
+        return MESH_CORRUPT;
+    }
+    const bool matches = is_chat ? is_listed(row, step->request->kind) : is_match(&step->search, row);
+    return matches ? MESH_OK : MESH_NOT_FOUND;
+}
+
+/* ---- items ---- */
 
 /* Adds a user to the results, except for the test users of `parley probe`. An erased user is listed only after
  * registering again, or with include_erased. */
@@ -71,10 +127,43 @@ static mesh_err add_user(scanner *s, const char *id)
     return err;
 }
 
-static mesh_err add_named(scanner *s, const char *id, mesh_slice value)
+/* Raises *ms_p to the last use of any of the user's devices. */
+static mesh_err read_last_use(const scanner *s, const char *id, uint64_t *ms_p)
 {
-    const Store__UserRow *row = store_row_unpack(value, &store__user_row__descriptor, s->arena);
-    return row == NULL ? MESH_CORRUPT : is_match(s->search, row->name) ? add_user(s, id) : MESH_OK;
+    store_key prefix;
+    store_key_devices(&prefix, (mesh_slot)s->scan->slot, id);
+    store_scan devices = store_scan_prefix(s->fsm->kv, &prefix);
+    while (store_scan_next(&devices)) {
+        const Store__DeviceRow *device = store_scan_unpack(&devices, &store__device_row__descriptor, s->arena);
+        if (device != NULL) {
+            *ms_p = mesh_max(*ms_p, device->used_ms);
+        }
+    }
+    return store_scan_close(&devices, MESH_OK);
+}
+
+/* Counts the users that add_user lists. It reads rows, so that a count does not displace the cached users. */
+static mesh_err count_user(scanner *s, const char *id)
+{
+    Store__UserRow row = STORE__USER_ROW__INIT;
+    store_key key;
+    store_key_user(&key, (mesh_slot)s->scan->slot, id);
+    mesh_err err = store_rows_fill(s->fsm->rows, &key, false, s->arena, &row.base);
+    bool counts = !mesh_id_is_probe(id);
+    if (err == MESH_OK && counts && row.erasing != NULL) {
+        Mesh__Card *card;
+        err = store_account_read_card(s->fsm, s->arena, id, true, &card);
+        counts = card != NULL;
+    }
+    if (err != MESH_OK || !counts) {
+        return err;
+    }
+    uint64_t active_ms = row.seen_ms;
+    err = read_last_use(s, id, &active_ms);
+    s->scan->usage->users++;
+    s->scan->usage->active_day += active_ms + DAY_MS > s->fsm->read_ms;
+    s->scan->usage->active_month += active_ms + MONTH_MS > s->fsm->read_ms;
+    return err;
 }
 
 static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
@@ -84,13 +173,6 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
         return MESH_CORRUPT;
     }
     bool direct = row->kind == MESH__CHAT_KIND__CHAT_DIRECT;
-    Mesh__KindFilter kind = direct         ? MESH__KIND_FILTER__KIND_DIRECT
-                            : row->channel ? MESH__KIND_FILTER__KIND_CHANNEL
-                                           : MESH__KIND_FILTER__KIND_GROUP;
-    if ((s->scan->kind != MESH__KIND_FILTER__KIND_ANY && s->scan->kind != kind) || row->deleted ||
-        mesh_id_is_probe(row->creator)) {
-        return MESH_OK;
-    }
     Mesh__ListedChat *chat = s->scan->chats[s->scan->n_chats++] = mesh_arena_alloc(s->arena, sizeof *chat);
     mesh__listed_chat__init(chat);
     chat->chat = mesh_arena_strdup(s->arena, id);
@@ -101,6 +183,20 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
     chat->creator = row->creator;
     chat->created_ms = row->created_ms;
     chat->metadata = row->metadata;
+    return MESH_OK;
+}
+
+static mesh_err add_item(scanner *s, const char *id, mesh_slice value)
+{
+    const bool is_chat = s->scan->target == MESH__SCAN_TARGET__SCAN_CHATS;
+    s->n_items++;
+    if (s->scan->usage == NULL) {
+        return is_chat ? add_chat(s, id, value) : add_user(s, id);
+    }
+    if (!is_chat) {
+        return count_user(s, id);
+    }
+    s->scan->usage->chats++;
     return MESH_OK;
 }
 
@@ -124,23 +220,41 @@ static void append_text(store_key *key, const char *text)
     key->size += strlen(text);
 }
 
+void store_read_directory_range(store_key *key, char table, uint32_t slot, const char *tenant)
+{
+    store_key_slot_rows(key, table, (mesh_slot)slot);
+    append_text(key, tenant);
+}
+
+void store_read_directory_skip(store_key *key, const char *id)
+{
+    append_text(key, id);
+    /* The key of a row ends after its ID or continues with a NUL. A longer ID continues with a printable character. */
+    key->data[key->size++] = 1;
+}
+
+mesh_qid store_read_directory_id(mesh_slice key)
+{
+    mesh_qid id = { "" };
+    memcpy(id.s, key.data + STORE_KEY_SLOT, mesh_min(key.size - STORE_KEY_SLOT, MESH_QID_MAX));
+    return id;
+}
+
 /* Moves all iterators past the last user or chat that the scan processed. Returns the iterator with the lowest key, or
  * NULL if all have ended. */
 static store_scan *advance(scanner *s)
 {
     store_scan *lowest = NULL;
-    for (size_t i = 0; i < s->n_tables; i++) {
+    for (size_t i = 0; s->step.tables[i] != '\0'; i++) {
         store_scan *it = &s->iters[i];
         store_key key;
-        store_key_slot_rows(&key, s->tables[i], (mesh_slot)s->scan->slot);
-        append_text(&key, s->scan->tenant);
-        append_text(&key, s->scan->after);
-        /* Append the byte 1 to skip all rows of the current ID. The key of such a row ends after the ID or continues
-         * with a NUL, so it sorts below this key. A longer ID that starts with the current one sorts above this key,
-         * and is not skipped. */
-        key.data[key.size++] = 1;
-        if (is_before(it, &key)) {
-            store_scan_next(it); /* try one step first: it usually suffices, and is much cheaper than a seek */
+        store_read_directory_range(&key, s->step.tables[i], s->scan->slot, s->scan->tenant);
+        const bool has_reached_range = !is_before(it, &key);
+        store_read_directory_skip(&key, s->scan->after);
+        /* One step usually suffices, and is much cheaper than a seek. Outside the range, the next row may not be warm.
+         */
+        if (has_reached_range && is_before(it, &key)) {
+            store_scan_next(it);
         }
         if (s->scan->visited == 0 || is_before(it, &key)) {
             store_scan_seek(it, store_key_slice(&key));
@@ -149,45 +263,61 @@ static store_scan *advance(scanner *s)
             lowest = it;
         }
     }
+    s->scan->visited++;
     return lowest;
 }
 
-static bool is_here(const scanner *s)
+static bool has_room(const scanner *s)
 {
-    return s->scan->slot < MESH_SLOTS && store_fsm_owns(s->fsm, (mesh_slot)s->scan->slot);
+    return s->scan->n_users + s->scan->n_chats < s->scan->limit && s->n_items < s->step.items_max &&
+           s->scan->visited < STORE_READ_DIRECTORY_VISITS;
 }
 
-/* Advances the scan to the start of `slot`. Stops earlier if it reaches a slot that this shard does not own. */
-static void skip_to(scanner *s, uint32_t slot)
-{
-    s->scan->after = (char *)"";
-    while (s->scan->slot < slot && is_here(s)) {
-        s->scan->slot++;
-    }
-}
-
-/* Processes the next user or chat of the tenant. If the current slot has no more, advances the scan to the next slot
- * that may have one. */
-static mesh_err visit(scanner *s)
+/* Processes the tenant's remaining users or chats in the current slot, while the step has room. */
+static mesh_err scan_slot(scanner *s)
 {
     Mesh__DirectoryScan *scan = s->scan;
-    store_scan *it = advance(s);
-    mesh_slice key = it != NULL ? it->key : (mesh_slice){ 0 };
-    uint32_t slot = key.size > STORE_KEY_SLOT ? (uint32_t)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
-    if (slot == MESH_SLOTS || slot != scan->slot) {
-        skip_to(s, slot);
-        return MESH_OK;
+    const size_t tenant_size = strlen(scan->tenant);
+    while (s->next_row_slot <= scan->slot && has_room(s)) {
+        const store_scan *it = advance(s);
+        if (it == NULL || it->key.size <= STORE_KEY_SLOT) {
+            s->next_row_slot = MESH_SLOTS;
+            break;
+        }
+        const mesh_qid id = store_read_directory_id(it->key);
+        s->next_row_slot = (uint32_t)it->key.data[1] << 8 | it->key.data[2];
+        if (s->next_row_slot != scan->slot || strncmp(id.s, scan->tenant, tenant_size) != 0) {
+            break;
+        }
+        scan->after = mesh_arena_strdup(s->arena, id.s + tenant_size);
+        mesh_err err = store_read_directory_selects(&s->step, s->arena, it->value);
+        if (err == MESH_OK) {
+            err = add_item(s, id.s, it->value);
+        }
+        if (err != MESH_OK && err != MESH_NOT_FOUND) {
+            return err;
+        }
     }
-    char id[MESH_QID_MAX + 1] = "";
-    memcpy(id, key.data + STORE_KEY_SLOT, mesh_min(key.size - STORE_KEY_SLOT, MESH_QID_MAX));
-    if (strncmp(id, scan->tenant, strlen(scan->tenant)) != 0) {
-        skip_to(s, slot + 1);
-        return MESH_OK;
+    return MESH_OK;
+}
+
+static mesh_err scan_slots(scanner *s)
+{
+    Mesh__DirectoryScan *scan = s->scan;
+    store_tenant_slots slots = store_tenant_index_open(s->fsm, scan->tenant, s->step.index_kind, (mesh_slot)scan->slot);
+    mesh_err err = MESH_OK;
+    for (size_t n = 0; err == MESH_OK && has_room(s); n++) {
+        const bool is_here = store_tenant_index_next(&slots);
+        if (slots.slot != scan->slot) {
+            scan->slot = slots.slot;
+            scan->after = (char *)"";
+        }
+        if (!is_here || n == s->step.slots_max) {
+            break;
+        }
+        err = scan_slot(s);
     }
-    scan->after = mesh_arena_strdup(s->arena, id + strlen(scan->tenant));
-    return scan->target == MESH__SCAN_TARGET__SCAN_USERS   ? add_user(s, id)
-           : scan->target == MESH__SCAN_TARGET__SCAN_NAMES ? add_named(s, id, it->value)
-                                                           : add_chat(s, id, it->value);
+    return store_tenant_index_close(&slots, err);
 }
 
 /* Creates the response as a copy of the request, with room for a full page of results. The response borrows from the
@@ -198,6 +328,10 @@ static Mesh__DirectoryScan *begin_response(mesh_arena *arena, const Mesh__Direct
     *scan = *ask;
     scan->steps++;
     scan->visited = 0;
+    if (ask->usage != NULL) {
+        scan->usage = mesh_arena_alloc(arena, sizeof *scan->usage);
+        *scan->usage = *ask->usage;
+    }
     scan->users = mesh_arena_alloc(arena, ask->limit * sizeof *scan->users);
     scan->chats = mesh_arena_alloc(arena, ask->limit * sizeof *scan->chats);
     for (size_t i = 0; i < ask->n_users; i++) {
@@ -212,27 +346,21 @@ static Mesh__DirectoryScan *begin_response(mesh_arena *arena, const Mesh__Direct
 void store_read_directory(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     Mesh__DirectoryScan *scan = begin_response(arena, msg->directory_scan);
-    store_search_text search;
-    bool can_match = store_search_text_init_name(&search, scan->prefix);
-    const char *letters = store_read_directory_tables(scan);
-    scanner s = { fsm, arena, scan, &search, letters, strlen(letters), { { 0 } } };
+    scanner s = { .fsm = fsm, .arena = arena, .scan = scan };
+    store_read_directory_init(&s.step, fsm, msg->directory_scan);
+    for (size_t i = 0; s.step.tables[i] != '\0'; i++) {
+        s.iters[i] = store_scan_table(fsm->kv, s.step.tables[i]);
+    }
     mesh_err err = MESH_OK;
-    if (scan->target == MESH__SCAN_TARGET__SCAN_NAMES && !can_match) {
-        /* The search prefix is empty after normalization, for example because it consisted only of accents. It matches
-         * no name, so end the scan. */
+    if (s.step.can_match) {
+        err = scan_slots(&s);
+    } else {
         scan->slot = MESH_SLOTS;
     }
-    for (size_t i = 0; i < s.n_tables; i++) {
-        s.iters[i] = store_scan_table(fsm->kv, letters[i]);
-    }
-    for (; err == MESH_OK && is_here(&s) && scan->n_users + scan->n_chats < scan->limit && scan->visited < VISITS_MAX;
-         scan->visited++) {
-        err = visit(&s);
-    }
-    for (size_t i = 0; i < s.n_tables; i++) {
+    for (size_t i = 0; s.step.tables[i] != '\0'; i++) {
         err = store_scan_close(&s.iters[i], err);
     }
-    store_search_text_fini(&search);
+    store_read_directory_fini(&s.step);
     if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;

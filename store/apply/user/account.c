@@ -26,6 +26,9 @@ static void save(store_fsm *fsm, const store_user *user, const Store__PersonRow 
 {
     store_key key;
     store_key_person(&key, user->slot, user->id);
+    if (user->is_new) {
+        store_rows_index(fsm->rows, &key);
+    }
     store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
 }
 

@@ -160,13 +160,8 @@ static mesh_err open_chat(change *c, char *chat)
 /* Maintains the stored sums of the user's unread counts in two ways. If the sums are incomplete, adds the next batch of
  * chats. If `chat` is not NULL, subtracts that chat's counts, because its rows are about to change. The counts are
  * added back later (see totals.h). */
-static mesh_err update(store_fsm *fsm, const char *id, char *chat)
+static mesh_err update(store_fsm *fsm, store_user *user, char *chat)
 {
-    store_user *user;
-    mesh_err err = store_users_get(fsm->users, id, &user);
-    if (err != MESH_OK) {
-        return err;
-    }
     /* Run a scan step only if this log entry has not yet written any of the user's per-chat rows. The scan uses an
      * iterator, which would not see those writes. */
     bool first = user->totals_entry != fsm->applied + 1;
@@ -175,7 +170,7 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
         return MESH_OK;
     }
     change c = { .fsm = fsm, .user = user };
-    err = store_totals_get(fsm, fsm->arena, user->slot, id, &c.sums);
+    mesh_err err = store_totals_get(fsm, fsm->arena, user->slot, user->id, &c.sums);
     bool loads = !c.sums.loaded && first && fsm->entry.totals_budget > 0;
     /* `chat` comes from the key of the row being written. A state feed key can also name other things, such as the
      * user's settings, so check that it is a chat ID. */
@@ -184,7 +179,7 @@ static mesh_err update(store_fsm *fsm, const char *id, char *chat)
     err = err == MESH_OK && opens ? open_chat(&c, chat) : err;
     if (err == MESH_OK && (loads || opens)) {
         store_key key;
-        store_key_totals(&key, user->slot, id);
+        store_key_totals(&key, user->slot, user->id);
         store_rows_pack(fsm->rows, &key, &c.sums, STORE_ROW_HOT);
     }
     return err;
@@ -196,8 +191,12 @@ void store_totals_before_write(void *arg, const store_key *key)
     char ids[STORE_KEY_MAX]; /* user, NUL, chat, NUL */
     memcpy(ids, key->data + STORE_KEY_SLOT, key->size - STORE_KEY_SLOT);
     ids[key->size - STORE_KEY_SLOT] = '\0';
-    if (update(fsm, ids, ids + strlen(ids) + 1) != MESH_OK) {
+    store_user *user;
+    if (store_users_get(fsm->users, ids, &user) != MESH_OK || update(fsm, user, ids + strlen(ids) + 1) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
+    } else if (key->data[0] == STORE_TABLE_USER_CHAT) {
+        /* Every write of a position passes through here. A second watcher would look up each recipient again. */
+        store_user_index(user, fsm->rows);
     }
 }
 
@@ -215,7 +214,8 @@ bool store_totals_need_loading(store_fsm *fsm, mesh_arena *arena, const char *us
 
 void store_totals_apply_load(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    if (update(fsm, msg->unread_load->user, NULL) != MESH_OK) {
+    store_user *user;
+    if (store_users_get(fsm->users, msg->unread_load->user, &user) != MESH_OK || update(fsm, user, NULL) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }

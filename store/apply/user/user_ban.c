@@ -76,6 +76,7 @@ void store_user_ban_set(store_fsm *fsm, const store_user *user, const Mesh__User
     row.until_ms = request->until_ms;
     row.reason = request->reason;
     row.ts_ms = fsm->stamp;
+    store_rows_index(fsm->rows, &key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     if (fsm->level >= STORE_GROUP_LEVEL_V1 && user->chats > 0 && store_user_ban_is_current(&row, fsm->stamp)) {
         notify_chats(fsm, user);
