@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "command/node/args.h"
+#include "command/operator/directory.h"
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
 #include "command/operator/report_names.h"
@@ -32,6 +33,9 @@
 #define KEY_BYTES 16
 #define SECRET_SIZE (2 * KEY_BYTES + 1)
 #define REQUEST_MS 5000 /* how long to retry a request to a shard */
+#define TENANTS_PATH "/list/tenants"
+#define USERS_PATH "/list/users"
+#define CHATS_PATH "/list/chats"
 #define PHOTO_PATH "/report/photo"
 #define CLOSE_PATH "/report/close" /* the only path that changes anything, and the only one for POST */
 
@@ -47,6 +51,7 @@ EMBED(cmd_console_icon, "web/app/icon.svg");
 EMBED(cmd_console_css, "web/console/console.css");
 EMBED(cmd_console_main, "web/console/main.js");
 EMBED(cmd_console_charts, "web/console/charts.js");
+EMBED(cmd_console_directory, "web/console/directory.js");
 EMBED(cmd_console_dom, "web/console/dom.js");
 EMBED(cmd_console_figures, "web/console/figures.js");
 EMBED(cmd_console_reports, "web/console/reports.js");
@@ -68,6 +73,7 @@ static const page_file page_files[] = {
     { "/console.css", "text/css", cmd_console_css },
     { "/main.js", "text/javascript", cmd_console_main },
     { "/charts.js", "text/javascript", cmd_console_charts },
+    { "/directory.js", "text/javascript", cmd_console_directory },
     { "/dom.js", "text/javascript", cmd_console_dom },
     { "/figures.js", "text/javascript", cmd_console_figures },
     { "/tables.js", "text/javascript", cmd_console_tables },
@@ -83,12 +89,13 @@ typedef struct console {
     /* A random secret that every request for data must include. It is part of the dashboard URL printed at startup, and
      * keeps other users on this host from reading the cluster's data. */
     char key[SECRET_SIZE];
-    /* A second secret, for actions and for messages that were not reported. The operator pastes it into the page. It is
-     * in no URL, because other users can read a URL in the browser's command line. */
+    /* A second secret, for actions, the lists of tenants, users and chats, and messages that were not reported. The
+     * operator pastes it into the page. It is in no URL, because other users can read a URL in the browser's command
+     * line. */
     char code[SECRET_SIZE];
     bool moderates;
     const char *data;   /* the data directory */
-    const char *tenant; /* the tenant or family whose reports are listed; NULL for all */
+    const char *tenant; /* the tenant or family whose reports, users and chats are listed; NULL for all */
     cmd_user requests;  /* owns op */
 } console;
 
@@ -216,6 +223,17 @@ static unsigned reject(mesh_buf *out, unsigned status, const char *name)
     return status;
 }
 
+/* Checks the origin and console.code. If it returns false, `out` has the error. */
+static bool is_unlocked(const console *c, struct MHD_Connection *connection, mesh_buf *out)
+{
+    const bool is_own = is_from_own_page(connection);
+    if (is_own && has_secret(connection, "X-Console-Code", c->code)) {
+        return true;
+    }
+    mesh_buf_puts(out, is_own ? "wrongCode" : "otherSite");
+    return false;
+}
+
 /* Handles GET /report/context, GET /report/photo and POST /report/close. */
 static unsigned review(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
 {
@@ -228,11 +246,8 @@ static unsigned review(console *c, struct MHD_Connection *connection, const char
     const bool closes = strcmp(path, CLOSE_PATH) == 0, is_photo = strcmp(path, PHOTO_PATH) == 0;
     uint64_t file = 0;
     cmd_report_ref ref = { .chat = (char *)(uintptr_t)argument(connection, "chat") };
-    if (!is_from_own_page(connection)) {
-        return reject(out, 403, "otherSite");
-    }
-    if (!has_secret(connection, "X-Console-Code", c->code)) {
-        return reject(out, 403, "wrongCode");
+    if (!is_unlocked(c, connection, out)) {
+        return 403;
     }
     if (closes && !c->moderates) {
         return reject(out, 403, "readOnly");
@@ -257,6 +272,43 @@ static unsigned review(console *c, struct MHD_Connection *connection, const char
     return result == CMD_REVIEW_OK ? 200 : reject(out, is_missing ? 404 : 503, errors[result]);
 }
 
+/* ---- tenants, users and chats ---- */
+
+static mesh_fault read_list(console *c, struct MHD_Connection *connection, const char *path, json_t *page)
+{
+    const char *tenant = argument(connection, "tenant"), *after = argument(connection, "after");
+    if (strcmp(path, TENANTS_PATH) == 0) {
+        return cmd_directory_tenants(fresh_requests(c), c->tenant, tenant, after, page);
+    }
+    if (tenant[0] == '\0') {
+        tenant = c->tenant != NULL ? c->tenant : "default";
+    }
+    if (c->tenant != NULL && !mesh_tenant_matches(c->tenant, tenant)) {
+        return FAULT_INVALID;
+    }
+    const Mesh__ScanTarget target =
+        strcmp(path, USERS_PATH) == 0 ? MESH__SCAN_TARGET__SCAN_USERS : MESH__SCAN_TARGET__SCAN_CHATS;
+    return cmd_directory_list(fresh_requests(c), tenant, target, after, page);
+}
+
+static unsigned put_list(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
+{
+    if (!is_unlocked(c, connection, out)) {
+        return 403;
+    }
+    json_t *page = json_object();
+    const mesh_fault fault = read_list(c, connection, path, page);
+    if (fault == FAULT_NONE) {
+        cmd_json_put(&page, out);
+        return 200;
+    }
+    json_decref(page);
+    if (fault == FAULT_INVALID) {
+        return reject(out, 400, "invalidTenant");
+    }
+    return reject(out, 503, fault == FAULT_UNSUPPORTED ? "noIndex" : "noList");
+}
+
 /* ---- HTTP ---- */
 
 /* Handles a request for data and returns the HTTP status code. */
@@ -275,6 +327,8 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
         put_reports(c, out);
     } else if (strcmp(path, "/report/context") == 0 || strcmp(path, PHOTO_PATH) == 0 || strcmp(path, CLOSE_PATH) == 0) {
         return review(c, connection, path, out);
+    } else if (strcmp(path, TENANTS_PATH) == 0 || strcmp(path, USERS_PATH) == 0 || strcmp(path, CHATS_PATH) == 0) {
+        return put_list(c, connection, path, out);
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
     } else if (!find_user(c, connection, &user)) {
@@ -375,7 +429,7 @@ int cmd_console_run(int argc, char **argv)
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "port", "PORT", "port to listen on at 127.0.0.1 (default: any free port)", &port },
-        { "tenant", "TENANT", "list only the reports of this tenant or family, and look up bare user IDs in the tenant",
+        { "tenant", "TENANT", "list only the data of this tenant or family, and look up bare user IDs in the tenant",
           &tenant },
         { "moderate", NULL, "allow closing reports, deleting their messages and banning the senders", &moderate },
         { 0 },

@@ -1,15 +1,16 @@
-/* `parley tenant`: shows a tenant, sets its plan, suspends it, or erases it. */
+/* `parley tenant`: shows a tenant or its usage, sets its plan, suspends it, or erases it. */
 #include <stdio.h>
 #include <string.h>
 
 #include "command/node/args.h"
+#include "command/operator/directory.h"
 #include "command/operator/tenant_erasure.h"
 #include "command/operator/tenant_row.h"
 #include "mesh/version.h"
 
-typedef enum action { SHOW, PLAN, SUSPEND, RESUME, ERASE, N_ACTIONS } action;
+typedef enum action { SHOW, USAGE, PLAN, SUSPEND, RESUME, ERASE, N_ACTIONS } action;
 
-static const char *const action_names[N_ACTIONS] = { "show", "plan", "suspend", "resume", "erase" };
+static const char *const action_names[N_ACTIONS] = { "show", "usage", "plan", "suspend", "resume", "erase" };
 
 typedef struct request {
     action action;
@@ -95,7 +96,8 @@ static int run(const char *dir, const request *r)
     if (!cmd_cluster_open(&u.cluster, dir)) {
         return 1;
     }
-    const bool done = is_possible(&u.cluster, r) && send_request(&u, r);
+    const bool done = r->action == USAGE ? cmd_directory_print_usage(&u, r->tenant)
+                                         : is_possible(&u.cluster, r) && send_request(&u, r);
     cmd_cluster_close(&u.cluster);
     return done ? 0 : 1;
 }
@@ -122,8 +124,9 @@ int cmd_tenant_run(int argc, char **argv)
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { 0 },
     };
-    const cmd_args args = { .usage = "parley tenant show|plan|suspend|resume|erase NAME [PLAN]",
+    const cmd_args args = { .usage = "parley tenant show|usage|plan|suspend|resume|erase NAME [PLAN]",
                             .about = "show     prints the tenant's plan and suspension\n"
+                                     "usage    counts its users, active users and chats\n"
                                      "plan     selects a `plan` section of the config for it\n"
                                      "suspend  rejects its users and stops its notifications\n"
                                      "resume   lifts that suspension\n"
@@ -143,7 +146,7 @@ int cmd_tenant_run(int argc, char **argv)
     r.tenant = words[1];
     r.plan = words[2];
     if (r.action == N_ACTIONS) {
-        return cmd_args_fail("unknown action '%s': use show, plan, suspend, resume or erase", words[0]);
+        return cmd_args_fail("unknown action '%s': use show, usage, plan, suspend, resume or erase", words[0]);
     }
     if (!mesh_tenant_valid(r.tenant)) {
         return cmd_args_fail("invalid tenant '%s': a name has 1 to %d characters of a-z 0-9 -", r.tenant,

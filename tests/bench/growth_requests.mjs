@@ -61,6 +61,7 @@ export const READS = [
   read('keys.query', (f) => ({ chat: f.encrypted })),
   read('keys.restore', () => ({ sessions: ['session0'] })),
   read('user.list', undefined, BY_KEY),
+  read('tenant.usage', undefined, BY_KEY, ALL_PAGES),
   read('chat.list', undefined, BY_KEY),
   read('chat.list, channels', () => ({ kind: 'channel' }), BY_KEY, ALL_PAGES),
   read('user.presence', users, BY_KEY),

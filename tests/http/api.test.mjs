@@ -371,6 +371,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('user.search', { prefix: 'Do' });
   await call('user.list', {}, 200, moderator);
   await call('chat.list', {}, 200, moderator);
+  await call('tenant.usage', {}, 200, moderator);
   await call('user.presence', { users: ['ann'] }, 200, moderator);
   await call('keys.set', { identity: 'i', put: [{ id: 'phone', keys: 'k', one_time_keys: ['once'] }] });
   const [{ user: owner }] = (await call('keys.query', {})).members;

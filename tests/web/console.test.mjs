@@ -291,6 +291,23 @@ test('the user lookup shows its result, or what is wrong with the ID', async () 
   await shoot(page, 'desktop');
 });
 
+test('the list of tenants leads to their users and chats', async () => {
+  const press = (name) => page.getByRole('button', { name, exact: true }).click();
+  await page.fill('#directory-code', 'wrong');
+  await press('Tenants');
+  await shows(page, '#directory-state', 'This is not the code.');
+  await page.fill('#directory-code', server.code);
+  await press('Tenants');
+  await press('Chats: default');
+  await shows(page, '#directory', 'Direct');
+  await press('Users');
+  await press('Look up: default/bob');
+  await shows(page, '#lookup-state', 'No active sessions.');
+  assert.equal(await page.inputValue('#user'), 'default/bob');
+  assert.deepEqual(await findings(page), []);
+  await shoot(page, 'directory');
+});
+
 test('a degraded cluster with mixed versions fits a dark phone screen in Arabic', async () => {
   const phone = await open('about:blank', { locale: 'ar', colorScheme: 'dark', viewport: { width: 360, height: 740 } });
   await phone.route('**/cluster', async (route) => {

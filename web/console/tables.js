@@ -21,7 +21,7 @@ const isolated = (text) => element('bdi', {}, text);
  * @param {string[]} heads
  * @param {Child[][]} rows Missing cells are left empty.
  */
-function fill(id, heads, rows) {
+export function fill(id, heads, rows) {
   update($(id), [
     element('tr', {}, ...heads.map((head) => element('th', { scope: 'col' }, head))),
     ...rows.map((cells) => element('tr', {}, ...heads.map((_, i) => element('td', {}, cells[i] ?? '')))),

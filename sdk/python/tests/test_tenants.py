@@ -46,6 +46,15 @@ def test_every_call_acts_on_the_tenant(site, connect, family, request):
         assert chats_of(copy.tenant(name)) == [chat]
 
 
+def test_usage_adds_up_all_pages(site, connect, request):
+    tenant = connect(url=site.url, key=site.family).tenant(f"org-usage-{request.node.callspec.id}")
+    for chat in range(11):
+        tenant.chat_create(members=[f"u{chat}-{i}" for i in range(200)])
+    until(lambda: tenant.usage()["users"] > 2200)
+    assert tenant.tenant_usage()["next"]
+    assert tenant.usage() == {"users": 2201, "active_day": 0, "active_month": 0, "chats": 11}
+
+
 def test_a_key_never_acts_on_another_tenant_than_the_named_one(site, connect):
     for key, name in ((site.key, "org-1"), (site.family, "default")):
         proxy = Proxy(forward)

@@ -260,6 +260,7 @@ export const rows = [
   // User administration by the backend
   row('user.list', 'users', () => ({ limit: 1 }), backend('admin'), { get: true }),
   row('chat.list', 'chat.list', () => ({ limit: 1, kind: 'direct' }), backend('admin'), { get: true }),
+  row('tenant.usage', 'tenant.usage', () => ({}), backend('admin'), { get: true }),
   row('user.presence', 'presence', (f) => ({ users: [f.peer] }), backend('admin')),
   row('user.set', 'done', (f) => ({ user: f.peer, name: 'Renamed' }), backend('users'), { stores: true }),
   row('user.export', 'user.export', (f) => ({ user: f.peer }), backend('export'), { get: true }),

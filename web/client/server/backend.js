@@ -13,6 +13,7 @@ import { apiUrlOf, lacksActor, requestOf, warn, warnOfOptions } from './argument
 import { eraseTenant } from './erasure.js';
 import { cursorOf, firstRequestOf, itemsOf } from './pagination.js';
 import { checkTenantName, withTenant } from './tenants.js';
+import { usageOf } from './usage.js';
 
 /**
  * @typedef {Record<string, any>} Fields
@@ -91,6 +92,11 @@ export class Backend {
     if (confirm !== true) throw new TypeError(`confirm: must be true, because erasing ${name} cannot be undone`);
     warnOfOptions('eraseTenant', unknown);
     return eraseTenant(name, tenant, { onProgress, signal });
+  }
+
+  /** @param {CallOptions} [options] */
+  usage(options) {
+    return usageOf(this, options);
   }
 
   /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {Promise<any>} */

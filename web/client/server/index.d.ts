@@ -111,6 +111,16 @@ type Arguments<T extends RequestType, M> =
     ? [fields?: RequestOf<T, M>, options?: CallOptions]
     : [fields: RequestOf<T, M>, options?: CallOptions];
 
+/** The counts of a tenant. A user is active if they logged in, received a message or read a chat. */
+export interface Usage {
+  users: number;
+  /** Users who were active in the last 24 hours. */
+  activeDay: number;
+  /** Users who were active in the last 30 days. */
+  activeMonth: number;
+  chats: number;
+}
+
 /** A client of the backend API. Fields and responses use camelCase. M is the type of `metadata`. */
 export declare class Backend<M extends Metadata = Metadata> {
   constructor(options: BackendOptions);
@@ -119,6 +129,8 @@ export declare class Backend<M extends Metadata = Metadata> {
    * or its family.
    */
   tenant(name: string): Backend<M>;
+  /** Counts the users and chats of this backend's tenant. The key needs the permission `admin`. */
+  usage(options?: CallOptions): Promise<Usage>;
   /**
    * Erases all chats, users and files of a tenant. Stop issuing its tokens first. After a failure, repeat the call. The
    * key needs the permissions `read`, `manage`, `erase` and `admin`. The tenant is suspended until a call finishes.

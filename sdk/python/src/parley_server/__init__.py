@@ -6,6 +6,7 @@ from ._erasure import EraseTenantProgress
 from ._errors import ParleyError, ParleyWarning
 from ._stream_buffer import Piece
 from ._token import sign_token
+from ._usage import Usage
 from ._webhook import verify_webhook
 
 __all__ = [
@@ -15,6 +16,7 @@ __all__ = [
     "ParleyError",
     "ParleyWarning",
     "Piece",
+    "Usage",
     "sign_token",
     "types",
     "verify_webhook",

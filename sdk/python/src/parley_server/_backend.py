@@ -16,6 +16,7 @@ from ._pagination import Pager
 from ._stream_source import AsyncSource, Source, stream_async, stream_blocking
 from ._stream_writer import Writer
 from ._transport import RETRY_FOR_S, TIMEOUT_S, Transport
+from ._usage import Usage, usage_of
 from .types import Attachment, DownloadArguments, StreamArguments, Streamed
 
 
@@ -70,6 +71,10 @@ class Backend(Requests):
             on_progress: Receives the totals so far, after each batch.
         """
         return run(erase_tenant(self._transport.for_tenant(name), confirm, on_progress))
+
+    def usage(self) -> Usage:
+        """Counts the users and chats of this backend's tenant. The key needs the permission `admin`."""
+        return run(usage_of(self._transport))
 
     def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """Sends any request, and returns the response. Raises ParleyError if it fails.
@@ -158,6 +163,10 @@ class AsyncBackend(AsyncRequests):
     ) -> EraseTenantProgress:
         """See Backend.erase_tenant."""
         return await erase_tenant(self._transport.for_tenant(name), confirm, on_progress)
+
+    async def usage(self) -> Usage:
+        """See Backend.usage."""
+        return await usage_of(self._transport)
 
     async def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """See Backend.request."""
