@@ -22,20 +22,20 @@ typedef struct mesh_fair_account {
     TAILQ_HEAD(item_list, mesh_fair_item) all, waiting;
 } account;
 
+typedef struct activity {
+    uint64_t last; /* the most recently active user or tenant, or 0 */
+    mesh_ms last_at, shared_until;
+} activity;
+
 struct mesh_fair_queue {
     account root;
     mesh_table *accounts;
-    uint64_t last_user; /* the most recently active user, or 0 */
-    mesh_ms last_active_at, shared_until;
+    activity users, tenants;
 };
 
 mesh_fair_owner mesh_fair_queue_owner(const char *qid, const char *user)
 {
-    char tenant[MESH_TENANT_MAX + 1] = "";
-    for (size_t i = 0; i < MESH_TENANT_MAX && qid[i] != '\0' && qid[i] != '/'; i++) {
-        tenant[i] = qid[i];
-    }
-    return (mesh_fair_owner){ mesh_suspects_id(tenant), mesh_suspects_id(user) };
+    return (mesh_fair_owner){ mesh_suspects_tenant(qid), mesh_suspects_id(user) };
 }
 
 mesh_fair_queue *mesh_fair_queue_new(const mesh_hash_key *key)
@@ -186,23 +186,55 @@ void mesh_fair_queue_set(mesh_fair_item *item, mesh_fair_state state)
 
 /* ---- choices ---- */
 
-static const account *least_served(const account *parent)
+static const account *least_served(const account *parent, mesh_fair_filter *accepts, void *arg)
 {
-    const account *best = TAILQ_FIRST(&parent->turns);
-    for (const account *a = best; a != NULL && best->n_running > 0; a = TAILQ_NEXT(a, turn)) {
-        if (a->n_running < best->n_running) {
+    const account *best = NULL;
+    for (const account *a = TAILQ_FIRST(&parent->turns); a != NULL; a = TAILQ_NEXT(a, turn)) {
+        const bool is_better = best == NULL || a->n_running < best->n_running;
+        if (is_better && (accepts == NULL || accepts(arg, a->key.tenant, a->n_running))) {
             best = a;
+            if (best->n_running == 0) {
+                break;
+            }
         }
     }
     return best;
 }
 
+static void *next_in(const account *tenant)
+{
+    const account *user = tenant != NULL ? least_served(tenant, NULL, NULL) : NULL;
+    return user != NULL ? TAILQ_FIRST(&user->waiting)->data : NULL;
+}
+
 void *mesh_fair_queue_next(const mesh_fair_queue *queue)
 {
-    if (queue->root.n_waiting == 0) {
-        return NULL;
+    return mesh_fair_queue_next_if(queue, NULL, NULL);
+}
+
+void *mesh_fair_queue_next_if(const mesh_fair_queue *queue, mesh_fair_filter *accepts, void *arg)
+{
+    return next_in(least_served(&queue->root, accepts, arg));
+}
+
+void *mesh_fair_queue_next_of(const mesh_fair_queue *queue, uint64_t tenant)
+{
+    return next_in(find(queue, tenant, 0));
+}
+
+void *mesh_fair_queue_behind(const mesh_fair_item *item)
+{
+    const mesh_fair_item *next = TAILQ_NEXT(item, waiting);
+    return next != NULL ? next->data : NULL;
+}
+
+bool mesh_fair_queue_has_slot(const mesh_fair_queue *queue, uint64_t tenant, size_t slots, mesh_ms now)
+{
+    if (queue->root.n_running >= slots) {
+        return false;
     }
-    return TAILQ_FIRST(&least_served(least_served(&queue->root))->waiting)->data;
+    const account *a = mesh_fair_queue_has_tenants(queue, now) ? find(queue, tenant, 0) : NULL;
+    return a == NULL || a->n_running < slots - slots / 4;
 }
 
 /* Searches the tenant's users that have more than `above` items, largest first. */
@@ -237,18 +269,38 @@ void *mesh_fair_queue_excess(const mesh_fair_queue *queue, mesh_fair_owner owner
     return data;
 }
 
+static void note(activity *a, uint64_t id, mesh_ms active_ms, mesh_ms now)
+{
+    if (a->last != 0 && a->last != id) {
+        a->shared_until = a->last_at + active_ms;
+    }
+    a->last = id;
+    a->last_at = now;
+}
+
 void mesh_fair_queue_note_user(mesh_fair_queue *queue, uint64_t user, mesh_ms now)
 {
-    if (queue->last_user != 0 && queue->last_user != user) {
-        queue->shared_until = queue->last_active_at + MESH_FAIR_SHARED_MS;
-    }
-    queue->last_user = user;
-    queue->last_active_at = now;
+    note(&queue->users, user, MESH_FAIR_SHARED_MS, now);
 }
 
 bool mesh_fair_queue_is_shared(const mesh_fair_queue *queue, mesh_ms now)
 {
-    return now < queue->shared_until;
+    return now < queue->users.shared_until;
+}
+
+void mesh_fair_queue_note_tenant(mesh_fair_queue *queue, uint64_t tenant, mesh_ms now)
+{
+    note(&queue->tenants, tenant, MESH_FAIR_TENANTS_MS, now);
+}
+
+bool mesh_fair_queue_has_tenants(const mesh_fair_queue *queue, mesh_ms now)
+{
+    return now < queue->tenants.shared_until;
+}
+
+size_t mesh_fair_queue_tenant_running(const mesh_fair_item *item)
+{
+    return item->user->parent->n_running;
 }
 
 size_t mesh_fair_queue_user_running(const mesh_fair_item *item)

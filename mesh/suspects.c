@@ -5,13 +5,23 @@
 #include <string.h>
 
 /* FNV-1a. It needs no secret key, because a collision only lets two users count as one. */
-uint64_t mesh_suspects_id(const char *user)
+static uint64_t hash_until(const char *text, char end)
 {
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    for (; *user != '\0'; user++) {
-        hash = (hash ^ (uint8_t)*user) * UINT64_C(0x100000001b3);
+    for (; *text != '\0' && *text != end; text++) {
+        hash = (hash ^ (uint8_t)*text) * UINT64_C(0x100000001b3);
     }
     return hash != 0 ? hash : 1;
+}
+
+uint64_t mesh_suspects_id(const char *user)
+{
+    return hash_until(user, '\0');
+}
+
+uint64_t mesh_suspects_tenant(const char *qid)
+{
+    return hash_until(qid, '/');
 }
 
 bool mesh_suspects_add(mesh_suspects *suspects, uint64_t user, size_t threshold)
