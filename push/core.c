@@ -30,7 +30,7 @@ struct push_core {
     push_metrics *stat;
     bool stopping;
     push_job *jobs;
-    size_t n_jobs;
+    mesh_tenant_usage *usage; /* counts the jobs */
     push_services services;
     size_t turn; /* round-robin index of the push service that sends next */
 };
@@ -43,6 +43,7 @@ push_core *push_core_new(const push_core_conf *conf)
     core->arena = mesh_arena_new();
     core->rand.state = conf->seed;
     core->stat = push_metrics_new();
+    core->usage = mesh_tenant_usage_new();
     return core;
 }
 
@@ -57,6 +58,7 @@ void push_core_destroy(push_core **core_p)
         push_job_destroy(&job);
     }
     push_service_fini(&core->services);
+    mesh_tenant_usage_destroy(&core->usage);
     push_zones_destroy(&core->zones);
     mesh_arena_destroy(&core->arena);
     push_metrics_destroy(&core->stat);
@@ -70,8 +72,8 @@ static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *o
 {
     mesh_arena_reset(core->arena);
     push_job_respond(job, core->arena, now, out);
+    mesh_tenant_usage_remove(core->usage, job->tenant, 1);
     push_job_destroy(&job);
-    core->n_jobs--;
 }
 
 /* Records a device's delivery result, and responds to the store once all devices of the job have one. If the
@@ -99,7 +101,7 @@ static mesh_ms jitter(push_core *core, mesh_ms most)
 static mesh_ms after_pause(push_core *core, const push_notification *notification, mesh_time now)
 {
     const push_service *service = notification->service;
-    mesh_ms until = push_sender_paused_until(&service->sender, notification->user);
+    mesh_ms until = push_sender_paused_until(&service->sender, notification->owner);
     mesh_ms down = service->sender.down_at > 0 ? now.mono - service->sender.down_at : 0;
     mesh_ms spread = mesh_earlier(mesh_later(down / 4, PUSH_JITTER_MS), PUSH_JITTER_MAX_MS);
     return now.wall + mesh_later(until - now.mono, 0) + jitter(core, spread);
@@ -122,12 +124,14 @@ static const char *queue(push_core *core, push_notification *notification, const
         *until = now.wall + PUSH_PAUSE_MS + jitter(core, PUSH_JITTER_MAX_MS);
         return "no key for this platform";
     }
-    push_service *service = push_service_get(&core->services, name, device->target->platform, now);
+    const bool is_exempt = mesh_tenant_usage_is_exempt(core->usage, notification->owner.tenant, PUSH_JOBS_MAX);
+    const size_t places = PUSH_SENDERS_MAX + (is_exempt ? PUSH_SENDERS_RESERVED : 0);
+    push_service *service = push_service_get(&core->services, name, device->target->platform, places, now);
     if (!service) {
         *until = now.wall + PUSH_BUSY_MS;
         return "busy";
     }
-    if (now.mono < push_sender_paused_until(&service->sender, notification->user)) {
+    if (now.mono < push_sender_paused_until(&service->sender, notification->owner)) {
         notification->service = service;
         *until = after_pause(core, notification, now);
         return service->why;
@@ -174,7 +178,7 @@ static void begin(push_core *core, push_notification *notification, const Mesh__
         settle(core, notification, verdict.verdict, verdict.reason, verdict.until, now, out);
         return;
     }
-    notification->user = mesh_suspects_id(message->user);
+    notification->owner = mesh_fair_queue_owner(message->user, message->user);
     notification->queued_at = now.mono;
     notification->decided_at = now.wall;
     notification->sent_upto = device->notified_upto;
@@ -202,9 +206,12 @@ void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_s
         mesh_log(MESH_WARN, "push_job_malformed", "devices=%zu", message->n_devices);
         return;
     }
-    const char *closed = core->stopping ? "node stops" : core->n_jobs >= PUSH_JOBS_MAX ? "busy" : NULL;
+    const uint64_t tenant = mesh_suspects_tenant(message->user);
+    const bool is_full = !mesh_tenant_usage_has_room(core->usage, tenant, PUSH_JOBS_MAX);
+    const char *closed = core->stopping ? "node stops" : is_full ? "busy" : NULL;
     push_job *job = push_job_new(&core->jobs, from, packed, message->n_devices);
-    core->n_jobs++;
+    job->tenant = tenant;
+    mesh_tenant_usage_add(core->usage, tenant, 1);
     job->open++; /* Count one extra pending result. Otherwise settle could free the job before this loop ends. */
     for (size_t i = 0; i < job->n; i++) {
         if (closed) {
@@ -231,7 +238,8 @@ void push_core_down(push_core *core, mesh_peer store)
  * notifications queued for the service share one token. */
 static bool next_access_task(push_service *service, mesh_time now, push_task *task)
 {
-    if (service->sender.platform != FCM || service->fetching || !service->first || now.mono < service->fetch_at) {
+    if (service->sender.platform != FCM || service->fetching || TAILQ_EMPTY(&service->queue) ||
+        now.mono < service->fetch_at) {
         return false;
     }
     service->fetching = true;
@@ -291,10 +299,25 @@ bool push_core_next(push_core *core, mesh_time now, push_task *task)
 
 /* ---- responses ---- */
 
-static void log_service_error(const push_service *service, const push_response *response, mesh_time now)
+static bool is_paused(const push_service *service, uint64_t tenant, mesh_time now)
 {
-    if (response->rate_action == PUSH_PAUSE &&
-        (response->affects_all || push_sender_paused(&service->sender, now.mono))) {
+    return push_sender_paused(&service->sender, now.mono) ||
+           now.mono < mesh_breaker_paused_until(service->sender.breaker, tenant);
+}
+
+/* Returns the queued notifications of a paused tenant to their stores. */
+static void defer_tenant(push_core *core, push_service *service, uint64_t tenant, mesh_time now, mesh_out *out)
+{
+    for (push_notification *queued; (queued = mesh_fair_queue_next_of(service->shares, tenant)) != NULL;) {
+        push_service_take(service, queued);
+        settle(core, queued, HELD, service->why, after_pause(core, queued, now), now, out);
+    }
+}
+
+static void log_service_error(const push_service *service, uint64_t tenant, const push_response *response,
+                              mesh_time now)
+{
+    if (response->rate_action == PUSH_PAUSE && (response->affects_all || is_paused(service, tenant, now))) {
         mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", service->sender.name, response->reason);
     } else if (response->flags & (PUSH_OUR_FAULT | PUSH_CONFIG_FAULT)) {
         mesh_log(MESH_WARN, "push_refused", "sender=%s reason=%s", service->sender.name, response->reason);
@@ -393,18 +416,23 @@ unsigned push_core_answered(push_core *core, void *ticket, const mesh_http_reply
     classify_response(core, notification, reply, now, &response);
     if (!notification->job) {
         handle_access_response(core, service, &response, lifetime, now);
-        log_service_error(service, &response, now);
+        log_service_error(service, MESH_BREAKER_ALL, &response, now);
         return 0;
     }
     push_service_finish(service, notification);
-    push_sender_record(&service->sender, notification->user, &response, now.mono);
-    log_service_error(service, &response, now);
+    const mesh_fair_owner owner = notification->owner;
+    push_sender_record(&service->sender, owner, mesh_fair_queue_has_tenants(service->shares, now.mono), &response,
+                       now.mono);
+    log_service_error(service, owner.tenant, &response, now);
     if ((response.flags & PUSH_NEW_TOKEN) && reply->token_at >= service->access_received_at) {
         /* The rejected access token is still the current one, so discard it and fetch a new one immediately. */
         service->access_ends_at = 0;
         service->fetch_at = 0;
     }
     settle_answered(core, notification, &response, now, out);
+    if (is_paused(service, owner.tenant, now)) {
+        defer_tenant(core, service, owner.tenant, now, out);
+    }
     return response.flags;
 }
 
@@ -436,11 +464,15 @@ mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out)
     for (size_t i = 0; i < core->services.n; i++) {
         push_service *service = core->services.all[i];
         bool paused = push_sender_paused(&service->sender, now.mono);
-        while (service->first && (paused || is_stale(core, service->first, now))) {
-            mesh_ms until = paused ? after_pause(core, service->first, now) : now.wall;
-            settle(core, push_service_take(service), HELD, paused ? service->why : "waited", until, now, out);
+        push_notification *first;
+        while ((first = TAILQ_FIRST(&service->queue)) != NULL && (paused || is_stale(core, first, now))) {
+            mesh_ms until = paused ? after_pause(core, first, now) : now.wall;
+            push_service_take(service, first);
+            settle(core, first, HELD, paused ? service->why : "waited", until, now, out);
         }
-        next = service->first ? mesh_earlier(next, service->first->queued_at + PUSH_STALE_MS) : next;
+        if (first) {
+            next = mesh_earlier(next, first->queued_at + PUSH_STALE_MS);
+        }
     }
     return next;
 }
@@ -452,7 +484,7 @@ void push_core_stop(push_core *core)
 
 bool push_core_is_idle(const push_core *core)
 {
-    return core->n_jobs == 0;
+    return core->jobs == NULL;
 }
 
 void push_core_print_stats(const push_core *core, const char *node, mesh_buf *out)
@@ -460,8 +492,8 @@ void push_core_print_stats(const push_core *core, const char *node, mesh_buf *ou
     size_t in_flight[PUSH_PLATFORMS] = { 0 }, paused[PUSH_PLATFORMS] = { 0 };
     for (size_t i = 0; i < core->services.n; i++) {
         const push_sender *sender = &core->services.all[i]->sender;
-        in_flight[sender->platform] += sender->in_flight;
-        paused[sender->platform] += sender->paused_until > 0;
+        in_flight[sender->platform] += mesh_tenant_usage_total(core->services.all[i]->in_flight);
+        paused[sender->platform] += sender->paused_until > 0 || sender->down_at > 0;
     }
-    push_metrics_print(core->stat, node, core->n_jobs, in_flight, paused, out);
+    push_metrics_print(core->stat, node, mesh_tenant_usage_total(core->usage), in_flight, paused, out);
 }

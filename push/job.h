@@ -3,15 +3,17 @@
 #define PUSH_JOB_H
 
 #include "mesh/arena.h"
+#include "mesh/fair_queue.h"
 #include "mesh/msg/out.h"
 #include "push/response.h"
 
-typedef struct push_notification {  /* the notification for one device, and its result */
-    struct push_job *job;           /* NULL if this struct stands for an FCM access token request */
-    struct push_service *service;   /* the device's push service, with its queue */
-    struct push_notification *next; /* next in the service's queue */
-    uint64_t user;                  /* mesh_suspects_id of the recipient */
-    mesh_ms queued_at;              /* arrival time (monotonic) */
+typedef struct push_notification {         /* the notification for one device, and its result */
+    struct push_job *job;                  /* NULL if this struct stands for an FCM access token request */
+    struct push_service *service;          /* the device's push service, with its queue */
+    TAILQ_ENTRY(push_notification) queued; /* link in the service's queue */
+    mesh_fair_item share;
+    mesh_fair_owner owner; /* the recipient */
+    mesh_ms queued_at;     /* arrival time (monotonic) */
     /* Wall-clock time at which the push policy was applied. The payload is built later, but as of this time. */
     mesh_ms decided_at;
     mesh_ms expires_at; /* when the notification expires (wall clock) */
@@ -32,6 +34,7 @@ typedef struct push_job {
     struct push_job *next, **link;
     mesh_peer from; /* the store that submitted the job; MESH_NO_PEER after it disconnected */
     size_t open;    /* number of devices that have no delivery result yet */
+    uint64_t tenant;
     uint8_t *packed;
     size_t size, n;
     push_notification notifications[];

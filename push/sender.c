@@ -10,16 +10,23 @@ void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform 
 {
     *sender = (push_sender){ .platform = platform, .window = 1, .accepted_at = MESH_NEVER, .used_at = now };
     snprintf(sender->name, sizeof sender->name, "%s", name);
+    sender->breaker = mesh_breaker_new(PUSH_FAILURES_MAX);
+}
+
+void push_sender_fini(push_sender *sender)
+{
+    mesh_breaker_destroy(&sender->breaker);
 }
 
 bool push_sender_paused(const push_sender *sender, mesh_ms now)
 {
-    return now < sender->paused_until;
+    return now < sender->paused_until || now < mesh_breaker_paused_until(sender->breaker, MESH_BREAKER_ALL);
 }
 
-mesh_ms push_sender_paused_until(const push_sender *sender, uint64_t user)
+mesh_ms push_sender_paused_until(const push_sender *sender, mesh_fair_owner owner)
 {
-    return mesh_later(sender->paused_until, user == sender->paused_user ? sender->user_paused_until : 0);
+    const mesh_ms until = mesh_later(sender->paused_until, mesh_breaker_paused_until(sender->breaker, owner.tenant));
+    return mesh_later(until, owner.user == sender->paused_user ? sender->user_paused_until : 0);
 }
 
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now)
@@ -27,19 +34,21 @@ bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now)
     return sender->accepted_at != MESH_NEVER && now - sender->accepted_at < PUSH_ACCEPTED_MS;
 }
 
-static void pause_for(push_sender *sender, mesh_ms now, mesh_ms length)
+static void mark_down(push_sender *sender, mesh_ms now)
 {
     sender->window = 1;
-    sender->down_at = sender->down_at > 0 ? sender->down_at : now;
-    sender->paused_until = mesh_later(sender->paused_until, now + length);
+    if (sender->down_at == 0) {
+        sender->down_at = now;
+    }
 }
 
-static void slow_down(push_sender *sender, uint64_t user, const push_response *response)
+static void slow_down(push_sender *sender, mesh_fair_owner owner, bool is_shared, const push_response *response)
 {
-    if (response->affects_all || (sender->slowed_user != 0 && sender->slowed_user != user)) {
+    const bool is_another = is_shared ? sender->slowed.tenant != owner.tenant : sender->slowed.user != owner.user;
+    if (response->affects_all || (sender->slowed.user != 0 && is_another)) {
         sender->window = (sender->window + 1) / 2;
     }
-    sender->slowed_user = user;
+    sender->slowed = owner;
 }
 
 static mesh_ms pause_length(const push_response *response, unsigned failures)
@@ -52,39 +61,46 @@ static mesh_ms pause_length(const push_response *response, unsigned failures)
                : mesh_backoff(PUSH_BACKOFF_MS, PUSH_BACKOFF_MAX_MS, failures - PUSH_FAILURES_MAX);
 }
 
-static void record_failure(push_sender *sender, uint64_t user, const push_response *response, mesh_ms now)
+static void record_failure(push_sender *sender, mesh_fair_owner owner, bool is_shared, const push_response *response,
+                           mesh_ms now)
 {
-    if (now < push_sender_paused_until(sender, user)) {
+    if (now < push_sender_paused_until(sender, owner)) {
         /* Ignore failures during a pause. They come from requests that were sent before the pause began. */
         return;
     }
-    slow_down(sender, user, response);
+    slow_down(sender, owner, is_shared, response);
     sender->failures++;
-    bool counts = response->affects_all || mesh_suspects_add(&sender->suspects, user, PUSH_FAILURES_MAX);
-    if (counts && ++sender->counted >= PUSH_FAILURES_MAX) {
-        pause_for(sender, now, pause_length(response, sender->counted));
-    } else if (!counts || response->rate_action == PUSH_PAUSE) {
-        sender->paused_user = user;
+    const mesh_ms pause = pause_length(response, PUSH_FAILURES_MAX);
+    const mesh_breaker_failure failure = { owner, response->affects_all ? MESH_BREAKER_SERVICE : MESH_BREAKER_USER,
+                                           pause, mesh_later(pause, PUSH_BACKOFF_MAX_MS) };
+    const mesh_breaker_effect effect = mesh_breaker_fail(sender->breaker, &failure, now);
+    if (effect >= MESH_BREAKER_PAUSED) {
+        if (!is_shared || push_sender_paused(sender, now)) {
+            mark_down(sender, now);
+        }
+    } else if (effect == MESH_BREAKER_IGNORED || response->rate_action == PUSH_PAUSE) {
+        sender->paused_user = owner.user;
         sender->user_paused_until = now + pause_length(response, sender->failures);
     }
 }
 
-void push_sender_record(push_sender *sender, uint64_t user, const push_response *response, mesh_ms now)
+void push_sender_record(push_sender *sender, mesh_fair_owner owner, bool is_shared, const push_response *response,
+                        mesh_ms now)
 {
     bool web = sender->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
     sender->used_at = now;
     sender->renewed_at = response->flags & PUSH_NEW_CONNECTION ? now : sender->renewed_at;
     if (response->rate_action == PUSH_PAUSE && response->affects_all) {
-        pause_for(sender, now, PUSH_PAUSE_MS);
+        mark_down(sender, now);
+        sender->paused_until = mesh_later(sender->paused_until, now + PUSH_PAUSE_MS);
     } else if (response->rate_action == PUSH_SLOWER) {
-        slow_down(sender, user, response);
+        slow_down(sender, owner, is_shared, response);
     } else if (response->service_failed || response->rate_action == PUSH_PAUSE) {
-        record_failure(sender, user, response, now);
+        record_failure(sender, owner, is_shared, response, now);
     } else if (response->outcome == PUSH_ACCEPTED) {
         sender->accepted_at = now;
         sender->failures = 0;
-        sender->counted = 0;
-        sender->suspects = (mesh_suspects){ 0 };
+        mesh_breaker_succeed(sender->breaker, owner.tenant, now);
         sender->user_paused_until = 0;
         sender->paused_until = 0;
         sender->down_at = 0;

@@ -11,19 +11,21 @@
  * - After a pause, one request probes the service. The others wait until a request is accepted.
  *
  * Users choose their tokens and endpoints, so a failure that these can cause counts once per user (mesh/suspects.h).
- * The failures of a single user pause only that user's notifications, and leave the window unchanged. */
+ * The failures of a single user pause only that user's notifications, and leave the window unchanged. The same
+ * holds for a single tenant, while other tenants use the service (mesh/breaker.h). */
 #ifndef PUSH_SENDER_H
 #define PUSH_SENDER_H
 
-#include "mesh/suspects.h"
+#include "mesh/breaker.h"
 #include "push/response.h"
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */
 /* Maximum number of push services to track. At the limit, a new service replaces the least recently used one that has
  * nothing queued or in flight. If there is none, the job returns to its store. */
 #define PUSH_SENDERS_MAX 512
-#define PUSH_WINDOW_MAX 500    /* maximum requests in flight to APNs, the APNs sandbox or FCM */
-#define PUSH_WEB_WINDOW_MAX 64 /* maximum requests in flight to one Web Push origin */
+#define PUSH_SENDERS_RESERVED 32 /* further services, which the tenant with the most jobs cannot add */
+#define PUSH_WINDOW_MAX 500      /* maximum requests in flight to APNs, the APNs sandbox or FCM */
+#define PUSH_WEB_WINDOW_MAX 64   /* maximum requests in flight to one Web Push origin */
 #define PUSH_PAUSE_MS (3 * 60 * 1000)
 #define PUSH_FAILURES_MAX 3
 #define PUSH_BACKOFF_MS 2000 /* first pause after repeated failures; doubles up to PUSH_BACKOFF_MAX_MS */
@@ -33,14 +35,13 @@
 typedef struct push_sender {
     char name[PUSH_SENDER_NAME_MAX + 1]; /* "apns", "apns-sandbox", "fcm", or "https://host:port" */
     Mesh__PushPlatform platform;
-    unsigned window, in_flight; /* allowed and current number of requests in flight */
-    unsigned failures;          /* failures since the last accepted notification */
-    unsigned counted;           /* those of the failures that count toward a pause of the service */
-    mesh_suspects suspects;
-    uint64_t slowed_user; /* the user whose request was throttled or failed last */
-    uint64_t paused_user; /* the user whose notifications wait until user_paused_until (monotonic) */
+    unsigned window;   /* allowed number of requests in flight */
+    unsigned failures; /* failures since the last accepted notification */
+    mesh_breaker *breaker;
+    mesh_fair_owner slowed; /* whose request was throttled or failed last */
+    uint64_t paused_user;   /* the user whose notifications wait until user_paused_until (monotonic) */
     mesh_ms user_paused_until;
-    /* end of the pause, or 0 if the service is not paused; this and the times below are monotonic */
+    /* end of a pause for invalid credentials, or 0; this and the times below are monotonic */
     mesh_ms paused_until;
     mesh_ms down_at;     /* start of the current outage, or 0 */
     mesh_ms accepted_at; /* when the service last accepted a notification, or MESH_NEVER */
@@ -49,12 +50,14 @@ typedef struct push_sender {
 } push_sender;
 
 void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform platform, mesh_ms now);
-bool push_sender_paused(const push_sender *sender, mesh_ms now);
-/* Returns the end of the pause that applies to a user (mesh_suspects_id), which may be in the past. */
-mesh_ms push_sender_paused_until(const push_sender *sender, uint64_t user);
+void push_sender_fini(push_sender *sender);
+bool push_sender_paused(const push_sender *sender, mesh_ms now); /* for all tenants */
+/* Returns the end of the pause that applies to a user, which may be in the past. */
+mesh_ms push_sender_paused_until(const push_sender *sender, mesh_fair_owner owner);
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now);
 /* Records a completed request. Depending on the response, changes how many requests may be in flight, or pauses the
- * service. */
-void push_sender_record(push_sender *sender, uint64_t user, const push_response *response, mesh_ms now);
+ * service. is_shared is true if other tenants use the service. */
+void push_sender_record(push_sender *sender, mesh_fair_owner owner, bool is_shared, const push_response *response,
+                        mesh_ms now);
 
 #endif

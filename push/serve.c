@@ -109,6 +109,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     check_stop(s, now);
     next = mesh_earlier(next, push_core_turn(s->core, now, s->out));
     push_gateway_send(s->gateway, now);
+    push_webhook_turn(s->hooks, now.mono);
     mesh_link_send(s->link, s->out, now);
     bool stops = s->stop_at != MESH_NEVER;
     if (now.mono >= s->stop_at || (stops && (s->stores_up == 0 || is_quiet(s)))) {

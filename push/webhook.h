@@ -4,6 +4,9 @@
  * The push node persists nothing and leaves retries to the store. The store waits for the result, and submits the job
  * to another push node if none arrives.
  *
+ * The jobs of all shards share a webhook's connections. While several tenants use them over HTTP/1.1, the requests wait
+ * in a fair queue (mesh/fair_queue.h), because the HTTP client would start them in their order of arrival.
+ *
  * The address filter of mesh/http/http.h applies: non-public addresses must be listed in push.allow. Headers and
  * signatures follow Standard Webhooks 1.0.0. */
 #ifndef PUSH_WEBHOOK_H
@@ -21,6 +24,7 @@ typedef struct push_webhooks push_webhooks;
 MESH_MUST mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_webhooks **hooks_p);
 void push_webhook_destroy(push_webhooks **hooks_p);
 void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now);
+void push_webhook_turn(push_webhooks *hooks, mesh_ms now); /* starts queued requests; call it in each loop iteration */
 void push_webhook_down(push_webhooks *hooks, mesh_peer store); /* discards the results for a disconnected store */
 bool push_webhook_is_idle(const push_webhooks *hooks);         /* true if no request is in flight */
 
