@@ -22,6 +22,7 @@
 #include "mesh/log.h"
 #include "mesh/msg/tenant_sync.h"
 #include "mesh/num.h"
+#include "mesh/tenant_usage.h"
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/cache_limits.h"
@@ -330,6 +331,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->enough_space = true;
     core->done_since = MESH_NEVER;
     core->overload.clock = conf->clock;
+    core->overload.admitted = mesh_tenant_usage_new();
     core->held = store_held_new(core);
     core->group = store_group_new(core->conf, core->self, conf->lost);
     store_group_set_bootstrap(core->group, conf->may_bootstrap);
@@ -406,6 +408,7 @@ void store_core_destroy(store_core **core_p)
     store_leases_destroy(&core->leases);
     free(core->tenant_sync);
     store_held_destroy(&core->held);
+    mesh_tenant_usage_destroy(&core->overload.admitted);
     store_follower_warming_destroy(&core->follower_warming);
     store_warming_destroy(&core->warming);
     store_fsm_destroy(&core->fsm);

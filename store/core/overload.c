@@ -1,7 +1,10 @@
 /* Estimates the leader's backlog, and rejects the requests that would add to a long one. */
 #include "store/core/overload.h"
 
+#include <string.h>
+
 #include "mesh/num.h"
+#include "mesh/tenant_usage.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/kv/kv_warm.h"
@@ -128,12 +131,19 @@ static void reject(store_core *core, mesh_peer from, const Mesh__Msg *msg, store
     mesh_stats_add(core->stats, metrics[priority], 1);
 }
 
-bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+/* If another tenant causes the backlog, this one's requests are rejected only after all of that tenant's. */
+static bool is_over_limit(const store_core *core, const Mesh__Msg *msg, store_priority priority, bool yields)
 {
-    const store_priority priority = store_message_type_priority(msg);
-    if (priority == STORE_PRIORITY_ESSENTIAL || mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
-        return true;
+    const uint64_t backlog_ms = store_overload_backlog_ms(core), limit = limit_ms(priority, msg);
+    if (backlog_ms <= limit && !(yields && core->now.mono < core->overload.crowded_until)) {
+        return false;
     }
+    return priority == STORE_PRIORITY_BACKGROUND || backlog_ms > limit + STORE_OVERLOAD_READ_MS ||
+           !mesh_tenant_usage_is_outweighed(core->overload.admitted, mesh_suspects_tenant(msg->key));
+}
+
+static bool admit_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, store_priority priority)
+{
     if (is_later_step(msg)) {
         if (msg->follow_up && msg->body_case == MESH__MSG__BODY_USER_CHATS) { /* such as a session's first list */
             count_start(&core->overload, core->now.mono);
@@ -141,9 +151,7 @@ bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg
         return true;
     }
     const bool yields = priority == STORE_PRIORITY_LOGIN || priority == STORE_PRIORITY_BACKGROUND;
-    const bool is_over_limit = store_overload_backlog_ms(core) > limit_ms(priority, msg) ||
-                               (yields && core->now.mono < core->overload.crowded_until);
-    if (is_over_limit && !takes_login_share(core, msg)) {
+    if (is_over_limit(core, msg, priority, yields) && !takes_login_share(core, msg)) {
         if (!yields) {
             core->overload.crowded_until = core->now.mono + STORE_OVERLOAD_LIST_MS;
         }
@@ -152,6 +160,22 @@ bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg
     }
     if (priority == STORE_PRIORITY_LOGIN || priority == STORE_PRIORITY_LIST) {
         count_start(&core->overload, core->now.mono);
+    }
+    return true;
+}
+
+bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    const store_priority priority = store_message_type_priority(msg);
+    const bool is_essential = priority == STORE_PRIORITY_ESSENTIAL;
+    if ((is_essential && !core->fsm->pacing.is_contended) || mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
+        return true;
+    }
+    if (!is_essential && !admit_read(core, from, msg, priority)) {
+        return false;
+    }
+    if (priority != STORE_PRIORITY_BACKGROUND && strchr(msg->key, '/') != NULL) {
+        mesh_tenant_usage_record(core->overload.admitted, mesh_suspects_tenant(msg->key), 1);
     }
     return true;
 }

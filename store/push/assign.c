@@ -5,15 +5,14 @@
 #include "store/apply/user/push.h"
 #include "store/push/state.h"
 
-mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle)
+mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, size_t limit)
 {
     mesh_peer best = MESH_NO_PEER;
-    bool any = idle || p->reserved_node == MESH_NO_PEER || up[p->reserved_node] == 0;
+    bool any = limit == 1 || p->reserved_node == MESH_NO_PEER || up[p->reserved_node] == 0;
     for (size_t i = 0; i < mesh_conf_nodes(p->fsm->conf); i++) {
         const push_node *node = &p->nodes[i];
         if (up[i] != 0 && mesh_conf_node(p->fsm->conf, (mesh_peer)i)->role == MESH_PUSH && !node->alone &&
-            (any || i != p->reserved_node) && node->n < (idle ? 1 : STORE_PUSH_OUT_MAX) &&
-            (best == MESH_NO_PEER || node->n < p->nodes[best].n)) {
+            (any || i != p->reserved_node) && node->n < limit && (best == MESH_NO_PEER || node->n < p->nodes[best].n)) {
             best = (mesh_peer)i;
         }
     }
@@ -30,6 +29,7 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
     user->again = false;
     TAILQ_INSERT_TAIL(&node->out, user, link);
     node->n++;
+    mesh_fair_queue_set(&user->share, MESH_FAIR_RUNNING);
     node->alone = user->crashes > 1;
     store_push_heap_put(&p->heap, user, now.mono + STORE_PUSH_TIMEOUT_MS);
     MESH_MSG(msg, PUSH_JOB, push_job, job);
@@ -78,7 +78,7 @@ static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time
 static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     push_user *user = TAILQ_FIRST(&p->alone);
-    mesh_peer node = user != NULL ? store_push_choose_node(p, up, true) : MESH_NO_PEER;
+    mesh_peer node = user != NULL ? store_push_choose_node(p, up, 1) : MESH_NO_PEER;
     if (node != MESH_NO_PEER) {
         TAILQ_REMOVE(&p->alone, user, link);
         assign_job(p, user, node, now, arena, out);
@@ -87,21 +87,37 @@ static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time n
         p->reserved_node = MESH_NO_PEER;
         p->reserve_at = now.mono + STORE_PUSH_ALONE_MS;
     } else if (p->reserved_node == MESH_NO_PEER && now.mono >= p->reserve_at) {
-        p->reserved_node = store_push_choose_node(p, up, false);
+        p->reserved_node = store_push_choose_node(p, up, STORE_PUSH_OUT_MAX);
     }
+}
+
+/* Returns the next ready user, and sets *node_p to a push node that has capacity for the job, or to MESH_NO_PEER. */
+static push_user *next_ready(const store_pusher *p, const uint64_t *up, mesh_peer *node_p)
+{
+    push_user *user = TAILQ_FIRST(&p->ready);
+    *node_p = store_push_choose_node(p, up, STORE_PUSH_OUT_MAX);
+    if (*node_p != MESH_NO_PEER) {
+        return user->lookup != NULL ? user : mesh_fair_queue_next(p->shares);
+    }
+    user = mesh_fair_queue_next(p->shares);
+    const size_t running = mesh_fair_queue_tenant_running(&user->share);
+    *node_p = store_push_choose_node(p, up, store_push_limit(STORE_PUSH_OUT_MAX, running));
+    return user;
 }
 
 mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     assign_isolated_job(p, up, now, arena, out);
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {
-        mesh_peer node = store_push_choose_node(p, up, false);
+        mesh_peer node;
+        push_user *user = next_ready(p, up, &node);
         if (node == MESH_NO_PEER) {
             /* No push node has capacity. No timer is needed, because the scheduler runs again when a push node
              * responds or connects. */
             return MESH_NEVER;
         }
-        push_user *user = TAILQ_FIRST(&p->ready);
+        mesh_fair_queue_set(&user->share, MESH_FAIR_RUNNING); /* uses the tenant's turn, even if no job results */
+        mesh_fair_queue_set(&user->share, MESH_FAIR_IDLE);
         TAILQ_REMOVE(&p->ready, user, link);
         assign_job(p, user, node, now, arena, out);
     }

@@ -26,7 +26,8 @@ static Mesh__PushLookup request_for(const Mesh__PushJob *job, const Mesh__PushCh
 
 bool store_push_lookup_start(store_pusher *p, push_user *user, const Mesh__PushJob *job, mesh_time now, mesh_out *out)
 {
-    if (user->lookup != NULL || p->n_lookups >= STORE_PUSH_LOOKUPS) {
+    const size_t own = mesh_fair_queue_user_items(&user->share); /* a tenant has one owner */
+    if (user->lookup != NULL || p->n_lookups >= store_push_limit(STORE_PUSH_LOOKUPS, own)) {
         return false;
     }
     /* The complement keeps these IDs apart from those of slot moves, which also receive faults from other shards. */

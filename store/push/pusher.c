@@ -17,6 +17,7 @@ store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed)
     store_pusher *p = mesh_alloc(sizeof *p);
     p->fsm = fsm;
     p->users = mesh_table_new(fsm->hash_key);
+    p->shares = mesh_fair_queue_new(fsm->hash_key);
     p->corr = seed;
     p->n_nodes = mesh_conf_peers(fsm->conf);
     p->nodes = mesh_alloc(p->n_nodes * sizeof *p->nodes);
@@ -44,6 +45,7 @@ void store_pusher_destroy(store_pusher **p_p)
         free(user);
     }
     mesh_table_destroy(&p->users);
+    mesh_fair_queue_destroy(&p->shares);
     free(p->heap.users);
     free(p->nodes);
     free(p);
@@ -89,22 +91,56 @@ void store_pusher_remove_user(store_pusher *p, push_user *user)
         TAILQ_REMOVE(&p->asks, user, link);
     }
     store_push_lookup_stop(p, user);
+    mesh_fair_queue_remove(p->shares, &user->share);
     mesh_table_remove(p->users, mesh_table_str(user->id));
     free(user);
+}
+
+static bool can_drop(const void *data)
+{
+    const push_user *user = data;
+    return user->crashes == 0 && (user->state == PUSH_WAITS || user->share.state == MESH_FAIR_WAITING);
+}
+
+/* Returns true if a user of this tenant fits. A later scan finds the user who is left out. */
+static bool make_room(store_pusher *p, mesh_fair_owner owner)
+{
+    if (mesh_table_size(p->users) < STORE_PUSH_USERS) {
+        return true;
+    }
+    p->rescan = true;
+    push_user *user = mesh_fair_queue_excess(p->shares, owner, can_drop);
+    if (user == NULL) {
+        return false;
+    }
+    if (user->state == PUSH_READY) {
+        TAILQ_REMOVE(&p->ready, user, link);
+    }
+    store_pusher_remove_user(p, user);
+    return true;
+}
+
+static void add_user(store_pusher *p, const char *id, mesh_time now)
+{
+    const mesh_fair_owner owner = mesh_fair_queue_owner(id, "");
+    mesh_fair_queue_note_tenant(p->shares, owner.tenant, now.mono);
+    if (!make_room(p, owner)) {
+        return;
+    }
+    size_t size = strlen(id) + 1;
+    push_user *user = mesh_alloc(sizeof *user + size);
+    user->blamed = MESH_NO_PEER;
+    memcpy(user->id, id, size);
+    mesh_table_put(p->users, mesh_table_str(user->id), user);
+    mesh_fair_queue_add(p->shares, &user->share, owner, user);
+    begin(p, user, now);
 }
 
 void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 {
     push_user *user = mesh_table_get(p->users, mesh_table_str(id));
-    if (user == NULL && mesh_table_size(p->users) >= STORE_PUSH_USERS) {
-        p->rescan = true;
-    } else if (user == NULL) {
-        size_t size = strlen(id) + 1;
-        user = mesh_alloc(sizeof *user + size);
-        user->blamed = MESH_NO_PEER;
-        memcpy(user->id, id, size);
-        mesh_table_put(p->users, mesh_table_str(user->id), user);
-        begin(p, user, now);
+    if (user == NULL) {
+        add_user(p, id, now);
     } else if (is_in_flight(user)) {
         user->again = true;
     } else if (user->state == PUSH_WAITS && user->due > now.mono + STORE_PUSH_ACTIVE_MS) {
@@ -144,6 +180,9 @@ static void make_ready(store_pusher *p, push_user *user, mesh_time now)
     struct push_list *list = user->crashes < 2 ? &p->ready : user->crashes == 2 ? &p->alone : &p->to_suspend;
     user->state = PUSH_READY;
     user->since = now.mono;
+    if (list == &p->ready) {
+        mesh_fair_queue_set(&user->share, MESH_FAIR_WAITING);
+    }
     if (user->lookup != NULL) {
         TAILQ_INSERT_HEAD(list, user, link); /* the user has been through the queue already */
     } else {
@@ -157,6 +196,7 @@ static void take_back(store_pusher *p, push_user *user)
     push_node *node = &p->nodes[user->node];
     TAILQ_REMOVE(&node->out, user, link);
     store_push_heap_remove(&p->heap, user);
+    mesh_fair_queue_set(&user->share, MESH_FAIR_IDLE);
     node->n--;
     node->alone = false;
 }
@@ -249,7 +289,7 @@ void store_pusher_applied(store_pusher *p, const Mesh__PushFates *fates, mesh_ti
 const char *store_pusher_test(store_pusher *p, const char *id, const uint64_t *up, mesh_time now)
 {
     push_user *user = mesh_table_get(p->users, mesh_table_str(id));
-    if (store_push_choose_node(p, up, false) == MESH_NO_PEER) {
+    if (store_push_choose_node(p, up, STORE_PUSH_OUT_MAX) == MESH_NO_PEER) {
         return "no_push_node";
     }
     if (user != NULL && user->state != PUSH_WAITS) {

@@ -7,6 +7,8 @@
 #include "store/apply/user/push.h"
 #include "store/push/state.h"
 
+#define CROWDED_STEP_MS 100
+
 void store_pusher_scan(store_pusher *p)
 {
     if (p->scanning && p->cursor.size > 0) {
@@ -37,6 +39,11 @@ static mesh_err look(store_pusher *p, const char *user, mesh_time now)
     return err;
 }
 
+static bool is_crowded(const store_pusher *p)
+{
+    return mesh_table_size(p->users) >= STORE_PUSH_USERS / 2;
+}
+
 static void scan_step(store_pusher *p, mesh_time now)
 {
     store_pace pace = store_pace_begin(&p->fsm->pacing);
@@ -51,12 +58,13 @@ static void scan_step(store_pusher *p, mesh_time now)
     }
     p->scanning = !store_fsm_close_scan(p->fsm, &scan);
     p->fsm->error = err == MESH_OK ? p->fsm->error : MESH_CORRUPT;
-    p->step_at = now.mono + store_pace_pause_ms(&pace, 0);
+    p->step_at = now.mono + mesh_later(store_pace_pause_ms(&pace, 0), is_crowded(p) ? CROWDED_STEP_MS : 0);
 }
 
 mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now)
 {
-    bool room = mesh_table_size(p->users) < STORE_PUSH_USERS / 2;
+    /* One tenant's backlog only slows the scan, because the registrations of another tenant may lie ahead. */
+    bool room = !is_crowded(p) || mesh_fair_queue_has_tenants(p->shares, now.mono);
     if (!p->scanning && room && (p->rescan || now.mono >= p->scan_at)) {
         store_pusher_scan(p);
     }

@@ -4,6 +4,7 @@
 
 #include <sys/queue.h>
 
+#include "mesh/fair_queue.h"
 #include "mesh/table.h"
 #include "store/push/pusher.h"
 
@@ -37,6 +38,7 @@ typedef struct push_user {
      * `ready`, `alone` or `to_suspend`, depending on `crashes`. In PUSH_OUT it is the push node's list of jobs, `out`.
      * In PUSH_LOGGED it is `idle`, if the user needed no notification. */
     TAILQ_ENTRY(push_user) link;
+    mesh_fair_item share; /* waits while the user is in `ready`, and runs in PUSH_OUT */
     char id[];
 } push_user;
 TAILQ_HEAD(push_list, push_user);
@@ -56,6 +58,7 @@ typedef struct push_heap { /* min-heap by `due` */
 struct store_pusher {
     store_fsm *fsm;
     mesh_table *users; /* owns the users, keyed by ID */
+    mesh_fair_queue *shares;
     push_heap heap;
     struct push_list asks, ready, alone, to_suspend;
     struct push_list idle; /* users whose check found that no notification is needed; see store_pusher_idle */
@@ -75,6 +78,12 @@ struct store_pusher {
     mesh_ms step_at;  /* the scan yields to requests until then */
     store_key cursor; /* where the scan resumes */
 };
+
+/* Returns a shared limit as it applies to a tenant that uses `own` of it. */
+static inline size_t store_push_limit(size_t limit, size_t own)
+{
+    return own < limit / 4 ? limit + limit / 4 : limit;
+}
 
 /* heap.c */
 /* Inserts the user, or changes the deadline of a user who is already in the heap. */
@@ -101,9 +110,9 @@ void store_push_lookup_complete(store_pusher *p, const push_user *user, Mesh__Pu
 void store_push_lookup_stop(store_pusher *p, push_user *user); /* frees the responses, if there are any */
 
 /* assign.c */
-/* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. If `idle` is set, only
- * nodes without jobs are considered. */
-mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle);
+/* Returns the push node with the fewest jobs if it has fewer than `limit`, or else MESH_NO_PEER. The reserved node is
+ * considered only with a limit of 1. */
+mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, size_t limit);
 /* Sends push nodes a job for each user whose notification is due, as far as their capacity allows. Returns the next
  * deadline. */
 mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);

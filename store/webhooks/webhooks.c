@@ -2,6 +2,7 @@
  * push/webhook.c makes the HTTP requests. */
 #include "store/webhooks/webhooks.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -156,6 +157,7 @@ static void queue_open(store_webhooks *h, hook_queue *q, const char *name)
     q->chats = mesh_table_new_seeded(mesh_rand_next(&h->rand));
     q->shares = mesh_fair_queue_new(h->fsm->hash_key);
     q->retries = mesh_fair_queue_new(h->fsm->hash_key);
+    q->breaker = mesh_breaker_new(STORE_WEBHOOKS_FAILURES);
     TAILQ_INIT(&q->waits);
     TAILQ_INIT(&q->out);
     TAILQ_INIT(&q->to_log);
@@ -171,6 +173,7 @@ static void queue_close(hook_queue *q)
     mesh_table_destroy(&q->chats);
     mesh_fair_queue_destroy(&q->shares);
     mesh_fair_queue_destroy(&q->retries);
+    mesh_breaker_destroy(&q->breaker);
     q->name[0] = '\0';
 }
 
@@ -257,36 +260,41 @@ static void set_slow(hook_queue *q, uint64_t user, bool is_slow)
     }
 }
 
-static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
+/* Returns the chat's backoff after this many earlier failures, without jitter. */
+static mesh_ms backoff_ms(const hook_queue *q, const hook_chat *chat, unsigned failures, mesh_time now)
 {
-    bool dead = q->failures >= STORE_WEBHOOKS_FAILURES && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
-    mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_BACKOFF_MS
-                         : mesh_backoff(STORE_WEBHOOKS_BACKOFF_MS, STORE_WEBHOOKS_BACKOFF_MAX_MS, failures - 1);
-    return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
+    if (mesh_breaker_is_open(q->breaker, chat->owner.tenant) && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS) {
+        return STORE_WEBHOOKS_DEAD_BACKOFF_MS;
+    }
+    return mesh_backoff(STORE_WEBHOOKS_BACKOFF_MS, STORE_WEBHOOKS_BACKOFF_MAX_MS, failures);
 }
 
-/* Returns the failed chat that is retried next, or NULL. */
-static hook_chat *next_retry(const hook_queue *q)
+/* Ends the backoff of the tenant's failed chats, or of all with MESH_BREAKER_ALL. */
+static void resume(hook_queue *q, uint64_t tenant)
 {
-    hook_chat *chat = mesh_fair_queue_next(q->retries);
-    return chat != NULL ? chat : TAILQ_FIRST(&q->waits);
-}
-
-/* Resets the failure state after a successful delivery. If the webhook was paused, its waiting chats are retried
- * immediately. */
-static void recover(hook_queue *q)
-{
-    hook_chat *chat;
-    while (q->failures >= STORE_WEBHOOKS_FAILURES && (chat = next_retry(q)) != NULL) {
+    const bool all = tenant == MESH_BREAKER_ALL;
+    hook_chat *chat, *next;
+    while ((chat = all ? mesh_fair_queue_next(q->retries) : mesh_fair_queue_next_of(q->retries, tenant)) != NULL) {
         move(q, chat, HOOK_READY, 0);
     }
-    if (q->failures >= STORE_WEBHOOKS_FAILURES) {
+    for (chat = TAILQ_FIRST(&q->waits); chat != NULL; chat = next) {
+        next = TAILQ_NEXT(chat, link);
+        if (all || chat->owner.tenant == tenant) {
+            move(q, chat, HOOK_READY, 0);
+        }
+    }
+}
+
+/* Resets the failure state after a successful delivery. The chats whose pause this ends are retried immediately. */
+static void recover(hook_queue *q, uint64_t tenant, mesh_ms now)
+{
+    if (mesh_breaker_is_open(q->breaker, tenant)) {
+        resume(q, mesh_breaker_is_open(q->breaker, MESH_BREAKER_ALL) ? MESH_BREAKER_ALL : tenant);
         mesh_log(MESH_INFO, "hook_back", "hook=%s", q->name);
     }
-    q->failures = 0;
-    q->suspects = (mesh_suspects){ 0 };
+    mesh_breaker_succeed(q->breaker, tenant, now);
     q->failing_since = 0;
-    q->paused_until = 0;
+    q->paused_tenant = 0;
 }
 
 /* Retries the webhook now: cancels its pause and the backoff of each of its chats. The failure count is kept. A webhook
@@ -301,21 +309,33 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
     for (hook_chat *chat = TAILQ_FIRST(&q->waits); chat != NULL; chat = TAILQ_NEXT(chat, link)) {
         chat->due = 0;
     }
-    q->paused_until = 0;
+    mesh_breaker_end_pauses(q->breaker);
 }
 
-/* Returns true if this failed delivery counts toward pausing the whole webhook.
- *
- * If the request reached the backend, its events may be the cause. Each chat and each user then counts only once.
- *
- * While the webhook is paused, only the failure of a job that probes the backend after the pause counts. */
-static bool counts(hook_queue *q, const hook_chat *chat, mesh_time now)
+/* If the request reached the backend, its events may be the cause. Each chat and each user then counts only once toward
+ * opening the circuit breaker. Once it is open, each failed probe counts. */
+static void update_breaker(hook_queue *q, const hook_chat *chat, mesh_ms jitter_percent, mesh_time now)
 {
-    if (q->failures >= STORE_WEBHOOKS_FAILURES) {
-        return now.mono >= q->paused_until;
+    mesh_breaker_failure failure = { .owner = { chat->owner.tenant, chat->user }, .cause = MESH_BREAKER_USER };
+    if (q->unreachable) {
+        failure.cause = MESH_BREAKER_SERVICE;
+    } else if (mesh_breaker_is_open(q->breaker, chat->owner.tenant)) {
+        failure.cause = MESH_BREAKER_TENANT;
+    } else if (chat->failures > 0) {
+        return;
     }
-    return q->unreachable ||
-           (chat->failures == 0 && mesh_suspects_add(&q->suspects, chat->user, STORE_WEBHOOKS_FAILURES));
+    failure.first_pause_ms = backoff_ms(q, chat, 0, now) * (100 + jitter_percent) / 100;
+    failure.max_pause_ms = backoff_ms(q, chat, UINT_MAX, now) * (100 + jitter_percent) / 100;
+    const mesh_breaker_effect effect = mesh_breaker_fail(q->breaker, &failure, now.mono);
+    if (effect >= MESH_BREAKER_PAUSED) {
+        q->paused_tenant = chat->owner.tenant;
+    }
+    if (effect == MESH_BREAKER_OPENED) {
+        const char *tenant = mesh_breaker_is_open(q->breaker, MESH_BREAKER_ALL) ? "*" : chat->id;
+        mesh_log(MESH_WARN, "hook_failing", "hook=%s reason=%s next=%s tenant=%.*s", q->name, q->error,
+                 "no events are lost: delivery is retried with exponential backoff; see parley hooks",
+                 (int)strcspn(tenant, "/"), tenant);
+    }
 }
 
 static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
@@ -331,21 +351,15 @@ static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__
         return;
     }
     chat->truncated = false; /* the backend's limit may be raised before the retry */
-    bool says = counts(q, chat, now);
-    q->failures += says ? 1 : 0;
     q->failing_since = q->failing_since != 0 ? q->failing_since : now.wall;
     q->error_at = now.wall;
     mesh_utf8_format(q->error, sizeof q->error, "%s", answer->reason);
     chat->failing_since = chat->failures == 0 ? now.wall : chat->failing_since;
-    move(q, chat, HOOK_WAITS, now.mono + backoff_ms(h, q, chat->failures + 1, now));
+    const mesh_ms backoff = backoff_ms(q, chat, chat->failures, now);
+    const mesh_ms jitter = (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)backoff / 4 + 1);
+    update_breaker(q, chat, 100 * jitter / backoff, now);
+    move(q, chat, HOOK_WAITS, now.mono + backoff + jitter);
     chat->failures++;
-    if (says && q->failures >= STORE_WEBHOOKS_FAILURES) {
-        if (q->failures == STORE_WEBHOOKS_FAILURES) {
-            mesh_log(MESH_WARN, "hook_failing", "hook=%s reason=%s next=%s", q->name, q->error,
-                     "no events are lost: delivery is retried with exponential backoff; see parley hooks");
-        }
-        q->paused_until = now.mono + backoff_ms(h, q, q->failures - STORE_WEBHOOKS_FAILURES + 1, now);
-    }
 }
 
 /* Records a successful delivery that took `took` ms. */
@@ -370,7 +384,7 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
         mesh_ms took = now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS);
         set_slow(q, chat->user, answer->interrupted || took >= STORE_WEBHOOKS_SLOW_MS);
         if (answer->ok) {
-            recover(q);
+            recover(q, chat->owner.tenant, now.mono);
             note_answer(q, took, now);
             mesh_stats_add(h->fsm->stats, STORE_M_HOOK_EVENTS, chat->events);
             move(q, chat, HOOK_TO_LOG, 0);
@@ -462,6 +476,8 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     chat->user = user_of(job);
     chat->next_user = unknown_user();
     mesh_fair_queue_note_user(q->shares, chat->user, now.mono);
+    mesh_fair_queue_note_tenant(q->shares, chat->owner.tenant, now.mono);
+    mesh_fair_queue_note_tenant(q->retries, chat->owner.tenant, now.mono);
     job->truncated = chat->truncated;
     move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_TIMEOUT_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
@@ -509,46 +525,90 @@ static void take_due(store_webhooks *h, hook_queue *q, mesh_time now)
     }
 }
 
-/* Returns `chat`, or NULL if its user is slow and must leave the remaining slots free for other active users. */
+/* Returns `chat`, or NULL if its tenant or its slow user must leave the remaining slots free for others. */
 static hook_chat *within_share(const store_webhooks *h, const hook_queue *q, hook_chat *chat, mesh_ms now)
 {
-    if (chat == NULL || q->slow_users[chat->owner.user % STORE_WEBHOOKS_SLOW_USERS] != chat->owner.user ||
+    if (chat == NULL || !mesh_fair_queue_has_slot(q->shares, chat->owner.tenant, h->concurrency, now)) {
+        return NULL;
+    }
+    if (q->slow_users[chat->owner.user % STORE_WEBHOOKS_SLOW_USERS] != chat->owner.user ||
         !mesh_fair_queue_is_shared(q->shares, now)) {
         return chat;
     }
     return mesh_fair_queue_user_running(&chat->share) < h->concurrency - h->concurrency / 4 ? chat : NULL;
 }
 
-/* Returns the chat that gets the next job, and sets *at_p to the earliest time for it. Returns NULL if there is none or
- * if a job must finish first. Retries use at most half of the concurrency, because they may all time out again. */
-static hook_chat *next_chat(const store_webhooks *h, const hook_queue *q, mesh_ms now, mesh_ms *at_p)
+typedef struct retry_search {
+    const hook_queue *q;
+    size_t concurrency;
+    mesh_ms now;
+    mesh_ms resume_at; /* the earliest end of a pause that has kept a chat waiting */
+} retry_search;
+
+/* With an open circuit breaker, one retry at a time probes the backend, after the pause. */
+static bool breaker_allows(retry_search *search, uint64_t tenant, size_t running)
 {
-    bool paused = q->failures >= STORE_WEBHOOKS_FAILURES, all_wait = paused && q->unreachable;
-    size_t n_out = mesh_fair_queue_running(q->shares), n_retries = mesh_fair_queue_running(q->retries);
-    bool may_retry = n_retries < (paused ? 1 : (h->concurrency + 1) / 2);
-    hook_chat *retry = may_retry ? within_share(h, q, next_retry(q), now) : NULL;
-    hook_chat *ready = within_share(h, q, mesh_fair_queue_next(q->shares), now);
-    mesh_ms retry_at = retry != NULL ? mesh_later(retry->due, q->paused_until) : MESH_NEVER;
-    mesh_ms ready_at = ready != NULL ? mesh_later(now, all_wait ? q->paused_until : 0) : MESH_NEVER;
-    if (n_out >= (all_wait ? 1 : h->concurrency)) {
+    if (!mesh_breaker_is_open(search->q->breaker, tenant)) {
+        return true;
+    }
+    const mesh_ms until = mesh_breaker_paused_until(search->q->breaker, tenant);
+    if (until > search->now) {
+        search->resume_at = mesh_earlier(search->resume_at, until);
+        return false;
+    }
+    return running == 0;
+}
+
+/* Retries use at most half of the concurrency, because they may all time out again. */
+static bool may_retry(void *arg, uint64_t tenant, size_t running)
+{
+    retry_search *search = arg;
+    return mesh_fair_queue_has_slot(search->q->retries, tenant, (search->concurrency + 1) / 2, search->now) &&
+           mesh_fair_queue_has_slot(search->q->shares, tenant, search->concurrency, search->now) &&
+           breaker_allows(search, tenant, running);
+}
+
+static hook_chat *next_retry(const store_webhooks *h, const hook_queue *q, retry_search *search)
+{
+    if (!breaker_allows(search, MESH_BREAKER_ALL, mesh_fair_queue_running(q->retries))) {
         return NULL;
     }
+    return within_share(h, q, mesh_fair_queue_next_if(q->retries, may_retry, search), search->now);
+}
+
+/* Returns the chat that gets a job now, or NULL. */
+static hook_chat *next_chat(const store_webhooks *h, const hook_queue *q, retry_search *search)
+{
+    const size_t n_out = mesh_fair_queue_running(q->shares);
+    if (q->unreachable && !breaker_allows(search, MESH_BREAKER_ALL, n_out)) {
+        return NULL;
+    }
+    hook_chat *retry = next_retry(h, q, search);
+    hook_chat *ready = within_share(h, q, mesh_fair_queue_next(q->shares), search->now);
+    if (retry == NULL || ready == NULL) {
+        return retry != NULL ? retry : ready;
+    }
     /* With no job in flight, a ready chat goes first. Otherwise retries could occupy the only slot forever. */
-    bool retries = n_out == 0 ? mesh_later(retry_at, now) < ready_at : retry_at <= ready_at;
-    *at_p = retries ? retry_at : ready_at;
-    return retries ? retry : ready;
+    const bool has_fewer =
+        mesh_fair_queue_tenant_running(&ready->share) < mesh_fair_queue_tenant_running(&retry->share);
+    return n_out == 0 || has_fewer ? ready : retry;
+}
+
+static mesh_ms first_due(const struct hook_list *list)
+{
+    return TAILQ_EMPTY(list) ? MESH_NEVER : TAILQ_FIRST(list)->due;
 }
 
 static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, mesh_time now, mesh_arena *arena,
                           mesh_out *out)
 {
     take_due(h, q, now);
-    mesh_ms at, next = store_webhooks_scan_turn(h, q, now);
+    mesh_ms next = store_webhooks_scan_turn(h, q, now);
+    retry_search search = { q, h->concurrency, now.mono, MESH_NEVER };
     hook_chat *chat;
-    for (size_t n = 0; (chat = next_chat(h, q, now.mono, &at)) != NULL; n++) {
-        if (at > now.mono || n == STORE_WEBHOOKS_TURN) {
-            next = mesh_earlier(next, mesh_later(at, now.mono));
-            break;
+    for (size_t n = 0; (chat = next_chat(h, q, &search)) != NULL; n++) {
+        if (n == STORE_WEBHOOKS_TURN) {
+            return now.mono;
         }
         mesh_peer node = choose_node(h, up);
         if (node == MESH_NO_PEER) {
@@ -556,7 +616,8 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
         }
         assign_job(h, q, chat, node, now, arena, out);
     }
-    return TAILQ_EMPTY(&q->out) ? next : mesh_earlier(next, TAILQ_FIRST(&q->out)->due);
+    next = mesh_earlier(next, search.resume_at);
+    return mesh_earlier(next, mesh_earlier(first_due(&q->waits), first_due(&q->out)));
 }
 
 mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)

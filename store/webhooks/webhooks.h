@@ -27,9 +27,11 @@
  *   - A batch fails: the retry has half as many events. A single event that is too large is sent truncated.
  *   - A request is slow or times out: until a request for the same user is fast, that user leaves a quarter of the
  *     concurrency free, unless no other user has had a job for MESH_FAIR_SHARED_MS.
+ *   - A tenant's requests hang: it leaves a quarter of the concurrency free while others are active.
  *   - The events of STORE_WEBHOOKS_FAILURES users in a row fail, or the backend is unreachable: retries are paused, and
  *     one job at a time probes for recovery (circuit breaker). First attempts wait only for an unreachable backend,
  *     because one user's content, such as a group name, also appears in the requests for other users' events.
+ *     The failures of one tenant pause only its own retries (mesh/breaker.h).
  *   - No delivery succeeds for STORE_WEBHOOKS_DEAD_MS: the webhook is suspended and retried once an hour. Even then
  *     no events are lost.
  *

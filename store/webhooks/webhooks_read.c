@@ -63,8 +63,9 @@ static void read_queue(const store_webhooks *h, const hook_queue *q, mesh_time n
     state->ok_ms = mesh_max((uint64_t)q->ok_at, hook != NULL ? hook->ok_ms : 0);
     state->chats = mesh_table_size(q->chats);
     state->more = q->scanning || q->rescan;
-    state->failing_ms = q->failures >= STORE_WEBHOOKS_FAILURES ? (uint64_t)q->failing_since : 0;
-    state->next_ms = q->paused_until > now.mono ? (uint64_t)(now.wall + q->paused_until - now.mono) : 0;
+    const mesh_ms paused_until = mesh_breaker_paused_until(q->breaker, q->paused_tenant);
+    state->failing_ms = q->paused_tenant != 0 ? (uint64_t)q->failing_since : 0;
+    state->next_ms = paused_until > now.mono ? (uint64_t)(now.wall + paused_until - now.mono) : 0;
     state->error = (char *)(uintptr_t)q->error;
     state->error_ms = (uint64_t)q->error_at;
     state->answer_ms = (uint64_t)q->answer_ms;

@@ -4,6 +4,7 @@
 
 #include <sys/queue.h>
 
+#include "mesh/breaker.h"
 #include "mesh/fair_queue.h"
 #include "mesh/rand.h"
 #include "mesh/suspects.h"
@@ -44,15 +45,12 @@ typedef struct hook_queue {              /* the state of one webhook */
     struct hook_list waits, out, to_log; /* waits and out are sorted by `due` */
     mesh_fair_queue *shares;             /* all chats; the ready ones wait, and those with a job run */
     mesh_fair_queue *retries;            /* the chats in HOOK_DUE, which wait, and the running retries */
-    /* Consecutive failed deliveries; too many pause the webhook. If the backend keeps rejecting the events of one chat,
-     * that counts only once. counts() in webhooks.c has the exact rule. */
-    unsigned failures;
-    mesh_suspects suspects;
+    mesh_breaker *breaker;
+    uint64_t paused_tenant; /* whose failure has started the latest pause since the last success, or 0 */
     /* The users whose last request got no response within STORE_WEBHOOKS_SLOW_MS, indexed by mesh_suspects_id modulo
      * the size. */
     uint64_t slow_users[STORE_WEBHOOKS_SLOW_USERS];
     bool unreachable;        /* the last failed request did not reach the backend */
-    mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
     mesh_ms ok_at, error_at; /* last success and last failure (wall clock); 0 if none under this leader */
     mesh_ms answer_ms;       /* moving average of the backend's response time */

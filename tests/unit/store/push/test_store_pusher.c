@@ -1,4 +1,6 @@
 /* Tests push scheduling: when jobs are sent, to which push node, and what happens if push nodes are slow or crash. */
+#include "store/core/core_state.h"
+#include "store/push/state.h"
 #include "tests/fixtures/store/push_store.h"
 
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT
@@ -216,5 +218,24 @@ TEST(operator_can_send_a_test_notification)
     msg.key = ask.user;
     assert_string_equal(fixture_call_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "not_registered");
     ASSERT_FAULT(fixture_call(r, &msg), FAULT_MALFORMED); /* routers may not set `test` */
+    fixture_destroy(r);
+}
+
+TEST(backlog_of_one_tenant_does_not_keep_other_users_out_of_memory)
+{
+    harness *r = fixture_with_phone();
+    store_pusher *p = store_pusher_new(r->core->fsm, 1);
+    for (unsigned i = 0; i <= STORE_PUSH_USERS; i++) {
+        char user[32];
+        (void)snprintf(user, sizeof user, "acme/u%u", i);
+        store_pusher_add(p, user, r->now);
+    }
+    store_pusher_add(p, "default/cat", r->now);
+    assert_non_null(mesh_table_get(p->users, mesh_table_str("default/cat")));
+    fixture_send_direct(r, "ann", "bob", "only the scan finds this");
+    (void)store_pusher_scan_turn(p, r->now);
+    assert_non_null(mesh_table_get(p->users, mesh_table_str("default/bob")));
+    assert_int_equal(mesh_table_size(p->users), STORE_PUSH_USERS);
+    store_pusher_destroy(&p);
     fixture_destroy(r);
 }
