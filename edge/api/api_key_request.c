@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/auth/request_types.h"
 #include "edge/common/features.h"
 #include "edge/common/metrics.h"
 #include "edge/common/unicode.h"
@@ -58,7 +59,7 @@ static const char *select_tenant(const edge_ctx *ctx, const edge_api_key *key, c
 }
 
 bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
-                                const edge_json_as *as)
+                                const edge_json_as *as, const Client__Request *request)
 {
     const char *user = as->user != NULL ? as->user : key->user;
     mesh_qid qid;
@@ -82,13 +83,15 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     }
     bool admin = (key->rights & EDGE_RIGHT_ADMIN) != 0 && strcmp(user, key->user) == 0;
     s->user = mesh_strdup(qid.s);
+    s->by_key = true;
+    s->cuts_off = (edge_request_types_get(request->body_case)->flags & EDGE_REQUEST_CUTS_OFF) != 0 &&
+                  strcmp(user, key->user) == 0;
     if (!edge_rate_tenant_join(turn, core, s, 0)) {
         return false;
     }
     s->name = as->name != NULL ? mesh_strdup(as->name) : NULL;
     s->features = EDGE_FEATURES_ALL;
     s->rights = admin ? key->rights : key->rights & ~(unsigned)EDGE_RIGHT_ADMIN;
-    s->by_key = true;
     s->moderated = as->moderated;
     mesh_qid own;
     s->key_user = mesh_qid_make(tenant, key->user, &own) == MESH_OK ? mesh_strdup(own.s) : NULL;

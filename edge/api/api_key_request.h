@@ -14,6 +14,6 @@ const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *c
 /* Binds s to the user that the request acts as, and moves s to state EDGE_SINGLE_REQUEST. If the key may not act as
  * that user or in that tenant, responds with an error and returns false. */
 bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
-                                const edge_json_as *as);
+                                const edge_json_as *as, const Client__Request *request);
 
 #endif

@@ -26,7 +26,8 @@
 void edge_login_init(edge_core *core, mesh_time now)
 {
     core->logins = mesh_alloc(sizeof *core->logins);
-    TAILQ_INIT(&core->logins->jobs);
+    core->logins->jobs = mesh_fair_queue_new(mesh_conf_hash_key(core->conf));
+    core->logins->requests = mesh_tenant_usage_new();
     core->logins->job_ms = 100;
     for (size_t i = 0; i < EDGE_LOGIN_ROWS; i++) {
         edge_token_bucket_init(&core->logins->attempts[i], EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S, now.mono);
@@ -39,6 +40,8 @@ void edge_login_fini(edge_core *core)
     while ((job = edge_login_next(core)) != NULL) {
         edge_password_free(job);
     }
+    mesh_fair_queue_destroy(&core->logins->jobs);
+    mesh_tenant_usage_destroy(&core->logins->requests);
     free(core->logins);
 }
 
@@ -46,7 +49,9 @@ void edge_login_drop(edge_core *core, edge_session *s)
 {
     struct edge_login_request *in = s->web->login;
     if (in != NULL) {
-        core->logins->n -= in->job_started ? 0 : 1;
+        if (!in->job_started) {
+            mesh_tenant_usage_remove(core->logins->requests, mesh_suspects_tenant(s->user), 1);
+        }
         edge_password_wipe(&in->password);
         edge_password_wipe(&in->new_password);
         free(in->device);
@@ -123,7 +128,8 @@ static char *copy(const char *text)
  * delay, based on the time that those checks will take. */
 static bool reject_if_overloaded(const edge_ctx *ctx)
 {
-    if (ctx->core->logins->n < EDGE_LOGIN_MAX) {
+    const uint64_t tenant = mesh_suspects_tenant(ctx->session->user);
+    if (mesh_tenant_usage_has_room(ctx->core->logins->requests, tenant, EDGE_LOGIN_MAX)) {
         return false;
     }
     uint32_t all_ms = EDGE_LOGIN_MAX * ctx->core->logins->job_ms;
@@ -133,17 +139,30 @@ static bool reject_if_overloaded(const edge_ctx *ctx)
     return true;
 }
 
-/* Rate-limits password attempts per user, to slow down guessing. Returns true if the request was rejected. */
+/* Rate-limits password attempts per user, to slow down guessing. Returns true if the request was rejected.
+ *
+ * Users share buckets. An attempt is charged to two, but needs the balance of only one. The guesses at one account
+ * therefore do not lock out the users, of any tenant, who share one of its buckets. */
 static bool reject_if_throttled(const edge_ctx *ctx)
 {
-    uint32_t after_ms;
-    uint64_t row = mesh_id_hash(mesh_conf_hash_key(ctx->core->conf), ctx->session->user) % EDGE_LOGIN_ROWS;
-    if (edge_token_bucket_take(&ctx->core->logins->attempts[row], 1, EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
-                               EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST, ctx->turn->now.mono, &after_ms)) {
+    enum {
+        HALF = EDGE_LOGIN_ROWS / 2,
+        BURST = EDGE_LOGIN_TRIES * EDGE_LOGIN_TRY_S,
+        COST = EDGE_LOGIN_TRY_S * EDGE_TOKEN_BUCKET_REQUEST
+    };
+    const uint64_t hash = mesh_id_hash(mesh_conf_hash_key(ctx->core->conf), ctx->session->user);
+    edge_token_bucket *first = &ctx->core->logins->attempts[hash % HALF];
+    edge_token_bucket *second = &ctx->core->logins->attempts[HALF + hash / HALF % HALF];
+    uint32_t first_ms, second_ms;
+    const bool first_has = edge_token_bucket_has(first, 1, BURST, COST, ctx->turn->now.mono, &first_ms);
+    const bool second_has = edge_token_bucket_has(second, 1, BURST, COST, ctx->turn->now.mono, &second_ms);
+    if (first_has || second_has) {
+        edge_token_bucket_charge(first, BURST, COST);
+        edge_token_bucket_charge(second, BURST, COST);
         return false;
     }
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_LIMITED, 1);
-    edge_ctx_error_after(ctx, FAULT_RATE_LIMITED, after_ms);
+    edge_ctx_error_after(ctx, FAULT_RATE_LIMITED, first_ms < second_ms ? first_ms : second_ms);
     return true;
 }
 
@@ -193,7 +212,7 @@ static void begin(const edge_ctx *ctx, const struct edge_login_request *in)
         return;
     }
     struct edge_login_request *own = ctx->session->web->login = mesh_alloc(sizeof *own);
-    ctx->core->logins->n++;
+    mesh_tenant_usage_add(ctx->core->logins->requests, mesh_suspects_tenant(ctx->session->user), 1);
     own->kind = in->kind;
     own->resets = resets;
     own->password = copy(in->password);
@@ -331,8 +350,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    /* logins->n counts the password requests in progress. This request checks no password, so it was never counted. Set
-     * job_started anyway, because edge_login_drop would otherwise decrement logins->n. */
+    /* This request checks no password, so edge_login_drop must not remove it from logins->requests. */
     own->job_started = true;
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);

@@ -21,17 +21,18 @@
 #include "edge/common/token_bucket.h"
 #include "edge/session/ctx.h"
 #include "mesh/buf.h"
+#include "mesh/tenant_usage.h"
 
 #define EDGE_LOGIN_MAX 64    /* maximum password requests in progress; further requests get FAULT_BUSY */
 #define EDGE_LOGIN_TRIES 10  /* password attempts allowed per user before rate limiting starts */
 #define EDGE_LOGIN_TRY_S 10  /* seconds between further attempts; faster attempts get FAULT_RATE_LIMITED */
-#define EDGE_LOGIN_ROWS 4096 /* number of rate limit buckets; users are assigned to them by a hash of their ID */
+#define EDGE_LOGIN_ROWS 4096 /* number of rate limit buckets; a hash of a user's ID selects two */
 #define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* lifetime of an issued token */
 
-typedef struct edge_logins { /* state of all account requests; one instance per edge core */
-    TAILQ_HEAD(, edge_password_job) jobs;
-    size_t n;        /* password requests in progress */
-    uint32_t job_ms; /* moving average of the duration of a password job */
+typedef struct edge_logins {     /* state of all account requests; one instance per edge core */
+    mesh_fair_queue *jobs;       /* tenants take turns */
+    mesh_tenant_usage *requests; /* password requests in progress */
+    uint32_t job_ms;             /* moving average of the duration of a password job */
     edge_token_bucket attempts[EDGE_LOGIN_ROWS];
 } edge_logins;
 

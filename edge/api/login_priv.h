@@ -19,8 +19,8 @@ struct edge_login_request { /* state of one account request */
     char hash[EDGE_PASSWORD_HASH];
     bool exists; /* the account exists */
     bool resets; /* the backend is resetting the password without the old one */
-    /* True once the job that verifies the password has started. It decides which code decrements core->logins->n, the
-     * count of password requests in progress: edge_login_job_done if true, and edge_login_drop if false. */
+    /* True once the job that verifies the password has started. It decides which code removes the request from
+     * core->logins->requests: edge_login_job_done if true, and edge_login_drop if false. */
     bool job_started;
     mesh_ms revoked_ms;
     bool banned;

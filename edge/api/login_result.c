@@ -42,7 +42,10 @@ static void put_job(edge_core *core, edge_session *s)
     const char *fresh = makes ? in->password : in->new_password;
     job->new_password = fresh != NULL ? mesh_strdup(fresh) : NULL;
     memcpy(job->hash, in->hash, sizeof job->hash);
-    TAILQ_INSERT_TAIL(&core->logins->jobs, job, next);
+    const mesh_fair_owner owner = mesh_fair_queue_owner(s->user, "");
+    job->tenant = owner.tenant;
+    mesh_fair_queue_add(core->logins->jobs, &job->share, owner, job);
+    mesh_fair_queue_set(&job->share, MESH_FAIR_WAITING);
 }
 
 /* Handles the result of an account query. The first query uses the lower-case ID. If the client typed capitals, a
@@ -72,9 +75,10 @@ static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 
 edge_password_job *edge_login_next(edge_core *core)
 {
-    edge_password_job *job = TAILQ_FIRST(&core->logins->jobs);
+    edge_password_job *job = mesh_fair_queue_next(core->logins->jobs);
     if (job != NULL) {
-        TAILQ_REMOVE(&core->logins->jobs, job, next);
+        mesh_fair_queue_set(&job->share, MESH_FAIR_RUNNING); /* uses the tenant's turn */
+        mesh_fair_queue_remove(core->logins->jobs, &job->share);
     }
     return job;
 }
@@ -229,7 +233,7 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
             change_account(&ctx, job->new_hash);
         }
     }
-    core->logins->n--;
+    mesh_tenant_usage_remove(core->logins->requests, job->tenant, 1);
     edge_password_free(job);
     *job_p = NULL;
 }

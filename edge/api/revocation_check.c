@@ -6,11 +6,13 @@
 #include <string.h>
 
 #include "edge/codec/json.h"
+#include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/token_cache.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
+#include "mesh/tenant_usage.h"
 #include "mesh/version.h"
 
 /* an HTTP request that waits for the revocation check; `bytes` holds its name, query and body */
@@ -49,7 +51,7 @@ static void hold(edge_core *core, edge_session *s, const edge_api_request *call)
     held->call.name = copy(held, call->name);
     held->call.query = copy(held, call->query);
     held->call.body = copy(held, call->body);
-    core->held_bytes += held->size;
+    mesh_tenant_usage_add(core->held_bytes, mesh_suspects_tenant(s->user), held->size);
     s->web->held = held;
 }
 
@@ -91,7 +93,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     blocks.token = &about;
     blocks.check_registered = edge_revocation_check_registers_users(core);
     MESH_MSG(msg, BLOCKS, blocks, &blocks);
-    if (core->held_bytes + call->body.size > EDGE_REVOCATION_CHECK_HELD_MAX) {
+    if (!edge_auth_gate_has_room(core, s, call->body.size)) {
         edge_session_error(turn, core, s, EDGE_JSON_CALL_ID, FAULT_BUSY, NULL);
         return false;
     }
@@ -160,7 +162,7 @@ edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *co
 void edge_revocation_check_drop(edge_core *core, edge_session *s)
 {
     if (s->web->held != NULL) {
-        core->held_bytes -= s->web->held->size;
+        mesh_tenant_usage_remove(core->held_bytes, mesh_suspects_tenant(s->user), s->web->held->size);
         free(s->web->held->user_name);
         free(s->web->held);
         s->web->held = NULL;

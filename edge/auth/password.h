@@ -7,7 +7,8 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/queue.h>
+
+#include "mesh/fair_queue.h"
 
 #define EDGE_PASSWORD_MIN 8    /* minimum password length in bytes */
 #define EDGE_PASSWORD_MAX 1024 /* maximum password length in bytes */
@@ -26,7 +27,9 @@ typedef struct edge_password_job {
     bool out_of_memory; /* the job failed because memory ran out */
     char new_hash[EDGE_PASSWORD_HASH];
     uint32_t took_ms;
-    TAILQ_ENTRY(edge_password_job) next;
+    /* Only the core uses these. */
+    uint64_t tenant;
+    mesh_fair_item share;
 } edge_password_job;
 
 void edge_password_work(edge_password_job *job); /* runs the job; callable from any thread */

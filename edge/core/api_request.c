@@ -232,7 +232,7 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
     const Client__Request *request = key != NULL ? parse(turn, core, s, call, &as) : NULL;
     if (request != NULL) {
         edge_api_audit_begin(s, key, &as, call->name, request);
-        if (edge_api_key_request_enter(turn, core, s, key, &as) &&
+        if (edge_api_key_request_enter(turn, core, s, key, &as, request) &&
             (!needs_user_lookup(core, s, request) ||
              edge_revocation_check_ask(turn, core, s, call, on_token_checked))) {
             take_request(turn, core, s, call, request);

@@ -37,6 +37,7 @@
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/tenant_usage.h"
 
 /* Builds the context for one call into the core. `out` is NULL if the call sends nothing to other nodes, such as a call
  * that rejects input or starts draining. */
@@ -88,6 +89,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     edge_moderation_init(core);
     edge_auth_throttle_init(core);
     edge_tenant_sync_init(core);
+    core->held_bytes = mesh_tenant_usage_new();
     edge_rate_tenant_init(core);
     edge_core_set_limits(core, conf->conf);
     edge_discovery_init(core, now);
@@ -151,6 +153,7 @@ void edge_core_destroy(edge_core **core_p)
     mesh_buf_fini(&core->owner_verdicts);
     mesh_table_destroy(&core->requests);
     mesh_table_destroy(&core->callers);
+    mesh_tenant_usage_destroy(&core->held_bytes);
     edge_load_shed_destroy(&core->load_shed);
     mesh_table_destroy(&core->sessions);
     for (edge_form form = EDGE_FORM_PLAIN; form < EDGE_FORMS; form++) {

@@ -14,20 +14,22 @@
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
-#include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"
 
+#define TENANT_PROBES 2
+
 struct edge_held_message {
     edge_session *session; /* NULL if the session has closed during the call */
     mesh_fair_item share;  /* waits for a call, has one, or is idle once there is a verdict */
-    uint64_t id;           /* ID of the client's request */
-    mesh_buf msg;          /* the encoded mesh message */
-    uint64_t ticket;       /* identifies the running webhook call, or is 0 */
-    mesh_ms deadline;      /* when the wait for the verdict times out */
-    bool called;           /* the message has left the list of calls for the I/O layer */
+    mesh_fair_owner owner;
+    uint64_t id;      /* ID of the client's request */
+    mesh_buf msg;     /* the encoded mesh message */
+    uint64_t ticket;  /* identifies the running webhook call, or is 0 */
+    mesh_ms deadline; /* when the wait for the verdict times out */
+    bool called;      /* the message has left the list of calls for the I/O layer */
     bool is_event;
     edge_verdict_kind kind;
     /* the replacement text, rejection reason or error; see edge_verdict */
@@ -36,7 +38,6 @@ struct edge_held_message {
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
     TAILQ_ENTRY(edge_held_message) asked;      /* link in awaiting_verdict */
     TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
-    char user[];                               /* see user_of */
 };
 
 void edge_moderation_init(edge_core *core)
@@ -45,6 +46,7 @@ void edge_moderation_init(edge_core *core)
     b->hook = mesh_conf_int(core->conf, "cluster.trial") != 0 ? NULL : mesh_conf_moderation_hook(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
     b->shares = mesh_fair_queue_new(mesh_conf_hash_key(core->conf));
+    b->breaker = mesh_breaker_new(EDGE_MODERATION_FAILURES);
     TAILQ_INIT(&b->awaiting_verdict);
     TAILQ_INIT(&b->calls);
 }
@@ -75,6 +77,7 @@ void edge_moderation_fini(edge_core *core)
         free(held);
     }
     mesh_fair_queue_destroy(&core->moderation->shares);
+    mesh_breaker_destroy(&core->moderation->breaker);
     mesh_table_destroy(&core->moderation->tickets);
     mesh_buf_fini(&core->moderation->scratch);
     free(core->moderation);
@@ -82,17 +85,30 @@ void edge_moderation_fini(edge_core *core)
 
 /* ---- circuit breaker ---- */
 
-/* Returns true if the circuit breaker allows a call to the webhook. Once the breaker has opened and the backoff delay
- * has passed, two calls at a time test whether the webhook has recovered. They are for different users, so that one
- * user's slow calls cannot keep the breaker open. */
-static bool may_ask(const edge_moderation *b, const char *user, mesh_ms now)
+static bool is_paused(const edge_moderation *b, uint64_t tenant, mesh_ms now)
 {
-    const edge_held_message *probe = TAILQ_FIRST(&b->awaiting_verdict);
-    if (b->failures < EDGE_MODERATION_FAILURES) {
+    return now < mesh_breaker_paused_until(b->breaker, tenant);
+}
+
+/* Returns true if the circuit breaker allows a call to the webhook. Once the breaker has opened and the backoff delay
+ * has passed, two calls of a tenant at a time test whether the webhook has recovered, and three in a general outage.
+ * They are for different users, so that the slow calls of one user or tenant cannot keep the breaker open. */
+static bool may_ask(const edge_moderation *b, mesh_fair_owner owner, mesh_ms now)
+{
+    if (!mesh_breaker_is_open(b->breaker, owner.tenant)) {
         return true;
     }
-    return now >= b->paused_until &&
-           (probe == NULL || (TAILQ_NEXT(probe, asked) == NULL && strcmp(probe->user, user) != 0));
+    const bool is_outage = mesh_breaker_is_open(b->breaker, MESH_BREAKER_ALL);
+    if (is_paused(b, owner.tenant, now) || (is_outage && mesh_fair_queue_running(b->shares) > TENANT_PROBES)) {
+        return false;
+    }
+    unsigned probes = 0;
+    for (const edge_held_message *p = TAILQ_FIRST(&b->awaiting_verdict); p != NULL; p = TAILQ_NEXT(p, asked)) {
+        if (p->owner.tenant == owner.tenant && (p->owner.user == owner.user || ++probes == TENANT_PROBES)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void report_error(edge_core *core, const char *why, mesh_time now)
@@ -105,60 +121,52 @@ static void report_error(edge_core *core, const char *why, mesh_time now)
              b->hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse");
 }
 
-/* Records a failed call. `suspect` is the user whose message may have caused the failure, or NULL. */
-static void fail(edge_core *core, const char *suspect, const char *why, mesh_time now)
+static void fail(edge_core *core, const edge_held_message *held, mesh_breaker_cause cause, const char *why,
+                 mesh_time now)
 {
     edge_moderation *b = core->moderation;
     report_error(core, why, now);
     if (mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM) == 0) {
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
-    if (is_paused(b, now.mono)) {
-        return; /* the call began before this backoff, so its failure must not extend the backoff */
-    }
-    bool counts =
-        suspect == NULL || mesh_suspects_add(&b->suspects, mesh_suspects_id(suspect), EDGE_MODERATION_FAILURES);
-    if (!counts || ++b->failures < EDGE_MODERATION_FAILURES) {
-        return;
-    }
-    if (b->failures == EDGE_MODERATION_FAILURES) {
-        mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
+    const mesh_breaker_failure failure = { held->owner, cause, EDGE_MODERATION_BACKOFF_MS,
+                                           EDGE_MODERATION_BACKOFF_MAX_MS };
+    if (mesh_breaker_fail(b->breaker, &failure, now.mono) == MESH_BREAKER_OPENED) {
+        const char *tenant = mesh_breaker_is_open(b->breaker, MESH_BREAKER_ALL) ? "*" : held->session->user;
+        mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s tenant=%.*s", b->hook->name, why,
                  b->hook->before_default == MESH_MODERATION_ALLOW ? "messages are allowed without moderation"
-                                                                  : "messages are rejected until the webhook recovers");
+                                                                  : "messages are rejected until the webhook recovers",
+                 (int)strcspn(tenant, "/"), tenant);
+        mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 1);
     }
-    size_t doublings = b->failures - EDGE_MODERATION_FAILURES;
-    b->paused_until = now.mono + mesh_backoff(EDGE_MODERATION_BACKOFF_MS, EDGE_MODERATION_BACKOFF_MAX_MS, doublings);
-    mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 1);
 }
 
-/* Records a successful call that started at asked_at (monotonic), and closes the circuit breaker. */
-static void recover(edge_core *core, mesh_ms asked_at, mesh_time now)
+/* Records a successful call that started at asked_at (monotonic), and closes the tenant's circuit breaker. */
+static void recover(edge_core *core, uint64_t tenant, mesh_ms asked_at, mesh_time now)
 {
     edge_moderation *b = core->moderation;
     uint64_t took = (uint64_t)(now.mono - asked_at), before = mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_MS);
     bool first = mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_OK_AT) == 0;
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_MS, first ? took : (7 * before + took) / 8);
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_OK_AT, (uint64_t)now.wall / 1000);
+    mesh_breaker_succeed(b->breaker, tenant, now.mono);
+    if (mesh_breaker_has_open(b->breaker)) {
+        return;
+    }
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, 0);
-    if (b->failures >= EDGE_MODERATION_FAILURES) {
+    if (mesh_stats_get(core->stats, EDGE_METRIC_BEFORE_FAILING) != 0) {
         mesh_log(MESH_INFO, "before_hook_back", "hook=%s", b->hook->name);
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 0);
     }
-    b->failures = 0;
-    b->suspects = (mesh_suspects){ 0 };
 }
 
 /* ---- held messages ---- */
 
 /* Returns the user who is accountable for msg. All sign-ups count as one user, because the client chooses the ID. */
-static const char *user_of(const edge_ctx *ctx, const Mesh__Msg *msg)
+static mesh_fair_owner owner_of(const edge_ctx *ctx, const Mesh__Msg *msg)
 {
-    return msg->body_case == MESH__MSG__BODY_USER_ADD ? "sign-up" : ctx->session->user;
-}
-
-static mesh_fair_owner owner_of(const char *user)
-{
-    return mesh_fair_queue_owner(user, user);
+    const char *user = ctx->session->user;
+    return mesh_fair_queue_owner(user, msg->body_case == MESH__MSG__BODY_USER_ADD ? "sign-up" : user);
 }
 
 static size_t max_calls(const edge_moderation *b)
@@ -169,11 +177,15 @@ static size_t max_calls(const edge_moderation *b)
     return mesh_min(EDGE_MODERATION_CALLS_PER_USER * (mesh_fair_queue_users(b->shares) + 1), EDGE_MODERATION_MAX);
 }
 
-/* Returns true if the message's user must leave the remaining connections free for other active users. */
+/* Returns true if the message's tenant or user must leave the remaining connections free for other active ones. */
 static bool has_used_share(const edge_moderation *b, const edge_held_message *held, mesh_ms now)
 {
-    return !b->is_multiplexed && mesh_fair_queue_is_shared(b->shares, now) &&
-           mesh_fair_queue_user_running(&held->share) >= EDGE_MODERATION_CALLS_PER_USER;
+    if (b->is_multiplexed) {
+        return !mesh_fair_queue_has_slot(b->shares, held->owner.tenant, EDGE_MODERATION_MAX, now);
+    }
+    return !mesh_fair_queue_has_slot(b->shares, held->owner.tenant, EDGE_MODERATION_CALLS, now) ||
+           (mesh_fair_queue_is_shared(b->shares, now) &&
+            mesh_fair_queue_user_running(&held->share) >= EDGE_MODERATION_CALLS_PER_USER);
 }
 
 static void start_calls(edge_moderation *b, mesh_ms now)
@@ -268,13 +280,12 @@ static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     edge_moderation *b = ctx->core->moderation;
-    const char *user = user_of(ctx, msg);
-    const size_t size = strlen(user) + 1;
-    edge_held_message *held = mesh_alloc(sizeof *held + size);
-    memcpy(held->user, user, size);
-    const mesh_fair_owner owner = owner_of(user);
+    const mesh_fair_owner owner = owner_of(ctx, msg);
+    edge_held_message *held = mesh_alloc(sizeof *held);
+    held->owner = owner;
     mesh_fair_queue_add(b->shares, &held->share, owner, held);
     mesh_fair_queue_note_user(b->shares, owner.user, ctx->turn->now.mono);
+    mesh_fair_queue_note_tenant(b->shares, owner.tenant, ctx->turn->now.mono);
     held->is_event = is_event(msg);
     held->on_response = on_response;
     held->session = ctx->session;
@@ -287,7 +298,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    if (checked && may_ask(b, user, ctx->turn->now.mono)) {
+    if (checked && may_ask(b, owner, ctx->turn->now.mono)) {
         mesh_fair_queue_set(&held->share, MESH_FAIR_WAITING);
         start_calls(b, ctx->turn->now.mono);
     } else {
@@ -364,8 +375,8 @@ static bool make_room(const edge_ctx *ctx, const Mesh__Msg *msg)
     edge_moderation *b = ctx->core->moderation;
     size_t limit = is_event(msg) ? EDGE_MODERATION_EVENTS_MAX : EDGE_MODERATION_MAX;
     for (; is_full(b, limit); limit = EDGE_MODERATION_MAX) {
-        edge_held_message *held = mesh_fair_queue_excess(b->shares, owner_of(user_of(ctx, msg)),
-                                                         is_event(msg) ? yields_to_event : has_session);
+        edge_held_message *held =
+            mesh_fair_queue_excess(b->shares, owner_of(ctx, msg), is_event(msg) ? yields_to_event : has_session);
         if (held == NULL) {
             return false;
         }
@@ -379,7 +390,7 @@ static bool make_room(const edge_ctx *ctx, const Mesh__Msg *msg)
 static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
     const edge_moderation *b = ctx->core->moderation;
-    if (!may_ask(b, user_of(ctx, msg), ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
+    if (!may_ask(b, owner_of(ctx, msg), ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
         edge_moderation_apply_default(ctx, msg, on_response);
     } else if (!make_room(ctx, msg)) {
         edge_upstream_busy(ctx);
@@ -449,7 +460,7 @@ static bool is_valid_text(const Mesh__Msg *msg, const char *text)
  * with 413: some close the connection, time out or respond with 500. */
 static bool blames_size(const edge_moderation *b, const edge_held_message *held)
 {
-    return b->hook->before_default == MESH_MODERATION_ALLOW && b->failures < EDGE_MODERATION_FAILURES &&
+    return b->hook->before_default == MESH_MODERATION_ALLOW && !mesh_breaker_is_open(b->breaker, held->owner.tenant) &&
            held->msg.size > EDGE_MODERATION_LARGE_BYTES;
 }
 
@@ -472,14 +483,14 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
     const edge_moderation *b = core->moderation;
     switch (result.kind) {
     case EDGE_VERDICT_UNREACHABLE:
-        fail(core, NULL, result.text, turn->now);
+        fail(core, held, MESH_BREAKER_SERVICE, result.text, turn->now);
         return none;
     case EDGE_VERDICT_NONE:
-        fail(core, held->user, result.text, turn->now);
+        fail(core, held, MESH_BREAKER_USER, result.text, turn->now);
         return blames_size(b, held) ? uncheckable(turn, held) : none;
     case EDGE_VERDICT_BAD_REQUEST:
-        fail(core, held->user, result.text, turn->now);
-        return b->failures < EDGE_MODERATION_FAILURES ? uncheckable(turn, held) : none;
+        fail(core, held, MESH_BREAKER_USER, result.text, turn->now);
+        return mesh_breaker_is_open(b->breaker, held->owner.tenant) ? none : uncheckable(turn, held);
     case EDGE_VERDICT_BAD_CONTENT:
         report_error(core, result.text, turn->now);
         return uncheckable(turn, held);
@@ -504,7 +515,7 @@ static edge_verdict judge(const mesh_turn *turn, edge_core *core, const edge_hel
     default:
         break;
     }
-    recover(core, held->deadline - b->hook->before_ms, turn->now);
+    recover(core, held->owner.tenant, held->deadline - b->hook->before_ms, turn->now);
     return result;
 }
 
@@ -516,9 +527,19 @@ static void conclude(const mesh_turn *turn, edge_core *core, edge_held_message *
     release(turn, core, held->session);
 }
 
+/* Returns a queued message that a failure of the tenant's call has paused, or NULL. */
+static edge_held_message *next_paused(const edge_moderation *b, uint64_t tenant, mesh_ms now)
+{
+    if (is_paused(b, MESH_BREAKER_ALL, now)) {
+        return mesh_fair_queue_next(b->shares);
+    }
+    return is_paused(b, tenant, now) ? mesh_fair_queue_next_of(b->shares, tenant) : NULL;
+}
+
 static void settle(const mesh_turn *turn, edge_core *core, edge_held_message *held, edge_verdict result)
 {
     edge_moderation *b = core->moderation;
+    const uint64_t tenant = held->owner.tenant;
     end_call(b, held);
     if (held->session == NULL) {
         destroy(b, held);
@@ -526,7 +547,7 @@ static void settle(const mesh_turn *turn, edge_core *core, edge_held_message *he
         conclude(turn, core, held, judge(turn, core, held, result));
     }
     /* Once the circuit breaker is open, the queued messages must not wait for one timeout after another. */
-    while (is_paused(b, turn->now.mono) && (held = mesh_fair_queue_next(b->shares)) != NULL) {
+    while ((held = next_paused(b, tenant, turn->now.mono)) != NULL) {
         conclude(turn, core, held, (edge_verdict){ EDGE_VERDICT_NONE, "" });
     }
     start_calls(b, turn->now.mono);

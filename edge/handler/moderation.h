@@ -26,16 +26,16 @@
  *   the message is allowed.
  * - If the backend cannot accept the message, for example because of its size, the message is rejected.
  * - After EDGE_MODERATION_FAILURES consecutive failures, a circuit breaker opens, and `before_default` applies without
- *   a call to the webhook. Unless the backend is unreachable, each user counts once (mesh/suspects.h). After each
- *   backoff delay, messages of up to two users test whether the webhook has recovered.
+ *   a call to the webhook. Unless the backend is unreachable, it opens for one tenant (mesh/breaker.h). After
+ *   each backoff delay, messages of up to two users test whether the webhook has recovered.
  * - If the client disconnects, its held messages are dropped. The client has no ack for them, so it resends them. */
 #ifndef EDGE_MODERATION_H
 #define EDGE_MODERATION_H
 
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
+#include "mesh/breaker.h"
 #include "mesh/fair_queue.h"
-#include "mesh/suspects.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* maximum messages that wait for moderation; more get FAULT_BUSY */
 #define EDGE_MODERATION_EVENTS_MAX 500            /* custom events get FAULT_BUSY once this many messages wait */
@@ -65,10 +65,8 @@ typedef struct edge_moderation {       /* moderation state; one instance per edg
     struct edge_held_message_list awaiting_verdict; /* messages without a verdict, ordered by deadline */
     struct edge_held_message_list calls; /* the messages whose webhook call the I/O layer has not started yet */
     uint64_t last_ticket;
-    size_t n, bytes;   /* number and size of held messages */
-    unsigned failures; /* consecutive failures */
-    mesh_suspects suspects;
-    mesh_ms paused_until;
+    size_t n, bytes; /* number and size of held messages */
+    mesh_breaker *breaker;
     mesh_ms error_at; /* wall time of the last error; 0: none */
     char error[EDGE_MODERATION_ERROR_MAX + 1];
     mesh_buf scratch;

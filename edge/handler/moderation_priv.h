@@ -38,11 +38,6 @@ static inline const char *profile_text(const Mesh__Msg *msg)
                                                          : NULL;
 }
 
-static inline bool is_paused(const edge_moderation *b, mesh_ms now)
-{
-    return b->failures >= EDGE_MODERATION_FAILURES && now < b->paused_until;
-}
-
 /* Sends msg, which is addressed to a chat, to a router. Returns NULL after responding with an error. */
 edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg);
 /* Sends msg unchanged to a router. msg may be addressed to a chat or be a profile update. on_response is used only for

@@ -7,6 +7,7 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/num.h"
+#include "mesh/suspects.h"
 
 /* Sends only the text that the store will keep, so that rejected text never reaches the Raft log. */
 static edge_request *pass_piece(const edge_ctx *ctx, Mesh__Msg msg, Mesh__PieceVerdict verdict, const char *body)
@@ -129,7 +130,8 @@ void edge_moderation_apply_default(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_
     if (b->hook->before_default == MESH_MODERATION_ALLOW) {
         edge_moderation_allow(ctx, msg, on_response);
     } else { /* Fail with a temporary error. The client retries, so the message is not lost. */
-        mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
+        const uint64_t tenant = mesh_suspects_tenant(ctx->session->user);
+        mesh_ms left = mesh_breaker_paused_until(b->breaker, tenant) - ctx->turn->now.mono;
         edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_BACKOFF_MS));
     }
 }

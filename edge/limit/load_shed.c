@@ -2,15 +2,15 @@
  * windows of EDGE_LOAD_SHED_MS, and the counts of the current and the previous window are kept. */
 #include "edge/limit/load_shed.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/tenant_usage.h"
 
 typedef struct shard {
-    size_t open;
-    size_t served; /* responses in the current window, which began at `since` */
+    mesh_tenant_usage *open; /* the requests in flight */
+    size_t served;           /* responses in the current window, which began at `since` */
     /* Number of responses in the previous window, smoothed so that the value falls by at most half per window. That
      * smoothing keeps a brief pause, such as a leader failover, from making the shard look slow. */
     size_t served_before;
@@ -35,11 +35,17 @@ edge_load_shed *edge_load_shed_new(size_t shards)
     edge_load_shed *shed = mesh_alloc(sizeof *shed + n * sizeof *shed->shards);
     shed->n = n;
     shed->minimum = EDGE_LOAD_SHED_MIN;
+    for (size_t i = 0; i < n; i++) {
+        shed->shards[i].open = mesh_tenant_usage_new();
+    }
     return shed;
 }
 
 void edge_load_shed_destroy(edge_load_shed **shed_p)
 {
+    for (size_t i = 0; *shed_p != NULL && i < (*shed_p)->n; i++) {
+        mesh_tenant_usage_destroy(&(*shed_p)->shards[i].open);
+    }
     free(*shed_p);
     *shed_p = NULL;
 }
@@ -81,22 +87,30 @@ static size_t limit_of(const edge_load_shed *shed, const shard *s)
 static bool is_full(edge_load_shed *shed, uint32_t number, size_t parts, mesh_ms now)
 {
     const shard *s = get(shed, number, now);
-    return edge_load_shed_is_slow(shed, number, now) && parts * s->open >= limit_of(shed, s);
+    return edge_load_shed_is_slow(shed, number, now) && parts * mesh_tenant_usage_total(s->open) >= limit_of(shed, s);
 }
 
-bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, bool is_list, mesh_ms now)
+static bool is_exempt(edge_load_shed *shed, uint32_t number, uint64_t tenant, size_t parts)
 {
-    if (is_full(shed, number, is_list ? 2 : 1, now)) {
+    const shard *s = find(shed, number);
+    return mesh_tenant_usage_is_exempt(s->open, tenant, (limit_of(shed, s) + parts - 1) / parts);
+}
+
+bool edge_load_shed_open(edge_load_shed *shed, uint32_t number, uint64_t tenant, bool is_list, mesh_ms now)
+{
+    const size_t parts = is_list ? 2 : 1;
+    if (is_full(shed, number, parts, now) && !is_exempt(shed, number, tenant, parts)) {
         find(shed, number)->crowded_until = now + EDGE_LOAD_SHED_MS;
         return false;
     }
-    edge_load_shed_add(shed, number, now);
+    edge_load_shed_add(shed, number, tenant, now);
     return true;
 }
 
-bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t number, mesh_ms now)
+bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t number, uint64_t tenant, mesh_ms now)
 {
-    return now >= find(shed, number)->crowded_until && !is_full(shed, number, 2, now);
+    const bool is_crowded = now < find(shed, number)->crowded_until || is_full(shed, number, 2, now);
+    return !is_crowded || is_exempt(shed, number, tenant, 2);
 }
 
 size_t edge_load_shed_reserved(edge_load_shed *shed, uint32_t number)
@@ -107,14 +121,16 @@ size_t edge_load_shed_reserved(edge_load_shed *shed, uint32_t number)
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
     const shard *s = find(shed, number);
-    return s->open > 0 && (s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW);
+    return mesh_tenant_usage_total(s->open) > 0 && (s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW);
 }
 
-void edge_load_shed_add(edge_load_shed *shed, uint32_t number, mesh_ms now)
+void edge_load_shed_add(edge_load_shed *shed, uint32_t number, uint64_t tenant, mesh_ms now)
 {
     shard *s = get(shed, number, now);
-    s->heard_at = s->open == 0 ? now : s->heard_at;
-    s->open++;
+    if (mesh_tenant_usage_total(s->open) == 0) {
+        s->heard_at = now;
+    }
+    mesh_tenant_usage_add(s->open, tenant, 1);
 }
 
 void edge_load_shed_served(edge_load_shed *shed, uint32_t number, mesh_ms asked, mesh_ms now)
@@ -131,9 +147,7 @@ bool edge_load_shed_is_loaded(edge_load_shed *shed, uint32_t number, mesh_ms now
     return now < find(shed, number)->loaded_until;
 }
 
-void edge_load_shed_close(edge_load_shed *shed, uint32_t number)
+void edge_load_shed_close(edge_load_shed *shed, uint32_t number, uint64_t tenant)
 {
-    shard *s = find(shed, number);
-    assert(s->open > 0);
-    s->open--;
+    mesh_tenant_usage_remove(find(shed, number)->open, tenant, 1);
 }

@@ -6,7 +6,9 @@
  *
  * Edges need no coordination. Each edge measures only the responses that it gets itself, which are its share of the
  * shard's throughput. A shard that responds quickly has no limit, because a burst after an idle period is not
- * overload. */
+ * overload.
+ *
+ * The tenant that has filled the limit is rejected first (mesh/tenant_usage.h). */
 #ifndef EDGE_LOAD_SHED_H
 #define EDGE_LOAD_SHED_H
 
@@ -35,10 +37,10 @@ void edge_load_shed_destroy(edge_load_shed **shed_p);
 void edge_load_shed_count_edges(edge_load_shed *shed, const mesh_conf *conf);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. Chat lists may use
  * only half of the limit, which leaves the rest to the users who are online. */
-bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, bool is_list, mesh_ms now);
+bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, uint64_t tenant, bool is_list, mesh_ms now);
 /* Returns false if a chat list would be rejected, or a request has just been. Logins do not count toward the limit, so
  * they would otherwise overtake the retries of users who are already logged in. */
-bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+bool edge_load_shed_admits_login(edge_load_shed *shed, uint32_t shard, uint64_t tenant, mesh_ms now);
 /* Returns the number of places that are reserved for logins (edge/limit/login_share.h), which is at least 1. */
 size_t edge_load_shed_reserved(edge_load_shed *shed, uint32_t shard);
 /* Returns true if requests to the shard are queueing. This is an early signal: it can be true while edge_load_shed_open
@@ -47,9 +49,10 @@ bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Returns true if a response within the last EDGE_LOAD_SHED_MS took longer than EDGE_LOAD_SHED_LOADED. */
 bool edge_load_shed_is_loaded(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* counts a request regardless of the limit */
-void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now);
+void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, uint64_t tenant, mesh_ms now);
 /* Records that the shard has processed a request sent at `asked`, successfully or not. */
 void edge_load_shed_served(edge_load_shed *shed, uint32_t shard, mesh_ms asked, mesh_ms now);
-void edge_load_shed_close(edge_load_shed *shed, uint32_t shard); /* a request has ended, served or not */
+/* Records that a request has ended, served or not. */
+void edge_load_shed_close(edge_load_shed *shed, uint32_t shard, uint64_t tenant);
 
 #endif

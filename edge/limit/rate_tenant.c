@@ -15,12 +15,14 @@
 
 #define EVICTION_TRIES 8
 
+typedef enum session_kind { OF_USER, OF_KEY, CUTS_OFF, SESSION_KINDS } session_kind;
+
 struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
     /* The tenant's configured limits. The socket limit counts only the sockets on this edge. */
     int64_t limits[MESH_TENANT_LIMITS];
-    size_t sessions;
-    edge_token_bucket limit;
+    size_t sessions, by_kind[SESSION_KINDS];
+    edge_token_bucket limit, cut_off_limit;
 };
 
 static bool has_several_tenants(const edge_core *core)
@@ -102,12 +104,16 @@ static int64_t burst(const edge_rate_tenant *t)
     return t->limits[MESH_TENANT_RATE] * EDGE_RATE_TENANT_BURST_S;
 }
 
-static bool has_refilled(edge_rate_tenant *t, mesh_ms now)
+static bool is_full(const edge_rate_tenant *t, edge_token_bucket *bucket, mesh_ms now)
 {
     uint32_t ignored;
-    return t->limits[MESH_TENANT_RATE] == 0 ||
-           edge_token_bucket_has(&t->limit, t->limits[MESH_TENANT_RATE], burst(t), burst(t) * EDGE_TOKEN_BUCKET_REQUEST,
+    return edge_token_bucket_has(bucket, t->limits[MESH_TENANT_RATE], burst(t), burst(t) * EDGE_TOKEN_BUCKET_REQUEST,
                                  now, &ignored);
+}
+
+static bool has_refilled(edge_rate_tenant *t, mesh_ms now)
+{
+    return t->limits[MESH_TENANT_RATE] == 0 || (is_full(t, &t->limit, now) && is_full(t, &t->cut_off_limit, now));
 }
 
 /* Returns true if there is room for another tenant. Entries stay until the room is needed, because a tenant that uses
@@ -146,21 +152,52 @@ static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, con
         memcpy(t->name, name, sizeof name);
         set_limits(core, t);
         edge_token_bucket_init(&t->limit, burst(t), turn->now.mono);
+        t->cut_off_limit = t->limit;
         mesh_table_put(core->tenants, mesh_table_str(t->name), t);
         mesh_table_put(core->idle_tenants, mesh_table_str(t->name), t);
     }
     return t;
 }
 
+static session_kind kind_of(const edge_session *s)
+{
+    if (!s->by_key) {
+        return OF_USER;
+    }
+    return s->cuts_off ? CUTS_OFF : OF_KEY;
+}
+
+static bool has_place(const edge_rate_tenant *t, session_kind kind)
+{
+    const size_t sockets = (size_t)t->limits[MESH_TENANT_SOCKETS];
+    if (kind == OF_USER) {
+        return t->by_kind[OF_USER] < sockets;
+    }
+    return t->by_kind[kind] < EDGE_RATE_TENANT_KEY_REQUESTS || t->sessions < sockets;
+}
+
+static void reject(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+{
+    uint32_t after_ms;
+    if (s->by_key) {
+        after_ms =
+            EDGE_RATE_TENANT_KEY_RETRY_MS + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_KEY_RETRY_MS);
+        mesh_stats_add(core->stats, EDGE_METRIC_TENANT_KEY_REQUESTS, 1);
+    } else {
+        after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_JITTER_MS);
+        mesh_stats_add(core->stats, EDGE_METRIC_TENANT_FULL, 1);
+    }
+    edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
+}
+
 bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
 {
     edge_rate_tenant *t = find_or_add(turn, core, s->user);
-    if (t == NULL || (int64_t)t->sessions >= t->limits[MESH_TENANT_SOCKETS]) {
-        uint32_t after_ms = 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_RATE_TENANT_JITTER_MS);
-        mesh_stats_add(core->stats, EDGE_METRIC_TENANT_FULL, 1);
-        edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
+    if (t == NULL || !has_place(t, kind_of(s))) {
+        reject(turn, core, s, id);
         return false;
     }
+    t->by_kind[kind_of(s)]++;
     if (t->sessions++ == 0) {
         mesh_table_remove(core->idle_tenants, mesh_table_str(t->name));
     }
@@ -172,7 +209,11 @@ void edge_rate_tenant_leave(edge_core *core, edge_session *s)
 {
     edge_rate_tenant *t = s->tenant;
     s->tenant = NULL;
-    if (t != NULL && --t->sessions == 0) {
+    if (t == NULL) {
+        return;
+    }
+    t->by_kind[kind_of(s)]--;
+    if (--t->sessions == 0) {
         mesh_table_put(core->idle_tenants, mesh_table_str(t->name), t);
     }
 }
@@ -182,11 +223,16 @@ static bool has_rate(const edge_session *s)
     return s->tenant != NULL && s->tenant->limits[MESH_TENANT_RATE] > 0;
 }
 
+static edge_token_bucket *bucket_of(const edge_session *s)
+{
+    return s->cuts_off ? &s->tenant->cut_off_limit : &s->tenant->limit;
+}
+
 bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const edge_session *s, int64_t cost,
                           uint32_t *after_ms)
 {
-    if (!has_rate(s) || edge_token_bucket_has(&s->tenant->limit, s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant),
-                                              cost, turn->now.mono, after_ms)) {
+    if (!has_rate(s) || edge_token_bucket_has(bucket_of(s), s->tenant->limits[MESH_TENANT_RATE], burst(s->tenant), cost,
+                                              turn->now.mono, after_ms)) {
         return true;
     }
     mesh_stats_add(core->stats, EDGE_METRIC_TENANT_RATE, 1);
@@ -196,7 +242,7 @@ bool edge_rate_tenant_has(const mesh_turn *turn, const edge_core *core, const ed
 void edge_rate_tenant_charge(const edge_session *s, int64_t cost)
 {
     if (has_rate(s)) {
-        edge_token_bucket_charge(&s->tenant->limit, burst(s->tenant), cost);
+        edge_token_bucket_charge(bucket_of(s), burst(s->tenant), cost);
     }
 }
 

@@ -6,6 +6,10 @@
  * EDGE_RATE_TENANT_BURST_S times that number. A rejected client gets a retry delay. For quotas per user, see
  * edge/limit/daily_quota.h. A tenant of a family has lower defaults (mesh/conf/family_limits.h).
  *
+ * The backend can always manage a tenant. Requests with an API key take no socket from its users, and have places of
+ * their own. Bans, revocations and erasures (edge_session.cuts_off) have further places, and a second bucket with the
+ * tenant's rate.
+ *
  * A family has any number of tenants, so the entries of tenants without a session are evicted. An entry stays until its
  * bucket has refilled, which takes at most 2 * EDGE_RATE_TENANT_BURST_S, so an eviction never resets a limit. */
 #ifndef EDGE_RATE_TENANT_H
@@ -14,6 +18,10 @@
 #include "edge/session/session.h"
 
 #define EDGE_RATE_TENANT_BURST_S 5
+/* The places of each of the two kinds of requests with an API key. Further requests borrow the tenant's unused sockets.
+ */
+#define EDGE_RATE_TENANT_KEY_REQUESTS 64
+#define EDGE_RATE_TENANT_KEY_RETRY_MS 250 /* least retry delay without a place; as much is added as jitter */
 /* jitter in the retry delay for a client whose tenant is at its socket limit */
 #define EDGE_RATE_TENANT_JITTER_MS 10000
 /* Tenants without a session. At this number, a new tenant must replace one of them, or else retry later. */
@@ -28,7 +36,7 @@ void edge_rate_tenant_set_limits(edge_core *core);
 size_t edge_rate_tenant_update(edge_core *core, const char *name);
 void edge_rate_tenant_fini(edge_core *core); /* all sessions must have been freed */
 
-/* Counts the authenticated session s towards its tenant's socket limit. At the limit, responds with an error and
+/* Counts the authenticated session s towards its tenant's sockets or places. At the limit, responds with an error and
  * returns false. */
 bool edge_rate_tenant_join(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_rate_tenant_leave(edge_core *core, edge_session *s); /* no effect if s was not counted */

@@ -14,6 +14,7 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
+#include "mesh/tenant_usage.h"
 
 enum { SEND_FOCUS = 1, SEND_TYPING = 2, SEND_OFF = 4 };
 
@@ -26,6 +27,8 @@ void edge_focus_init(edge_core *core)
     TAILQ_INIT(&all->all);
     TAILQ_INIT(&all->queue);
     TAILQ_INIT(&all->notify_queue);
+    all->event_usage = mesh_tenant_usage_new();
+    all->piece_usage = mesh_tenant_usage_new();
 }
 
 static void destroy(edge_focuses *all, edge_focus *f)
@@ -43,6 +46,8 @@ void edge_focus_fini(edge_core *core)
     while (!TAILQ_EMPTY(&all->all)) {
         destroy(all, TAILQ_FIRST(&all->all));
     }
+    mesh_tenant_usage_destroy(&all->event_usage);
+    mesh_tenant_usage_destroy(&all->piece_usage);
     free(all);
     edge_channel_fini(core);
 }

@@ -56,6 +56,9 @@ typedef struct edge_focuses { /* all focus subscriptions; one instance per edge 
     edge_pacer pacer; /* limits how fast the events in notify_queue are delivered */
     /* rate limit for delivering custom events to clients: edge/presence/chat_event.c */
     edge_token_bucket event_budget, piece_budget;
+    /* When a budget is spent, the tenants that did not spend it share a reserve of a quarter of its rate. */
+    edge_token_bucket event_reserve, piece_reserve;
+    struct mesh_tenant_usage *event_usage, *piece_usage;
     mesh_ms next; /* when the next batch may be sent to routers */
 } edge_focuses;
 

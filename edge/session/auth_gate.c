@@ -9,6 +9,7 @@
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
+#include "mesh/tenant_usage.h"
 
 typedef struct header { /* precedes each frame in edge_auth_gate.requests */
     uint64_t id;
@@ -35,33 +36,42 @@ void edge_auth_gate_close(const mesh_turn *turn, edge_core *core, edge_session *
     }
 }
 
-static void append(edge_core *core, edge_auth_gate *gate, uint64_t id, mesh_slice frame)
+static void append(edge_core *core, const edge_session *s, uint64_t id, mesh_slice frame)
 {
+    edge_auth_gate *gate = s->gate;
     const header head = { id, frame.size };
     mesh_buf_put(&gate->requests, &head, sizeof head);
     mesh_buf_put(&gate->requests, frame.data, frame.size);
     gate->n_requests++;
-    core->held_bytes += sizeof head + frame.size;
+    mesh_tenant_usage_add(core->held_bytes, mesh_suspects_tenant(s->user), sizeof head + frame.size);
 }
 
-static mesh_buf take_all(edge_core *core, edge_auth_gate *gate)
+static mesh_buf take_all(edge_core *core, const edge_session *s)
 {
+    edge_auth_gate *gate = s->gate;
     mesh_buf held = gate->requests;
     gate->requests = (mesh_buf){ 0 };
     gate->n_requests = 0;
-    core->held_bytes -= held.size;
+    mesh_tenant_usage_remove(core->held_bytes, mesh_suspects_tenant(s->user), held.size);
     return held;
+}
+
+bool edge_auth_gate_has_room(const edge_core *core, const edge_session *s, size_t size)
+{
+    return size <= EDGE_REVOCATION_CHECK_HELD_MAX &&
+           mesh_tenant_usage_has_room(core->held_bytes, mesh_suspects_tenant(s->user),
+                                      EDGE_REVOCATION_CHECK_HELD_MAX - size + 1);
 }
 
 void edge_auth_gate_hold(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_slice frame)
 {
     if (s->gate->n_requests >= EDGE_AUTH_GATE_REQUESTS_MAX ||
         s->gate->requests.size + frame.size > EDGE_AUTH_GATE_BYTES_MAX ||
-        core->held_bytes + frame.size > EDGE_REVOCATION_CHECK_HELD_MAX) {
+        !edge_auth_gate_has_room(core, s, frame.size)) {
         edge_session_error(turn, core, s, id, FAULT_BUSY, "Too many requests are waiting for the token check.");
         return;
     }
-    append(core, s->gate, id, frame);
+    append(core, s, id, frame);
     if (id != 0) {
         start_timeout(turn, core, s);
     }
@@ -82,7 +92,7 @@ bool edge_auth_gate_next(mesh_slice *held, uint64_t *id, mesh_slice *frame)
 
 void edge_auth_gate_expire(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    mesh_buf held = take_all(core, s->gate);
+    mesh_buf held = take_all(core, s);
     mesh_slice rest = mesh_buf_slice(&held), frame;
     uint64_t id = s->gate->refresh_id;
     s->gate->refresh_id = 0;
@@ -96,7 +106,7 @@ void edge_auth_gate_expire(const mesh_turn *turn, edge_core *core, edge_session 
         if (id != 0) {
             edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);
         } else {
-            append(core, s->gate, id, frame);
+            append(core, s, id, frame);
         }
     }
     mesh_buf_fini(&held);
@@ -104,7 +114,7 @@ void edge_auth_gate_expire(const mesh_turn *turn, edge_core *core, edge_session 
 
 mesh_buf edge_auth_gate_open(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    mesh_buf held = take_all(core, s->gate);
+    mesh_buf held = take_all(core, s);
     uint64_t refresh_id = s->gate->refresh_id;
     s->token_until = s->gate->token_until;
     edge_auth_gate_drop(core, s);
@@ -120,7 +130,7 @@ mesh_buf edge_auth_gate_open(const mesh_turn *turn, edge_core *core, edge_sessio
 void edge_auth_gate_drop(edge_core *core, edge_session *s)
 {
     if (s->gate != NULL) {
-        mesh_buf held = take_all(core, s->gate);
+        mesh_buf held = take_all(core, s);
         mesh_buf_fini(&held);
         free(s->gate);
         s->gate = NULL;

@@ -96,12 +96,11 @@ struct edge_core {
     /* recently accepted HTTP tokens: edge/session/token_cache.h */
     struct edge_token_cache_entry *token_cache;
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
-    size_t held_bytes;
-    struct mesh_tenant_usage *held_usage; /* the same bytes, by tenant */
-    size_t token_bytes;                   /* total size of edge_session.token in all sessions */
-    struct edge_logins *logins;           /* password checks in progress: edge/api/login.h */
-    struct edge_moderation *moderation;   /* messages held for the moderation webhook: edge/handler/moderation.h */
-    struct edge_rate_ip *address_rates;   /* per-IP rate limits: edge/limit/auth_throttle.h */
+    struct mesh_tenant_usage *held_bytes;
+    size_t token_bytes;                 /* total size of edge_session.token in all sessions */
+    struct edge_logins *logins;         /* password checks in progress: edge/api/login.h */
+    struct edge_moderation *moderation; /* messages held for the moderation webhook: edge/handler/moderation.h */
+    struct edge_rate_ip *address_rates; /* per-IP rate limits: edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
     mesh_table *tenants;              /* limits and usage by tenant name: edge/limit/rate_tenant.h */
     mesh_table *idle_tenants;         /* those among them without a session, in the order in which they lost it */

@@ -16,6 +16,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/suspects.h"
 
 bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
 {
@@ -153,7 +154,7 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         Mesh__Msg *msg = edge_pending_unpack(turn, r);
         r->unsent = false;
         s->n_unsent--;
-        edge_load_shed_add(core->load_shed, r->shard, turn->now.mono);
+        edge_load_shed_add(core->load_shed, r->shard, r->tenant, turn->now.mono);
         mesh_buf_fini(&r->packed);
         r->sent_at = turn->now.mono; /* restart the timeout */
         r->deadline = turn->now.mono + core->ttl_ms;
@@ -170,7 +171,7 @@ static void release_load(edge_core *core, edge_request *r)
         r->has_place = false;
         edge_login_share_release(core, r->session, r->shard, r->login_step);
     } else {
-        edge_load_shed_close(core->load_shed, r->shard);
+        edge_load_shed_close(core->load_shed, r->shard, r->tenant);
     }
 }
 
@@ -208,7 +209,8 @@ static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_req
  * the session can do nothing without one. */
 static bool admit_attach(const mesh_turn *turn, edge_core *core, const edge_request *r, Mesh__Msg *msg)
 {
-    const bool is_shed = msg->attach->fresh && !edge_load_shed_admits_login(core->load_shed, r->shard, turn->now.mono);
+    const bool is_shed =
+        msg->attach->fresh && !edge_load_shed_admits_login(core->load_shed, r->shard, r->tenant, turn->now.mono);
     if (is_shed) {
         edge_login_share_join(core, r->session, turn->now.mono);
     }
@@ -224,13 +226,13 @@ static bool admit(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh_
         return admit_attach(turn, core, r, msg);
     }
     const bool is_list = msg->body_case == MESH__MSG__BODY_CHATS && !msg->follow_up;
-    const bool is_shed = !edge_load_shed_open(core->load_shed, r->shard, is_list, turn->now.mono);
+    const bool is_shed = !edge_load_shed_open(core->load_shed, r->shard, r->tenant, is_list, turn->now.mono);
     r->has_place = edge_login_share_take(core, r->session, r->shard, r->login_step, is_shed);
     if (!r->has_place) {
         return !is_shed;
     }
     if (!is_shed) {
-        edge_load_shed_close(core->load_shed, r->shard); /* a place is outside the limit */
+        edge_load_shed_close(core->load_shed, r->shard, r->tenant); /* a place is outside the limit */
     }
     if (is_list) {
         msg->follow_up = true; /* the store has admitted the login, and must not reject its list */
@@ -266,6 +268,8 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     r->response_type = answer;
     r->peer = peer;
     r->shard = mesh_ring_shard_of(core->ring, key);
+    /* Bans and erasures count apart from their tenant, so that the backend can stop the tenant's flood. */
+    r->tenant = mesh_suspects_tenant(key) + (s->cuts_off ? 1 : 0);
     r->login_step = edge_login_share_step(s, msg);
     if (!waits && !admit(turn, core, r, msg)) {
         free(r);
@@ -334,7 +338,7 @@ bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r
         return false;
     }
     r->shard = mesh_ring_shard_of(core->ring, msg->key);
-    edge_load_shed_add(core->load_shed, r->shard, turn->now.mono);
+    edge_load_shed_add(core->load_shed, r->shard, r->tenant, turn->now.mono);
     r->postponed = false;
     r->session->n_postponed--;
     r->resumed = r->session->read_resumed = true;

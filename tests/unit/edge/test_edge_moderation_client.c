@@ -96,7 +96,7 @@ static bool allows(backend *b, edge_session_id id, const char *answer)
     } else {
         assert_error(b->w, id, 1, FAULT_UNAVAILABLE);
     }
-    b->w->core->moderation->failures = 0;
+    mesh_breaker_succeed(b->w->core->moderation->breaker, mesh_fair_queue_owner("default", "").tenant, b->w->now.mono);
     return passed;
 }
 

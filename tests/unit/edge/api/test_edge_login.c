@@ -223,6 +223,29 @@ EDGE_TEST(login_is_rate_limited_after_failed_attempts)
     expect_reply(w, 101, 200, "\"token\"");
 }
 
+static uint64_t first_bucket(const world *w, const char *qid)
+{
+    return mesh_id_hash(mesh_conf_hash_key(w->conf), qid) % (EDGE_LOGIN_ROWS / 2);
+}
+
+EDGE_TEST(guesses_do_not_lock_out_a_user_who_shares_a_bucket)
+{
+    world *w = *state;
+    char other[32];
+    unsigned n = 0;
+    do {
+        (void)snprintf(other, sizeof other, "default/u%u", n++);
+    } while (first_bucket(w, other) != first_bucket(w, "default/alice"));
+    enable_accounts(w);
+    for (unsigned i = 0; i < 2 * EDGE_LOGIN_TRIES; i++) {
+        log_in(w, i + 1, i < EDGE_LOGIN_TRIES ? "alice" : mesh_qid_bare(other));
+        finish_job(w, job_for(w, "a hash"), false);
+        expect_reply(w, i + 1, 401, "unauthorized");
+    }
+    log_in(w, 100, mesh_qid_bare(other));
+    expect_reply(w, 100, 429, "rate_limited");
+}
+
 /* The client disconnects while its password is being verified. */
 EDGE_TEST(disconnect_during_login_leaves_no_session)
 {

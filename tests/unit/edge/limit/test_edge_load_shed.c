@@ -1,6 +1,7 @@
 /* Tests load shedding: the limit on an edge's requests in flight to each shard. */
 #include "edge/limit/load_shed.h"
 
+#define TENANT 1
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,7 +15,7 @@
 static unsigned fill(edge_load_shed *w, uint32_t shard, mesh_ms now)
 {
     unsigned n = 0;
-    while (n < BURST && edge_load_shed_open(w, shard, false, now)) {
+    while (n < BURST && edge_load_shed_open(w, shard, TENANT, false, now)) {
         n++;
     }
     return n;
@@ -24,7 +25,7 @@ static void serve(edge_load_shed *w, uint32_t shard, unsigned n, mesh_ms asked, 
 {
     for (unsigned i = 0; i < n; i++) {
         edge_load_shed_served(w, shard, asked, now);
-        edge_load_shed_close(w, shard);
+        edge_load_shed_close(w, shard, TENANT);
     }
 }
 
@@ -47,7 +48,7 @@ TEST(slow_shard_is_limited_to_its_throughput)
     assert_int_equal(fill(w, 0, now), 0); /* 9,000 are still in flight */
     assert_int_equal(fill(w, 1, now), BURST);
     for (unsigned i = 0; i < BURST - 1000; i++) {
-        edge_load_shed_close(w, 0); /* their clients have disconnected */
+        edge_load_shed_close(w, 0, TENANT); /* their clients have disconnected */
     }
     assert_int_equal(fill(w, 0, now), 1000);
     assert_int_equal(fill(w, 0, now + EDGE_LOAD_SHED_MS), 0);
@@ -64,17 +65,17 @@ TEST(unresponsive_shard_is_limited_to_its_earlier_throughput)
     assert_int_equal(fill(w, 0, now), BURST);
     serve(w, 0, BURST, now, now + 1);
     for (unsigned i = 0; i < 500; i++) {
-        assert_true(edge_load_shed_open(w, 0, false, now + 2));
+        assert_true(edge_load_shed_open(w, 0, TENANT, false, now + 2));
     }
     now += 2 + EDGE_LOAD_SHED_SLOW + 1;
     assert_int_equal(fill(w, 0, now), BURST - 500);
     for (unsigned i = 0; i < BURST; i++) {
-        edge_load_shed_close(w, 0); /* closed without a response */
+        edge_load_shed_close(w, 0, TENANT); /* closed without a response */
     }
-    assert_true(edge_load_shed_open(w, 0, false, now));
+    assert_true(edge_load_shed_open(w, 0, TENANT, false, now));
     now += 20 * EDGE_LOAD_SHED_MS;
     assert_int_equal(fill(w, 0, now), EDGE_LOAD_SHED_MIN - 1);
-    edge_load_shed_close(w, 0);
+    edge_load_shed_close(w, 0, TENANT);
     assert_int_equal(fill(w, 0, now), 1);
     edge_load_shed_destroy(&w);
 }
@@ -83,10 +84,10 @@ TEST(shard_counts_as_slow_before_requests_are_rejected)
 {
     edge_load_shed *w = edge_load_shed_new(1);
     mesh_ms now = 100000, later = now + EDGE_LOAD_SHED_SLOW + 1;
-    assert_true(edge_load_shed_open(w, 0, false, now));
+    assert_true(edge_load_shed_open(w, 0, TENANT, false, now));
     assert_false(edge_load_shed_is_slow(w, 0, now));
     assert_true(edge_load_shed_is_slow(w, 0, later));
-    assert_true(edge_load_shed_open(w, 0, false, later));
+    assert_true(edge_load_shed_open(w, 0, TENANT, false, later));
     serve(w, 0, 2, now, later);
     assert_false(edge_load_shed_is_slow(w, 0, later)); /* a shard with no requests in flight is not slow */
     edge_load_shed_destroy(&w);
@@ -103,7 +104,7 @@ static unsigned minimum_with(unsigned edges)
     }
     edge_load_shed *w = edge_load_shed_new(1);
     edge_load_shed_count_edges(w, conf);
-    assert_true(edge_load_shed_open(w, 0, false, 100000));
+    assert_true(edge_load_shed_open(w, 0, TENANT, false, 100000));
     unsigned n = 1 + fill(w, 0, 100000 + EDGE_LOAD_SHED_SLOW + 1);
     edge_load_shed_destroy(&w);
     mesh_conf_destroy(&conf);
@@ -123,13 +124,13 @@ TEST(logins_wait_until_rejected_requests_have_had_their_retry)
     edge_load_shed *w = edge_load_shed_new(1);
     const mesh_ms now = 1000 + EDGE_LOAD_SHED_SLOW + 1;
     for (unsigned i = 0; i < EDGE_LOAD_SHED_MIN / 2; i++) {
-        assert_true(edge_load_shed_open(w, 0, true, 1000));
+        assert_true(edge_load_shed_open(w, 0, TENANT, true, 1000));
     }
-    assert_true(edge_load_shed_admits_login(w, 0, 1000));
-    assert_false(edge_load_shed_admits_login(w, 0, now));
-    assert_false(edge_load_shed_open(w, 0, true, now));
-    edge_load_shed_close(w, 0);
-    assert_false(edge_load_shed_admits_login(w, 0, now + EDGE_LOAD_SHED_MS - 1));
-    assert_true(edge_load_shed_admits_login(w, 0, now + EDGE_LOAD_SHED_MS));
+    assert_true(edge_load_shed_admits_login(w, 0, TENANT, 1000));
+    assert_false(edge_load_shed_admits_login(w, 0, TENANT, now));
+    assert_false(edge_load_shed_open(w, 0, TENANT, true, now));
+    edge_load_shed_close(w, 0, TENANT);
+    assert_false(edge_load_shed_admits_login(w, 0, TENANT, now + EDGE_LOAD_SHED_MS - 1));
+    assert_true(edge_load_shed_admits_login(w, 0, TENANT, now + EDGE_LOAD_SHED_MS));
     edge_load_shed_destroy(&w);
 }

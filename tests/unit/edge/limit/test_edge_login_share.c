@@ -3,6 +3,7 @@
 #include "edge/limit/load_shed.h"
 #include "edge/limit/login_share.h"
 #include "edge/session/core_state.h"
+#include "mesh/suspects.h"
 #include "tests/fixtures/edge/edge.h"
 
 #define PLACES (EDGE_LOAD_SHED_MIN / EDGE_LOAD_SHED_LOGIN_SHARE)
@@ -12,7 +13,7 @@
 static void overload(world *w)
 {
     for (unsigned i = 0; i < EDGE_LOAD_SHED_MIN; i++) {
-        edge_load_shed_add(w->core->load_shed, 0, w->now.mono);
+        edge_load_shed_add(w->core->load_shed, 0, mesh_suspects_tenant("default"), w->now.mono);
     }
     w->now.mono += EDGE_LOAD_SHED_SLOW + 1;
 }

@@ -1,8 +1,10 @@
 /* Tests the per-tenant socket and rate limits, which keep one tenant's load from affecting the others. */
 #include "edge/core/api_request.h"
+#include "edge/limit/load_shed.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/core_state.h"
 #include "mesh/conf/family_limits.h"
+#include "mesh/suspects.h"
 #include "tests/fixtures/edge/edge.h"
 
 enum { CAPACITY = 10 };
@@ -162,6 +164,82 @@ EDGE_TEST(rate_limited_tenant_does_not_slow_the_others)
     edge_core_set_limits(w->core, w->conf);
     assert_int_equal(ask(w, "acme", 0), 0);
     mesh_conf_destroy(&own);
+}
+
+/* ---- API keys ---- */
+
+static char key_text[EDGE_API_KEY_MAX + 1];
+
+/* acme's only socket is in use. */
+static void start_with_key(world *w, const char *rate)
+{
+    static edge_api_keys keys = {
+        .n = 1,
+        .all = { { .name = "backend", .tenant = "acme", .user = "app", .rights = EDGE_RIGHT_READ | EDGE_RIGHT_USERS } }
+    };
+    edge_session_id id;
+    assert_int_equal(mesh_conf_set_tenant(w->conf, "acme", "sockets", "1"), MESH_OK);
+    assert_int_equal(mesh_conf_set_tenant(w->conf, "acme", "rate", rate), MESH_OK);
+    edge_api_key_generate(&keys.all[0], key_text);
+    edge_core_set_api_keys(w->core, &keys);
+    assert_string_equal(send_hello(w, "acme", 0, &id), "");
+}
+
+/* Repeats a request until it gets this status. Returns the number of requests that then wait for the store. */
+static unsigned count_accepted(world *w, const char *type, unsigned status)
+{
+    static uint64_t caller = 100;
+    edge_reply reply;
+    for (unsigned n = 0;; n++) {
+        edge_api_request call = {
+            .caller = ++caller, .name = text(type), .token = text(key_text), .body = text("{\"user\":\"u0\"}")
+        };
+        assert_int_equal(edge_api_request_take(w->core, &call, w->now, w->out), MESH_OK);
+        edge_collect(w);
+        if (edge_api_request_next(w->core, w->now, w->out, &reply)) {
+            mesh_buf_fini(&reply.body);
+            assert_int_equal(reply.status, status);
+            return n;
+        }
+    }
+}
+
+EDGE_TEST(key_requests_and_bans_have_bounded_places_of_their_own)
+{
+    world *w = *state;
+    edge_session_id id;
+    start_with_key(w, "0");
+    assert_int_equal(count_accepted(w, "chats", 429), EDGE_RATE_TENANT_KEY_REQUESTS);
+    assert_int_equal(count_accepted(w, "user.ban", 429), EDGE_RATE_TENANT_KEY_REQUESTS);
+    mesh_conf *larger = own_limits("200", "0");
+    edge_core_set_limits(w->core, larger);
+    assert_int_equal(count_accepted(w, "chats", 429), 199 - 2 * EDGE_RATE_TENANT_KEY_REQUESTS);
+    assert_string_equal(send_hello(w, "acme", 1, &id), ""); /* the sockets were only borrowed */
+    edge_core_set_limits(w->core, w->conf);
+    mesh_conf_destroy(&larger);
+}
+
+EDGE_TEST(bans_and_revocations_share_a_rate_of_their_own)
+{
+    world *w = *state;
+    start_with_key(w, "2");
+    assert_int_equal(count_accepted(w, "chats", 429), 2 * EDGE_RATE_TENANT_BURST_S);
+    assert_int_equal(count_accepted(w, "user.ban", 429), 2 * EDGE_RATE_TENANT_BURST_S);
+    advance_clock(w, 1000);
+    assert_int_equal(count_accepted(w, "user.revoke", 429), 2);
+    assert_int_equal(count_accepted(w, "chats", 429), 2);
+}
+
+EDGE_TEST(bans_pass_while_their_tenant_overloads_the_shard)
+{
+    world *w = *state;
+    start_with_key(w, "0");
+    for (unsigned i = 0; i < EDGE_LOAD_SHED_MIN; i++) {
+        edge_load_shed_add(w->core->load_shed, 0, mesh_suspects_tenant("acme"), w->now.mono);
+    }
+    advance_clock(w, EDGE_LOAD_SHED_SLOW + 1);
+    assert_int_equal(count_accepted(w, "chats", 503), 0);
+    assert_int_equal(count_accepted(w, "user.ban", 429), EDGE_RATE_TENANT_KEY_REQUESTS);
 }
 
 /* ---- families ---- */

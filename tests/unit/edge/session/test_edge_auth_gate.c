@@ -3,6 +3,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
+#include "mesh/tenant_usage.h"
 #include "tests/fixtures/edge/edge.h"
 
 #define HELLO "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}\n"
@@ -30,7 +31,7 @@ EDGE_TEST(requests_behind_hello_run_in_order_after_welcome)
     assert_non_null(welcome);
     assert_non_null(strstr(welcome, "\"pong\",\"id\":3"));
     assert_non_null(strstr(strstr(welcome, "\"pong\",\"id\":3"), "\"pong\",\"id\":4"));
-    assert_int_equal(w->core->held_bytes, 0);
+    assert_int_equal(mesh_tenant_usage_total(w->core->held_bytes), 0);
 }
 
 EDGE_TEST(requests_behind_a_revoked_hello_never_run)
@@ -42,7 +43,7 @@ EDGE_TEST(requests_behind_a_revoked_hello_never_run)
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
     assert_int_equal(w->close_code, 4300);
     assert_mesh_idle(w);
-    assert_int_equal(w->core->held_bytes, 0);
+    assert_int_equal(mesh_tenant_usage_total(w->core->held_bytes), 0);
 }
 
 EDGE_TEST(refresh_is_answered_after_the_store_accepts_the_token)
@@ -173,4 +174,14 @@ EDGE_TEST(the_size_of_held_requests_is_limited)
     }
     assert_error(w, id, 2, FAULT_BUSY);
     free(frame);
+}
+
+EDGE_TEST(held_requests_of_another_tenant_leave_room)
+{
+    world *w = *state;
+    mesh_tenant_usage_add(w->core->held_bytes, mesh_suspects_tenant("acme"), EDGE_REVOCATION_CHECK_HELD_MAX);
+    assert_false(edge_auth_gate_has_room(w->core, &(edge_session){ .user = (char *)"acme/ann" }, 1));
+    send_json(w, open_socket(w, EDGE_JSON, w->token), HELLO CHATS);
+    attached(w, ROUTER1, (attached_as){ .resync = true });
+    edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
