@@ -1,5 +1,5 @@
 /* Single HTTP requests to a simulated edge (long polling is in poll.c). Responses bypass the simulated network.
- * Password checks complete immediately, and the hash of a password is the password itself. */
+ * A password check takes sim_conf.password_ms, and the hash of a password is the password itself. */
 #include "tests/simulator/impl.h"
 
 #include "edge/api/login.h"
@@ -45,10 +45,16 @@ void sim_call_answer(sim *s, edge_reply *reply)
 void sim_call_work(sim_node *edge, mesh_time now)
 {
     edge_password_job *job;
-    while ((job = edge_login_next(edge->edge))) {
+    while (now.mono >= edge->password_at && (job = edge_login_next(edge->edge))) {
+        if (edge->s->conf.password_ms > 0) {
+            edge->password_at = now.mono + edge->s->conf.password_ms;
+        }
         job->matches = !job->password || strcmp(job->password, job->hash) == 0;
         snprintf(job->new_hash, sizeof job->new_hash, "%s", job->new_password ? job->new_password : "");
         edge_login_job_done(edge->edge, &job, now, edge->out);
+    }
+    if (now.mono < edge->password_at) {
+        sim_node_wake(edge, edge->s->now + (edge->password_at - now.mono) * 1000);
     }
 }
 

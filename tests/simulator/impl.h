@@ -34,8 +34,9 @@ typedef struct sim_node {
     bool alive, draining, reopening;
     uint64_t boot;
     sim_us paused_until;
-    sim_us work_us;    /* processing time per message */
-    sim_us busy_until; /* time at which the node finishes the work of its last turn */
+    sim_us work_us;      /* processing time per message */
+    sim_us busy_until;   /* time at which the node finishes the work of its last turn */
+    mesh_ms password_at; /* when an edge can check the next password */
     edge_core *edge;
     router_core *router;
     store_core *store;
@@ -174,6 +175,8 @@ typedef struct sim_hooks { /* state of the simulated webhook backend (webhook.c)
     unsigned calls, repeats, refuses;
     /* `asked` counts the moderation calls. `silent` is the percentage of calls to leave unanswered. */
     unsigned asked, silent;
+    const char *broken_tenant; /* see sim_break_tenant */
+    bool hangs;
 } sim_hooks;
 
 struct sim {
@@ -269,6 +272,7 @@ void sim_noise_down(sim_node *to, mesh_peer from); /* drops the delayed messages
 void sim_noise_fini(sim *s);
 
 /* webhook.c */
+bool sim_is_broken(const sim *s, const char *qid); /* see sim_break_tenant */
 void sim_hook_conf(sim *s);
 void sim_hook_fini(sim *s);               /* also frees the unfinished calls */
 void sim_moderation_work(sim_node *edge); /* moderation.c: serves the edge's moderation requests */

@@ -51,14 +51,17 @@ void sim_moderation_work(sim_node *edge)
         question *q = mesh_alloc(sizeof *q);
         *q = (question){ .edge = edge, .ticket = ticket, .kind = EDGE_VERDICT_ALLOW };
         s->hook.asked++;
-        if (is(body, SIM_CHANGED)) {
+        const bool is_broken = sim_is_broken(s, mesh_msg_body_text(msg, "user"));
+        if (is_broken) {
+            q->kind = EDGE_VERDICT_NONE;
+        } else if (is(body, SIM_CHANGED)) {
             q->kind = EDGE_VERDICT_CHANGE;
             (void)snprintf(q->text, sizeof q->text, "d%u", (unsigned)sim_random(s, 1000000));
         } else if (is(body, SIM_REFUSED)) {
             q->kind = EDGE_VERDICT_REFUSE;
             (void)snprintf(q->text, sizeof q->text, "no spam");
         }
-        if (sim_random(s, 100) < s->hook.silent) {
+        if (sim_random(s, 100) < s->hook.silent || (is_broken && s->hook.hangs)) {
             free(q); /* no response: the edge times out */
         } else {
             sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), answer, q, edge->boot);

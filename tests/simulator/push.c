@@ -127,7 +127,7 @@ void sim_push_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
     assert(!err);
     mesh_buf_fini(&bytes);
     j->job = (const Mesh__PushJob *)copy;
-    if (s->push.ring_ms == MESH_NEVER) {
+    if (s->push.ring_ms == MESH_NEVER || (s->hook.hangs && sim_is_broken(s, j->job->user))) {
         free_job(j);
         return;
     }

@@ -73,6 +73,8 @@ typedef struct sim_conf {
     uint32_t old_level;     /* 0 means STORE_GROUP_LEVEL_MIN */
     bool follow_addressees; /* turn on that tenant policy */
     bool no_search_index;   /* building it would fetch cold blocks */
+    const char *tenants;    /* cluster.tenants, or NULL */
+    mesh_ms password_ms;    /* duration of a password check */
     sim_bucket *bucket;     /* the cold store (tests/simulator/cold.h), or NULL */
 } sim_conf;
 
@@ -276,6 +278,7 @@ struct sim_client { /* Tests may read all fields, but may write only `codec` and
     sim_client_state state;
     char edge[MESH_NODE_NAME_MAX + 1]; /* name of the current or most recent edge */
     /* settings, which tests may change */
+    const char *tenant;              /* NULL for "default", the only tenant that sim_check knows */
     bool sticky;                     /* reconnect only to the same edge, instead of any running edge */
     bool stay_away;                  /* do not reconnect */
     bool app;                        /* the token has the claim `app` */
@@ -493,6 +496,10 @@ unsigned sim_hook_repeats(const sim *s); /* number of duplicate events */
 #define SIM_REFUSED "spam"
 void sim_moderation_silent(sim *s, unsigned of_100); /* Sets the percentage of moderation calls that get no response. */
 unsigned sim_moderation_calls(const sim *s);
+
+/* Makes moderation calls and webhooks fail with status 500 for one tenant. With `hangs`, they time out instead, and so
+ * do its push notifications. The name is borrowed; NULL ends the fault. */
+void sim_break_tenant(sim *s, const char *tenant, bool hangs);
 
 /* ---- single HTTP requests ---- */
 typedef struct sim_call {

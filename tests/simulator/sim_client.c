@@ -32,8 +32,9 @@ static void put_token(const sim_client *c, mesh_buf *out)
 {
     static const char head[] = "{\"alg\":\"HS256\",\"typ\":\"JWT\"}";
     char claims[256];
-    snprintf(claims, sizeof claims, "{\"exp\":%lld,\"iat\":%lld,\"sub\":\"%s\",\"tenant\":\"default\"%s}",
-             sim_time(c->s).wall / 1000 + 360000LL, SIM_WALL_MS / 1000 - 60LL, c->user, c->app ? ",\"app\":true" : "");
+    snprintf(claims, sizeof claims, "{\"exp\":%lld,\"iat\":%lld,\"sub\":\"%s\",\"tenant\":\"%s\"%s}",
+             sim_time(c->s).wall / 1000 + 360000LL, SIM_WALL_MS / 1000 - 60LL, c->user,
+             c->tenant ? c->tenant : "default", c->app ? ",\"app\":true" : "");
     base64(head, strlen(head), out);
     mesh_buf_puts(out, ".");
     base64(claims, strlen(claims), out);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/http/http.h"
 #include "tests/simulator/check.h"
 
 #define CALL_MS 40          /* maximum one-way latency to the backend */
@@ -16,7 +17,7 @@ typedef struct call {
     sim_node *node;
     mesh_peer from;
     uint64_t corr;
-    bool ok;
+    bool ok, hangs;
     mesh_arena *arena;
     const Mesh__HookJob *job;
 } call;
@@ -89,7 +90,8 @@ static void answer(sim *s, void *arg, uint64_t boot)
     call *c = arg;
     Mesh__HookAnswer said = MESH__HOOK_ANSWER__INIT;
     said.ok = c->ok;
-    said.answered = true;
+    said.answered = !c->hangs;
+    said.interrupted = c->hangs;
     said.reason = c->ok ? said.reason : refused;
     MESH_MSG(msg, HOOK_ANSWER, hook_answer, &said);
     msg.corr = c->corr;
@@ -104,12 +106,13 @@ static void answer(sim *s, void *arg, uint64_t boot)
 static void arrive(sim *s, void *arg, uint64_t boot)
 {
     call *c = arg;
-    c->ok = sim_random(s, 100) >= s->hook.refuses;
+    c->ok = sim_random(s, 100) >= s->hook.refuses && !sim_is_broken(s, c->job->chat);
+    c->hangs = s->hook.hangs && sim_is_broken(s, c->job->chat);
     s->hook.calls++;
     if (c->ok) {
         take(s, c->job); /* the backend gets the call even if the push node crashed after sending it */
     }
-    sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), answer, c, boot);
+    sim_at(s, s->now + (c->hangs ? MESH_HTTP_ANSWER_MS * 1000 : sim_between(s, 0, CALL_MS * 1000)), answer, c, boot);
 }
 
 void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
@@ -156,6 +159,17 @@ void sim_hook_conf(sim *s)
 void sim_hook_refuse(sim *s, unsigned of_100)
 {
     s->hook.refuses = of_100;
+}
+
+void sim_break_tenant(sim *s, const char *tenant, bool hangs)
+{
+    s->hook.broken_tenant = tenant;
+    s->hook.hangs = hangs;
+}
+
+bool sim_is_broken(const sim *s, const char *qid)
+{
+    return s->hook.broken_tenant != NULL && mesh_tenant_matches(s->hook.broken_tenant, qid);
 }
 
 unsigned sim_hook_calls(const sim *s)

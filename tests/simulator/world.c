@@ -264,6 +264,10 @@ static mesh_conf *make_conf(sim *s)
     assert(!err);
     err = mesh_conf_set(s->mesh, "cluster.accounts", "on");
     assert(!err);
+    if (s->conf.tenants) {
+        err = mesh_conf_set(s->mesh, "cluster.tenants", s->conf.tenants);
+        assert(!err);
+    }
     if (s->conf.log_trail_kib) {
         char kib[16];
         snprintf(kib, sizeof kib, "%u", s->conf.log_trail_kib);
