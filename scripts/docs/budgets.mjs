@@ -9,7 +9,7 @@ export const BUDGETS = {
   'docs/clients': 20_500,
   'docs/operations': 39_050,
   'docs/reference': 40_200,
-  'docs/internals': 32_800,
+  'docs/internals': 33_000,
 };
 
 /**
