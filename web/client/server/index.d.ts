@@ -96,10 +96,10 @@ export interface EraseTenantOptions extends CallOptions {
 export type RequestType = keyof Requests;
 export type RequestOf<T extends RequestType, M = Metadata> = Requests<M>[T]['request'];
 export type ResponseOf<T extends RequestType, M = Metadata> = Requests<M>[T]['response'];
-/** The request types that have a cursor. */
+/** The request types that have a cursor and a list of items. */
 export type ListType = {
   [T in RequestType]: Extract<keyof RequestOf<T>, 'after' | 'before'> extends never ? never : T;
-}[RequestType];
+}[Exclude<RequestType, 'tenant.usage'>];
 export type ItemOf<T extends ListType, M = Metadata> = Extract<
   ResponseOf<T, M>[Exclude<keyof ResponseOf<T, M>, T extends 'user.export' ? 'threads' : never>],
   object[]
