@@ -413,7 +413,7 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
     edge_request done = *r;
     r->saved = (mesh_buf){ 0 };
     if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
-        edge_pending_served(turn, core, r);
+        edge_pending_served(turn, core, r, msg);
     }
     edge_pending_log(r, mesh_msg_kind_name(msg), fault ? msg->fault->code : FAULT_NONE);
     edge_pending_remove(core, r);

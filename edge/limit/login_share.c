@@ -181,7 +181,19 @@ void edge_login_share_release(edge_core *core, edge_session *s, uint32_t shard, 
     s->login_steps.placed &= (uint8_t)~bit(step);
 }
 
-void edge_login_share_served(edge_session *s, edge_login_step step)
+static bool is_partial_list(const Mesh__Msg *response)
 {
-    s->login_steps.served |= bit(step);
+    for (size_t i = 0; response->body_case == MESH__MSG__BODY_CHAT_LIST && i < response->chat_list->n_chats; i++) {
+        if (response->chat_list->chats[i]->unavailable) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void edge_login_share_served(edge_session *s, edge_login_step step, const Mesh__Msg *response)
+{
+    if (step != EDGE_LOGIN_STEP_LIST || !is_partial_list(response)) {
+        s->login_steps.served |= bit(step);
+    }
 }

@@ -44,6 +44,7 @@ edge_login_step edge_login_share_step(const edge_session *s, const Mesh__Msg *ms
  * limit rejects the request. */
 bool edge_login_share_take(edge_core *core, edge_session *s, uint32_t shard, edge_login_step step, bool is_shed);
 void edge_login_share_release(edge_core *core, edge_session *s, uint32_t shard, edge_login_step step);
-void edge_login_share_served(edge_session *s, edge_login_step step); /* further such reads are ordinary requests */
+/* Makes further such reads ordinary requests, unless the response lists unavailable chats: the client asks again. */
+void edge_login_share_served(edge_session *s, edge_login_step step, const Mesh__Msg *response);
 
 #endif

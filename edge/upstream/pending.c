@@ -347,7 +347,7 @@ bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r
     return true;
 }
 
-void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r)
+void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r, const Mesh__Msg *response)
 {
     if (edge_pending_is_attach(r)) {
         return;
@@ -356,7 +356,7 @@ void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_requ
     if (!r->has_place) {
         edge_load_shed_served(core->load_shed, r->shard, r->sent_at, turn->now.mono);
     }
-    edge_login_share_served(r->session, r->login_step);
+    edge_login_share_served(r->session, r->login_step, response);
     edge_metrics_record_response(core->stats, turn->now.mono - r->sent_at);
 }
 

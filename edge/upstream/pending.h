@@ -74,7 +74,7 @@ bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r
 edge_request *edge_pending_find(const edge_core *core, uint64_t corr);
 bool edge_pending_is_attach(const edge_request *r);
 /* Records the response time of r. Not called if the request was rejected as busy or unavailable. */
-void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r);
+void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r, const Mesh__Msg *response);
 void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault); /* logs the end of r's trace */
 void edge_pending_remove(edge_core *core, edge_request *r);                     /* also frees r */
 /* Removes all client requests of s. */
