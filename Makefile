@@ -397,9 +397,10 @@ deb: $(B)/parley libparley
 dist: $(B)/parley page $(B)/archive/launcher $(B)/archive/overrides.so
 	+packaging/archive/build.sh $(B)
 
+# LDFLAGS are meant for dynamic programs: with -rpath, a static one crashes before main.
 $(B)/archive/launcher: packaging/archive/launcher.c mesh/system.c mesh/system.h
 	@mkdir -p $(@D)
-	$(call show,CC) $(CC) $(OWN_CPPFLAGS) -O2 $(HARDEN) $(WARN) $(USER_FLAGS) $(call without_pie,$(LDFLAGS)) -static-pie -o $@ $(filter %.c,$^)
+	$(call show,CC) $(CC) $(OWN_CPPFLAGS) -O2 $(HARDEN) $(WARN) $(USER_FLAGS) -static-pie -o $@ $(filter %.c,$^)
 
 $(B)/archive/overrides.so: packaging/archive/overrides.c
 	@mkdir -p $(@D)

@@ -33,7 +33,7 @@ function compiler(script) {
   return `CC=${dir}/cc`;
 }
 
-test("the caller's flags reach every compilation and link, from the environment or the command line", () => {
+test("the caller's flags reach every compilation and dynamic link, from the environment or the command line", () => {
   const flags = { CPPFLAGS: '-DMINE', CFLAGS: '-O3', LDFLAGS: '-L/mine' };
   const goals = ['libparley', `${dir}/parley`, `${dir}/archive/launcher`, `${dir}/archive/overrides.so`];
   const lines = commands(goals, flags);
@@ -42,7 +42,7 @@ test("the caller's flags reach every compilation and link, from the environment 
   for (const line of lines.filter((line) => !line.includes(' -r -nostdlib '))) {
     assert.equal(line.match(/ -O\d/g)?.at(-1), ' -O3', line);
     if (/\.c( |$)/.test(line)) assert.match(line, / -DMINE /);
-    if (!line.includes(' -c ')) assert.match(line, / -L\/mine /);
+    if (!/ -(c|static-pie) /.test(line)) assert.match(line, / -L\/mine /);
   }
 });
 
@@ -50,6 +50,11 @@ test("a distribution's flags do not disable assertions, redefine a macro or expo
   assert.match(compilation('CFLAGS=-DNDEBUG'), /-DNDEBUG -UNDEBUG/);
   assert.deepEqual(compilation('CPPFLAGS=-D_FORTIFY_SOURCE=3').match(/FORTIFY_SOURCE=\d/g), ['FORTIFY_SOURCE=3']);
   assert.doesNotMatch(commands(['CFLAGS=-flto=auto', `${dir}/pic/mesh/buf.o`])[0], /-flto/);
+});
+
+test("the tarball's launcher starts if LDFLAGS has a library path", () => {
+  make([`${dir}/archive/launcher`, 'LDFLAGS=-Wl,-rpath,/mine']);
+  assert.throws(() => execFileSync(`${dir}/archive/launcher`, { stdio: 'pipe' }), /needs the rest of its archive/);
 });
 
 test('warnings are errors only in test builds with the compiler of CI, or on request', () => {
