@@ -159,8 +159,9 @@ $(B)/commit.txt: always
 RAFT_ADVICE := Install libraft from the tag v0.22.1 of cowsql/raft. Its main branch has the same version number, but is incompatible.
 $(B)/raft-checked: $(RAFT_PROBE) $(wildcard $(shell $(PKG_CONFIG) --variable=libdir raft)/libraft.*)
 	@mkdir -p $(@D)
-	$(call show,PROBE) $(CC) $(OWN_CPPFLAGS) $(USER_FLAGS) $(LDFLAGS) -o $(B)/probe-raft $< $(shell $(PKG_CONFIG) --libs raft) && \
-	    $(B)/probe-raft; \
+	$(call show,PROBE) $(CC) $(OWN_CPPFLAGS) $(USER_FLAGS) $(LDFLAGS) -o $(B)/probe-raft $< $(shell $(PKG_CONFIG) --libs raft) || \
+	    { echo 'error: cannot build a program with libraft v0.22.1. Run scripts/deps.sh, and check CC and your flags.' >&2; exit 1; }
+	$(Q)$(B)/probe-raft; \
 	case $$? in \
 	0) touch $@ ;; \
 	126 | 127 | 255) echo 'warning: cannot check libraft on this host; it must be built from the tag v0.22.1' >&2 ;; \

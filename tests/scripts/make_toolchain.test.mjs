@@ -85,6 +85,15 @@ test('a libraft that copies its arguments stops the build until it is replaced',
   assert.ok(existsSync(`${dir}/raft-checked`));
 });
 
+test('a missing compiler or a bad flag is not blamed on the branch of libraft', () => {
+  for (const variable of ['CC=/missing', 'CFLAGS=-fmissing']) {
+    assert.throws(
+      () => make(['--always-make', `${dir}/raft-checked`, variable]),
+      /Run scripts\/deps\.sh, and check CC/,
+    );
+  }
+});
+
 test('the build continues if this host cannot run the libraft probe', () => {
   const build = tempDir('cross');
   make([`B=${build}`, `${build}/raft-checked`, 'LDFLAGS=-Wl,--dynamic-linker=/missing']);
