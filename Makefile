@@ -22,7 +22,7 @@ Variables
   MODE=release|plain|asan|tsan   the default is release, or asan for tests
   CC, AR, PKG_CONFIG, PROTOC     the tools
   CPPFLAGS, CFLAGS, LDFLAGS      added to the mode's flags; run `make clean` after changing them
-  WERROR=1|0                     whether warnings are errors; by default only in tests with Debian 12's gcc
+  WERROR=1|0                     whether warnings are errors; by default only in tests with Debian 12's gcc for x86-64
   LTO=                           turns off link-time optimization
   V=1                            prints the full commands
 endef
@@ -46,7 +46,7 @@ PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libsodium libuv raft 
 USER_FLAGS := $(CPPFLAGS) $(CFLAGS) $(if $(findstring NDEBUG,$(CPPFLAGS) $(CFLAGS)),-UNDEBUG)
 # Warnings depend on the compiler and its flags, so they stop only a test build with the compiler and flags of CI.
 ifeq ($(filter release,$(MODE))$(strip $(USER_FLAGS)),)
-WERROR ?= $(shell $(CC) --version | grep -c 'Debian 12\.2\.')
+WERROR ?= $(shell $(CC) -dumpmachine | grep -q ^x86_64 && $(CC) --version | grep -c 'Debian 12\.2\.')
 endif
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes $(if $(filter 1,$(WERROR)),-Werror)
 HARDEN := -fstack-protector-strong -fPIE

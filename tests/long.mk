@@ -74,7 +74,7 @@ ARM64_PROGRAMS := parley $(ARM64_UNIT:.c=)
 
 long-arm64:
 	scripts/arm64-sysroot.sh $(ARM64_DIR) $(PKGS) cmocka
-	@PATH="$(ARM64_DIR)/bin:$$PATH" $(MAKE) -s -j$(JOBS) MODE=plain B=build/arm64 CC=aarch64-linux-gnu-gcc \
+	@PATH="$(ARM64_DIR)/bin:$$PATH" $(MAKE) -s -j$(JOBS) MODE=plain B=build/arm64 CC=aarch64-linux-gnu-gcc WERROR=1 \
 	    $(ARM64_PROGRAMS:%=build/arm64/%) $(ARM64_PROGRAMS:%=build/qemu/%)
 	@TEST_SECONDS=1800 FILE_SECONDS=1800 NODE_JOBS=2 TEST_FILES="$(ARM64_UNIT) $(ARM64_NODE)" $(RUN) build/qemu files
 

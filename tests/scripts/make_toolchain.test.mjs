@@ -27,8 +27,9 @@ const commands = (args, env) =>
 /** @type {(...args: string[]) => string} */
 const compilation = (...args) => commands([...args, `${dir}/mesh/buf.o`])[0];
 
-/** Returns the make argument for a compiler that is a shell script. @param {string} script */
-function compiler(script) {
+/** Returns the make argument for a mock compiler. @type {(version: string, machine: string) => string} */
+function debianGcc(version, machine) {
+  const script = `if [ "$1" = -dumpmachine ]; then echo ${machine}-linux-gnu; else echo "gcc (Debian ${version}-1)"; fi`;
   writeFileSync(join(dir, 'cc'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   return `CC=${dir}/cc`;
 }
@@ -58,11 +59,12 @@ test("the tarball's launcher starts if LDFLAGS has a library path", () => {
 });
 
 test('warnings are errors only in test builds with the compiler of CI, or on request', () => {
-  const known = compiler('echo "gcc (Debian 12.2.0-14) 12.2.0"');
+  assert.doesNotMatch(compilation(debianGcc('12.2.0', 'aarch64'), 'MODE=plain'), /-Werror/);
+  const known = debianGcc('12.2.0', 'x86_64');
   for (const mode of ['MODE=plain', 'MODE=asan']) assert.match(compilation(known, mode), /-Werror/);
   assert.doesNotMatch(compilation(known), /-Werror/);
   assert.doesNotMatch(compilation(known, 'MODE=plain', 'CFLAGS=-O3'), /-Werror/);
-  const other = compiler('echo "gcc (Debian 16.1.0-1) 16.1.0"');
+  const other = debianGcc('16.1.0', 'x86_64');
   assert.doesNotMatch(compilation(other, 'MODE=plain'), /-Werror/);
   assert.match(compilation(other, 'WERROR=1'), /-Werror/);
 });
