@@ -44,7 +44,6 @@ for package in "$@"; do
     libedit-dev) library libedit '>=' 3.1 ;;
     libisal-dev) library libisal '>=' 2.30 ;;
     libjansson-dev) library jansson '>=' 2.14 ;;
-    libjwt-dev) library libjwt '>=' 1.10 ;;
     libmicrohttpd-dev) library libmicrohttpd '>=' 0.9.75 ;;
     libprotobuf-c-dev) library libprotobuf-c '>=' 1.4 ;;
     libraft-dev) library raft = 0.22.1 ;;
@@ -68,6 +67,7 @@ for package in "$@"; do
     gcc) program "${compiler[0]}" ;;
     iproute2) program ss ;;
     libfaketime) program faketime ;;
+    mkdocs-material) need 'Material for MkDocs' python3 -c 'import material' ;;
     nftables) program nft ;;
     nghttp2-server) program nghttpd ;;
     nodejs) need 'Node >= 18' command -v node ;;
@@ -75,12 +75,14 @@ for package in "$@"; do
     procps) program pkill ;;
     protobuf-c-compiler) program protoc-gen-c ;;
     protobuf-compiler) need protoc command -v protoc protoc-c ;; # either will do
+    python3-pymdownx) need 'PyMdown Extensions' python3 -c 'import pymdownx' ;;
     python3-venv) need "Python's venv module" python3 -c 'import ensurepip, venv' ;;
     time) need 'GNU time' type -P time ;;
     tzdata) need 'the time zone database' test -d "${TZDIR:-/usr/share/zoneinfo}" ;;
 
     # Only Debian packages, HTTPS clients, screenshots and fuzzing need these.
     dpkg-dev | ca-certificates | fonts-liberation | libclang-rt-dev) ;;
+    libjwt-dev) ;; # only builds of old releases need it, and versions.sh checks its version
     *) program "$package" ;;
     esac
 done

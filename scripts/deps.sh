@@ -96,9 +96,13 @@ With Docker or Podman, you need no other packages. The first command runs parley
   docker build -t parley-test --target test -f packaging/Containerfile . && docker run --rm --shm-size=1g parley-test"
 }
 
+probe() { # PACKAGE…: prints a line for each one whose contents are missing
+    [ $# -eq 0 ] || "$(dirname "$0")/deps-probe.sh" "$@"
+}
+
 require_present() { # REASON PACKAGE…: their contents may have been installed in another way
     local absent
-    absent=$("$(dirname "$0")/deps-probe.sh" "${@:2}")
+    absent=$(probe "${@:2}")
     [ -z "$absent" ] || die_with_container_commands "$1. Install these yourself, libraries with their headers:" "$absent"
 }
 
@@ -371,6 +375,16 @@ find_missing() { # sets `missing` to the packages in `want` that are not install
     done
 }
 
+# Succeeds if apt has none of the packages in `missing`, and all of them were installed in another way.
+installed_without_apt() {
+    local package
+    [ -n "$(apt-get indextargets)" ] || return 1 # apt has no lists yet
+    for package in $(available "${missing[@]}"); do
+        [[ $package == libraft-dev && -z $(raft_candidate) ]] || return 1
+    done
+    [ -z "$(probe "${missing[@]}" 2>&1)" ]
+}
+
 install_missing() {
     local package offered libraries=() others=() unavailable=()
     echo "deps.sh: updating apt's package lists"
@@ -402,7 +416,9 @@ install_packages() {
         return
     fi
     find_missing
-    [ -n "${missing[*]}" ] || return 0
+    if [ -z "${missing[*]}" ] || installed_without_apt; then
+        return
+    fi
     if as_root true 2>/dev/null; then
         install_missing
     else

@@ -1,7 +1,7 @@
 // Runs `scripts/deps.sh` with mock system commands. The mock of sudo only records its arguments.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -14,7 +14,7 @@ const MOCKS = {
   node: '',
   npm: '',
   protoc: '',
-  'apt-get': '',
+  'apt-get': 'grep update "$MOCK/log"', // for `indextargets`; all other calls go through sudo
   // Like a new container, it knows no package before the first update.
   'apt-cache': `grep -q update "$MOCK/log" || exit 0
   [ "$1" = policy ] || { echo "libraft-dev | $RAFT | main"; exit; }
@@ -44,8 +44,10 @@ const PEERS = 'ejabberd|postgresql.*';
  * @param {Record<string, string | null>} [system.mocks] Shell scripts by name; null removes a command.
  * @param {Record<string, string>} [system.versions] What pkg-config finds instead of the host's libraries.
  * @param {string[]} [system.units] The enabled units.
+ * @param {boolean} [system.hasLists] Whether apt has been updated before.
+ * @param {boolean} [system.alone] Runs a copy of the script without the files beside it.
  */
-function deps(group, { env = {}, mocks = {}, versions = {}, units = [] }) {
+function deps(group, { env = {}, mocks = {}, versions = {}, units = [], hasLists = false, alone = false }) {
   const dir = mkdtempSync(join(tmpdir(), 'parley-deps-'));
   try {
     for (const name of PROGRAMS) {
@@ -58,8 +60,9 @@ function deps(group, { env = {}, mocks = {}, versions = {}, units = [] }) {
       writeFileSync(join(dir, `${name}.pc`), `Name: ${name}\nDescription: mock\nVersion: ${version}\n`);
     }
     writeFileSync(join(dir, 'units'), units.map((line) => `${line}\n`).join(''));
-    writeFileSync(join(dir, 'log'), '');
-    const { status, stderr } = spawnSync(script, [group], {
+    writeFileSync(join(dir, 'log'), hasLists ? 'update\n' : '');
+    if (alone) copyFileSync(script, join(dir, 'deps.sh'));
+    const { status, stderr } = spawnSync(alone ? join(dir, 'deps.sh') : script, [group], {
       env: { PATH: dir, HOME: dir, MOCK: dir, PKG_CONFIG_PATH: dir, STATUS: 'ii', RAFT: '0.22.1', ...env },
       stdio: ['ignore', 'ignore', 'pipe'],
       encoding: 'utf8',
@@ -123,6 +126,24 @@ test('a package that apt lacks is an error only until it is installed in another
   assert.deepEqual([before.status, before.libraries, before.installed], [1, [], ['strace']]);
   assert.match(before.stderr, /apt lacks.*\n {2}raft = 0\.22\.1, found 0\.18\.1.*\n {2}Chromium.*CHROMIUM/);
   assert.equal(deps('check', { env: { ...env, CHROMIUM: process.execPath } }).status, 0);
+});
+
+test('libraft from source does not make every run update apt, which fails offline', () => {
+  const offline = { hasLists: true, mocks: { sudo: '[ "$1" = true ]' } };
+  assert.deepEqual(deps('run', { ...offline, env: { RAFT: '0.18.1' } }), UNCHANGED);
+  assert.equal(deps('run', { ...offline, env: { RAFT: '0.18.1' }, versions: { raft: '0.18.1' } }).status, 1);
+  assert.deepEqual(deps('run', { hasLists: true, env: { ABSENT: 'libraft-dev' } }).libraries, ['libraft-dev']);
+});
+
+test('a Containerfile that copies only deps.sh, as that of 1.3.0 does, still works', () => {
+  const { status, installed } = deps('run', { alone: true, env: { ABSENT: 'make' } });
+  assert.deepEqual([status, installed], [0, ['make']]);
+});
+
+test('without apt, the tests need no libjwt, and the manual needs Python modules', () => {
+  assert.doesNotMatch(deps('test', { mocks: NO_APT, versions: { libjwt: '0' } }).stderr, /libjwt/);
+  assert.deepEqual(deps('docs', { mocks: { ...NO_APT, mkdocs: '', python3: '' } }), UNCHANGED);
+  assert.match(deps('docs', { mocks: { ...NO_APT, mkdocs: '', python3: 'exit 1' } }).stderr, /Material.*PyMdown/s);
 });
 
 for (const [name, mocks] of Object.entries({
