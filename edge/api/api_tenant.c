@@ -5,6 +5,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/fault.h"
 #include "mesh/version.h"
 
 static char *tenant_of(const edge_ctx *ctx)
@@ -42,6 +43,17 @@ static void send_request(const edge_ctx *ctx, const char *type, Mesh__Msg *msg)
     }
 }
 
+/* A customer may hold a key for its own tenant, and must not choose its limits or lift its suspension. A tenant outside
+ * a family has no other kind of key. */
+static bool require_family_key(const edge_ctx *ctx)
+{
+    if (ctx->session->web->of_family || !mesh_conf_in_family(ctx->core->conf, ctx->session->user)) {
+        return true;
+    }
+    edge_ctx_error(ctx, FAULT_DENIED, "Only an API key for this tenant's family can change its plan or suspension.");
+    return false;
+}
+
 void edge_api_tenant_get(const edge_ctx *ctx, const Client__TenantGet *request)
 {
     (void)request;
@@ -53,6 +65,9 @@ void edge_api_tenant_get(const edge_ctx *ctx, const Client__TenantGet *request)
 
 void edge_api_tenant_plan(const edge_ctx *ctx, const Client__TenantPlan *request)
 {
+    if (!require_family_key(ctx)) {
+        return;
+    }
     if (request->off && request->plan[0] != '\0') {
         edge_upstream_invalid(ctx, "off: cannot be combined with plan");
         return;
@@ -71,6 +86,9 @@ void edge_api_tenant_plan(const edge_ctx *ctx, const Client__TenantPlan *request
 
 void edge_api_tenant_suspend(const edge_ctx *ctx, const Client__TenantSuspend *request)
 {
+    if (!request->erasing && !require_family_key(ctx)) {
+        return;
+    }
     const Mesh__Switch to = request->off ? MESH__SWITCH__SWITCH_OFF : MESH__SWITCH__SWITCH_ON;
     Mesh__TenantSet set = MESH__TENANT_SET__INIT;
     set.name = tenant_of(ctx);

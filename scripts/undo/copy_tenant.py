@@ -62,7 +62,7 @@ class TenantCopy:
         return self._failures == 0
 
     def _once(self, type: str, fields: Json) -> None:
-        """Sends a request, unless an earlier run has. A rejection does not end the run."""
+        """Sends a request, unless an earlier run has. Most rejections do not end the run."""
         step = f"{type} {hashlib.sha256(json.dumps(fields, sort_keys=True).encode()).hexdigest()[:24]}"
         deadline = time.monotonic() + DELIVERY_S
         while step not in self._progress.results:
@@ -70,6 +70,8 @@ class TenantCopy:
                 self._live.call(type, fields)
                 self._progress.add(step)
             except Rejected as error:
+                if error.name == "denied" and type == "tenant.suspend":
+                    raise  # the key is not the family's, and no data has been copied yet
                 if error.name != "not_found" or "chat" not in fields or time.monotonic() > deadline:
                     subject = " ".join(fields[name] for name in ("as", "user", "chat") if name in fields)
                     self._fail(subject or "the tenant", error)

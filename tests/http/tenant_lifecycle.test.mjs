@@ -28,7 +28,7 @@ plan
         recreate_chats = on
     empty
 `;
-let server, backend, config;
+let server, backend, config, customerKey;
 
 before(async () => {
   const settings = { CLUSTER_TENANTS: 'default org-*', CLUSTER_ACCOUNTS: 'on', MEDIA_FREE_MIN_MIB: 1 };
@@ -37,6 +37,7 @@ before(async () => {
   appendFileSync(config, SECTIONS);
   const rights = 'read,send,manage,as,users,erase,admin';
   const key = server.command('key', 'make', 'backend', '--tenant', 'org-*', '--rights', rights);
+  customerKey = server.command('key', 'make', 'customer', '--tenant', 'org-own', '--rights', rights);
   await server.restart();
   backend = new Backend({ url: server.url, key });
 });
@@ -117,6 +118,18 @@ test('a mistaken request changes nothing', async () => {
   ])
     assert.throws(() => server.command('tenant', ...args.split(' ')), error);
   assert.deepEqual(await tenant.call('tenant.get'), { type: 'tenant.state', plan: 'pro' });
+});
+
+test("a customer's own key changes neither its plan nor its suspension, but suspends for an erasure", async () => {
+  const customer = new Backend({ url: server.url, key: customerKey });
+  await backend.tenant('org-own').call('tenant.plan', { plan: 'free' });
+  const state = await backend.tenant('org-own').call('tenant.suspend');
+  await assert.rejects(customer.call('tenant.plan', { plan: 'pro' }), { name: 'denied' });
+  await assert.rejects(customer.call('tenant.plan', { off: true }), { name: 'denied' });
+  await assert.rejects(customer.call('tenant.suspend', { off: true }), { name: 'denied' });
+  assert.deepEqual(await customer.call('tenant.suspend', { erasing: true }), { ...state, erasing: true });
+  await customer.call('tenant.suspend', { erasing: true, off: true });
+  assert.deepEqual(await customer.call('tenant.get'), state);
 });
 
 test("a plan overrides the family but not the tenant's section, also in open sessions", async (t) => {

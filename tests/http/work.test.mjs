@@ -9,7 +9,7 @@ import { until } from '../lib/cluster.mjs';
 import { PERMISSIONS } from './authorization/credentials.mjs';
 import { Fixture } from './authorization/fixture.mjs';
 import { rows } from './authorization/requests.mjs';
-import { Server } from './authorization/server.mjs';
+import { FAMILY, Server } from './authorization/server.mjs';
 import { transports } from './authorization/transports.mjs';
 
 const TOKEN = 200; // STORE_WORK_TOKEN
@@ -109,6 +109,7 @@ before(async () => {
   await server.createKeys(
     [
       { name: 'admin', permissions: [...PERMISSIONS, 'admin'] },
+      { name: 'family', permissions: ['manage', 'admin'], keyTenant: FAMILY },
       { name: 'revoked', permissions: ['read'], rejected: true },
     ],
     PERMISSIONS,
@@ -280,6 +281,8 @@ test('every request type causes a bounded amount of work per token', async () =>
     const fields = withId(row.fields(f, f.token()));
     const { result, done, charged } = await measure(async () => {
       if (session) return session.request(row.type, fields).catch((error) => error.event);
+      if (row.familyKey)
+        return (await server.post(server.keys.get('family'), row.type, { tenant: 'default', ...fields })).frame;
       const token = row.keyOnly ? server.keys.get('admin') : row.public ? undefined : f.token();
       const as = row.keyOnly && !row.noAs ? f.user : undefined;
       return (await server.post(token, row.type, { as, ...fields })).frame;

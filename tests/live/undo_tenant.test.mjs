@@ -182,6 +182,10 @@ test("the plan and an operator's suspension return, but not the suspension of an
   await source('tenant.plan', { plan: 'pro' });
   await source('tenant.suspend', { erasing: true });
 
+  const withOwnKey = await undo(command('org-plan', 'org-open'), await operate(live.server, 'own', 'org-open'), trial);
+  assert.match(withOwnKey.stderr, /key for this tenant's family/);
+  await assert.rejects(live.call('card', { tenant: 'org-open', user: 'gil' }), /not_found|no_such_user/);
+
   // Without the permission `users`, the run stops at the first profile.
   const key = trial.server.command('key', 'make', 'weak', '--tenant', 'org-*', '--rights', 'read,export,admin');
   assert.equal((await undo(command('org-plan', 'org-open'), live, { ...trial, key })).status, 2);

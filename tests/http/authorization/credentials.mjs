@@ -69,6 +69,7 @@ export const credentials = [
   key('an API key of another tenant of the family', PERMISSIONS, { foreign: SIBLING, names: 'default' }),
   key('an API key of a suspended tenant', PERMISSIONS, { foreign: SUSPENDED }),
   key('a family key', PERMISSIONS, { keyTenant: FAMILY, names: 'default', audited: true }),
+  key('a family key with manage and admin', ['manage', 'admin'], { keyTenant: FAMILY, names: 'default' }),
   key('a family key in another tenant', PERMISSIONS, { keyTenant: FAMILY, names: SIBLING, foreign: SIBLING }),
   key('a family key outside its family', PERMISSIONS, { keyTenant: FAMILY, names: OTHER_TENANT, refused: 'denied' }),
   key('a family key without a tenant', PERMISSIONS, { keyTenant: FAMILY, refused: 'invalid' }),
@@ -83,6 +84,7 @@ export function authenticationError(credential, transport) {
 function isPermitted(row, credential) {
   if (credential.guest && DENIED_TO_GUESTS.includes(row.type)) return false;
   if (!credential.permissions) return !row.keyOnly && (row.readOnly || !credential.readOnly);
+  if (row.familyKey && credential.keyTenant !== FAMILY) return false;
   return [...row.key, ...(row.noAs ? [] : ['as'])].every((name) => credential.permissions.includes(name));
 }
 

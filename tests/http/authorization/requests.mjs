@@ -9,6 +9,7 @@
 //   key        an API key needs all of these permissions
 //   readOnly   a read-only token may send it
 //   keyOnly    only an API key may send it, never a user token
+//   familyKey  in a family, only the family's key may send it
 //   noAs       an API key sends it without `as`
 //   public     it needs no credential over HTTP
 //   via        'session': only on a WebSocket or in a poll; 'http': only as an HTTP request
@@ -41,6 +42,7 @@ const SIGN_IN = { ...PUBLIC, via: 'http', readOnly: false };
 const ACCOUNT = { key: ['users'], via: 'http', stores: true };
 const IMPORT = { key: ['import'], keyOnly: true, stores: true };
 const backend = (permission) => ({ key: [permission], keyOnly: true, noAs: true });
+const TENANT_CHANGE = { ...backend('admin'), key: ['manage', 'admin'] };
 
 const MEMBERS = { outsider: 'not_found', removed: 'denied' };
 const PAST_MEMBERS = { outsider: 'not_found' };
@@ -274,9 +276,10 @@ export const rows = [
     error: 'not_found',
   }),
   row('tenant.get', 'tenant.state', none, backend('admin'), { get: true }),
-  row('tenant.plan', 'tenant.state', () => ({ off: true }), backend('admin'), { key: ['manage', 'admin'] }),
-  // All columns share the tenant, so this row must not suspend it.
-  row('tenant.suspend', 'tenant.state', () => ({ off: true }), backend('admin'), { key: ['manage', 'admin'] }),
+  row('tenant.plan', 'tenant.state', () => ({ off: true }), TENANT_CHANGE, { familyKey: true }),
+  // All columns share the tenant, so these rows must not suspend it.
+  row('tenant.suspend', 'tenant.state', () => ({ off: true }), TENANT_CHANGE, { familyKey: true }),
+  row('tenant.suspend for an erasure', 'tenant.state', () => ({ erasing: true, off: true }), TENANT_CHANGE),
   row('user.erase', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { stores: true }),
 
   // Account requests. A caller with an API key does not need the user's password.
