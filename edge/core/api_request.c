@@ -185,10 +185,16 @@ static bool on_token_checked(const edge_ctx *ctx, const Mesh__Msg *response, mes
     return true;
 }
 
+static bool is_name(const edge_api_request *call, const char *name)
+{
+    return call->name.size == strlen(name) && memcmp(call->name.data, name, call->name.size) == 0;
+}
+
 static void take_by_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
+    const bool is_logout = !call->get && is_name(call, "account.logout");
     const Client__Request *request =
-        edge_hello_authenticate_http(turn, core, s) ? parse_own(turn, core, s, call) : NULL;
+        edge_hello_authenticate_http(turn, core, s, is_logout) ? parse_own(turn, core, s, call) : NULL;
     if (request != NULL && edge_revocation_check_ask(turn, core, s, call, on_token_checked)) {
         take_request(turn, core, s, call, request);
     }
@@ -238,11 +244,6 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
             take_request(turn, core, s, call, request);
         }
     }
-}
-
-static bool is_name(const edge_api_request *call, const char *name)
-{
-    return call->name.size == strlen(name) && memcmp(call->name.data, name, call->name.size) == 0;
 }
 
 /* Handles the request and returns true if its type needs no token. Otherwise returns false. */

@@ -65,9 +65,6 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
 /* Returns FAULT_NONE, or responds with an error and returns the fault whose close code suits it. */
 static uint32_t check_tenant(const edge_ctx *ctx, const char *tenant)
 {
-    if (edge_suspension_rejects(ctx, tenant)) {
-        return FAULT_SUSPENDED;
-    }
     if (edge_upstream_require_tenant(ctx, tenant)) {
         return FAULT_NONE;
     }
@@ -103,6 +100,13 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
                    EDGE_JWT_MAX);
     edge_ctx_error(ctx, refusal->fault, reason == EDGE_JWT_TOO_LONG ? too_long : refusal->message);
     return refusal->fault;
+}
+
+/* Like check_token, but also rejects the users of a suspended tenant. */
+static uint32_t check_login(const edge_ctx *ctx, const char *device, const char *token, login *out)
+{
+    const uint32_t fault = check_token(ctx, device, token, out);
+    return fault == FAULT_NONE && edge_suspension_rejects(ctx, out->claims.tenant) ? FAULT_SUSPENDED : fault;
 }
 
 /* Copies the token's permissions, issue time (iat) and ID (jti) into the session. The store needs iat and jti to check
@@ -170,7 +174,7 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
     login in;
     const char *token = hello->token[0] != '\0' ? hello->token : s->token;
     uint32_t fault = edge_auth_throttle_hello(ctx->turn, ctx->core, s, ctx->id)
-                         ? check_token(ctx, hello->device, token, &in)
+                         ? check_login(ctx, hello->device, token, &in)
                          : FAULT_RATE_LIMITED;
     if (fault != FAULT_NONE) {
         edge_session_close(ctx->turn, ctx->core, s, edge_close_of_fault(fault));
@@ -217,7 +221,7 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
 void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
 {
     login in;
-    if (check_token(ctx, ctx->session->device, refresh->token, &in) != FAULT_NONE) {
+    if (check_login(ctx, ctx->session->device, refresh->token, &in) != FAULT_NONE) {
         return;
     }
     if (in.claims.guest != ctx->session->guest) {
@@ -229,10 +233,12 @@ void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
     use_token(ctx->turn, ctx->core, ctx->session, &in, ctx->id);
 }
 
-bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s)
+bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s, bool is_logout)
 {
+    const edge_ctx ctx = { turn, core, s, 0 };
     login in;
-    if (check_token(&(edge_ctx){ turn, core, s, 0 }, NULL, s->token, &in) != FAULT_NONE) {
+    const uint32_t fault = is_logout ? check_token(&ctx, NULL, s->token, &in) : check_login(&ctx, NULL, s->token, &in);
+    if (fault != FAULT_NONE) {
         return false;
     }
     s->user = mesh_strdup(in.user.s);

@@ -215,6 +215,20 @@ test('passwords, codes, invites and download links are rejected, and work again 
   assert.deepEqual(await results(), ['account', 'account', 'chat', 200]);
 });
 
+test('a logout during a suspension revokes the token', async () => {
+  const tenant = 'org-logout';
+  await backend.tenant(tenant).call('account.password', { as: 'bob', newPassword: PASSWORD });
+  const { token } = await backend.call('account.login', { tenant, user: 'bob', password: PASSWORD });
+  const bob = new Backend({ url: server.url, key: token });
+  await setSuspended(tenant, true);
+  const disguised = await server.call(token, 'account.logout', { type: 'chats', device: 'other' });
+  assert.notEqual(disguised.frame.type, 'chats');
+  await assert.rejects(bob.call('chats'), { name: 'suspended' });
+  await bob.call('account.logout');
+  await setSuspended(tenant, false);
+  await untilResult('unauthorized', () => bob.call('chats'));
+});
+
 test('the SDK erases a tenant on a server that cannot suspend it', async (t) => {
   const realFetch = globalThis.fetch;
   t.after(() => (globalThis.fetch = realFetch));

@@ -95,7 +95,8 @@ export function expectedErrors(row, credential, transport) {
   const wrongMethod = transport.get && !row.get;
   if (row.public && !transport.session && !wrongMethod) return row.error ? [row.error] : [];
   const rejected = authenticationError(credential, transport);
-  if (rejected) return [rejected];
+  const isLogout = row.type === 'account.logout' && !transport.session && !wrongMethod;
+  if (rejected && !(rejected === 'suspended' && isLogout)) return [rejected];
   if (credential.refused) return [credential.refused];
 
   const errors = [];
