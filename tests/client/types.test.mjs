@@ -52,11 +52,10 @@ test('the errors of the README are those of the protocol and of index.d.ts', () 
   const [, type] = /type ErrorName =([^;]*);/.exec(read('web/client/index.d.ts'));
   // Errors that the application never sees, because the SDK prevents them or handles them itself.
   const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync', 'out_of_order'];
+  // A new member of the union would break an application's Record<ErrorName, T>.
+  const untyped = ['suspended'];
   const told = rows(table);
-  assert.deepEqual(
-    [...told.keys()],
-    [...type.matchAll(/'(\w+)'/g)].map(([, name]) => name),
-  );
+  assert.deepEqual([...told.keys()], [...type.matchAll(/'(\w+)'/g)].map(([, name]) => name).concat(untyped));
   assert.deepEqual(
     [...told].filter(([, code]) => code !== '0'),
     [...rows(ofServer)].filter(([name]) => !unseen.includes(name)),

@@ -1,5 +1,5 @@
 // Code that compiles with the types of an earlier release, and must keep compiling. types.test.mjs checks it.
-import type { Client, Message, NewMessage, Sent } from '../../web/client/index.js';
+import type { Client, ErrorName, Message, NewMessage, Sent } from '../../web/client/index.js';
 import type { Backend, ItemOf, ListType, Webhooks } from '../../web/client/server/index.js';
 import type { ActionId, Feature } from '../../web/client/ui/index.js';
 
@@ -39,3 +39,41 @@ export const features = (
 export const labels = (
   table: Record<OldMessageId | OldChatId | OldMemberId | OldOtherId, string>,
 ): Record<ActionId, string> => table;
+
+// The same for release 1.3.0.
+type OldErrorName =
+  | 'offline'
+  | 'closed'
+  | 'cancelled'
+  | 'outbox_full'
+  | 'wrong_user'
+  | 'no_token'
+  | 'wrong_recovery_key'
+  | 'evicted'
+  | 'locked'
+  | 'no_keys'
+  | 'identity_changed'
+  | 'malformed'
+  | 'unknown_type'
+  | 'too_big'
+  | 'invalid'
+  | 'text_too_long'
+  | 'unauthorized'
+  | 'token_expired'
+  | 'not_found'
+  | 'denied'
+  | 'replaced'
+  | 'no_such_user'
+  | 'refused'
+  | 'banned'
+  | 'conflict'
+  | 'too_many_members'
+  | 'too_many_chats'
+  | 'unsupported'
+  | 'stale_keys'
+  | 'encryption_required'
+  | 'rate_limited'
+  | 'busy'
+  | 'unavailable'
+  | 'disk_full';
+export const errorTexts = (table: Record<OldErrorName, string>): Record<ErrorName, string> => table;

@@ -125,7 +125,7 @@ export interface Connection {
   erased?: boolean;
 }
 
-/** README.md describes each error. Newer servers may add more. */
+/** README.md describes each error. Servers after release 1.3.0 add more, such as `suspended`. */
 export type ErrorName =
   | 'offline'
   | 'closed'
@@ -161,7 +161,6 @@ export type ErrorName =
   | 'busy'
   | 'unavailable'
   | 'disk_full'
-  | 'suspended'
   | (string & {});
 
 export interface ErrorData {
