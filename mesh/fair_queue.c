@@ -233,8 +233,12 @@ bool mesh_fair_queue_has_slot(const mesh_fair_queue *queue, uint64_t tenant, siz
     if (queue->root.n_running >= slots) {
         return false;
     }
-    const account *a = mesh_fair_queue_has_tenants(queue, now) ? find(queue, tenant, 0) : NULL;
-    return a == NULL || a->n_running < slots - slots / 4;
+    const size_t n_free = slots - queue->root.n_running;
+    if (n_free > slots / 4 || !mesh_fair_queue_has_tenants(queue, now)) {
+        return true;
+    }
+    const account *a = find(queue, tenant, 0);
+    return a == NULL || a->n_running < n_free;
 }
 
 /* Searches the tenant's users that have more than `above` items, largest first. */

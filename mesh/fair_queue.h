@@ -60,8 +60,8 @@ typedef bool mesh_fair_filter(void *arg, uint64_t tenant, size_t running);
 void *mesh_fair_queue_next_if(const mesh_fair_queue *queue, mesh_fair_filter *accepts, void *arg);
 void *mesh_fair_queue_next_of(const mesh_fair_queue *queue, uint64_t tenant); /* the same within one tenant */
 void *mesh_fair_queue_behind(const mesh_fair_item *item); /* the user's item that waits behind this one, or NULL */
-/* Returns true if the tenant may have one of the queue's `slots`. While several tenants are active, each leaves a
- * quarter of them free, so that its slow items do not make the others wait. */
+/* Returns true if the tenant may have one of the queue's `slots`. While several tenants are active, the last quarter
+ * is for those that have fewer slots than are free, so that the slow items of a few do not make the others wait. */
 bool mesh_fair_queue_has_slot(const mesh_fair_queue *queue, uint64_t tenant, size_t slots, mesh_ms now);
 /* Returns the item that should make room for one of `owner`, or NULL if the owner has its share. That is the newest
  * item that `can_drop` accepts, of a tenant or user that has at least two more than the owner. */

@@ -328,10 +328,18 @@ TEST_WITH(tenant_gets_half_of_the_calls_as_they_end, setup, world_teardown)
     }
     take_all_calls(w, tickets, "flood");
     send_many(w, login_in(w, "acme", 0), EDGE_MODERATION_CALLS, "acme");
-    for (unsigned i = 0; i <= EDGE_MODERATION_CALLS / 2; i++) {
+    const unsigned share = EDGE_MODERATION_CALLS * 3 / 8; /* a quarter stays free for further tenants */
+    respond(w, tickets[0], EDGE_VERDICT_ALLOW, "");
+    (void)next_call(w, "acme");
+    for (unsigned i = 1; i < EDGE_MODERATION_CALLS - share; i++) {
         respond(w, tickets[i], EDGE_VERDICT_ALLOW, "");
-        (void)next_call(w, i < EDGE_MODERATION_CALLS / 2 ? "acme" : "flood");
     }
+    for (unsigned i = 1; i < share; i++) {
+        (void)next_call(w, "acme");
+    }
+    assert_false(has_call(w));
+    respond(w, tickets[EDGE_MODERATION_CALLS - share], EDGE_VERDICT_ALLOW, "");
+    (void)next_call(w, "flood");
 }
 
 TEST_WITH(more_calls_run_over_http2, setup, world_teardown)

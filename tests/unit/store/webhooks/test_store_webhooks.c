@@ -542,10 +542,16 @@ TEST(tenant_gets_half_of_the_slots_despite_a_backlog_of_many_users)
     assert_int_equal(collect_jobs(r, jobs, 0), concurrency);
     r->tenant = "acme";
     send_to_many(r, "ann", concurrency);
-    for (size_t i = 0; i <= concurrency / 2; i++) {
+    const size_t share = concurrency * 3 / 8; /* a quarter stays free for further tenants */
+    size_t n = concurrency;
+    for (size_t i = 0; i <= concurrency - share; i++) {
         fixture_respond_webhook(r, jobs[i], true, "");
-        const char *chat = fixture_wait_webhook_job(r, 0)->hook_job->chat;
-        assert_true(mesh_tenant_matches(i < concurrency / 2 ? "acme" : "default", chat));
+        n = collect_jobs(r, jobs, n);
+        assert_true(n > concurrency);
+    }
+    assert_int_equal(n, concurrency + share + 1);
+    for (size_t i = 0; i <= share; i++) {
+        assert_true(mesh_tenant_matches(i < share ? "acme" : "default", jobs[concurrency + i]->hook_job->chat));
     }
     fixture_destroy(r);
 }
