@@ -8,6 +8,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/kv/kv_warm.h"
+#include "store/outbox/outbox_tenants.h"
 
 #define ITEMS_AVERAGED 32
 #define ITEM_MAX_US 20000 /* a longer sample is usually a pause of the whole process */
@@ -18,7 +19,9 @@
 #define LOGIN_REQUESTS 3   /* the attach, and the two steps of a chat list */
 #define LOGIN_AGE_SHARE 20 /* a login's limit grows by 1/N of the time for which it has waited */
 #define CONTENDED_MS 1000
-#define RETRY_MS 1000 /* with 50% jitter */
+#define APPLY_MAX_MS 300 /* with more unapplied work, the messages of the busiest tenant are rejected */
+#define IDLE_TENANT 0    /* is outweighed whenever one tenant has much of the load */
+#define RETRY_MS 1000    /* with 50% jitter */
 
 void store_overload_next_phase(store_overload *overload)
 {
@@ -164,18 +167,47 @@ static bool admit_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, s
     return true;
 }
 
+/* The edges limit the number of requests, but a message to a large group costs as much as hundreds of others. Rejected
+ * messages count as use, so that their tenant remains the busiest one. */
+static bool admit_post(store_core *core, mesh_peer from, const Mesh__Msg *msg, uint64_t tenant)
+{
+    mesh_tenant_usage *usage = core->overload.admitted;
+    const size_t unapplied = store_batch_messages(core->batch) + store_held_ready(core->held);
+    const uint64_t apply_ms = unapplied * core->overload.cost_ns[STORE_COST_APPLY] / 1000000;
+    if (core->fsm->pacing.is_contended || apply_ms > APPLY_MAX_MS / 2) {
+        mesh_tenant_usage_record(usage, tenant, 1);
+    }
+    const bool fills_log = apply_ms > APPLY_MAX_MS && store_outbox_tenants_are_several(core->outbox, core->now.mono) &&
+                           mesh_tenant_usage_is_outweighed(usage, IDLE_TENANT) &&
+                           !mesh_tenant_usage_is_outweighed(usage, tenant);
+    if (fills_log || store_outbox_tenants_is_full(core->outbox, tenant, STORE_OUTBOX_TENANT_MAX)) {
+        store_core_refuse(core, from, msg, FAULT_BUSY);
+        return false;
+    }
+    return true;
+}
+
 bool store_overload_admit(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     const store_priority priority = store_message_type_priority(msg);
     const bool is_essential = priority == STORE_PRIORITY_ESSENTIAL;
-    if ((is_essential && !core->fsm->pacing.is_contended) || mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
+    if (mesh_conf_node(core->conf, from)->role != MESH_ROUTER) {
         return true;
     }
     if (!is_essential && !admit_read(core, from, msg, priority)) {
         return false;
     }
-    if (priority != STORE_PRIORITY_BACKGROUND && strchr(msg->key, '/') != NULL) {
-        mesh_tenant_usage_record(core->overload.admitted, mesh_suspects_tenant(msg->key), 1);
+    if (priority == STORE_PRIORITY_BACKGROUND || strchr(msg->key, '/') == NULL) {
+        return true;
+    }
+    const uint64_t tenant = mesh_suspects_tenant(msg->key);
+    store_outbox_tenants_note(core->outbox, tenant, core->now.mono);
+    if (store_message_type_of(msg)->posts || msg->body_case == MESH__MSG__BODY_SEND_PAST ||
+        msg->body_case == MESH__MSG__BODY_SEND_MANY) {
+        return admit_post(core, from, msg, tenant);
+    }
+    if (!is_essential || core->fsm->pacing.is_contended) {
+        mesh_tenant_usage_record(core->overload.admitted, tenant, 1);
     }
     return true;
 }

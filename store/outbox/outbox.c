@@ -43,7 +43,8 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
                                                          pending->inbox_seqs, &n);
     for (size_t i = 0; i < n; i++) {
         store_outbox_hold(row, id);
-        if (ob->routes[shares[i].route].n == 0 && store_outbox_may_send(ob, shares[i].route)) {
+        const store_outbox_route *r = &ob->routes[shares[i].route];
+        if (r->n == 0 && r->lanes == NULL && store_outbox_may_send(ob, shares[i].route)) {
             mesh_arena_reset(ob->arena);
             Mesh__Entry *entry = store_outbox_notices_of(ob, pending->entry, shares[i].route);
             store_outbox_send(ob, &shares[i], row, id, entry, pending->trace, now, out);
@@ -257,6 +258,7 @@ mesh_ms store_outbox_turn(store_outbox *ob, mesh_time now, mesh_out *out)
     }
     bool more = false;
     store_outbox_detect_stalls(ob, now);
+    store_outbox_tenants_turn(ob, now);
     if (ob->unread > 0 && ob->n_waiting < STORE_OUTBOX_BACKLOG_MAX && ob->fsm->error == MESH_OK) {
         more = load(ob);
     }
@@ -296,6 +298,7 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->routers = mesh_alloc(mesh_conf_capacity(fsm->conf) * sizeof *ob->routers);
     ob->slot_route = mesh_alloc(MESH_SLOTS * sizeof *ob->slot_route);
     ob->split = store_split_new(fsm->ring, fsm->eras);
+    ob->activity = mesh_fair_queue_new(fsm->hash_key);
     ob->next_due = MESH_NEVER;
     ob->next_stall_check = MESH_NEVER;
     /* A late response to an earlier leader's delivery must not match one of this leader's delivery numbers. The Raft
@@ -324,8 +327,11 @@ void store_outbox_destroy(store_outbox **ob_p)
     mesh_table_destroy(&ob->deliveries);
     mesh_table_destroy(&ob->rows);
     for (size_t i = 0; i < ob->n_routes; i++) {
+        size_t n;
+        free(store_outbox_tenants_stop(ob, &ob->routes[i], &n));
         free(ob->routes[i].waiting);
     }
+    mesh_fair_queue_destroy(&ob->activity);
     free(ob->routes);
     free(ob->slot_route);
     store_split_destroy(&ob->split);

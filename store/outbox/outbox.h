@@ -4,9 +4,9 @@
  * delivered, an OutboxDone message in the log deletes the row.
  *
  * Recipients are grouped by route. A route is a pair: the recipient's router, and the shard that stores the recipient's
- * inbox. Each route delivers in log order. A newly committed item is sent immediately if possible. Otherwise only its
- * ID is kept in memory, and the item is read from its row later. A delivery is "open" from when it is sent until it is
- * acknowledged.
+ * inbox. A route delivers each tenant's items in log order. A new item is sent immediately if possible. Otherwise only
+ * its ID is kept in memory, and the item is read from its row later. A delivery is "open" from when it is sent until it
+ * is acknowledged.
  *
  * The outbox may safely retry, delay or duplicate a delivery. The inbox itself ensures that each entry is appended once
  * and in order, by checking the delivery's `prev`, the seq of the entry that must precede it.

@@ -126,8 +126,20 @@ static uint64_t *open_ids(const store_delivery *d, size_t most, size_t *n_p)
     return ids;
 }
 
+void store_outbox_merge_lanes(store_outbox *ob, size_t which)
+{
+    size_t n;
+    uint64_t *ids = store_outbox_tenants_stop(ob, &ob->routes[which], &n);
+    if (n > 0) {
+        qsort(ids, n, sizeof *ids, compare_ids);
+        join(ob, which, ids, n);
+    }
+    free(ids);
+}
+
 void store_outbox_rewind(store_outbox *ob, size_t which, size_t kept)
 {
+    store_outbox_merge_lanes(ob, which);
     route *r = &ob->routes[which];
     store_delivery *d = r->oldest;
     for (size_t i = 0; i < kept && d != NULL; i++) {
@@ -176,8 +188,8 @@ static bool blocks_other_routes(const store_outbox *ob, size_t which)
         return false;
     }
     size_t other = 0;
-    while (other < ob->n_routes &&
-           (other == which || ob->routes[other].n == 0 || store_outbox_router_of(ob, other) != router)) {
+    while (other < ob->n_routes && (other == which || store_outbox_router_of(ob, other) != router ||
+                                    store_outbox_tenants_first(&ob->routes[other]) == UINT64_MAX)) {
         other++;
     }
     return other < ob->n_routes;
@@ -214,9 +226,8 @@ void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)
 
 /* ---- sending queued items ---- */
 
-static void send_next(store_outbox *ob, size_t which, mesh_time now, mesh_out *out)
+static void send_item(store_outbox *ob, size_t which, uint64_t id, mesh_time now, mesh_out *out)
 {
-    uint64_t id = take_first(ob, &ob->routes[which]);
     store_outbox_row *row = store_outbox_row_of(ob, id);
     const Store__OutboxItem *item = store_outbox_item(ob, id);
     Mesh__Entry *entry;
@@ -229,15 +240,35 @@ static void send_next(store_outbox *ob, size_t which, mesh_time now, mesh_out *o
     }
 }
 
+/* Sends one item, or moves it to its tenant's lane. Returns false if no item is ready. */
+static bool send_next(store_outbox *ob, size_t which, mesh_time now, mesh_out *out)
+{
+    route *r = &ob->routes[which];
+    uint64_t id;
+    if ((r->n == 0 && r->lanes == NULL) || !store_outbox_may_send(ob, which)) {
+        return false;
+    }
+    if (store_outbox_tenants_take(ob, r, &id)) {
+        send_item(ob, which, id, now, out);
+        return true;
+    }
+    if (r->n == 0) {
+        return false;
+    }
+    id = take_first(ob, r);
+    if (!store_outbox_tenants_defer(ob, r, id)) {
+        send_item(ob, which, id, now, out);
+    }
+    return true;
+}
+
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out)
 {
     size_t left = READ_ITEMS;
     for (size_t k = 0; k < ob->n_routes && left > 0 && ob->n_waiting > 0; k++) {
         ob->next_route = (ob->next_route + 1) % ob->n_routes;
-        size_t which = ob->next_route;
-        for (; left > 0 && ob->routes[which].n > 0 && ob->fsm->error == MESH_OK && store_outbox_may_send(ob, which);
-             left--) {
-            send_next(ob, which, now, out);
+        while (left > 0 && ob->fsm->error == MESH_OK && send_next(ob, ob->next_route, now, out)) {
+            left--;
         }
     }
     if (left < READ_ITEMS) {
@@ -306,6 +337,9 @@ void store_outbox_routes_ring(store_outbox *ob)
     size_t *before = mesh_memdup(ob->slot_route, MESH_SLOTS * sizeof *before);
     store_outbox_routes_start(ob);
     for (size_t i = 0; i < ob->n_routes; i++) {
+        store_outbox_merge_lanes(ob, i);
+    }
+    for (size_t i = 0; i < ob->n_routes; i++) {
         if (ob->routes[i].n > 0 || ob->routes[i].n_open > 0) {
             hand_over(ob, i, before);
         }
@@ -321,8 +355,9 @@ uint64_t store_outbox_oldest(store_outbox *ob, bool waiting)
     for (size_t i = 0; i < ob->n_routes; i++) {
         const route *r = &ob->routes[i];
         const store_outbox_row *row = NULL;
-        if (waiting && r->n > 0) {
-            row = store_outbox_row_of(ob, r->waiting[r->first]);
+        const uint64_t first = waiting ? store_outbox_tenants_first(r) : UINT64_MAX;
+        if (first != UINT64_MAX) {
+            row = store_outbox_row_of(ob, first);
         } else if (!waiting && r->oldest != NULL) {
             row = r->oldest->row;
         }

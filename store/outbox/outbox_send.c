@@ -62,6 +62,9 @@ static store_delivery *open_one(store_outbox *ob, size_t route, store_outbox_row
         r->since = now.mono;
         ob->next_stall_check = mesh_earlier(ob->next_stall_check, now.mono + STORE_OUTBOX_STALL_MS);
     }
+    d->opened_at = now.mono;
+    d->position = r->n_open;
+    store_outbox_tenants_opened(r, d);
     return d;
 }
 
@@ -73,6 +76,7 @@ void store_outbox_close_delivery(store_outbox *ob, store_delivery *d)
     *(d->before != NULL ? &d->before->after : &r->oldest) = d->after;
     *(d->after != NULL ? &d->after->before : &r->newest) = d->before;
     mesh_table_remove(ob->deliveries, key_of(d));
+    store_outbox_tenants_closed(r, d);
     r->n_open--;
     ob->n_open--;
     free(d);
@@ -232,6 +236,7 @@ static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *o
         return;
     }
     store_delivery *next = waits_for(ob, d);
+    store_outbox_tenants_acknowledged(&ob->routes[d->route], d, now.mono);
     store_outbox_progress(ob, d->route, now);
     store_outbox_confirm(ob, d);
     if (next != NULL) {

@@ -6,6 +6,7 @@
 #ifndef STORE_OUTBOX_STATE_H
 #define STORE_OUTBOX_STATE_H
 
+#include "mesh/fair_queue.h"
 #include "mesh/table.h"
 #include "store/outbox/outbox.h"
 #include "store/outbox/split.h"
@@ -29,11 +30,14 @@ struct store_delivery {
     store_outbox_row *row;
     store_delivery *before, *after; /* neighbors in the route's list of open deliveries, in send order */
     size_t route;
-    uint64_t seq, trace; /* the chat entry's seq (0 for notices), and its trace ID */
-    size_t flight;       /* bytes in flight */
-    mesh_ms due;         /* time of the next retry */
-    mesh_ms timeout;     /* current response timeout */
-    mesh_ms retry;       /* current retry delay after a rejection; 0 if none */
+    mesh_ms opened_at;
+    size_t position;      /* the route's number of open deliveries at that time, including this one */
+    mesh_fair_item share; /* valid while the route has lanes */
+    uint64_t seq, trace;  /* the chat entry's seq (0 for notices), and its trace ID */
+    size_t flight;        /* bytes in flight */
+    mesh_ms due;          /* time of the next retry */
+    mesh_ms timeout;      /* current response timeout */
+    mesh_ms retry;        /* current retry delay after a rejection; 0 if none */
     /* Rises while lagging inboxes catch up, which shows that retries are making progress. It is the seq of the oldest
      * chat entry that any recipient lacked at the last gap report, or 0 if no gap was reported. */
     uint64_t reached;
@@ -46,6 +50,8 @@ struct store_delivery {
     char chat[];
 };
 
+typedef struct store_outbox_lanes store_outbox_lanes;
+
 /* A route: one router and one destination shard. Its queue is the n item IDs that start at waiting[first], in ascending
  * order. */
 typedef struct store_outbox_route {
@@ -56,6 +62,7 @@ typedef struct store_outbox_route {
     size_t n_gaps; /* number of open deliveries whose last response reported missing entries */
     uint64_t *waiting;
     size_t first, n, cap;
+    store_outbox_lanes *lanes; /* older items of the busiest tenants; NULL unless tenants share a lagging route */
 } store_outbox_route;
 
 typedef struct store_outbox_router {
@@ -73,7 +80,7 @@ struct store_outbox {
     store_outbox_route *routes;
     size_t *slot_route; /* For each slot, an index into `routes`. Updated when the outbox handles a ring change. */
     size_t next_route;  /* round-robin position for sending queued items */
-    size_t n_waiting;   /* total number of items in all send queues */
+    size_t n_waiting;   /* total number of items in all send queues and lanes */
     size_t n_open;
     uint64_t backlog;       /* pending items, including those in rows that are not loaded */
     uint64_t unread;        /* number of stored rows that are not loaded yet */
@@ -84,6 +91,7 @@ struct store_outbox {
     mesh_ms next_due, next_stall_check;
     uint64_t *done; /* indexes of the fully delivered outbox rows, which are to be deleted */
     size_t n_done, cap_done;
+    mesh_fair_queue *activity; /* has no items, and only notes the active tenants */
     store_split *split;
     mesh_buf value;
     mesh_arena *arena;     /* memory for chat entries read from the database */
@@ -154,6 +162,7 @@ bool store_outbox_may_send(const store_outbox *ob, size_t route);
 void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
 /* Moves the route's newest unacknowledged deliveries back to its queue, until at most `kept` remain in flight. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
+void store_outbox_merge_lanes(store_outbox *ob, size_t route); /* moves their items back to the route's queue */
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
 void store_outbox_detect_stalls(store_outbox *ob, mesh_time now);
 /* Sends queued items, within the limits on unacknowledged deliveries. Returns true if it stopped at the limit for one
@@ -164,6 +173,21 @@ void store_outbox_routes_ring(store_outbox *ob);  /* updates the routes after a 
 /* Returns a timestamp for the metrics. If `waiting` is true, it is that of the oldest item that has not been sent yet.
  * Otherwise it is that of the oldest unacknowledged delivery. Returns 0 if there is none. */
 uint64_t store_outbox_oldest(store_outbox *ob, bool waiting);
+
+/* ---- outbox_tenants.c: lanes. These functions also accept a route that has none. ---- */
+
+void store_outbox_tenants_turn(store_outbox *ob, mesh_time now); /* decides which routes have lanes */
+void store_outbox_tenants_opened(store_outbox_route *r, store_delivery *d);
+void store_outbox_tenants_acknowledged(store_outbox_route *r, const store_delivery *d, mesh_ms now);
+void store_outbox_tenants_closed(store_outbox_route *r, store_delivery *d);
+/* Call with an item that has left the route's queue. Returns true if it now waits in its tenant's lane. */
+bool store_outbox_tenants_defer(store_outbox *ob, store_outbox_route *r, uint64_t id);
+/* Removes an item from a lane. Returns false if none may be sent now, or if the route's queue goes first. */
+bool store_outbox_tenants_take(store_outbox *ob, store_outbox_route *r, uint64_t *id_p);
+/* Returns the lowest ID in the route's queue and lanes, or UINT64_MAX. */
+uint64_t store_outbox_tenants_first(const store_outbox_route *r);
+/* Frees the lanes, and returns the unsorted IDs of their items. The caller frees the array. */
+uint64_t *store_outbox_tenants_stop(store_outbox *ob, store_outbox_route *r, size_t *n_p);
 
 /* ---- outbox_send.c: deliveries ---- */
 

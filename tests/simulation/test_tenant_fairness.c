@@ -233,6 +233,23 @@ TEST(webhooks_hang_for_one_tenant)
     check_webhooks(true);
 }
 
+TEST(webhooks_hang_for_three_tenants)
+{
+    static const char *const tenants[] = { "org-hung1", "org-hung2", "org-hung3" };
+    world w = world_new((sim_conf){ .hook = true, .pushes = 1 });
+    sim_break_tenant(w.s, "org-hung*", true);
+    for (unsigned i = 0; i < 3 * USERS; i++) {
+        scenario_acked(w.s, sim_send(log_in(w.s, tenants[i / USERS], name_of("hung", i)), "peer", "hi"), 1000);
+    }
+    for (unsigned i = 0; i < 24; i++) {
+        const Client__Sent *sent = scenario_acked(w.s, sim_send(w.others[i % OTHERS], "peer", "hi"), 100);
+        WITHIN(w.s, 100, sim_hook_find(w.s, sent->chat)->seq == sent->seq);
+        sim_run(w.s, 7000);
+    }
+    assert_string_equal(sim_violations(w.s), "");
+    sim_destroy(&w.s);
+}
+
 /* ---- push notifications ---- */
 
 static void add_offline_user(sim *s, const char *tenant, const char *user)
@@ -306,16 +323,42 @@ TEST(one_tenant_saturates_the_disk_with_reads)
     check_visits(&w, 2000);
 }
 
-TEST(one_tenant_saturates_the_shards_with_deliveries)
+static world world_with_group(void)
 {
     world w = world_new((sim_conf){ .shards = 2 });
     w.chats[0] = scenario_group_at(w.s, w.noisy[0], "noisy1", 0);
     for (unsigned i = 2; i < USERS; i++) {
         scenario_acked(w.s, sim_add(w.noisy[0], w.chats[0], w.noisy[i]->user), 1000);
     }
-    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .work_us = 40 });
+    return w;
+}
+
+TEST(one_tenant_saturates_the_shards_with_deliveries)
+{
+    world w = world_with_group();
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ .work_us = 100 });
     start_load(&w, post_to_group, 2);
-    check_visits(&w, 3000);
+    check_visits(&w, 1500);
+}
+
+/* The group's shard acknowledges each message at once, so no load shedding applies. */
+TEST(one_tenant_sends_faster_than_another_shard_receives)
+{
+    world w = world_with_group();
+    sim_disk_speed_at(w.s, "store2", (sim_disk_speed){ .work_us = 300 });
+    start_load(&w, post_to_group, 20);
+    run_load(&w, 3000);
+    for (unsigned i = 0; i < 8; i++) { /* some of these use the group's route */
+        sim_client *reader = start_login(w.s, other_tenants[0], name_of("reader", i), "phone");
+        UNDER_LOAD(&w, 3000, sim_live(reader));
+        const sim_op *op = sim_send(w.others[0], reader->user, "hi");
+        expect_first_attempt(&w, op, 3000);
+        UNDER_LOAD(&w, 3000, sim_find(reader, sim_chat(op), sim_sent(op)->seq) != NULL);
+    }
+    assert_true(scenario_store_metric(w.s, "store1", "parley_store_outbox_items") > w.requests / 3);
+    sim_disk_speed_at(w.s, NULL, (sim_disk_speed){ 0 });
+    WITHIN(w.s, 10000, scenario_store_metric(w.s, "store1", "parley_store_outbox_items") == 0);
+    world_end(&w);
 }
 
 /* ---- passwords and cold storage ---- */
