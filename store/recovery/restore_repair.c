@@ -1,7 +1,7 @@
 /* Reconciles shards that were backed up at different times, before a restore writes them.
  *
  * It makes two passes over each shard. The first compares its users' inbox positions with the chats on other shards.
- * The second compares its chats' members with the inboxes and read positions on other shards. */
+ * The second compares its chats' members with the inboxes, read positions and guest marks on other shards. */
 #include "store/recovery/restore_repair.h"
 
 #include <stdlib.h>
@@ -583,9 +583,28 @@ static mesh_err match_read_position(repairer *m, const char *chat, const char *u
     return behind ? raise_member(m, chat, user, *member, seq, count) : MESH_OK;
 }
 
+/* Copies the user's guest mark to the member row. A notice could not lower the version of a copy that is ahead. */
+static mesh_err match_guest_mark(repairer *m, const char *chat, const char *user, Store__MemberRow *member)
+{
+    const Store__UserRow *row;
+    store_key key;
+    store_key_user(&key, mesh_ring_slot(m->ring, user), user);
+    mesh_err err = get_row(m, &m->shards[mesh_ring_shard_of(m->ring, user)], &key, &store__user_row__descriptor, &row);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        return err;
+    }
+    const uint32_t version = err == MESH_OK ? row->guest_version : 0;
+    if (member->guest_version != version) {
+        member->guest_version = version;
+        store_key_member(&key, mesh_ring_slot(m->ring, chat), chat, user);
+        restore_put_row(&m->shards[m->at], &key, member);
+    }
+    return MESH_OK;
+}
+
 static mesh_err on_member(repairer *m, const char *chat, const char *user, const ProtobufCMessage *stored)
 {
-    const Store__MemberRow *member = (const Store__MemberRow *)stored;
+    Store__MemberRow member = *(const Store__MemberRow *)stored;
     uint32_t shard = mesh_ring_shard_of(m->ring, user);
     static const Store__UserChatRow none = STORE__USER_CHAT_ROW__INIT;
     mesh_err err = MESH_OK;
@@ -596,8 +615,11 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
         m->head = err == MESH_OK ? m->head : 0;
         err = err == MESH_NOT_FOUND ? MESH_OK : err;
     }
-    uint64_t end = err == MESH_OK ? end_of(member, m->head) : 0;
-    if (err != MESH_OK || shard == m->at || (end == 0 && !member->imported)) {
+    if (err == MESH_OK && shard != m->at) {
+        err = match_guest_mark(m, chat, user, &member);
+    }
+    uint64_t end = err == MESH_OK ? end_of(&member, m->head) : 0;
+    if (err != MESH_OK || shard == m->at || (end == 0 && !member.imported)) {
         return err;
     }
     const Store__UserChatRow *row;
@@ -608,13 +630,13 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
         return err;
     }
     const Store__UserChatRow *position = err == MESH_OK ? row : &none;
-    if (member->imported && !position->authored) {
-        queue_notice(m, chat, user, member, true);
+    if (member.imported && !position->authored) {
+        queue_notice(m, chat, user, &member, true);
     }
     if (position->last_seq < end) {
         add_end(m, end);
     }
-    return end > 0 ? match_read_position(m, chat, user, member, position, end) : MESH_OK;
+    return end > 0 ? match_read_position(m, chat, user, &member, position, end) : MESH_OK;
 }
 
 /* ---- both passes ---- */
