@@ -137,11 +137,7 @@ static void put_contacts(const edge_ctx *ctx, const Mesh__ContactList *from)
 
 static void put_card(const edge_ctx *ctx, const Mesh__Card *from)
 {
-    Client__CardShown card = edge_client_event_card(from);
-    /* Clients pass their own card back to `setCard`, and the SDK of 1.3.0 rejects a field that it does not know. */
-    if (ctx->session->device != NULL && strcmp(from->user, ctx->session->user) == 0) {
-        card.guest = false;
-    }
+    Client__CardShown card = edge_client_event_card_for(ctx->session, from);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CARD;
     event.card = &card;

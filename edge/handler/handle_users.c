@@ -298,7 +298,7 @@ static bool on_cards_read(const edge_ctx *ctx, const Mesh__Msg *response, mesh_s
     list.cards = mesh_arena_alloc(ctx->turn->arena, found->n_found * sizeof *list.cards + 1);
     for (; list.n_cards < found->n_found; list.n_cards++) {
         Client__CardShown *card = list.cards[list.n_cards] = mesh_arena_alloc(ctx->turn->arena, sizeof *card);
-        *card = edge_client_event_card(found->found[list.n_cards]);
+        *card = edge_client_event_card_for(ctx->session, found->found[list.n_cards]);
     }
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CARDS;

@@ -53,7 +53,7 @@ static void reply(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
     users.users = mesh_arena_alloc(arena, (scan->n_users + 1) * sizeof *users.users);
     for (; users.n_users < scan->n_users; users.n_users++) {
         Client__CardShown *card = users.users[users.n_users] = mesh_arena_alloc(arena, sizeof *card);
-        *card = edge_client_event_card(scan->users[users.n_users]);
+        *card = edge_client_event_card_for(ctx->session, scan->users[users.n_users]);
     }
     chats.chats = mesh_arena_alloc(arena, (scan->n_chats + 1) * sizeof *chats.chats);
     for (; chats.n_chats < scan->n_chats; chats.n_chats++) {

@@ -639,6 +639,15 @@ Client__CardShown edge_client_event_card(const Mesh__Card *from)
     return card;
 }
 
+Client__CardShown edge_client_event_card_for(const edge_session *s, const Mesh__Card *from)
+{
+    Client__CardShown card = edge_client_event_card(from);
+    if (s->device != NULL && strcmp(from->user, s->user) == 0) {
+        card.guest = false;
+    }
+    return card;
+}
+
 Client__Sent edge_client_event_sent(const Mesh__Sent *sent)
 {
     Client__Sent ack = CLIENT__SENT__INIT;

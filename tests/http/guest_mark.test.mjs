@@ -117,6 +117,15 @@ test("a client's own card has only the fields that setCard of 1.3.0 accepts", as
   const client = await login(t, 'ida', GUEST);
   assert.equal(await isMarked('ida'), true);
   assert.equal('guest' in (await client.card('ida')), false);
+
+  // A guest's token cannot search, but a user whom the backend has marked can.
+  const marked = await login(t, 'ivo', { name: 'Ivo' });
+  await mark(['ivo']);
+  const { users } = await marked.searchUsers('Ivo');
+  assert.deepEqual(
+    users.map((card) => 'guest' in card),
+    [false],
+  );
 });
 
 test('moderation calls show that the sender is a guest', async (t) => {
