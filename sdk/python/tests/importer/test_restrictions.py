@@ -37,7 +37,7 @@ def test_guests_and_partners_are_named_if_channels_are_open(site, run):
     assert gainers(run("slack", export, "--strict", "--dry-run", status=1)) == expected  # the channel is still open
 
 
-def test_the_users_who_should_be_guests_are_named(run):
+def test_the_users_who_should_be_guests_are_named_and_marked(site, run):
     slack = workspace([say(1, "UFAR", "hi", user_profile={"is_stranger": True})])
     slack["users.json"] += [
         {"id": "UGUEST", "is_restricted": True},
@@ -48,6 +48,8 @@ def test_the_users_who_should_be_guests_are_named(run):
         result = run(source, export, "--dry-run", "--strict")
         assert sorted(re.findall(r"(?m)^guest: (\S+): .*parley-guest", result.report)) == expected
         assert f"parley-guest:\n    {' '.join(expected)}\n" in result.out
+        run(source, export)
+    assert {user["user"] for user in site.items("user.list") if user.get("guest")} == {"UFAR", "UGUEST", "gil"}
 
 
 def test_the_workspaces_of_an_organization_are_named(run):

@@ -29,7 +29,7 @@ class Report:
         self.errors: list[str] = []
         self.totals: Counter[str] = Counter()
         self.gains: dict[str, set[str]] = defaultdict(set)  # the users who gain access, by reason
-        self._guests: set[str] = set()
+        self.guests: set[str] = set()
         self._file = file
         self._unused: dict[str, dict[str, str]] = defaultdict(dict)
         self._run = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
@@ -59,10 +59,10 @@ class Report:
                 self._write("access", one_line(f"{user} ({detail})" if detail else user), reason)
 
     def guest(self, user: str) -> None:
-        """Records a user who should be a guest. That is a property of tokens, so an import cannot set it."""
+        """Records a user who should be a guest. The import sets the mark, but only a token restricts the user."""
         with self._lock:
-            if user not in self._guests:
-                self._guests.add(user)
+            if user not in self.guests:
+                self.guests.add(user)
                 self._write("guest", one_line(user), _GUEST)
 
     def unused(self, kind: str, record: Json, known: Set[str], where: str) -> None:
@@ -106,9 +106,9 @@ class Report:
             lines.insert(0, f"Dropped or changed ({self._file.name} lists every item):")
         for reason, users in self.gains.items():
             lines += [f"Access is widened. These users {reason}:", f"    {' '.join(sorted(users))}"]
-        if self._guests:
+        if self.guests:
             lines.append("Guests. Sign the tokens of these users with the right parley-guest:")
-            lines.append(f"    {' '.join(sorted(self._guests))}")
+            lines.append(f"    {' '.join(sorted(self.guests))}")
         return "\n".join(lines) or ("" if self.errors else "Nothing was dropped.")
 
     def _write(self, what: str, where: str, reason: str) -> None:
