@@ -46,6 +46,7 @@
 #include "store/apply/predict/predict_directory.h"
 #include "store/apply/predict/predict_keys.h"
 #include "store/apply/predict/predict_read.h"
+#include "store/apply/predict/predict_tenant.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read.h"
 #include "store/apply/read/read_preview.h"
@@ -407,7 +408,7 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level, .purpose = store_purpose_revoke },
     [MESH__MSG__BODY_TENANT_SCAN] = {
         .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_read_tenant_validate,
-        .from_operator = true, .predict = store_predict_read_tenant, .priority = STORE_PRIORITY_READ },
+        .from_operator = true, .predict = store_predict_tenant_scan, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_CODE_USE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_code_use, .keyed = true, .validate = store_validate_code_use,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .purpose = store_purpose_removal },

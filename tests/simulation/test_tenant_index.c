@@ -64,12 +64,13 @@ static sim *upgraded(unsigned shards, unsigned replicas, uint64_t seed)
                                  .replicas = replicas,
                                  .seed = seed,
                                  .has_operator = true,
-                                 .old_node = "edge1",
+                                 .old_node = "router1",
                                  .old_level = STORE_GROUP_LEVEL_V1_3 });
-    sim_kill(s, "edge1");
-    sim_upgrade(s, "edge1");
-    sim_start(s, "edge1");
+    sim_kill(s, "router1");
+    sim_upgrade(s, "router1");
+    sim_start(s, "router1");
     sim_run(s, 2 * MESH_PEER_LEVELS_SETTLE_MS);
+    assert_int_equal(leader_of(s, 0)->fsm->level, STORE_GROUP_LEVEL_V1_3);
     return s;
 }
 
@@ -322,5 +323,71 @@ TEST(lists_do_not_read_the_disk_on_the_loop_before_or_after_finalize)
     sim_run(s, 15000);
     assert_true(sim_store(s)->fsm->has_tenant_index);
     check_cold_lists(s);
+    end(&s);
+}
+
+/* ---- bans ---- */
+
+static void ban_users(sim *s, unsigned tenant, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        mesh_qid user = id_of(tenant, "user", i);
+        Mesh__UserBan ban = MESH__USER_BAN__INIT;
+        Mesh__Revoke revoke = MESH__REVOKE__INIT;
+        MESH_MSG(msg, REVOKE, revoke, &revoke);
+        msg.key = revoke.user = user.s;
+        revoke.ban = &ban;
+        store_leader_log(leader_of(s, 0), &msg);
+        if (i % 100 == 0 || i + 1 == count) {
+            sim_node_wake(sim_node_find(s, "store1"), s->now);
+            sim_run(s, 50);
+        }
+    }
+}
+
+/* Lists the tenant's bans with empty caches. Returns the work of the handler. */
+static uint64_t check_cold_bans(sim *s, const char *tenant, size_t expected)
+{
+    mesh_arena *arena = mesh_arena_new();
+    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    size_t bans = 0;
+    uint64_t work = 0;
+    for (uint32_t slot = 0; slot < MESH_SLOTS;) {
+        mesh_qid key;
+        mesh_id_in_slot(mesh_conf_hash_key(s->mesh), tenant, slot, &key);
+        MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
+        msg.key = key.s;
+        send_cold(s, msg);
+        Mesh__Msg answer = MESH__MSG__INIT;
+        store_fsm *fsm = sim_store(s)->fsm;
+        const uint64_t before = store_fsm_work(fsm);
+        store_fsm_read(fsm, arena, &msg, (uint64_t)sim_time(s).wall, &answer);
+        work += store_fsm_work(fsm) - before;
+        assert_int_equal(answer.body_case, MESH__MSG__BODY_TENANT_PAGE);
+        bans += answer.tenant_page->n_bans;
+        slot = answer.tenant_page->slot;
+        scan.after = answer.tenant_page->after;
+    }
+    assert_int_equal(bans, expected);
+    mesh_arena_destroy(&arena);
+    return work;
+}
+
+TEST(bans_of_other_tenants_cause_no_reads_on_the_loop_and_no_work_after_finalize)
+{
+    sim *s = upgraded(1, 1, 11240);
+    ban_users(s, 1, 4);
+    ban_users(s, 10, 250);
+    ban_users(s, 2, 3000);
+    sim_run(s, 15000);
+    sim_disk_speed_at(s, NULL, (sim_disk_speed){ .read_us = 100, .warms_range_end = true });
+    const uint64_t without_index = check_cold_bans(s, "org-1/", 4);
+    sim_finalize(s, 0);
+    sim_run(s, 15000);
+    assert_true(sim_store(s)->fsm->has_tenant_index);
+    assert_in_range(check_cold_bans(s, "org-1/", 4), 1, without_index / 50);
+    (void)check_cold_bans(s, "org-10/", 250);
+    (void)check_cold_bans(s, "org-2/", 3000);
+    (void)check_cold_bans(s, "org-3/", 0);
     end(&s);
 }

@@ -9,7 +9,6 @@
 #include "store/apply/common/names.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/read.h"
-#include "store/apply/read/read_tenant.h"
 #include "store/apply/read/search_criteria.h"
 #include "store/apply/read/search_skipper.h"
 
@@ -509,22 +508,4 @@ void store_predict_read_quota(store_prediction *p, const Mesh__Msg *msg)
     for (size_t i = 0; i < msg->room_ask->n_users; i++) {
         store_prediction_user(p, msg->room_ask->users[i]);
     }
-}
-
-/* ---- scans of a tenant ---- */
-
-/* The rows of a table from the start of a slot on. The handler then looks up some rows for each result, which are not
- * covered. */
-static void table_from(store_prediction *p, char table, mesh_slot slot, uint64_t rows)
-{
-    const store_key prefix = { 1, { (uint8_t)table } };
-    store_key from;
-    store_key_slot_rows(&from, table, slot);
-    store_prediction_range(p, &prefix, &from, rows);
-}
-
-void store_predict_read_tenant(store_prediction *p, const Mesh__Msg *msg)
-{
-    const char table = msg->tenant_scan->reports ? STORE_TABLE_REPORT : STORE_TABLE_USER_BAN;
-    table_from(p, table, mesh_id_slot(p->fsm->hash_key, msg->key), STORE_READ_TENANT_STEPS);
 }
