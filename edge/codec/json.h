@@ -84,6 +84,8 @@ const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescri
 /* Append the OpenAPI 3.1 document for /v1 and the AsyncAPI 3.0 document for /v1/ws, respectively. */
 void edge_openapi(mesh_buf *out);
 void edge_asyncapi(mesh_buf *out);
+/* Like edge_openapi, but a webhook event is one object type, not a union, for languages without unions. */
+void edge_openapi_flat(mesh_buf *out);
 
 /* Appends {"type":T,"id":N,...} without a newline. `message` is a Request or Event whose body is set. */
 void edge_json_print(const ProtobufCMessage *message, mesh_buf *out);
