@@ -64,12 +64,13 @@ uint64_t mesh_stats_get(const mesh_stats *stats, unsigned i)
 /* Returns the length of the metric family name: the whole name, or for a histogram row the part before the last '_'. */
 static int metric_size(const mesh_stat_info *info)
 {
-    return (int)(info->type == MESH_HISTOGRAM ? strrchr(info->name, '_') - info->name : (ptrdiff_t)strlen(info->name));
+    const bool is_histogram = info->type == MESH_HISTOGRAM || info->type == MESH_HISTOGRAM_US;
+    return (int)(is_histogram ? strrchr(info->name, '_') - info->name : (ptrdiff_t)strlen(info->name));
 }
 
 void mesh_stats_print(const mesh_stats *stats, const char *node, mesh_buf *out)
 {
-    static const char *const types[] = { "counter", "gauge", "histogram", "gauge" };
+    static const char *const types[] = { "counter", "gauge", "histogram", "gauge", "histogram" };
     const mesh_stat_info *last = NULL;
     for (unsigned i = 0; i < stats->n; i++) {
         const mesh_stat_info *info = &stats->infos[i];
@@ -81,7 +82,7 @@ void mesh_stats_print(const mesh_stats *stats, const char *node, mesh_buf *out)
         }
         bool more = info->labels != NULL && info->labels[0] != '\0';
         mesh_buf_printf(out, "%s{node=\"%s\"%s%s} ", info->name, node, more ? "," : "", more ? info->labels : "");
-        if (info->type == MESH_GAUGE_US) {
+        if (info->type == MESH_GAUGE_US || info->type == MESH_HISTOGRAM_US) {
             mesh_buf_printf(out, "%" PRIu64 ".%06" PRIu64 "\n", stats->values[i] / 1000000, stats->values[i] % 1000000);
         } else {
             mesh_buf_printf(out, "%" PRIu64 "\n", stats->values[i]);

@@ -8,8 +8,15 @@
 #include "mesh/buf.h"
 
 /* Prometheus metric types. A histogram is declared as several mesh_stat_info rows: NAME_bucket rows with the label
- * le="...", then NAME_sum and NAME_count. A MESH_GAUGE_US is set in microseconds, and printed in seconds. */
-typedef enum mesh_stat_type { MESH_COUNTER, MESH_GAUGE, MESH_HISTOGRAM, MESH_GAUGE_US } mesh_stat_type;
+ * le="...", then NAME_sum and NAME_count. A MESH_GAUGE_US is set in microseconds, and printed in seconds. So is a
+ * MESH_HISTOGRAM_US, which is for the NAME_sum row. */
+typedef enum mesh_stat_type {
+    MESH_COUNTER,
+    MESH_GAUGE,
+    MESH_HISTOGRAM,
+    MESH_GAUGE_US,
+    MESH_HISTOGRAM_US
+} mesh_stat_type;
 typedef struct mesh_stat_info {
     const char *name; /* for example parley_edge_frames_total */
     const char *help;

@@ -391,6 +391,9 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
     }
     edge_jwt_reason reason =
         read_tenant(json_object_get(claims, "tenant"), app_signed ? "" : provider->set.tenants, out->tenant);
+    if (reason != EDGE_JWT_TENANT) {
+        memcpy(out->user, user, strlen(user) + 1);
+    }
     if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
@@ -411,7 +414,6 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
     out->app_signed = app_signed;
     out->unscoped = !app_signed && provider->set.tenants[strspn(provider->set.tenants, " ")] == '\0';
     out->app = app_signed && json_is_true(json_object_get(claims, "app"));
-    memcpy(out->user, user, strlen(user) + 1);
     if (name != NULL && edge_unicode_is_name(name, MESH_USER_NAME_MAX)) {
         memcpy(out->name, name, strlen(name) + 1);
     }
@@ -454,17 +456,25 @@ static edge_jwt_reason validate(const char *token, const edge_jwt_rules *rules, 
     return reason;
 }
 
+edge_jwt_reason edge_jwt_verify(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out)
+{
+    char trimmed[EDGE_JWT_MAX + 1];
+    *out = (edge_jwt_claims){ 0 };
+    if (trim(token, trimmed) && well_formed(trimmed)) {
+        return validate(trimmed, rules, now_ms, out);
+    }
+    const mesh_slice text = { (const uint8_t *)token, strlen(token) };
+    if (edge_api_key_has_prefix(text)) {
+        return EDGE_JWT_API_KEY;
+    }
+    return text.size > EDGE_JWT_MAX ? EDGE_JWT_TOO_LONG : EDGE_JWT_MALFORMED;
+}
+
 mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out,
                         edge_jwt_reason *reason)
 {
-    edge_jwt_claims claims = { 0 };
-    char trimmed[EDGE_JWT_MAX + 1];
-    bool sound = trim(token, trimmed) && well_formed(trimmed);
-    mesh_slice text = { (const uint8_t *)token, strlen(token) };
-    *reason = sound                           ? validate(trimmed, rules, now_ms, &claims)
-              : edge_api_key_has_prefix(text) ? EDGE_JWT_API_KEY
-              : text.size > EDGE_JWT_MAX      ? EDGE_JWT_TOO_LONG
-                                              : EDGE_JWT_MALFORMED;
+    edge_jwt_claims claims;
+    *reason = edge_jwt_verify(rules, token, now_ms, &claims);
     if (*reason != EDGE_JWT_GOOD) {
         return MESH_DENIED;
     }

@@ -109,6 +109,10 @@ bool edge_jwt_lacks_key(edge_jwt_reason reason);
  * *reason and leaves *out unchanged. */
 MESH_MUST mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms, edge_jwt_claims *out,
                                   edge_jwt_reason *reason);
+/* Like edge_jwt_check, but returns the reason and always writes *out. Of a rejected token, only out->user and
+ * out->tenant may be used, and only for the log. The user is empty unless the signature and both claims are valid. */
+MESH_MUST edge_jwt_reason edge_jwt_verify(const edge_jwt_rules *rules, const char *token, mesh_ms now_ms,
+                                          edge_jwt_claims *out);
 /* Returns true if the token might be signed with a key that the server has not loaded. That is the case if the token's
  * key ID (kid) is unknown or absent, and no current key verifies the signature. If the kid is known, returns false
  * without checking the signature. */

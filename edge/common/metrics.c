@@ -1,6 +1,8 @@
 /* Prometheus names and help texts of the edge core's metrics. */
 #include "edge/common/metrics.h"
 
+#include "mesh/fault.h"
+
 #define C(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_COUNTER, NULL }
 #define G(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_GAUGE, NULL }
 #define CLOSED(stat, why)                                                                                              \
@@ -25,6 +27,18 @@
         MESH_HISTOGRAM, "le=\"" ms "\""                                                                                \
     }
 
+#define DURATION(i, seconds)                                                                                           \
+    [EDGE_METRIC_DURATION +                                                                                            \
+        (i)] = { "parley_edge_request_duration_seconds_bucket",                                                        \
+                 "Histogram of the time from a request's arrival to its response, including moderation and timeouts.", \
+                 MESH_HISTOGRAM, "le=\"" seconds "\"" }
+
+#define REJECTED(stat, error)                                                                                          \
+    [stat] = { "parley_edge_rejected_total", "Temporary errors sent to clients, whichever node or limit caused them.", \
+               MESH_COUNTER, "reason=\"" error "\"" }
+
+static const mesh_ms duration_bounds[EDGE_METRIC_DURATION_BOUNDS - 1] = { 2,   5,   10,   25,   50,   100,
+                                                                          200, 500, 1000, 2000, 5000, 10000 };
 static const mesh_ms bounds[EDGE_METRIC_BOUNDS - 1] = { 2, 5, 10, 25, 50, 100, 200, 500, 2000 };
 
 static const mesh_stat_info infos[EDGE_STATS] = {
@@ -37,6 +51,9 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     C(EDGE_METRIC_FRAMES, "frames_total", "Frames received from clients."),
     C(EDGE_METRIC_MALFORMED, "malformed_total", "Malformed frames received from clients."),
     C(EDGE_METRIC_ERRORS, "errors_total", "Error events sent to clients."),
+    REJECTED(EDGE_METRIC_REJECTED_BUSY, "busy"),
+    REJECTED(EDGE_METRIC_REJECTED_UNAVAILABLE, "unavailable"),
+    REJECTED(EDGE_METRIC_REJECTED_RATE, "rate_limited"),
     C(EDGE_METRIC_LIMITED, "limited_total", "Frames rejected by a user's or session's rate limit."),
     ADDRESS(EDGE_METRIC_ADDRESS_HELLOS, "hellos"),
     ADDRESS(EDGE_METRIC_ADDRESS_TOKENS, "refused_tokens"),
@@ -135,6 +152,21 @@ static const mesh_stat_info infos[EDGE_STATS] = {
     TOOK(9, "+Inf"),
     [EDGE_METRIC_TOOK_SUM] = { "parley_edge_answer_ms_sum", "", MESH_HISTOGRAM, NULL },
     [EDGE_METRIC_TOOK_COUNT] = { "parley_edge_answer_ms_count", "", MESH_HISTOGRAM, NULL },
+    DURATION(0, "0.002"),
+    DURATION(1, "0.005"),
+    DURATION(2, "0.01"),
+    DURATION(3, "0.025"),
+    DURATION(4, "0.05"),
+    DURATION(5, "0.1"),
+    DURATION(6, "0.2"),
+    DURATION(7, "0.5"),
+    DURATION(8, "1"),
+    DURATION(9, "2"),
+    DURATION(10, "5"),
+    DURATION(11, "10"),
+    DURATION(12, "+Inf"),
+    [EDGE_METRIC_DURATION_SUM] = { "parley_edge_request_duration_seconds_sum", "", MESH_HISTOGRAM_US, NULL },
+    [EDGE_METRIC_DURATION_COUNT] = { "parley_edge_request_duration_seconds_count", "", MESH_HISTOGRAM, NULL },
 };
 
 mesh_stats *edge_metrics_new(void)
@@ -142,15 +174,38 @@ mesh_stats *edge_metrics_new(void)
     return mesh_stats_new(infos, EDGE_STATS);
 }
 
+/* Counts `took` in the n cumulative buckets that start at the metric `first`. The last bucket has no limit. */
+static void add_to_buckets(mesh_stats *stats, unsigned first, const mesh_ms *limits, unsigned n, mesh_ms took)
+{
+    for (unsigned i = 0; i < n; i++) {
+        if (i == n - 1 || took <= limits[i]) {
+            mesh_stats_add(stats, first + i, 1);
+        }
+    }
+}
+
 void edge_metrics_record_response(mesh_stats *stats, mesh_ms took)
 {
-    unsigned first = 0;
-    while (first < EDGE_METRIC_BOUNDS - 1 && took > bounds[first]) {
-        first++;
-    }
-    for (unsigned i = first; i < EDGE_METRIC_BOUNDS; i++) { /* Prometheus buckets are cumulative */
-        mesh_stats_add(stats, EDGE_METRIC_RESPONSE_TIME + i, 1);
-    }
+    add_to_buckets(stats, EDGE_METRIC_RESPONSE_TIME, bounds, EDGE_METRIC_BOUNDS, took);
     mesh_stats_add(stats, EDGE_METRIC_TOOK_SUM, (uint64_t)took);
     mesh_stats_add(stats, EDGE_METRIC_TOOK_COUNT, 1);
+}
+
+void edge_metrics_record_duration(mesh_stats *stats, mesh_ms took)
+{
+    add_to_buckets(stats, EDGE_METRIC_DURATION, duration_bounds, EDGE_METRIC_DURATION_BOUNDS, took);
+    mesh_stats_add(stats, EDGE_METRIC_DURATION_SUM, (uint64_t)took * 1000);
+    mesh_stats_add(stats, EDGE_METRIC_DURATION_COUNT, 1);
+}
+
+void edge_metrics_record_error(mesh_stats *stats, uint32_t fault)
+{
+    mesh_stats_add(stats, EDGE_METRIC_ERRORS, 1);
+    if (fault == FAULT_BUSY) {
+        mesh_stats_add(stats, EDGE_METRIC_REJECTED_BUSY, 1);
+    } else if (fault == FAULT_UNAVAILABLE) {
+        mesh_stats_add(stats, EDGE_METRIC_REJECTED_UNAVAILABLE, 1);
+    } else if (fault == FAULT_RATE_LIMITED) {
+        mesh_stats_add(stats, EDGE_METRIC_REJECTED_RATE, 1);
+    }
 }

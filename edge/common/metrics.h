@@ -5,7 +5,8 @@
 #include "mesh/clock.h"
 #include "mesh/stats.h"
 
-#define EDGE_METRIC_BOUNDS 10 /* number of buckets in the response time histogram */
+#define EDGE_METRIC_BOUNDS 10          /* number of buckets in the response time histogram */
+#define EDGE_METRIC_DURATION_BOUNDS 13 /* number of buckets in the request duration histogram */
 
 typedef enum edge_metrics {
     EDGE_METRIC_SESSIONS,
@@ -17,6 +18,9 @@ typedef enum edge_metrics {
     EDGE_METRIC_FRAMES,
     EDGE_METRIC_MALFORMED,
     EDGE_METRIC_ERRORS,
+    EDGE_METRIC_REJECTED_BUSY,
+    EDGE_METRIC_REJECTED_UNAVAILABLE,
+    EDGE_METRIC_REJECTED_RATE,
     EDGE_METRIC_LIMITED,
     EDGE_METRIC_ADDRESS_HELLOS,
     EDGE_METRIC_ADDRESS_TOKENS,
@@ -91,6 +95,9 @@ typedef enum edge_metrics {
     EDGE_METRIC_RESPONSE_TIME, /* the first of the EDGE_METRIC_BOUNDS histogram buckets */
     EDGE_METRIC_TOOK_SUM = EDGE_METRIC_RESPONSE_TIME + EDGE_METRIC_BOUNDS,
     EDGE_METRIC_TOOK_COUNT,
+    EDGE_METRIC_DURATION, /* the first of the EDGE_METRIC_DURATION_BOUNDS histogram buckets */
+    EDGE_METRIC_DURATION_SUM = EDGE_METRIC_DURATION + EDGE_METRIC_DURATION_BOUNDS,
+    EDGE_METRIC_DURATION_COUNT,
     EDGE_STATS
 } edge_metrics;
 
@@ -98,5 +105,9 @@ mesh_stats *edge_metrics_new(void);
 /* Adds one sample to the response time histogram. `took` is how long the edge waited for the response to a request that
  * it sent to a router. */
 void edge_metrics_record_response(mesh_stats *stats, mesh_ms took);
+/* Adds one sample to the request duration histogram. `took` is the time from a request's arrival to its response. */
+void edge_metrics_record_duration(mesh_stats *stats, mesh_ms took);
+/* Counts an error event with the code `fault`. */
+void edge_metrics_record_error(mesh_stats *stats, uint32_t fault);
 
 #endif

@@ -102,6 +102,7 @@ struct edge_core {
     struct edge_moderation *moderation; /* messages held for the moderation webhook: edge/handler/moderation.h */
     struct edge_rate_ip *address_rates; /* per-IP rate limits: edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
+    struct edge_log_limit *log_limit; /* edge/session/log_limit.h */
     mesh_table *tenants;              /* limits and usage by tenant name: edge/limit/rate_tenant.h */
     mesh_table *idle_tenants;         /* those among them without a session, in the order in which they lost it */
     struct edge_discovery *discovery; /* load of the other edges: edge/handler/discovery.h */

@@ -127,6 +127,9 @@ struct edge_session {
     /* messages that wait for the moderation webhook, oldest first */
     TAILQ_HEAD(, edge_held_message) held;
     unsigned n_held;
+    unsigned n_timed;
+    /* the client's requests that have no response yet, oldest first (edge/session/request_log.h) */
+    TAILQ_HEAD(edge_timed_list, edge_timed_request) timed;
     /* Number of read requests that are postponed until the send queue drains (edge/upstream/backpressure.h). */
     unsigned n_postponed;
     TAILQ_HEAD(, edge_focus) focuses; /* chats that the client has open, oldest first */
