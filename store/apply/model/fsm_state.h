@@ -202,8 +202,9 @@ typedef struct store_fsm {
     uint64_t applied, term, last_id;
     uint64_t inbox_rewrites; /* number of changes to existing inbox rows; see store/apply/user/inbox_tail.h */
     store_retention_clock retention_clock;
-    uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/core/purge.h */
-    uint32_t level;       /* the shard's feature level: the highest that any applied entry needed; initially 0 */
+    Store__TrustedTime trusted_time; /* see store/apply/common/trusted_time.h */
+    uint64_t purge_index;            /* index of the last log entry that deleted text, or 0; see store/core/purge.h */
+    uint32_t level; /* the shard's feature level: the highest that any applied entry needed; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots; /* indexed by slot */
     /* True once any slot has started to move to another shard. Until then, store_slot_leaving need not scan `slots`. */
