@@ -8,11 +8,11 @@
 #include <unistd.h>
 
 #include "command/archive/extract_job.h"
-#include "command/archive/point_in_time.h"
 #include "command/archive/undone.h"
 #include "command/backup/contents.h"
 #include "command/backup/workers.h"
 #include "command/node/args.h"
+#include "command/node/point_in_time.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/permission.h"

@@ -5,11 +5,11 @@
 
 #include "command/archive/extract_job.h"
 #include "command/archive/mirror.h"
-#include "command/archive/point_in_time.h"
 #include "command/archive/undone.h"
 #include "command/backup/contents.h"
 #include "command/backup/workers.h"
 #include "command/node/args.h"
+#include "command/node/point_in_time.h"
 #include "mesh/alloc.h"
 #include "mesh/permission.h"
 

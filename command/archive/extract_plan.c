@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "command/archive/extract_job.h"
-#include "command/archive/point_in_time.h"
 #include "command/backup/workers.h"
 #include "command/node/args.h"
+#include "command/node/point_in_time.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 

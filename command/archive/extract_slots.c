@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "command/archive/extract_job.h"
-#include "command/archive/point_in_time.h"
+#include "command/node/point_in_time.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/num.h"

@@ -8,12 +8,12 @@
 #include "command/archive/config_copy.h"
 #include "command/archive/damage.h"
 #include "command/archive/mirror.h"
-#include "command/archive/point_in_time.h"
 #include "command/archive/verify.h"
 #include "command/backup/backup_files.h"
 #include "command/backup/contents.h"
 #include "command/backup/media.h"
 #include "command/node/args.h"
+#include "command/node/point_in_time.h"
 #include "mesh/num.h"
 
 #define MIB (1024.0 * 1024)

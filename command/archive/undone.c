@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "command/archive/point_in_time.h"
+#include "command/node/point_in_time.h"
 #include "command/operator/json.h"
 #include "mesh/msg/invite.h"
 #include "store/apply/channel/subscriber.h"

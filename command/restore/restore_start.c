@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "command/archive/point_in_time.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "command/node/paths.h"
+#include "command/node/point_in_time.h"
 #include "command/node/roles.h"
 #include "command/restore/restore_conf.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/archive/point_in_time.h"
+#include "command/node/point_in_time.h"
 #include "mesh/alloc.h"
 #include "tests/fuzz/fuzz.h"
 

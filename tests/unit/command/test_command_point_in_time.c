@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "command/archive/point_in_time.h"
+#include "command/node/point_in_time.h"
 #include "tests/fixtures/test.h"
 
 #define NOW 1798564800250 /* Tuesday, 2026-12-29T17:20:00.250Z */

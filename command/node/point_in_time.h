@@ -1,4 +1,4 @@
-/* Parses the value of `parley restore --at`, and formats times so that it accepts them. */
+/* Parses the value of the option --at, and formats times so that it accepts them. */
 #ifndef CMD_POINT_IN_TIME_H
 #define CMD_POINT_IN_TIME_H
 

@@ -1,5 +1,5 @@
 /* Reads the parts of a time (date, time of day, zone) in any order, and then checks that they name one instant. */
-#include "command/archive/point_in_time.h"
+#include "command/node/point_in_time.h"
 
 #include <ctype.h>
 #include <stdarg.h>
