@@ -135,7 +135,7 @@ typedef enum mesh_fault {
 /* End-to-end encryption */
 #define FAULT_DETAIL_UNENCRYPTED "unencrypted" /* invalid, conflict: the request assumes that the chat is encrypted */
 #define FAULT_DETAIL_ENCRYPT_HISTORY "encrypt_history"     /* invalid: only a from_join group can be encrypted */
-#define FAULT_DETAIL_ENCRYPTED_SIZE "encrypted_size"       /* too_many_members: more than MESH_ENCRYPTED_GROUP_MAX */
+#define FAULT_DETAIL_ENCRYPTED_SIZE "encrypted_size"       /* too_many_members: more than `encrypted_members` */
 #define FAULT_DETAIL_ENCRYPTED_EDIT "encrypted_edit"       /* denied: the message to edit is not encrypted */
 #define FAULT_DETAIL_ENCRYPTED_FORWARD "encrypted_forward" /* denied, encryption_required */
 #define FAULT_DETAIL_ENCRYPTED_IMPORT "encrypted_import"   /* encryption_required */

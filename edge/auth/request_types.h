@@ -127,6 +127,8 @@ typedef enum edge_request_flag {
       "Remove members from a group.")                                                                                  \
     X(CHAT_LEAVE, chat_leave, edge_handle_chat_leave, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                   \
       "Leave a chat.")                                                                                                 \
+    X(CHAT_CLEAR, chat_clear, edge_handle_chat_clear, OWN, WRITE, 0, "done", "chat seq",                               \
+      "Delete the history of a chat up to `seq`, only for the user.")                                                  \
     X(CHAT_ROLE, chat_role, edge_handle_chat_role, MANAGE, WRITE, 0, "ack", "chat client_msg_id user role",            \
       "Change the role of a member. Assigning the owner role transfers ownership of the group.")                       \
     X(CHAT_RULES, chat_rules, edge_handle_chat_rules, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                   \

@@ -215,6 +215,26 @@ void edge_handle_read(const edge_ctx *ctx, const Client__Read *read)
     }
 }
 
+void edge_handle_chat_clear(const edge_ctx *ctx, const Client__ChatClear *clear)
+{
+    char *chat = edge_upstream_qualify(ctx, clear->chat);
+    if (chat == NULL || clear->seq == 0) {
+        edge_upstream_invalid(ctx, chat == NULL ? edge_field_check_id(ctx, "chat", clear->chat)
+                                                : "seq: must be greater than 0");
+        return;
+    }
+    Mesh__ChatClear to = MESH__CHAT_CLEAR__INIT;
+    to.user = ctx->session->user;
+    to.chat = chat;
+    to.seq = clear->seq;
+    MESH_MSG(msg, CHAT_CLEAR, chat_clear, &to);
+    edge_target_add(ctx, &msg, chat, clear->seq, clear->message_id);
+    if (edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_4, "chat.clear") &&
+        edge_target_accept_era(ctx, clear->cursor_era)) {
+        edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_DONE);
+    }
+}
+
 void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
 {
     char *chat = edge_upstream_qualify(ctx, history->chat);

@@ -146,7 +146,8 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_CHATS,   /* new chats per user and day; the next three are also daily per-user quotas */
     MESH_TENANT_INVITATIONS,
     MESH_TENANT_LOOKUPS,
-    MESH_TENANT_UPLOADS, /* uploads, in MiB */
+    MESH_TENANT_UPLOADS,           /* uploads, in MiB */
+    MESH_TENANT_ENCRYPTED_MEMBERS, /* members of an encrypted group */
     /* Policies; each is 0 or 1 */
     MESH_TENANT_BACKEND_CREATES,   /* only the backend may create chats */
     MESH_TENANT_BACKEND_ENCRYPTS,  /* only the backend may turn on end-to-end encryption */

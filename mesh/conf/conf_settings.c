@@ -272,6 +272,8 @@ const mesh_setting mesh_conf_settings[] = {
     { "store.follow_addressees", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, users also follow a thread when its root mentions them, or when a reply answers their message. New "
       "configs set it to on." },
+    INT("store.encrypted_members", STORE, 0, "200", 200, 500,
+        "Maximum number of members of an end-to-end encrypted group."),
     { "store.guests_inherit_last", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, a guest inherits a group whose owner leaves only if no other member can. New configs set it to on." },
     INT("store.last_seen_step_s", ROUTER | STORE, 0, "60", 1, 86400,
@@ -490,6 +492,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "store.read_threads", "1.2.0" },
     { "store.retention_scan_s", "1.2.0" },
     { "store.follow_addressees", "1.2.0" },
+    { "store.encrypted_members", "1.3.0" },
     { "store.guests_inherit_last", "1.3.0" },
     { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },

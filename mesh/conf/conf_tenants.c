@@ -21,6 +21,7 @@ static const struct {
     [MESH_TENANT_LOOKUPS] = { "lookups", "edge.lookups" },
     [MESH_TENANT_USER_SEARCH] = { "user_search", "edge.user_search" },
     [MESH_TENANT_UPLOADS] = { "user_mib", "media.user_mib" },
+    [MESH_TENANT_ENCRYPTED_MEMBERS] = { "encrypted_members", "store.encrypted_members" },
     [MESH_TENANT_BACKEND_CREATES] = { "create_chats", "edge.create_chats" },
     [MESH_TENANT_BACKEND_ENCRYPTS] = { "encrypt_chats", "edge.encrypt_chats" },
     [MESH_TENANT_BACKEND_STREAMS] = { "stream_messages", "edge.stream_messages" },

@@ -104,8 +104,9 @@ bool mesh_content_timer_valid(uint32_t disappear_s); /* 0, which sets no timer, 
 
 /* End-to-end encryption. Danger: these values affect how log entries are applied. */
 #define MESH_CONTENT_ENCRYPTED "application/vnd.parley.encrypted"
-#define MESH_ENCRYPTED_GROUP_MAX 200
-#define MESH_REPORT_TEXT_MAX 4000 /* code points of the decrypted text in a report */
+#define MESH_ENCRYPTED_GROUP_MAX 200     /* unless the tenant raises it */
+#define MESH_ENCRYPTED_GROUP_CEILING 500 /* how far a tenant can raise it */
+#define MESH_REPORT_TEXT_MAX 4000        /* code points of the decrypted text in a report */
 bool mesh_content_is_ciphertext(const Mesh__Entry *message);
 /* Returns true for the entries that show clients and webhooks that the chat is encrypted. */
 bool mesh_content_announces_encryption(const Mesh__Entry *entry);
