@@ -146,8 +146,7 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_CHATS,   /* new chats per user and day; the next three are also daily per-user quotas */
     MESH_TENANT_INVITATIONS,
     MESH_TENANT_LOOKUPS,
-    MESH_TENANT_UPLOADS,           /* uploads, in MiB */
-    MESH_TENANT_ENCRYPTED_MEMBERS, /* members of an encrypted group */
+    MESH_TENANT_UPLOADS, /* uploads, in MiB */
     /* Policies; each is 0 or 1 */
     MESH_TENANT_BACKEND_CREATES,   /* only the backend may create chats */
     MESH_TENANT_BACKEND_ENCRYPTS,  /* only the backend may turn on end-to-end encryption */
@@ -165,6 +164,8 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_USER_SEARCH,       /* 1 if users may search for each other */
     MESH_TENANT_FOLLOW_ADDRESSEES, /* users follow a thread whose root mentions them, or that answers them */
     MESH_TENANT_GUESTS_LAST,       /* a guest inherits a group only if no other member can */
+    /* Add new limits at the end, because their positions are part of the fingerprint in mesh/conf/facts.c. */
+    MESH_TENANT_ENCRYPTED_MEMBERS, /* members of an encrypted group */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
