@@ -52,6 +52,7 @@ static bool is_unordered(Client__Request__BodyCase kind)
     case CLIENT__REQUEST__BODY_HEADS:
     case CLIENT__REQUEST__BODY_UNREAD:
     case CLIENT__REQUEST__BODY_USER_SEARCH:
+    case CLIENT__REQUEST__BODY_CHAT_BROWSE:
     case CLIENT__REQUEST__BODY_CHAT_PEEK:
     case CLIENT__REQUEST__BODY_CHAT_THREADS:
         return true;

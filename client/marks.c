@@ -113,6 +113,7 @@ void client_marks_deliver(client_session *s, const Client__Message *m)
         shown.mention_all = false;
         shown.quote = NULL;
         shown.forwarded = NULL;
+        shown.poll = NULL;
     }
     s->counts.messages++;
     if (s->handler->message) {

@@ -96,6 +96,11 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_GUEST "guest"             /* denied: a guest cannot use an invite link */
 #define FAULT_DETAIL_NO_BODY "no_body"         /* invalid: the edit would leave the message empty */
 #define FAULT_DETAIL_THREAD_ONLY "thread_only" /* invalid: the edit would add mention_all to a thread-only reply */
+#define FAULT_DETAIL_LISTED "listed"           /* invalid: the chat to list is closed or encrypted */
+#define FAULT_DETAIL_POLL_EDIT "poll_edit"     /* denied: the message to edit is a poll */
+#define FAULT_DETAIL_POLL_ENDED "poll_ended"   /* denied: the poll has ended */
+#define FAULT_DETAIL_NO_OPTION "no_option"     /* invalid: the reaction is not an option of the poll */
+#define FAULT_DETAIL_CHOICES "choices"         /* invalid: the user has no vote left in the poll */
 /* invalid: a user to be added has already joined this chat too many times */
 #define FAULT_DETAIL_JOINS "joins"
 /* invalid: a group whose members see only the history since they joined (from_join) cannot become a channel */

@@ -38,6 +38,7 @@ static void strip(Mesh__Entry *entry)
     entry->replies = 0;
     entry->client_msg_id = entry->metadata = none;
     entry->forwarded = NULL;
+    entry->poll = NULL;
     entry->mention_all = false;
 }
 

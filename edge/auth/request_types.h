@@ -145,6 +145,8 @@ typedef enum edge_request_flag {
     /* ---- Invite links and bans ---- */                                                                              \
     X(CHAT_JOIN, chat_join, edge_handle_chat_join, MANAGE, WRITE, 0, "chat", "client_msg_id chat|invite",              \
       "Join a group or channel with an `invite` link, or an open `chat` by its ID.")                                   \
+    X(CHAT_BROWSE, chat_browse, edge_directory_scan_browse, READ, READ, EDGE_REQUEST_NO_GUESTS, "chat_list", "",       \
+      "List the open chats that have the rule `listed`, paginated: pass `next` of a page as `after`.")                 \
     X(CHAT_PEEK, chat_peek, edge_handle_chat_peek, READ, READ, EDGE_REQUEST_POST_ONLY, "chat", "chat|invite",          \
       "Get the name and size of a chat before joining it. Only POST is accepted, to keep invite links out of URLs.")   \
     X(CHAT_PREVIEW, chat_preview, edge_handle_chat_preview, NONE, READ, EDGE_REQUEST_PUBLIC | EDGE_REQUEST_POST_ONLY,  \

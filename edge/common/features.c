@@ -27,6 +27,8 @@ static const struct feature {
     { "search_filters", 0, STORE_GROUP_LEVEL_V1_3 },
     { "active_threads", 0, STORE_GROUP_LEVEL_V1_3 },
     { "unread_seq", 0, STORE_GROUP_LEVEL_V1_3 },
+    { "polls", 0, STORE_GROUP_LEVEL_V1_4 },
+    { "browse", 0, STORE_GROUP_LEVEL_V1_4 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

@@ -224,13 +224,15 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
     all.post = (Mesh__Role)rules->post;
     all.mention_all = (Mesh__Role)rules->mention_all;
     all.keep_days = rules->keep_days;
+    all.listed = (Mesh__Switch)rules->listed;
     all.set_locks = rules->locks != NULL;
     if (all.mention_all != MESH__ROLE__ROLE_NONE &&
         !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_2, "mention_all")) {
         return;
     }
     if (!edge_handle_channel_rules(ctx, rules, &all) || !put_timer(ctx, rules, &all) ||
-        !edge_encrypted_accept_rules(ctx, rules, &all) || !edge_policy_allows_locks(ctx, rules->locks, &all.locks)) {
+        !edge_encrypted_accept_rules(ctx, rules, &all) || !edge_policy_allows_locks(ctx, rules->locks, &all.locks) ||
+        !edge_policy_allows_listing(ctx, rules->listed)) {
         return;
     }
     to.op = MESH__EDIT_OP__EDIT_RULES;
@@ -243,7 +245,7 @@ void edge_handle_chat_rules(const edge_ctx *ctx, const Client__ChatRules *rules)
 bool edge_handle_has_more(const Client__Send *send)
 {
     return send->stream || send->silent || send->reply_to != 0 || send->n_mentions > 0 || send->mention_all ||
-           send->forward != NULL || send->metadata[0] != '\0';
+           send->forward != NULL || send->metadata[0] != '\0' || send->poll != NULL;
 }
 
 const char *edge_handle_send_options(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)

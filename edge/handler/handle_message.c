@@ -32,6 +32,10 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
+/* The range of a poll's until_ms. A time before 1973 is almost certainly a duration, or a timestamp in seconds. */
+#define POLL_UNTIL_MS_MIN UINT64_C(100000000000)
+#define POLL_UNTIL_MS_MAX UINT64_C(8640000000000000) /* the largest date in JavaScript */
+
 static const char *validate_send(const edge_ctx *ctx, const Client__Send *send)
 {
     if ((send->chat[0] == '\0') == (send->to[0] == '\0')) {
@@ -131,6 +135,30 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
     return error;
 }
 
+/* Copies the poll. Responds with an error and returns false if it cannot be sent. An end in the past is valid, because
+ * the message may have waited in an offline queue. */
+static bool put_poll(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to)
+{
+    Mesh__Poll *poll = to->poll = mesh_arena_alloc(ctx->turn->arena, sizeof *poll);
+    mesh__poll__init(poll);
+    poll->options = send->poll->options;
+    poll->choices = send->poll->choices != 0 ? send->poll->choices : 1;
+    poll->until_ms = send->poll->until_ms;
+    if (send->body[0] == '\0' || send->ts_ms != 0) {
+        edge_upstream_invalid(ctx, "poll: requires a body, and cannot be combined with forward, stream or ts_ms");
+        return false;
+    }
+    if (!mesh_content_poll_valid(poll)) {
+        edge_upstream_invalid(ctx, "poll: must have 2 to 10 options, and 1 to 3 choices but no more than options");
+        return false;
+    }
+    if (poll->until_ms != 0 && (poll->until_ms < POLL_UNTIL_MS_MIN || poll->until_ms > POLL_UNTIL_MS_MAX)) {
+        edge_upstream_invalid(ctx, "poll: until_ms must be 0 or a time in milliseconds since the Unix epoch");
+        return false;
+    }
+    return edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_4, "poll");
+}
+
 void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
 {
     edge_session *s = ctx->session;
@@ -152,7 +180,7 @@ void edge_handle_send(const edge_ctx *ctx, const Client__Send *send)
         return;
     }
     if (!edge_target_accept_era(ctx, send->cursor_era) || !edge_encrypted_accept_send(ctx, send, &to) ||
-        (send->stream && !edge_policy_allows_stream(ctx))) {
+        (send->stream && !edge_policy_allows_stream(ctx)) || (send->poll != NULL && !put_poll(ctx, send, &to))) {
         return;
     }
     if (send->silent && !edge_policy_allows_backend_field(ctx, "silent")) {

@@ -20,6 +20,7 @@ bool edge_policy_allows_event(const edge_ctx *ctx);
 bool edge_policy_allows_stream(const edge_ctx *ctx);                      /* also checks the cluster level */
 bool edge_policy_allows_timer(const edge_ctx *ctx, uint32_t disappear_s); /* also checks the range */
 bool edge_policy_allows_encryption(const edge_ctx *ctx);
+bool edge_policy_allows_listing(const edge_ctx *ctx, Client__Switch listed); /* also checks the cluster level */
 /* Checks the field `locks`, which may be NULL and requires an API key. Stores it in *to as a set of mesh_lock. */
 bool edge_policy_allows_locks(const edge_ctx *ctx, const Client__ChatLocks *locks, uint32_t *to);
 /* Checks a field that only the backend may set, and that needs feature level 11. */

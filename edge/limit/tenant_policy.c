@@ -30,6 +30,7 @@ Client__Policies *edge_tenant_policy_describe(mesh_arena *arena, const edge_sess
     policies->create_chats = edge_tenant_policy_restricts(s, MESH_TENANT_BACKEND_CREATES) ? "backend" : "anyone";
     policies->encrypt_chats = edge_tenant_policy_restricts(s, MESH_TENANT_BACKEND_ENCRYPTS) ? "backend" : "anyone";
     policies->stream_messages = edge_tenant_policy_restricts(s, MESH_TENANT_BACKEND_STREAMS) ? "backend" : "anyone";
+    policies->list_chats = edge_tenant_policy_restricts(s, MESH_TENANT_BACKEND_LISTS) ? "backend" : "anyone";
     policies->change_name = edge_tenant_policy_restricts(s, MESH_TENANT_CHANGE_NAME) ? "off" : "on";
     policies->reactions = edge_tenant_policy_restricts(s, MESH_TENANT_EMOJI_ONLY) ? "emoji" : "any";
     policies->custom_events = edge_tenant_policy_restricts(s, MESH_TENANT_CUSTOM_EVENTS) ? "off" : "on";

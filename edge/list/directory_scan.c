@@ -1,5 +1,5 @@
-/* Handlers for `user.list`, `user.search`, `chat.list` and `tenant.usage`. Users and chats are spread over all slots
- * (hash partitions). The edge scans the slots in order, one store at a time, until the page is full
+/* Handlers for `user.list`, `user.search`, `chat.list`, `chat.browse` and `tenant.usage`. Users and chats are spread
+ * over all slots (hash partitions). The edge scans the slots in order, one store at a time, until the page is full
  * (store/apply/read/read_directory.c). A cursor has the form SLOT.ID, where ID is the last user or chat that was
  * visited in that slot. `tenant.usage` scans the users and then the chats, whose cursors start with CHATS_CURSOR. */
 #include <stdio.h>
@@ -60,7 +60,7 @@ static void reply(const edge_ctx *ctx, const Mesh__DirectoryScan *scan)
         chats.chats[chats.n_chats] = listed_chat(arena, scan->chats[chats.n_chats]);
     }
     Client__Event event = CLIENT__EVENT__INIT;
-    if (scan->target == MESH__SCAN_TARGET__SCAN_CHATS) {
+    if (scan->target == MESH__SCAN_TARGET__SCAN_CHATS || scan->target == MESH__SCAN_TARGET__SCAN_LISTED) {
         event.body_case = CLIENT__EVENT__BODY_CHAT_LIST;
         event.chat_list = &chats;
     } else {
@@ -186,6 +186,22 @@ void edge_directory_scan_chats(const edge_ctx *ctx, const Client__ChatListAll *l
     scan.target = MESH__SCAN_TARGET__SCAN_CHATS;
     scan.kind = (Mesh__KindFilter)list->kind;
     start(ctx, scan, list->after, list->limit);
+}
+
+void edge_directory_scan_browse(const edge_ctx *ctx, const Client__ChatBrowse *browse)
+{
+    if (!edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_4, "chat.browse")) {
+        return;
+    }
+    const char *error = edge_field_check_text(ctx, "prefix", browse->prefix, PREFIX_MAX);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
+        return;
+    }
+    Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
+    scan.target = MESH__SCAN_TARGET__SCAN_LISTED;
+    scan.prefix = browse->prefix;
+    start(ctx, scan, browse->after, browse->limit);
 }
 
 void edge_directory_scan_usage(const edge_ctx *ctx, const Client__TenantUsage *request)

@@ -67,7 +67,7 @@ static bool has_full_form(const Mesh__Entry *entry)
            entry->n_mentions > 0 || entry->mention_all || entry->forwarded != NULL || entry->edited_ms != 0 ||
            entry->deleted || entry->n_reactions > 0 || entry->replies > 0 || entry->n_user_names > 0 || entry->off ||
            entry->rules != NULL || entry->erased || mesh_stream_entry_is_start(entry) || entry->channel ||
-           entry->channel_notice != NULL;
+           entry->channel_notice != NULL || entry->poll != NULL;
 }
 
 static bool has_threads_form(const Mesh__Entry *entry)
@@ -161,8 +161,19 @@ static Client__ChatRules *rules(mesh_arena *arena, const Mesh__Rules *from)
     to->grow = (Client__Switch)from->grow;
     to->slow_s = from->slow_s;
     to->list_subscribers = (Client__Switch)from->list_subscribers;
+    to->listed = (Client__Switch)from->listed;
     to->no_slow = from->no_slow;
     to->notify = (Client__Notify)from->notify;
+    return to;
+}
+
+static Client__Poll *poll_rule(mesh_arena *arena, const Mesh__Poll *from)
+{
+    Client__Poll *to = mesh_arena_alloc(arena, sizeof *to);
+    client__poll__init(to);
+    to->options = from->options;
+    to->choices = from->choices;
+    to->until_ms = from->until_ms;
     return to;
 }
 
@@ -177,6 +188,7 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->mentions = bare_ids(arena, entry->mentions, entry->n_mentions);
     out->mention_all = entry->mention_all;
     out->forwarded = entry->forwarded != NULL ? forwarded(arena, entry->forwarded) : NULL;
+    out->poll = entry->poll != NULL ? poll_rule(arena, entry->poll) : NULL;
     out->reaction = entry->reaction;
     out->off = entry->off;
     out->edited_ms = mesh_stream_entry_edited_ms(entry);

@@ -105,6 +105,8 @@ const mesh_setting mesh_conf_settings[] = {
       "Who may turn on end-to-end encryption, which bypasses moderation: anyone, or only your backend." },
     { "edge.stream_messages", EDGE, RELOADED, MESH_SETTING_CREATORS, "anyone", 0, 0,
       "Who may send streamed messages: anyone, or only your backend." },
+    { "edge.list_chats", EDGE, RELOADED, MESH_SETTING_CREATORS, "anyone", 0, 0,
+      "Who may list an open chat in the room directory: anyone who owns it, or only your backend." },
     INT("edge.stream_overlap", EDGE, 0, "0", 0, 100000,
         "The moderation webhook gets each piece of a stream with this many preceding characters, and the whole text "
         "at stream.finish. 0 sends the whole text with each piece."),
@@ -493,6 +495,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "store.retention_scan_s", "1.2.0" },
     { "store.follow_addressees", "1.2.0" },
     { "store.encrypted_members", "1.3.0" },
+    { "edge.list_chats", "1.3.0" },
     { "store.guests_inherit_last", "1.3.0" },
     { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },

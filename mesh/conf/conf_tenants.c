@@ -25,6 +25,7 @@ static const struct {
     [MESH_TENANT_BACKEND_CREATES] = { "create_chats", "edge.create_chats" },
     [MESH_TENANT_BACKEND_ENCRYPTS] = { "encrypt_chats", "edge.encrypt_chats" },
     [MESH_TENANT_BACKEND_STREAMS] = { "stream_messages", "edge.stream_messages" },
+    [MESH_TENANT_BACKEND_LISTS] = { "list_chats", "edge.list_chats" },
     [MESH_TENANT_CHANGE_NAME] = { "change_name", "edge.change_name" },
     [MESH_TENANT_EMOJI_ONLY] = { "reactions", "edge.reactions" },
     [MESH_TENANT_CUSTOM_EVENTS] = { "custom_events", "edge.custom_events" },

@@ -142,6 +142,7 @@ static void put_rules(json_t *to, const Mesh__Rules *from)
     put_choice(rules, "read", from->read, "members", "anyone");
     put_choice(rules, "grow", from->grow, "on", "off");
     put_choice(rules, "list_subscribers", from->list_subscribers, "on", "off");
+    put_choice(rules, "listed", from->listed, "on", "off");
     put_choice(rules, "notify", from->notify, "all", "mentions");
     put_number(rules, "slow_s", from->slow_s);
     json_object_set_new(to, "rules", rules);
@@ -151,6 +152,18 @@ static void put_stream(json_t *to, Mesh__StreamState state)
 {
     static const char *const names[] = { "", "open", "finished", "stopped", "interrupted" };
     put_string(to, "stream", names[state]);
+}
+
+static void put_poll(json_t *to, const Mesh__Poll *from)
+{
+    if (from == NULL) {
+        return;
+    }
+    json_t *poll = json_object();
+    put_number(poll, "options", from->options);
+    put_number(poll, "choices", from->choices);
+    put_number(poll, "until_ms", from->until_ms);
+    json_object_set_new(to, "poll", poll);
 }
 
 static void put_forwarded(json_t *to, const Mesh__Forwarded *from)
@@ -226,6 +239,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_metadata(event, entry->metadata);
     put_true(event, "metadata_only", entry->metadata_only);
     put_attachments(event, entry->attachments, entry->n_attachments);
+    put_poll(event, entry->poll);
     put_users(event, "users", entry->users, entry->n_users);
     put_user_names(event, entry->user_names, entry->n_user_names);
     put_role(event, "role", entry->role);

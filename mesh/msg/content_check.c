@@ -121,6 +121,12 @@ bool mesh_content_timer_valid(uint32_t disappear_s)
     return disappear_s == 0 || (disappear_s >= MESH_DISAPPEAR_S_MIN && disappear_s <= MESH_DISAPPEAR_S_MAX);
 }
 
+bool mesh_content_poll_valid(const Mesh__Poll *poll)
+{
+    return poll->options >= MESH_POLL_OPTIONS_MIN && poll->options <= MESH_POLL_OPTIONS_MAX && poll->choices >= 1 &&
+           poll->choices <= MESH_POLL_CHOICES_MAX && poll->choices <= poll->options;
+}
+
 bool mesh_content_is_ciphertext(const Mesh__Entry *message)
 {
     return message->chat_encrypted && strcmp(message->content_type, MESH_CONTENT_ENCRYPTED) == 0;

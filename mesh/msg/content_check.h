@@ -97,6 +97,12 @@ void mesh_content_repair(Mesh__Entry *entry, mesh_arena *arena);
 #define MESH_DISAPPEAR_S_MAX (28 * 86400)
 bool mesh_content_timer_valid(uint32_t disappear_s); /* 0, which sets no timer, is valid */
 
+/* The limits of a poll. Danger: these values affect how log entries are applied. */
+#define MESH_POLL_OPTIONS_MIN 2
+#define MESH_POLL_OPTIONS_MAX 10
+#define MESH_POLL_CHOICES_MAX 3
+bool mesh_content_poll_valid(const Mesh__Poll *poll);
+
 /* The threads that one user can follow. Danger: this value affects how log entries are applied. */
 #define MESH_THREADS_MAX 500
 /* The threads that a chat lists as active. Danger: this value affects how log entries are applied. */

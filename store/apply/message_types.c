@@ -213,6 +213,9 @@ static uint32_t send_many_level(const Mesh__Msg *msg)
 
 static uint32_t send_level(const Mesh__Msg *msg)
 {
+    if (msg->send->poll != NULL) {
+        return STORE_GROUP_LEVEL_V1_4;
+    }
     if (msg->send->thread_only) {
         return STORE_GROUP_LEVEL_V1_2;
     }
@@ -265,6 +268,9 @@ static uint32_t chat_create_level(const Mesh__Msg *msg)
 static uint32_t chat_edit_level(const Mesh__Msg *msg)
 {
     const Mesh__Rules *rules = msg->chat_edit->rules;
+    if (rules != NULL && rules->listed != MESH__SWITCH__SWITCH_NONE) {
+        return STORE_GROUP_LEVEL_V1_4;
+    }
     if (msg->chat_edit->silent) {
         return STORE_GROUP_LEVEL_V1_3;
     }

@@ -19,7 +19,7 @@ static bool is_moderated(const Mesh__Send *m)
 static bool is_plain(const Mesh__Send *m)
 {
     return m->reply_to == 0 && m->n_mentions == 0 && !m->mention_all && m->forwarded == NULL && m->past_ms == 0 &&
-           m->metadata[0] == '\0' && !m->stream && !m->silent && !m->thread_only && !is_moderated(m);
+           m->metadata[0] == '\0' && !m->stream && !m->silent && !m->thread_only && m->poll == NULL && !is_moderated(m);
 }
 
 static bool is_imported(const Mesh__Send *m)
@@ -49,6 +49,12 @@ static mesh_fault change_content(const Mesh__Change *m)
                : FAULT_INVALID;
 }
 
+static bool is_valid_poll(const Mesh__Send *m)
+{
+    return m->poll == NULL ||
+           (mesh_content_poll_valid(m->poll) && !m->stream && m->forwarded == NULL && m->past_ms == 0);
+}
+
 static mesh_fault send_content(const Mesh__Send *m)
 {
     mesh_text_state text = mesh_content_text((mesh_slice){ m->body.data, m->body.len });
@@ -58,7 +64,7 @@ static mesh_fault send_content(const Mesh__Send *m)
     bool good = text == MESH_TEXT_VALID && mesh_content_type(m->content_type) &&
                 mesh_content_metadata(m->metadata, MESH_MESSAGE_METADATA_MAX) &&
                 m->n_attachments <= MESH_ATTACHMENTS_MAX && name_or_none(m->user_name, MESH_USER_NAME_MAX) &&
-                !(m->silent && m->stream);
+                !(m->silent && m->stream) && is_valid_poll(m);
     for (size_t i = 0; i < m->n_attachments && good; i++) {
         const Mesh__Attachment *file = m->attachments[i];
         good = mesh_content_attachment(file->ref, file->name, file->content_type);

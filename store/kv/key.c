@@ -159,6 +159,11 @@ void store_key_chat(store_key *key, mesh_slot slot, const char *chat)
     one(key, STORE_TABLE_CHAT, slot, chat);
 }
 
+void store_key_listed(store_key *key, mesh_slot slot, const char *chat)
+{
+    one(key, STORE_TABLE_LISTED, slot, chat);
+}
+
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq)
 {
     numbered(key, STORE_TABLE_ENTRY, slot, chat, seq);

@@ -46,6 +46,7 @@ void store_key_fence(store_key *key, mesh_slot slot);
  * prefix. */
 void store_key_fences(store_key *key);
 void store_key_chat(store_key *key, mesh_slot slot, const char *chat);
+void store_key_listed(store_key *key, mesh_slot slot, const char *chat);
 void store_key_entry(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_entries(store_key *key, mesh_slot slot, const char *chat);
 void store_key_search_filter(store_key *key, mesh_slot slot, const char *chat, uint64_t first_seq);

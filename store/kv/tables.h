@@ -33,6 +33,7 @@
     X(THREAD_FLOOR,   '4',   MOVES,   NO_TEXT, 0,   false)      \
     X(THREAD_COUNT,   '5',   MOVES,   NO_TEXT, 0,   false)      \
     X(ACTIVE_THREADS, '6',   MOVES,   NO_TEXT, 17,  false)      \
+    X(LISTED,         '7',   MOVES,   NO_TEXT, 0,   false)      \
     X(CHAIN_STEP,     '8',   MOVES,   TEXT,    0,   false)      \
     X(CHAIN_START,    '9',   MOVES,   NO_TEXT, 18,  false)      \
     X(TENANT_INDEX,   '@',   STAYS,   NO_TEXT, 0,   false)      \

@@ -6,9 +6,17 @@
 #include "store/core/core_state.h"
 #include "store/kv/omap.h"
 
-static const char indexed_tables[] = { STORE_TABLE_CHAT,   STORE_TABLE_USER,      STORE_TABLE_PERSON,
-                                       STORE_TABLE_DEVICE, STORE_TABLE_USER_CHAT, STORE_TABLE_USER_BAN,
-                                       STORE_TABLE_KEYRING };
+static const char indexed_tables[] = { STORE_TABLE_CHAT,    STORE_TABLE_USER,      STORE_TABLE_PERSON,
+                                       STORE_TABLE_DEVICE,  STORE_TABLE_USER_CHAT, STORE_TABLE_USER_BAN,
+                                       STORE_TABLE_KEYRING, STORE_TABLE_LISTED };
+
+static char kind_of(char table)
+{
+    if (table == STORE_TABLE_LISTED) {
+        return 'l';
+    }
+    return table == STORE_TABLE_CHAT ? 'c' : 'u';
+}
 
 size_t sim_check_tenant_index(sim_node *n)
 {
@@ -24,7 +32,7 @@ size_t sim_check_tenant_index(sim_node *n)
             char id[STORE_KEY_MAX] = "";
             memcpy(id, row.data + STORE_KEY_SLOT, row.size - STORE_KEY_SLOT);
             store_key *key = mesh_arena_alloc(arena, sizeof *key);
-            store_key_tenant_index(key, id, row.data[0] == STORE_TABLE_CHAT ? 'c' : 'u', slot);
+            store_key_tenant_index(key, id, kind_of(indexed_tables[i]), slot);
             bool is_new = false;
             if (store_fsm_owns(n->store->fsm, slot)) {
                 (void)store_omap_put(needed, store_key_slice(key), &is_new);

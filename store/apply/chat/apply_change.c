@@ -78,16 +78,37 @@ static bool mentions_all_in_thread(const change *c)
 }
 
 /* A forwarded message cannot be edited, because it is attributed to another user. An imported system message is the
- * backend's text, even if it names an author. */
+ * backend's text, even if it names an author. An edit of a poll would change the meaning of its votes. */
 static mesh_fault check_edit(const store_fsm *fsm, const change *c)
 {
     bool is_backend_text = c->message->system && c->message->imported && !c->by->admin;
-    if (!is_author(c) || is_backend_text || c->message->forwarded != NULL || mesh_stream_entry_is_open(c->message) ||
-        !is_in_time(fsm, c) || !store_permissions_may(c->chat, c->by, STORE_POST) ||
+    if (!is_author(c) || is_backend_text || c->message->forwarded != NULL || c->message->poll != NULL ||
+        mesh_stream_entry_is_open(c->message) || !is_in_time(fsm, c) ||
+        !store_permissions_may(c->chat, c->by, STORE_POST) ||
         (c->request->mention_all && !store_permissions_may_mention_all(c->chat, c->by))) {
         return FAULT_DENIED;
     }
     return leaves_empty(c) || mentions_all_in_thread(c) ? FAULT_INVALID : FAULT_NONE;
+}
+
+static bool has_ended(const store_fsm *fsm, const Mesh__Poll *poll)
+{
+    return poll->until_ms != 0 && fsm->stamp >= poll->until_ms;
+}
+
+/* Returns the reaction to store, or NULL if the message is a poll without such an option. */
+static char *reaction_of(const store_fsm *fsm, const change *c)
+{
+    const Mesh__Poll *poll = c->message->poll;
+    return poll != NULL ? store_reactions_poll_option(fsm, poll, c->request->reaction) : c->request->reaction;
+}
+
+static mesh_fault check_vote(const store_fsm *fsm, const change *c)
+{
+    if (has_ended(fsm, c->message->poll)) {
+        return FAULT_DENIED;
+    }
+    return reaction_of(fsm, c) != NULL ? FAULT_NONE : FAULT_INVALID;
 }
 
 static mesh_fault check(const store_fsm *fsm, const change *c)
@@ -101,6 +122,8 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
         return store_permissions_may(c->chat, c->by, STORE_PIN) ? FAULT_NONE : FAULT_DENIED;
     case MESH__CHANGE_OP__CHANGE_HIDE:
         return c->by->subscriber ? FAULT_DENIED : FAULT_NONE;
+    case MESH__CHANGE_OP__CHANGE_REACT:
+        return c->message->poll != NULL ? check_vote(fsm, c) : FAULT_NONE;
     default:
         return FAULT_NONE;
     }
@@ -238,7 +261,7 @@ static mesh_fault hide(store_fsm *fsm, change *c)
 static mesh_fault react(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_REACTED;
-    c->entry->reaction = c->request->reaction;
+    c->entry->reaction = reaction_of(fsm, c);
     c->entry->off = c->request->off;
     return store_reactions_react(fsm, (store_message_ref){ c->chat, c->message }, c->request->user, &c->entry->reaction,
                                  c->request->reaction_as_sent, c->request->off, &c->changed);
@@ -431,12 +454,37 @@ static bool is_late(const store_fsm *fsm, const change *c)
     return ends && c->message != NULL && is_author(c) && !is_in_time(fsm, c);
 }
 
+/* Returns the detail of an error that a poll's rule has caused, or NULL for any other error. */
+static char *poll_detail_of(const store_fsm *fsm, const change *c, mesh_fault fault)
+{
+    static char no_edit[] = FAULT_DETAIL_POLL_EDIT, ended[] = FAULT_DETAIL_POLL_ENDED;
+    static char no_option[] = FAULT_DETAIL_NO_OPTION, choices[] = FAULT_DETAIL_CHOICES;
+    const bool votes = c->request->op == MESH__CHANGE_OP__CHANGE_REACT;
+    if (c->message == NULL || c->message->poll == NULL) {
+        return NULL;
+    }
+    if (fault == FAULT_DENIED && c->request->op == MESH__CHANGE_OP__CHANGE_EDIT) {
+        return no_edit;
+    }
+    if (fault == FAULT_DENIED && votes && has_ended(fsm, c->message->poll)) {
+        return ended;
+    }
+    if (fault == FAULT_INVALID && votes) {
+        return reaction_of(fsm, c) == NULL ? no_option : choices;
+    }
+    return NULL;
+}
+
 /* Returns a keyword that describes the error more precisely. The edge uses it to choose the error message. */
 static char *detail_of(store_fsm *fsm, change *c, mesh_fault fault)
 {
     static char late[] = FAULT_DETAIL_LATE, reactions[] = FAULT_DETAIL_REACTIONS, pins[] = FAULT_DETAIL_PINS;
     static char streaming[] = FAULT_DETAIL_STREAMING, no_body[] = FAULT_DETAIL_NO_BODY;
     static char thread_only[] = FAULT_DETAIL_THREAD_ONLY;
+    char *poll_detail = poll_detail_of(fsm, c, fault);
+    if (poll_detail != NULL) {
+        return poll_detail;
+    }
     if (fault == FAULT_DENIED && c->request->op == MESH__CHANGE_OP__CHANGE_EDIT && c->message != NULL &&
         mesh_stream_entry_is_open(c->message)) {
         return streaming;

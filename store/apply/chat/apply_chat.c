@@ -15,6 +15,7 @@
 #include "store/apply/chat/epoch.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/listing.h"
 #include "store/apply/chat/metadata_patch.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/chat/succession.h"
@@ -406,7 +407,7 @@ static char *detail_of(const edit *e, mesh_fault fault)
 {
     static char joins[] = FAULT_DETAIL_JOINS, staff[] = FAULT_DETAIL_STAFF, owner[] = FAULT_DETAIL_OWNER,
                 rules[] = FAULT_DETAIL_RULES, history[] = FAULT_DETAIL_ENCRYPT_HISTORY,
-                size[] = FAULT_DETAIL_ENCRYPTED_SIZE;
+                size[] = FAULT_DETAIL_ENCRYPTED_SIZE, listed[] = FAULT_DETAIL_LISTED;
     const Mesh__ChatEdit *request = e->request;
     bool encrypts = request->rules != NULL && request->rules->encrypted;
     if (patches(request)) {
@@ -414,6 +415,9 @@ static char *detail_of(const edit *e, mesh_fault fault)
     }
     if (fault == FAULT_INVALID && request->op == MESH__EDIT_OP__EDIT_ADD) {
         return joins;
+    }
+    if (fault == FAULT_INVALID && request->rules != NULL && !store_listing_is_valid(e->chat, request->rules)) {
+        return listed;
     }
     if (fault == FAULT_INVALID && request->rules != NULL) {
         return encrypts ? history : rules;

@@ -9,6 +9,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/epoch.h"
+#include "store/apply/chat/listing.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/receipts_chat.h"
 #include "store/apply/model/permissions.h"
@@ -95,13 +96,15 @@ static bool encrypts(const store_chat *chat, const Mesh__Rules *rules)
     return rules->encrypted && chat->epoch == 0;
 }
 
-/* Returns true if the request changes who can get into the chat, or see its subscribers. */
+/* Returns true if the request changes who can find the chat, get into it, or see its subscribers. */
 static bool changes_access(const store_chat *chat, const Mesh__Rules *rules)
 {
     return (rules->join != MESH__ACCESS__ACCESS_NONE && rules->join != chat->join_access) ||
            (rules->read != MESH__ACCESS__ACCESS_NONE && rules->read != chat->read_access) ||
            (rules->grow != MESH__SWITCH__SWITCH_NONE && rules->grow != chat->grow) ||
-           (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE && rules->list_subscribers != chat->list_subscribers);
+           (rules->list_subscribers != MESH__SWITCH__SWITCH_NONE &&
+            rules->list_subscribers != chat->list_subscribers) ||
+           store_listing_after(chat, rules) != chat->listed;
 }
 
 static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
@@ -115,7 +118,8 @@ static bool changes_pace(const store_chat *chat, const Mesh__Rules *rules)
  * requires the opposite, so an encrypted group never becomes a channel. */
 static bool are_valid(const store_chat *chat, const Mesh__Rules *rules)
 {
-    return rules->slow_s <= SLOW_S_MAX && (chat->channel || rules->read != MESH__ACCESS__ACCESS_ANYONE) &&
+    return rules->slow_s <= SLOW_S_MAX && store_listing_is_valid(chat, rules) &&
+           (chat->channel || rules->read != MESH__ACCESS__ACCESS_ANYONE) &&
            (store_chat_is_open(chat) ? !rules->encrypted : rules->grow != MESH__SWITCH__SWITCH_ON);
 }
 
@@ -124,6 +128,7 @@ static void change_access_and_pace(store_fsm *fsm, store_chat *chat, const Mesh_
     if (chat->read_access == MESH__ACCESS__ACCESS_ANYONE && rules->read == MESH__ACCESS__ACCESS_MEMBERS) {
         store_roster_log_removal(fsm, chat, "");
     }
+    store_listing_set(fsm, chat, store_listing_after(chat, rules));
     chat->join_access = rules->join != MESH__ACCESS__ACCESS_NONE ? rules->join : chat->join_access;
     chat->read_access = rules->read != MESH__ACCESS__ACCESS_NONE ? rules->read : chat->read_access;
     chat->grow = rules->grow != MESH__SWITCH__SWITCH_NONE ? rules->grow : chat->grow;
@@ -144,7 +149,8 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
             return FAULT_DENIED;
         }
     }
-    if (changes_access(chat, edit->rules) || changes_pace(chat, edit->rules)) {
+    if (changes_access(chat, edit->rules) || changes_pace(chat, edit->rules) ||
+        !store_listing_is_valid(chat, edit->rules)) {
         return FAULT_DENIED;
     }
     *changes = wanted_days(chat, edit->rules) != chat->keep_days || changes_timer(chat, edit->rules) ||
@@ -153,7 +159,8 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
 }
 
 /* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period or
- * the rules `join`, `read`, `grow`, `encrypted` and `list_subscribers`, nor change a rule to or from "owner only". */
+ * the rules `join`, `read`, `grow`, `encrypted`, `listed` and `list_subscribers`, nor change a rule to or from "owner
+ * only". */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (!store_permissions_manages(by)) {

@@ -205,6 +205,7 @@ static Mesh__Entry *new_message(store_fsm *fsm, const store_chat *chat, const Me
      * causes no notification. A recreated chat continues the old total, and there `silent` has that effect. */
     entry->silent = send->silent || (past && chat->head_count > 0);
     entry->thread_only = send->thread_only;
+    entry->poll = send->poll;
     return entry;
 }
 

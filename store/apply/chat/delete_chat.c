@@ -7,6 +7,7 @@
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/followers.h"
+#include "store/apply/chat/listing.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"
@@ -109,6 +110,7 @@ static void close_chat(store_fsm *fsm, store_chat *chat)
     chat->expired_count = chat->head_count;
     chat->channel = false;
     chat->join_access = chat->read_access = MESH__ACCESS__ACCESS_NONE;
+    store_listing_set(fsm, chat, false);
     chat->subscribers = chat->n_bans = 0;
     chat->n_pinned = 0;
     chat->removals = chat->cleanup_ms = 0;

@@ -4,10 +4,20 @@
 
 #include <string.h>
 
+#include "mesh/msg/content_check.h"
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
+
+#define KEYCAP "\xef\xb8\x8f\xe2\x83\xa3" /* U+FE0F U+20E3 */
+#define KEYCAP_TEN "\xf0\x9f\x94\x9f"     /* U+1F51F */
+
+static char *const poll_options[MESH_POLL_OPTIONS_MAX] = {
+    "1" KEYCAP, "2" KEYCAP, "3" KEYCAP, "4" KEYCAP, "5" KEYCAP,
+    "6" KEYCAP, "7" KEYCAP, "8" KEYCAP, "9" KEYCAP, KEYCAP_TEN,
+};
 
 static mesh_err load_note(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Store__NoteRow *note)
@@ -143,6 +153,16 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     return true;
 }
 
+char *store_reactions_poll_option(const store_fsm *fsm, const Mesh__Poll *poll, const char *reaction)
+{
+    for (size_t i = 0; i < poll->options && i < MESH_POLL_OPTIONS_MAX; i++) {
+        if (same(fsm, poll_options[i], reaction)) {
+            return poll_options[i];
+        }
+    }
+    return NULL;
+}
+
 mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, char **reaction_p,
                                  const char *as_sent, bool off, bool *changed)
 {
@@ -168,7 +188,9 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
     if (!*changed) {
         return FAULT_NONE;
     }
-    if ((!off && own.n_reactions >= STORE_REACTIONS_OWN) || !count(fsm, &note, reaction, off)) {
+    const Mesh__Poll *poll = at.message->poll;
+    const size_t own_max = poll != NULL ? mesh_min(poll->choices, STORE_REACTIONS_OWN) : STORE_REACTIONS_OWN;
+    if ((!off && own.n_reactions >= own_max) || !count(fsm, &note, reaction, off)) {
         return FAULT_INVALID;
     }
     size_t n = 0;

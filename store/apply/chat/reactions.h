@@ -19,10 +19,12 @@ typedef struct store_message_ref { /* a message and its chat */
     Mesh__Entry *message;
 } store_message_ref;
 
+/* Returns the emoji of the option for which the reaction votes, as a static string, or NULL if there is none. */
+char *store_reactions_poll_option(const store_fsm *fsm, const Mesh__Poll *poll, const char *reaction);
 /* Adds the user's reaction *reaction_p, or removes it if `off` is set. *changed is false if the call had no effect.
  * After FAULT_UNAVAILABLE, fsm->error holds the cause. One emoji can have several encodings, which differ in Unicode
  * variation selectors. If the message already has the emoji, *reaction_p is set to the stored encoding, so that clients
- * can compare reactions byte by byte. */
+ * can compare reactions byte by byte. In a poll, `choices` replaces STORE_REACTIONS_OWN. */
 mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p,
                                  const char *as_sent /* see Change.reaction_as_sent */, bool off, bool *changed);
 /* Deletes the message for this user only. */

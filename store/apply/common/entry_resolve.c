@@ -141,6 +141,7 @@ static void mark_deleted(Mesh__Entry *copy)
     copy->content_type = copy->metadata = none;
     copy->quote = NULL;
     copy->forwarded = NULL;
+    copy->poll = NULL;
     copy->edited_ms = 0;
     copy->edited_seq = 0;
     copy->piece_hash = 0;

@@ -83,6 +83,7 @@ void store_retention_rules_tombstone(Mesh__Entry *row)
     row->content_type = row->sender_name = row->name = row->reaction = row->metadata = none;
     row->quote = NULL;
     row->forwarded = NULL;
+    row->poll = NULL;
     row->rules = row->previous_rules = NULL;
     row->channel_notice = NULL;
     row->thread_state = NULL;

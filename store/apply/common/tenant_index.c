@@ -7,10 +7,9 @@
 #include "mesh/version.h"
 
 /* USER is last, because an erasure can replace a user's only other row with a user row during the scan. */
-const char store_tenant_index_tables[] = { STORE_TABLE_CHAT,      STORE_TABLE_USER_BAN,
-                                           STORE_TABLE_KEYRING,   STORE_TABLE_PERSON,
-                                           STORE_TABLE_USER_CHAT, STORE_TABLE_DEVICE,
-                                           STORE_TABLE_USER,      '\0' };
+const char store_tenant_index_tables[] = { STORE_TABLE_LISTED,  STORE_TABLE_CHAT,   STORE_TABLE_USER_BAN,
+                                           STORE_TABLE_KEYRING, STORE_TABLE_PERSON, STORE_TABLE_USER_CHAT,
+                                           STORE_TABLE_DEVICE,  STORE_TABLE_USER,   '\0' };
 
 static uint32_t slot_at(const uint8_t *bytes)
 {
@@ -20,6 +19,14 @@ static uint32_t slot_at(const uint8_t *bytes)
 static bool is_indexed(uint8_t table)
 {
     return table != 0 && strchr(store_tenant_index_tables, table) != NULL;
+}
+
+char store_tenant_index_kind(char table)
+{
+    if (table == STORE_TABLE_LISTED) {
+        return STORE_TENANT_INDEX_LISTED;
+    }
+    return table == STORE_TABLE_CHAT ? STORE_TENANT_INDEX_CHATS : STORE_TENANT_INDEX_USERS;
 }
 
 size_t store_tenant_index_range_size(mesh_slice row)
@@ -42,7 +49,7 @@ static bool index_key(const store_fsm *fsm, mesh_slice row, store_key *key)
     }
     char tenant[MESH_TENANT_MAX + 1] = "";
     memcpy(tenant, row.data + STORE_KEY_SLOT, size - STORE_KEY_SLOT - 1);
-    const char kind = row.data[0] == STORE_TABLE_CHAT ? STORE_TENANT_INDEX_CHATS : STORE_TENANT_INDEX_USERS;
+    const char kind = store_tenant_index_kind((char)row.data[0]);
     store_key_tenant_index(key, tenant, kind, (mesh_slot)slot_at(row.data + 1));
     return mesh_tenant_valid(tenant);
 }

@@ -19,6 +19,7 @@
 
 /* Danger: these values are stored on disk. */
 #define STORE_TENANT_INDEX_CHATS 'c'
+#define STORE_TENANT_INDEX_LISTED 'l' /* see store/apply/chat/listing.h */
 #define STORE_TENANT_INDEX_USERS 'u'
 
 #define STORE_TENANT_INDEX_FILL_ROWS 256 /* per TenantIndexFill */
@@ -29,6 +30,7 @@ extern const char store_tenant_index_tables[];
 /* Loads fsm->has_tenant_index, and starts to index what store_rows_index reports. Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_tenant_index_load(store_fsm *fsm);
 
+char store_tenant_index_kind(char table); /* the table must be indexed */
 /* Returns the size of the table, slot, tenant and slash at the start of a row's key, or 0 if the row is not indexed. */
 size_t store_tenant_index_range_size(mesh_slice row);
 /* These two functions take the key of any row, and ignore one that is not indexed. */

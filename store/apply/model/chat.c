@@ -222,6 +222,7 @@ static void save_channel(const store_chat *chat, Store__ChatRow *row, Store__Cha
     rules->read = (uint32_t)chat->read_access;
     rules->grow = (uint32_t)chat->grow;
     rules->list_subscribers = (uint32_t)chat->list_subscribers;
+    rules->listed = chat->listed;
     rules->mention_all = (uint32_t)chat->required_role[STORE_MENTION_ALL];
     rules->locks = chat->locks;
     rules->slow_s = chat->slow_s;
@@ -246,6 +247,7 @@ static void load_channel(store_chat *chat, const Store__ChatRow *row)
         chat->read_access = (Mesh__Access)row->rules->read;
         chat->grow = (Mesh__Switch)row->rules->grow;
         chat->list_subscribers = (Mesh__Switch)row->rules->list_subscribers;
+        chat->listed = row->rules->listed;
         chat->required_role[STORE_MENTION_ALL] = (Mesh__Role)row->rules->mention_all;
         chat->locks = row->rules->locks;
         chat->slow_s = row->rules->slow_s;

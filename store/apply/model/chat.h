@@ -132,6 +132,7 @@ typedef struct store_chat {
     /* Further rules; see ChatRules in proto/client.proto. 0 selects the default. */
     Mesh__Access join_access, read_access;
     Mesh__Switch grow, list_subscribers;
+    bool listed;    /* see store/apply/chat/listing.h */
     uint32_t locks; /* a set of mesh_lock */
     uint32_t slow_s;
     uint32_t disappear_s; /* lifetime of new messages; 0 if they do not disappear */

@@ -61,6 +61,7 @@ Mesh__Rules *store_permissions_list(const store_chat *chat, mesh_arena *arena)
     rules->read = chat->read_access;
     rules->grow = chat->grow;
     rules->list_subscribers = chat->list_subscribers;
+    rules->listed = chat->listed ? MESH__SWITCH__SWITCH_ON : MESH__SWITCH__SWITCH_NONE;
     rules->slow_s = chat->slow_s;
     rules->notify = chat->notify;
     return rules;

@@ -56,6 +56,10 @@ static bool visit_id(walk *w, uint32_t slot, const char *id, mesh_slice value)
         w->n_items++;
         if (w->step.index_kind == STORE_TENANT_INDEX_USERS) {
             predict_user(w, slot, id);
+        } else if (w->step.index_kind == STORE_TENANT_INDEX_LISTED) {
+            store_key key;
+            store_key_chat(&key, (mesh_slot)slot, id);
+            store_prediction_row(w->p, &key);
         }
     }
     return is_item;

@@ -31,6 +31,7 @@ static const char tables[][TABLES_MAX + 1] = {
                                         STORE_TABLE_USER_CHAT },
     [MESH__SCAN_TARGET__SCAN_NAMES] = { STORE_TABLE_USER },
     [MESH__SCAN_TARGET__SCAN_CHATS] = { STORE_TABLE_CHAT },
+    [MESH__SCAN_TARGET__SCAN_LISTED] = { STORE_TABLE_LISTED },
 };
 /* include_erased serves the erasure of a tenant, so it also finds the IDs that have only a ban or encryption keys. */
 static const char all_user_tables[TABLES_MAX + 1] = {
@@ -58,7 +59,7 @@ void store_read_directory_init(store_directory_step *step, const store_fsm *fsm,
     *step = (store_directory_step){
         .request = request,
         .tables = lists_all ? all_user_tables : tables[request->target],
-        .index_kind = is_chats ? STORE_TENANT_INDEX_CHATS : STORE_TENANT_INDEX_USERS,
+        .index_kind = store_tenant_index_kind(tables[request->target][0]),
         .slots_max = is_warmed ? WARMED_SLOTS : MESH_SLOTS,
         .items_max = STORE_READ_DIRECTORY_VISITS,
     };
@@ -68,7 +69,7 @@ void store_read_directory_init(store_directory_step *step, const store_fsm *fsm,
         step->items_max = mesh_max(request->limit, WARMED_ITEMS_MIN);
     }
     const bool has_terms = store_search_text_init_name(&step->search, request->prefix);
-    step->can_match = has_terms || request->target != MESH__SCAN_TARGET__SCAN_NAMES;
+    step->can_match = has_terms || (request->prefix[0] == '\0' && request->target != MESH__SCAN_TARGET__SCAN_NAMES);
 }
 
 void store_read_directory_fini(store_directory_step *step)
@@ -76,14 +77,14 @@ void store_read_directory_fini(store_directory_step *step)
     store_search_text_fini(&step->search);
 }
 
-static bool is_match(store_search_text *search, const Store__UserRow *row)
+static bool is_match(store_search_text *search, const char *name)
 {
     store_search_text_clear(search);
-    store_search_text_add(search, (mesh_slice){ (const uint8_t *)row->name, strlen(row->name) });
+    store_search_text_add(search, (mesh_slice){ (const uint8_t *)name, strlen(name) });
     return store_search_text_matches(search);
 }
 
-static bool is_listed(const Store__ChatRow *row, Mesh__KindFilter wanted)
+static bool is_of_kind(const Store__ChatRow *row, Mesh__KindFilter wanted)
 {
     Mesh__KindFilter kind = row->channel ? MESH__KIND_FILTER__KIND_CHANNEL : MESH__KIND_FILTER__KIND_GROUP;
     if (row->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
@@ -95,7 +96,8 @@ static bool is_listed(const Store__ChatRow *row, Mesh__KindFilter wanted)
 
 mesh_err store_read_directory_selects(store_directory_step *step, mesh_arena *arena, mesh_slice value)
 {
-    if (step->request->target == MESH__SCAN_TARGET__SCAN_USERS) {
+    if (step->request->target == MESH__SCAN_TARGET__SCAN_USERS ||
+        step->request->target == MESH__SCAN_TARGET__SCAN_LISTED) {
         return MESH_OK;
     }
     const bool is_chat = step->request->target == MESH__SCAN_TARGET__SCAN_CHATS;
@@ -104,7 +106,8 @@ mesh_err store_read_directory_selects(store_directory_step *step, mesh_arena *ar
     if (row == NULL) {
         return MESH_CORRUPT;
     }
-    const bool matches = is_chat ? is_listed(row, step->request->kind) : is_match(&step->search, row);
+    const bool matches =
+        is_chat ? is_of_kind(row, step->request->kind) : is_match(&step->search, ((const Store__UserRow *)row)->name);
     return matches ? MESH_OK : MESH_NOT_FOUND;
 }
 
@@ -166,12 +169,9 @@ static mesh_err count_user(scanner *s, const char *id)
     return err;
 }
 
-static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
+/* Adds a chat to the results, with the fields that a non-member may see. */
+static Mesh__ListedChat *add_public_fields(scanner *s, const char *id, const Store__ChatRow *row)
 {
-    const Store__ChatRow *row = store_row_unpack(value, &store__chat_row__descriptor, s->arena);
-    if (row == NULL) {
-        return MESH_CORRUPT;
-    }
     bool direct = row->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     Mesh__ListedChat *chat = s->scan->chats[s->scan->n_chats++] = mesh_arena_alloc(s->arena, sizeof *chat);
     mesh__listed_chat__init(chat);
@@ -180,9 +180,35 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
     chat->channel = row->channel;
     chat->name = row->name;
     chat->member_count = row->member_count + row->subscribers;
+    return chat;
+}
+
+static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
+{
+    const Store__ChatRow *row = store_row_unpack(value, &store__chat_row__descriptor, s->arena);
+    if (row == NULL) {
+        return MESH_CORRUPT;
+    }
+    Mesh__ListedChat *chat = add_public_fields(s, id, row);
     chat->creator = row->creator;
     chat->created_ms = row->created_ms;
     chat->metadata = row->metadata;
+    return MESH_OK;
+}
+
+/* The chat's own row decides, because a salvage can restore the two rows from different times. */
+static mesh_err add_listed(scanner *s, const char *id)
+{
+    const Store__ChatRow *row;
+    store_key key;
+    store_key_chat(&key, (mesh_slot)s->scan->slot, id);
+    mesh_err err = store_rows_read(s->fsm->rows, &key, &store__chat_row__descriptor, s->arena, &row);
+    if (err != MESH_OK || row->rules == NULL || !row->rules->listed) {
+        return err;
+    }
+    if (s->scan->prefix[0] == '\0' || is_match(&s->step.search, row->name)) {
+        (void)add_public_fields(s, id, row);
+    }
     return MESH_OK;
 }
 
@@ -190,6 +216,9 @@ static mesh_err add_item(scanner *s, const char *id, mesh_slice value)
 {
     const bool is_chat = s->scan->target == MESH__SCAN_TARGET__SCAN_CHATS;
     s->n_items++;
+    if (s->scan->target == MESH__SCAN_TARGET__SCAN_LISTED) {
+        return add_listed(s, id);
+    }
     if (s->scan->usage == NULL) {
         return is_chat ? add_chat(s, id, value) : add_user(s, id);
     }
