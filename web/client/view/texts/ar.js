@@ -45,6 +45,7 @@ export default {
   retry: 'إعادة المحاولة',
   close: 'إغلاق',
   search: 'بحث',
+  loading: 'جارٍ التحميل…',
   options: 'خيارات',
   name: 'الاسم',
   menu: 'قائمة',
@@ -89,6 +90,7 @@ export default {
   wantsToTalk: 'طلب مراسلة',
   invites: 'دعوة إلى مجموعة',
   draft: 'مسودة:',
+  threadDraft: 'مسودة في سلسلة',
   aForwarded: 'رسالة محوّلة',
   notAvailable: 'غير متاحة مؤقتًا',
   unread: (n) => `غير مقروءة: ${n}`,
@@ -441,6 +443,7 @@ export default {
   removeContact: 'إزالة من جهات الاتصال',
   callThem: 'تعديل اسم جهة الاتصال…',
   whatDoYouCall: (name) => `اسم جهة الاتصال: ${name}`,
+  viewProfile: 'عرض الملف الشخصي',
   writeToThem: 'إرسال رسالة',
   makeAdmin: 'تعيينه مشرفًا',
   makeMember: 'إزالة من المشرفين',
@@ -457,6 +460,7 @@ export default {
   leaveGroup: (name) => `هل تغادر ${name}؟`,
 
   // ---- chat menu ----
+  markRead: 'تعليم كمقروءة',
   markUnread: 'تعليم كغير مقروءة',
   markUnreadFrom: 'تعليم كغير مقروءة من هنا',
   archive: 'أرشفة',
@@ -464,6 +468,9 @@ export default {
   deleteChat: 'حذف المحادثة…',
   deleteChatAsk: (name) => `هل تريد حذف ${name} من محادثاتك؟`,
   deleteChatEffect: 'ستعود إلى قائمتك إذا انضممت مجددًا. لن يتأثر الأعضاء الآخرون.',
+  clearChat: 'حذف المحادثة لديّ…',
+  clearChatEffect:
+    'ستختفي رسائلها من جميع أجهزتك ولا يمكن التراجع عن ذلك. تبقى الرسائل لدى الأعضاء الآخرين وعلى الخادم. تعود المحادثة مع الرسالة التالية.',
   deleteNow: 'حذف',
   mute: 'كتم',
   unmute: 'إلغاء الكتم',
@@ -474,6 +481,11 @@ export default {
   // ---- group info ----
   rename: 'إعادة تسمية',
   leaveThis: 'مغادرة المجموعة',
+  topic: 'الموضوع',
+  deleteGroup: 'حذف المجموعة',
+  deleteChannel: 'حذف القناة',
+  deleteGroupAsk: (name) => `هل تريد حذف ${name} لدى الجميع؟`,
+  deleteGroupEffect: 'ستُحذف جميع الرسائل والملفات. لا يمكن التراجع عن ذلك.',
   pinnedOnes: 'الرسائل المثبّتة',
   changePicture: 'صورة',
   choosePicture: 'اختيار صورة…',
@@ -600,6 +612,45 @@ export default {
   youAreMuted: (end) => `أنت مكتوم في هذه المحادثة${end}.`,
   youAreBanned: (end) => `أنت ممنوع من هذه المحادثة${end}.`,
   unban: 'رفع المنع',
+
+  // ---- room directory ----
+  browseRooms: 'تصفح الغرف',
+  rooms: {
+    search: 'البحث بالاسم',
+    none: 'لا توجد غرف في الدليل بعد.',
+    joined: 'تم الانضمام',
+    gone: 'لم تعد هذه الغرفة مفتوحة.',
+    list: 'إدراج في دليل الغرف',
+    listHelp: 'سيتمكن كل مستخدم من العثور عليها والانضمام إليها.',
+    needsOpen: 'اسمح أولًا لأي شخص بالانضمام.',
+  },
+  listedRule: {
+    on: 'الغرفة مدرجة في الدليل',
+    off: 'لم تعد الغرفة مدرجة في الدليل',
+  },
+
+  // ---- polls ----
+  newPoll: 'إنشاء استطلاع',
+  poll: {
+    question: 'السؤال',
+    addOption: 'إضافة خيار',
+    choices: 'الأصوات لكل شخص',
+    duration: 'المدة',
+    unlimited: 'بلا حد',
+    incomplete: 'أدخل سؤالًا وخيارين على الأقل.',
+    repeated: 'هناك خياران متطابقان.',
+    notSecret: 'الأصوات ليست سرية.',
+    serverSees: 'النص مشفّر، لكن الخادم يرى من اختار كل رقم.',
+    chooseOne: 'اختر خيارًا واحدًا',
+    full: 'اسحب أحد أصواتك أولًا.',
+    ended: 'انتهى الاستطلاع',
+    voters: 'من صوّت',
+  },
+  pollOption: (n) => `الخيار ${n}`,
+  pollChoose: (n) => `اختر حتى ${n}`,
+  pollEnds: (time) => `ينتهي في ${time}`,
+  votes: (n) => count(n, { one: 'صوت واحد', two: 'صوتان', few: 'أصوات', many: 'صوتًا', other: 'صوت' }),
+  notVoted: 'تعذّر تحديث صوتك',
 
   // ---- search ----
   searchFor: 'البحث عن',

@@ -18,6 +18,7 @@ export default {
   retry: 'Wiederholen',
   close: 'Schließen',
   search: 'Suchen',
+  loading: 'Wird geladen…',
   options: 'Optionen',
   name: 'Name',
   menu: 'Menü',
@@ -63,6 +64,7 @@ export default {
   wantsToTalk: 'Nachrichtenanfrage',
   invites: 'Gruppeneinladung',
   draft: 'Entwurf:',
+  threadDraft: 'Entwurf in einem Thread',
   aForwarded: 'Weitergeleitete Nachricht',
   notAvailable: 'Vorübergehend nicht verfügbar',
   unread: (n) => `${n} ungelesen`,
@@ -432,6 +434,7 @@ export default {
   removeContact: 'Aus Kontakten entfernen',
   callThem: 'Kontaktnamen bearbeiten…',
   whatDoYouCall: (name) => `Kontaktname für ${name}`,
+  viewProfile: 'Profil ansehen',
   writeToThem: 'Nachricht senden',
   makeAdmin: 'Zum Admin machen',
   makeMember: 'Adminrechte entziehen',
@@ -449,6 +452,7 @@ export default {
   leaveGroup: (name) => `${name} verlassen?`,
 
   // ---- chat menu ----
+  markRead: 'Als gelesen markieren',
   markUnread: 'Als ungelesen markieren',
   markUnreadFrom: 'Ab hier als ungelesen markieren',
   archive: 'Archivieren',
@@ -457,6 +461,9 @@ export default {
   deleteChatAsk: (name) => `${name} aus deinen Chats löschen?`,
   deleteChatEffect:
     'Der Chat erscheint wieder in deiner Liste, wenn du erneut beitrittst. Für andere Mitglieder ändert sich nichts.',
+  clearChat: 'Chat für mich löschen…',
+  clearChatEffect:
+    'Die Nachrichten verschwinden unwiderruflich von all deinen Geräten. Andere Mitglieder und der Server behalten sie. Mit der nächsten Nachricht erscheint der Chat wieder.',
   deleteNow: 'Löschen',
   mute: 'Stummschalten',
   unmute: 'Stummschaltung aufheben',
@@ -467,6 +474,11 @@ export default {
   // ---- group info ----
   rename: 'Umbenennen',
   leaveThis: 'Gruppe verlassen',
+  topic: 'Thema',
+  deleteGroup: 'Gruppe löschen',
+  deleteChannel: 'Kanal löschen',
+  deleteGroupAsk: (name) => `${name} für alle löschen?`,
+  deleteGroupEffect: 'Alle Nachrichten und Dateien werden unwiderruflich gelöscht.',
   pinnedOnes: 'Angeheftete Nachrichten',
   changePicture: 'Foto',
   choosePicture: 'Foto auswählen…',
@@ -602,6 +614,45 @@ export default {
   youAreMuted: (end) => `Du bist in diesem Chat${end} stummgeschaltet.`,
   youAreBanned: (end) => `Du bist für diesen Chat${end} gesperrt.`,
   unban: 'Sperre aufheben',
+
+  // ---- room directory ----
+  browseRooms: 'Räume entdecken',
+  rooms: {
+    search: 'Nach Namen suchen',
+    none: 'Im Verzeichnis gibt es noch keine Räume.',
+    joined: 'Beigetreten',
+    gone: 'Dieser Raum ist nicht mehr offen.',
+    list: 'Im Raumverzeichnis anzeigen',
+    listHelp: 'Dann können alle den Raum finden und beitreten.',
+    needsOpen: 'Erlaube zuerst allen den Beitritt.',
+  },
+  listedRule: {
+    on: 'der Raum steht im Verzeichnis',
+    off: 'der Raum steht nicht mehr im Verzeichnis',
+  },
+
+  // ---- polls ----
+  newPoll: 'Umfrage erstellen',
+  poll: {
+    question: 'Frage',
+    addOption: 'Option hinzufügen',
+    choices: 'Stimmen pro Person',
+    duration: 'Dauer',
+    unlimited: 'Unbegrenzt',
+    incomplete: 'Gib eine Frage und mindestens zwei Optionen ein.',
+    repeated: 'Zwei Optionen sind gleich.',
+    notSecret: 'Die Abstimmung ist nicht geheim.',
+    serverSees: 'Der Text ist verschlüsselt, aber der Server sieht, wer welche Nummer gewählt hat.',
+    chooseOne: 'Wähle eine Option',
+    full: 'Nimm zuerst eine deiner Stimmen zurück.',
+    ended: 'Umfrage beendet',
+    voters: 'Wer abgestimmt hat',
+  },
+  pollOption: (n) => `Option ${n}`,
+  pollChoose: (n) => `Wähle bis zu ${n}`,
+  pollEnds: (time) => `Endet: ${time}`,
+  votes: (n) => count(n, 'Stimme', 'Stimmen'),
+  notVoted: 'Deine Stimme konnte nicht geändert werden',
 
   // ---- search ----
   searchFor: 'Suchen nach',

@@ -17,6 +17,7 @@ export default {
   retry: 'Retry',
   close: 'Close',
   search: 'Search',
+  loading: 'Loading…',
   options: 'Options',
   name: 'Name',
   menu: 'Menu',
@@ -61,6 +62,7 @@ export default {
   wantsToTalk: 'Message request',
   invites: 'Group invitation',
   draft: 'Draft:',
+  threadDraft: 'Draft in a thread',
   aForwarded: 'Forwarded message',
   notAvailable: 'Temporarily unavailable',
   unread: (/** @type {number} */ n) => `${n} unread`,
@@ -420,6 +422,7 @@ export default {
   removeContact: 'Remove from contacts',
   callThem: 'Edit contact name…',
   whatDoYouCall: (/** @type {string} */ name) => `Contact name for ${name}`,
+  viewProfile: 'View profile',
   writeToThem: 'Send message',
   makeAdmin: 'Make admin',
   makeMember: 'Remove as admin',
@@ -437,6 +440,7 @@ export default {
   leaveGroup: (/** @type {string} */ name) => `Leave ${name}?`,
 
   // ---- chat menu ----
+  markRead: 'Mark as read',
   markUnread: 'Mark as unread',
   markUnreadFrom: 'Mark as unread from here',
   archive: 'Archive',
@@ -444,6 +448,9 @@ export default {
   deleteChat: 'Delete chat…',
   deleteChatAsk: (/** @type {string} */ name) => `Delete ${name} from your chats?`,
   deleteChatEffect: 'It returns to your list if you join again. Other members aren’t affected.',
+  clearChat: 'Delete chat for me…',
+  clearChatEffect:
+    'Its messages disappear from all your devices, and you can’t undo this. Other members and the server keep them. The chat returns with the next message.',
   deleteNow: 'Delete',
   mute: 'Mute',
   unmute: 'Unmute',
@@ -454,6 +461,11 @@ export default {
   // ---- group info ----
   rename: 'Rename',
   leaveThis: 'Leave group',
+  topic: 'Topic',
+  deleteGroup: 'Delete group',
+  deleteChannel: 'Delete channel',
+  deleteGroupAsk: (/** @type {string} */ name) => `Delete ${name} for everyone?`,
+  deleteGroupEffect: 'All its messages and files are deleted. You can’t undo this.',
   pinnedOnes: 'Pinned messages',
   changePicture: 'Photo',
   choosePicture: 'Choose photo…',
@@ -584,6 +596,45 @@ export default {
   youAreMuted: (/** @type {string} */ end) => `You’re muted in this chat${end}.`,
   youAreBanned: (/** @type {string} */ end) => `You’re banned from this chat${end}.`,
   unban: 'Unban',
+
+  // ---- room directory ----
+  browseRooms: 'Browse rooms',
+  rooms: {
+    search: 'Search by name',
+    none: 'No rooms are listed yet.',
+    joined: 'Joined',
+    gone: 'This room is no longer open.',
+    list: 'List in the room directory',
+    listHelp: 'Every user can then find it and join.',
+    needsOpen: 'First allow anyone to join.',
+  },
+  listedRule: {
+    on: 'the room is listed in the directory',
+    off: 'the room is no longer listed',
+  },
+
+  // ---- polls ----
+  newPoll: 'Create poll',
+  poll: {
+    question: 'Question',
+    addOption: 'Add option',
+    choices: 'Votes per person',
+    duration: 'Duration',
+    unlimited: 'No limit',
+    incomplete: 'Enter a question and at least two options.',
+    repeated: 'Two options are the same.',
+    notSecret: 'Votes aren’t secret.',
+    serverSees: 'The text is encrypted, but the server sees who chose which number.',
+    chooseOne: 'Choose one',
+    full: 'Remove one of your votes first.',
+    ended: 'Poll ended',
+    voters: 'Who voted',
+  },
+  pollOption: (/** @type {number} */ n) => `Option ${n}`,
+  pollChoose: (/** @type {number} */ n) => `Choose up to ${n}`,
+  pollEnds: (/** @type {string} */ time) => `Ends ${time}`,
+  votes: (/** @type {number} */ n) => `${n.toLocaleString('en')} vote${n === 1 ? '' : 's'}`,
+  notVoted: 'Couldn’t update your vote',
 
   // ---- search ----
   searchFor: 'Search for',

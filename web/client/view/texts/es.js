@@ -29,6 +29,7 @@ export default {
   retry: 'Reintentar',
   close: 'Cerrar',
   search: 'Buscar',
+  loading: 'Cargando…',
   options: 'Opciones',
   name: 'Nombre',
   menu: 'Menú',
@@ -73,6 +74,7 @@ export default {
   wantsToTalk: 'Solicitud de mensaje',
   invites: 'Invitación a un grupo',
   draft: 'Borrador:',
+  threadDraft: 'Borrador en un hilo',
   aForwarded: 'Mensaje reenviado',
   notAvailable: 'No disponible temporalmente',
   unread: (n) => `${n} sin leer`,
@@ -437,6 +439,7 @@ export default {
   removeContact: 'Quitar de contactos',
   callThem: 'Editar nombre del contacto…',
   whatDoYouCall: (name) => `Nombre de contacto para ${name}`,
+  viewProfile: 'Ver perfil',
   writeToThem: 'Enviar mensaje',
   makeAdmin: 'Hacer administrador',
   makeMember: 'Quitar como administrador',
@@ -453,6 +456,7 @@ export default {
   leaveGroup: (name) => `¿Salir de ${name}?`,
 
   // ---- chat menu ----
+  markRead: 'Marcar como leído',
   markUnread: 'Marcar como no leído',
   markUnreadFrom: 'Marcar como no leído desde aquí',
   archive: 'Archivar',
@@ -460,6 +464,9 @@ export default {
   deleteChat: 'Eliminar chat…',
   deleteChatAsk: (name) => `¿Eliminar ${name} de tus chats?`,
   deleteChatEffect: 'Volverá a tu lista si te unes de nuevo. No afecta a los demás miembros.',
+  clearChat: 'Eliminar chat para mí…',
+  clearChatEffect:
+    'Sus mensajes desaparecen de todos tus dispositivos y no podrás recuperarlos. Los demás miembros y el servidor los conservan. El chat vuelve con el próximo mensaje.',
   deleteNow: 'Eliminar',
   mute: 'Silenciar',
   unmute: 'Dejar de silenciar',
@@ -470,6 +477,11 @@ export default {
   // ---- group info ----
   rename: 'Cambiar nombre',
   leaveThis: 'Salir del grupo',
+  topic: 'Tema',
+  deleteGroup: 'Eliminar grupo',
+  deleteChannel: 'Eliminar canal',
+  deleteGroupAsk: (name) => `¿Eliminar ${name} para todos?`,
+  deleteGroupEffect: 'Se eliminarán todos sus mensajes y archivos. No se puede deshacer.',
   pinnedOnes: 'Mensajes fijados',
   changePicture: 'Foto',
   choosePicture: 'Elegir foto…',
@@ -611,6 +623,45 @@ export default {
   youAreMuted: (end) => `Te silenciaron en este chat${end}.`,
   youAreBanned: (end) => `Te vetaron en este chat${end}.`,
   unban: 'Quitar veto',
+
+  // ---- room directory ----
+  browseRooms: 'Explorar salas',
+  rooms: {
+    search: 'Buscar por nombre',
+    none: 'Aún no hay salas en el directorio.',
+    joined: 'Eres miembro',
+    gone: 'Esta sala ya no está abierta.',
+    list: 'Mostrar en el directorio de salas',
+    listHelp: 'Cualquier usuario podrá encontrarla y unirse.',
+    needsOpen: 'Primero permite que cualquiera se una.',
+  },
+  listedRule: {
+    on: 'la sala aparece en el directorio',
+    off: 'la sala ya no aparece en el directorio',
+  },
+
+  // ---- polls ----
+  newPoll: 'Crear encuesta',
+  poll: {
+    question: 'Pregunta',
+    addOption: 'Añadir opción',
+    choices: 'Votos por persona',
+    duration: 'Duración',
+    unlimited: 'Sin límite',
+    incomplete: 'Escribe una pregunta y al menos dos opciones.',
+    repeated: 'Hay dos opciones iguales.',
+    notSecret: 'Los votos no son secretos.',
+    serverSees: 'El texto está cifrado, pero el servidor ve quién eligió cada número.',
+    chooseOne: 'Elige una opción',
+    full: 'Primero retira uno de tus votos.',
+    ended: 'Encuesta finalizada',
+    voters: 'Quién votó',
+  },
+  pollOption: (n) => `Opción ${n}`,
+  pollChoose: (n) => `Elige hasta ${n}`,
+  pollEnds: (time) => `Finaliza: ${time}`,
+  votes: (n) => count(n, 'voto'),
+  notVoted: 'No se pudo actualizar tu voto',
 
   // ---- search ----
   searchFor: 'Buscar',

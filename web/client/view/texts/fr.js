@@ -25,6 +25,7 @@ export default {
   retry: 'Réessayer',
   close: 'Fermer',
   search: 'Rechercher',
+  loading: 'Chargement…',
   options: 'Options',
   name: 'Nom',
   menu: 'Menu',
@@ -70,6 +71,7 @@ export default {
   wantsToTalk: 'Demande de message',
   invites: 'Invitation à un groupe',
   draft: 'Brouillon\u00a0:',
+  threadDraft: 'Brouillon dans un fil',
   aForwarded: 'Message transféré',
   notAvailable: 'Temporairement indisponible',
   unread: (n) => count(n, 'non lu'),
@@ -432,6 +434,7 @@ export default {
   removeContact: 'Retirer des contacts',
   callThem: 'Modifier le nom du contact…',
   whatDoYouCall: (name) => `Nom de contact pour ${name}`,
+  viewProfile: 'Voir le profil',
   writeToThem: 'Envoyer un message',
   makeAdmin: 'Nommer admin',
   makeMember: 'Retirer le rôle d’admin',
@@ -449,6 +452,7 @@ export default {
   leaveGroup: (name) => `Quitter ${name}\u00a0?`,
 
   // ---- chat menu ----
+  markRead: 'Marquer comme lue',
   markUnread: 'Marquer comme non lue',
   markUnreadFrom: 'Marquer comme non lu à partir d’ici',
   archive: 'Archiver',
@@ -457,6 +461,9 @@ export default {
   deleteChatAsk: (name) => `Supprimer ${name} de vos discussions\u00a0?`,
   deleteChatEffect:
     'La discussion reviendra dans votre liste si vous la rejoignez de nouveau. Rien ne change pour les autres membres.',
+  clearChat: 'Supprimer la discussion pour moi…',
+  clearChatEffect:
+    'Ses messages disparaissent définitivement de tous vos appareils. Les autres membres et le serveur les conservent. La discussion réapparaît au prochain message.',
   deleteNow: 'Supprimer',
   mute: 'Mettre en sourdine',
   unmute: 'Désactiver la sourdine',
@@ -467,6 +474,11 @@ export default {
   // ---- group info ----
   rename: 'Renommer',
   leaveThis: 'Quitter le groupe',
+  topic: 'Sujet',
+  deleteGroup: 'Supprimer le groupe',
+  deleteChannel: 'Supprimer le canal',
+  deleteGroupAsk: (name) => `Supprimer ${name} pour tout le monde\u00a0?`,
+  deleteGroupEffect: 'Tous ses messages et fichiers seront définitivement supprimés.',
   pinnedOnes: 'Messages épinglés',
   changePicture: 'Photo',
   choosePicture: 'Choisir une photo…',
@@ -609,6 +621,45 @@ export default {
   youAreMuted: (end) => `Vous ne pouvez pas écrire dans cette discussion${end}.`,
   youAreBanned: (end) => `Vous êtes banni de cette discussion${end}.`,
   unban: 'Ne plus bannir',
+
+  // ---- room directory ----
+  browseRooms: 'Parcourir les salons',
+  rooms: {
+    search: 'Rechercher par nom',
+    none: 'L’annuaire ne contient encore aucun salon.',
+    joined: 'Membre',
+    gone: 'Ce salon n’est plus ouvert.',
+    list: 'Afficher dans l’annuaire des salons',
+    listHelp: 'Tout le monde pourra le trouver et le rejoindre.',
+    needsOpen: 'Autorisez d’abord tout le monde à le rejoindre.',
+  },
+  listedRule: {
+    on: 'le salon figure dans l’annuaire',
+    off: 'le salon ne figure plus dans l’annuaire',
+  },
+
+  // ---- polls ----
+  newPoll: 'Créer un sondage',
+  poll: {
+    question: 'Question',
+    addOption: 'Ajouter une option',
+    choices: 'Votes par personne',
+    duration: 'Durée',
+    unlimited: 'Illimitée',
+    incomplete: 'Saisissez une question et au moins deux options.',
+    repeated: 'Deux options sont identiques.',
+    notSecret: 'Les votes ne sont pas secrets.',
+    serverSees: 'Le texte est chiffré, mais le serveur voit qui a choisi quel numéro.',
+    chooseOne: 'Choisissez une option',
+    full: 'Retirez d’abord un de vos votes.',
+    ended: 'Sondage terminé',
+    voters: 'Qui a voté',
+  },
+  pollOption: (n) => `Option ${n}`,
+  pollChoose: (n) => `Choisissez-en jusqu’à ${n}`,
+  pollEnds: (time) => `Fin\u00a0: ${time}`,
+  votes: (n) => count(n, 'vote'),
+  notVoted: 'Impossible de modifier votre vote',
 
   // ---- search ----
   searchFor: 'Rechercher',

@@ -13,6 +13,7 @@ export default {
   retry: '再試行',
   close: '閉じる',
   search: '検索',
+  loading: '読み込み中…',
   options: 'オプション',
   name: '名前',
   menu: 'メニュー',
@@ -57,6 +58,7 @@ export default {
   wantsToTalk: 'メッセージリクエスト',
   invites: 'グループへの招待',
   draft: '下書き：',
+  threadDraft: 'スレッドに下書きあり',
   aForwarded: '転送されたメッセージ',
   notAvailable: '一時的に利用できません',
   unread: (n) => `未読${n}件`,
@@ -411,6 +413,7 @@ export default {
   removeContact: '連絡先から削除',
   callThem: '連絡先の名前を編集…',
   whatDoYouCall: (name) => `${name}の連絡先での名前`,
+  viewProfile: 'プロフィールを表示',
   writeToThem: 'メッセージを送信',
   makeAdmin: '管理者にする',
   makeMember: '管理者から外す',
@@ -428,6 +431,7 @@ export default {
   leaveGroup: (name) => `${name}から退出しますか？`,
 
   // ---- chat menu ----
+  markRead: '既読にする',
   markUnread: '未読にする',
   markUnreadFrom: 'ここから未読にする',
   archive: 'アーカイブ',
@@ -435,6 +439,9 @@ export default {
   deleteChat: 'チャットを削除…',
   deleteChatAsk: (name) => `${name}をチャット一覧から削除しますか？`,
   deleteChatEffect: '再び参加すると一覧に戻ります。他のメンバーには影響しません。',
+  clearChat: '自分のチャットから削除…',
+  clearChatEffect:
+    'メッセージはあなたのすべての端末から消え、元に戻せません。他のメンバーとサーバーには残ります。次のメッセージが届くとチャットは再び表示されます。',
   deleteNow: '削除',
   mute: 'ミュート',
   unmute: 'ミュートを解除',
@@ -445,6 +452,11 @@ export default {
   // ---- group info ----
   rename: '名前を変更',
   leaveThis: 'グループから退出',
+  topic: 'トピック',
+  deleteGroup: 'グループを削除',
+  deleteChannel: 'チャンネルを削除',
+  deleteGroupAsk: (name) => `${name}を全員から削除しますか？`,
+  deleteGroupEffect: 'すべてのメッセージとファイルが削除されます。元に戻すことはできません。',
   pinnedOnes: 'ピン留めされたメッセージ',
   changePicture: '写真',
   choosePicture: '写真を選択…',
@@ -571,6 +583,45 @@ export default {
   youAreMuted: (end) => `このチャットでは${end.trim()}ミュートされています。`,
   youAreBanned: (end) => `このチャットへの参加は${end.trim()}禁止されています。`,
   unban: '参加禁止を解除',
+
+  // ---- room directory ----
+  browseRooms: 'ルームを探す',
+  rooms: {
+    search: '名前で検索',
+    none: '掲載されているルームはまだありません。',
+    joined: '参加中',
+    gone: 'このルームは公開されていません。',
+    list: 'ルーム一覧に掲載',
+    listHelp: 'すべてのユーザーが見つけて参加できるようになります。',
+    needsOpen: '先に、誰でも参加できるように設定してください。',
+  },
+  listedRule: {
+    on: 'ルーム一覧に掲載',
+    off: 'ルーム一覧への掲載を終了',
+  },
+
+  // ---- polls ----
+  newPoll: '投票を作成',
+  poll: {
+    question: '質問',
+    addOption: '選択肢を追加',
+    choices: '1人あたりの票数',
+    duration: '期間',
+    unlimited: '無期限',
+    incomplete: '質問と2つ以上の選択肢を入力してください。',
+    repeated: '同じ選択肢があります。',
+    notSecret: '投票は匿名ではありません。',
+    serverSees: 'テキストは暗号化されますが、誰が何番を選んだかはサーバーに伝わります。',
+    chooseOne: '1つ選択',
+    full: '先にどれかの票を取り消してください。',
+    ended: '投票は終了しました',
+    voters: '投票した人',
+  },
+  pollOption: (n) => `選択肢${n}`,
+  pollChoose: (n) => `${n}つまで選択`,
+  pollEnds: (time) => `${time}に終了`,
+  votes: (n) => `${n.toLocaleString('ja')}票`,
+  notVoted: '投票を更新できませんでした',
 
   // ---- search ----
   searchFor: '検索語',

@@ -16,6 +16,7 @@ export default {
   retry: 'Tentar de novo',
   close: 'Fechar',
   search: 'Pesquisar',
+  loading: 'Carregando…',
   options: 'Opções',
   name: 'Nome',
   menu: 'Menu',
@@ -60,6 +61,7 @@ export default {
   wantsToTalk: 'Solicitação de mensagem',
   invites: 'Convite para grupo',
   draft: 'Rascunho:',
+  threadDraft: 'Rascunho em um tópico',
   aForwarded: 'Mensagem encaminhada',
   notAvailable: 'Temporariamente indisponível',
   unread: (n) => count(n, 'não lida'),
@@ -426,6 +428,7 @@ export default {
   removeContact: 'Remover dos contatos',
   callThem: 'Editar nome do contato…',
   whatDoYouCall: (name) => `Nome de contato para ${name}`,
+  viewProfile: 'Ver perfil',
   writeToThem: 'Enviar mensagem',
   makeAdmin: 'Tornar admin',
   makeMember: 'Remover como admin',
@@ -443,6 +446,7 @@ export default {
   leaveGroup: (name) => `Sair de ${name}?`,
 
   // ---- chat menu ----
+  markRead: 'Marcar como lida',
   markUnread: 'Marcar como não lida',
   markUnreadFrom: 'Marcar como não lida a partir daqui',
   archive: 'Arquivar',
@@ -450,6 +454,9 @@ export default {
   deleteChat: 'Excluir conversa…',
   deleteChatAsk: (name) => `Excluir ${name} das suas conversas?`,
   deleteChatEffect: 'A conversa volta à sua lista se você entrar de novo. Os outros membros não são afetados.',
+  clearChat: 'Excluir conversa para mim…',
+  clearChatEffect:
+    'As mensagens somem de todos os seus dispositivos, e não é possível desfazer. Os outros membros e o servidor as mantêm. A conversa volta com a próxima mensagem.',
   deleteNow: 'Excluir',
   mute: 'Silenciar',
   unmute: 'Deixar de silenciar',
@@ -460,6 +467,11 @@ export default {
   // ---- group info ----
   rename: 'Renomear',
   leaveThis: 'Sair do grupo',
+  topic: 'Assunto',
+  deleteGroup: 'Excluir grupo',
+  deleteChannel: 'Excluir canal',
+  deleteGroupAsk: (name) => `Excluir ${name} para todos?`,
+  deleteGroupEffect: 'Todas as mensagens e os arquivos serão excluídos. Não é possível desfazer.',
   pinnedOnes: 'Mensagens fixadas',
   changePicture: 'Foto',
   choosePicture: 'Escolher foto…',
@@ -593,6 +605,45 @@ export default {
   youAreMuted: (end) => `Você não pode escrever nesta conversa${end}.`,
   youAreBanned: (end) => `Você foi banido desta conversa${end}.`,
   unban: 'Remover banimento',
+
+  // ---- room directory ----
+  browseRooms: 'Explorar salas',
+  rooms: {
+    search: 'Buscar por nome',
+    none: 'Ainda não há salas no diretório.',
+    joined: 'Participando',
+    gone: 'Esta sala não está mais aberta.',
+    list: 'Mostrar no diretório de salas',
+    listHelp: 'Qualquer usuário poderá encontrá-la e entrar.',
+    needsOpen: 'Primeiro permita que qualquer pessoa entre.',
+  },
+  listedRule: {
+    on: 'a sala aparece no diretório',
+    off: 'a sala não aparece mais no diretório',
+  },
+
+  // ---- polls ----
+  newPoll: 'Criar enquete',
+  poll: {
+    question: 'Pergunta',
+    addOption: 'Adicionar opção',
+    choices: 'Votos por pessoa',
+    duration: 'Duração',
+    unlimited: 'Sem limite',
+    incomplete: 'Digite uma pergunta e pelo menos duas opções.',
+    repeated: 'Há duas opções iguais.',
+    notSecret: 'Os votos não são secretos.',
+    serverSees: 'O texto é criptografado, mas o servidor vê quem escolheu cada número.',
+    chooseOne: 'Escolha uma opção',
+    full: 'Primeiro retire um dos seus votos.',
+    ended: 'Enquete encerrada',
+    voters: 'Quem votou',
+  },
+  pollOption: (n) => `Opção ${n}`,
+  pollChoose: (n) => `Escolha até ${n}`,
+  pollEnds: (time) => `Termina: ${time}`,
+  votes: (n) => count(n, 'voto'),
+  notVoted: 'Não foi possível atualizar seu voto',
 
   // ---- search ----
   searchFor: 'Pesquisar por',

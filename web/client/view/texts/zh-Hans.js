@@ -13,6 +13,7 @@ export default {
   retry: '重试',
   close: '关闭',
   search: '搜索',
+  loading: '正在加载…',
   options: '选项',
   name: '名称',
   menu: '菜单',
@@ -56,6 +57,7 @@ export default {
   wantsToTalk: '消息请求',
   invites: '群组邀请',
   draft: '草稿：',
+  threadDraft: '话题中有草稿',
   aForwarded: '转发的消息',
   notAvailable: '暂时不可用',
   unread: (n) => `${n} 条未读`,
@@ -395,6 +397,7 @@ export default {
   removeContact: '从联系人中移除',
   callThem: '编辑备注名…',
   whatDoYouCall: (name) => `${name}的备注名`,
+  viewProfile: '查看资料',
   writeToThem: '发送消息',
   makeAdmin: '设为管理员',
   makeMember: '取消管理员',
@@ -411,6 +414,7 @@ export default {
   leaveGroup: (name) => `退出${name}？`,
 
   // ---- chat menu ----
+  markRead: '标为已读',
   markUnread: '标为未读',
   markUnreadFrom: '从此处标为未读',
   archive: '归档',
@@ -418,6 +422,9 @@ export default {
   deleteChat: '删除聊天…',
   deleteChatAsk: (name) => `从聊天列表中删除${name}？`,
   deleteChatEffect: '再次加入后，它会回到你的列表。其他成员不受影响。',
+  clearChat: '为我删除聊天…',
+  clearChatEffect:
+    '消息将从你的所有设备上消失，且无法恢复。其他成员和服务器仍会保留这些消息。有新消息时，聊天会重新出现。',
   deleteNow: '删除',
   mute: '静音',
   unmute: '取消静音',
@@ -428,6 +435,11 @@ export default {
   // ---- group info ----
   rename: '重命名',
   leaveThis: '退出群组',
+  topic: '主题',
+  deleteGroup: '删除群组',
+  deleteChannel: '删除频道',
+  deleteGroupAsk: (name) => `为所有人删除${name}？`,
+  deleteGroupEffect: '所有消息和文件都将被删除，且无法恢复。',
   pinnedOnes: '置顶消息',
   changePicture: '头像',
   choosePicture: '选择照片…',
@@ -548,6 +560,45 @@ export default {
   youAreMuted: (end) => `你在此聊天中已被禁言${end && `，${end.trim()}`}。`,
   youAreBanned: (end) => `你已被此聊天封禁${end && `，${end.trim()}`}。`,
   unban: '解除封禁',
+
+  // ---- room directory ----
+  browseRooms: '浏览聊天室',
+  rooms: {
+    search: '按名称搜索',
+    none: '目录中还没有聊天室。',
+    joined: '已加入',
+    gone: '此聊天室已不再开放。',
+    list: '在聊天室目录中显示',
+    listHelp: '所有用户都能找到并加入。',
+    needsOpen: '请先允许任何人加入。',
+  },
+  listedRule: {
+    on: '聊天室已列入目录',
+    off: '聊天室已从目录移除',
+  },
+
+  // ---- polls ----
+  newPoll: '发起投票',
+  poll: {
+    question: '问题',
+    addOption: '添加选项',
+    choices: '每人可投票数',
+    duration: '持续时间',
+    unlimited: '不限',
+    incomplete: '请输入问题和至少两个选项。',
+    repeated: '有重复的选项。',
+    notSecret: '投票不是匿名的。',
+    serverSees: '文字已加密，但服务器能看到谁选了第几项。',
+    chooseOne: '单选',
+    full: '请先撤回一票。',
+    ended: '投票已结束',
+    voters: '投票人',
+  },
+  pollOption: (n) => `选项 ${n}`,
+  pollChoose: (n) => `最多选 ${n} 项`,
+  pollEnds: (time) => `${time} 结束`,
+  votes: (n) => `${n.toLocaleString('zh')} 票`,
+  notVoted: '无法更新你的投票',
 
   // ---- search ----
   searchFor: '搜索内容',

@@ -24,7 +24,6 @@ export default {
   clearSearch: 'مسح البحث',
   listLater: 'تظهر هذه القائمة عند عودة الاتصال.',
   hasFailedMessage: 'فيها رسالة لم تُرسل',
-  markRead: 'تعليم كمقروءة',
   newEncryptedGroup: 'مجموعة مشفّرة جديدة',
   nextStep: 'التالي',
   findPeople: 'البحث عن أشخاص',

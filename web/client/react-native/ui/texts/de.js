@@ -24,7 +24,6 @@ export default {
   clearSearch: 'Suche löschen',
   listLater: 'Diese Liste wird geladen, sobald du wieder online bist.',
   hasFailedMessage: 'eine Nachricht wurde nicht gesendet',
-  markRead: 'Als gelesen markieren',
   newEncryptedGroup: 'Neue verschlüsselte Gruppe',
   nextStep: 'Weiter',
   findPeople: 'Personen suchen',

@@ -32,7 +32,6 @@ export default {
   clearSearch: 'Clear search',
   listLater: 'This list will load when you’re back online.',
   hasFailedMessage: 'a message wasn’t sent',
-  markRead: 'Mark as read',
 
   // ---- NewChat, ChatInfo and PhotoViewer ----
   newEncryptedGroup: 'New encrypted group',

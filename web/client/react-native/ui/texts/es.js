@@ -24,7 +24,6 @@ export default {
   clearSearch: 'Borrar búsqueda',
   listLater: 'Esta lista se cargará cuando vuelvas a tener conexión.',
   hasFailedMessage: 'no se envió un mensaje',
-  markRead: 'Marcar como leído',
   newEncryptedGroup: 'Nuevo grupo cifrado',
   nextStep: 'Siguiente',
   findPeople: 'Buscar personas',

@@ -24,7 +24,6 @@ export default {
   clearSearch: 'Effacer la recherche',
   listLater: 'Cette liste sera chargée au retour de la connexion.',
   hasFailedMessage: 'un message n’a pas été envoyé',
-  markRead: 'Marquer comme lue',
   newEncryptedGroup: 'Nouveau groupe chiffré',
   nextStep: 'Suivant',
   findPeople: 'Rechercher des personnes',

@@ -24,7 +24,6 @@ export default {
   clearSearch: '検索をクリア',
   listLater: 'この一覧はオンラインに戻ると読み込まれます。',
   hasFailedMessage: '未送信のメッセージあり',
-  markRead: '既読にする',
   newEncryptedGroup: '新しい暗号化グループ',
   nextStep: '次へ',
   findPeople: 'ユーザーを検索',

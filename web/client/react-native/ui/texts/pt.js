@@ -24,7 +24,6 @@ export default {
   clearSearch: 'Limpar pesquisa',
   listLater: 'Esta lista será carregada quando a conexão voltar.',
   hasFailedMessage: 'uma mensagem não foi enviada',
-  markRead: 'Marcar como lida',
   newEncryptedGroup: 'Novo grupo criptografado',
   nextStep: 'Avançar',
   findPeople: 'Pesquisar pessoas',

@@ -24,7 +24,6 @@ export default {
   clearSearch: '清除搜索',
   listLater: '此列表将在恢复连接后加载。',
   hasFailedMessage: '有消息未发送',
-  markRead: '标为已读',
   newEncryptedGroup: '新建加密群组',
   nextStep: '下一步',
   findPeople: '搜索用户',
