@@ -55,6 +55,7 @@ export const READS = [
   read('card', () => ({ user: peerOf(0) })),
   read('cards', users),
   read('user.search, rare name', () => ({ prefix: 'quiet' }), ALL_PAGES),
+  read('chat.browse', () => ({}), ALL_PAGES),
   read('blocks', () => ({ limit: 10 })),
   read('contacts', () => ({ limit: 10 })),
   read('pushes', oldest),

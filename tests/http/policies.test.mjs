@@ -56,6 +56,7 @@ tenant
         reactions = emoji
         custom_events = off
         stream_messages = backend
+        list_chats = backend
         disappearing_messages = off
         group_presence = on
 hook
@@ -139,6 +140,7 @@ test('welcome has the policies that apply to the session', async () => {
     create_chats: 'anyone',
     encrypt_chats: 'anyone',
     stream_messages: 'anyone',
+    list_chats: 'anyone',
     change_name: 'on',
     reactions: 'any',
     custom_events: 'on',
@@ -148,6 +150,7 @@ test('welcome has the policies that apply to the session', async () => {
     create_chats: 'backend',
     encrypt_chats: 'backend',
     stream_messages: 'backend',
+    list_chats: 'backend',
     change_name: 'off',
     reactions: 'emoji',
     custom_events: 'off',

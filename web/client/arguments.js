@@ -121,6 +121,7 @@ const rules = {
   encrypted: oneOf('on'),
   grow: oneOf('on', 'off'),
   listSubscribers: oneOf('on', 'off'),
+  listed: oneOf('on', 'off'),
   slowS: integer(0, 86400),
   notify,
 };
@@ -139,7 +140,8 @@ const ENVELOPE = {
   clientMsgId: id,
   ...FALLBACK,
 };
-const message = object({ ...ENVELOPE, body: text, forward: record, silent: flag }, CHAT_OR_USER);
+const poll = object({ options: integer(2, 10), choices: integer(1, 3), untilMs: time }, { some: ['options'] });
+const message = object({ ...ENVELOPE, body: text, forward: record, silent: flag, poll }, CHAT_OR_USER);
 const history = options(
   { before: count, after: count, around: count, limit: pageSize, thread: count, messagesOnly: flag, main: flag },
   { exclusive: ['before', 'after', 'around'] },
@@ -216,6 +218,7 @@ export const ASYNCHRONOUS = {
   heads: { chats: list(id) },
   join: { target: joinTarget },
   peek: { target: joinTarget },
+  browse: { options: options({ prefix: text, after: text, limit: integer(1, 100) }) },
   createInvite: { chat: id, options: options({ untilMs: time, uses: count }) },
   invites: { chat: id },
   revokeInvite: { chat: id, inviteId: id },

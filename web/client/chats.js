@@ -85,6 +85,7 @@ export function asDeleted(message) {
     stream,
     pieces,
     reactions,
+    poll,
     metadata,
     encrypted,
     unverifiedSender,

@@ -11,6 +11,7 @@ import type {
   ChannelNotice,
   ChatKind,
   ChatList,
+  ChatPage,
   ChatRules,
   ContactList,
   DevicePush,
@@ -22,6 +23,7 @@ import type {
   PersonNow,
   Metadata,
   Picture,
+  Poll,
   PushList,
   ReadBy,
   Restriction,
@@ -317,6 +319,8 @@ export interface NewMessage<M = Metadata> extends FallbackOptions {
   metadata?: M;
   /** A message to forward, instead of a body. */
   forward?: MessageAt;
+  /** Makes the message a poll, whose votes are reactions. A server without polls causes `unsupported`. */
+  poll?: Poll;
   /** App tokens only: causes no unread count or notification. A server of release 1.0.0 ignores it. */
   silent?: boolean;
   /** The idempotency key: a message sent twice with the same ID is stored once. Generated if omitted. */
@@ -341,7 +345,7 @@ type Recipient<K> = [K & ('chat' | 'to')] extends [never] ? { chat: string } | {
 type Opaque<T> = string extends T ? never : [object, keyof T] extends [T, never] ? T : never;
 
 /** A streamed message without its text. */
-export type NewStream<M = Metadata> = Omit<NewMessage<M>, 'body' | 'forward' | 'silent'> &
+export type NewStream<M = Metadata> = Omit<NewMessage<M>, 'body' | 'forward' | 'silent' | 'poll'> &
   ({ chat: string } | { to: string });
 /** The text of a streamed message, such as the result of an async generator function. */
 export type Pieces = AsyncIterable<string> | Iterable<string>;
@@ -866,6 +870,8 @@ export declare class Client<M extends Metadata = Metadata> {
    * Returns a chat's title and member count without joining it. If anyone can read it, `open` and `history` then work.
    */
   peek(target: JoinTarget): Promise<Chat<M>>;
+  /** Returns the open chats with the rule `listed` whose name matches `prefix`. Pass `next` of a page as `after`. */
+  browse(options?: { prefix?: string; after?: string; limit?: number }): Promise<ChatPage<M>>;
   /**
    * Creates an invite link that expires at `untilMs` and admits `uses` users. By default it has no limits. Only this
    * call returns the link's secret, in `invite`.

@@ -29,6 +29,19 @@ export interface Attachment {
   key?: string;
 }
 
+/**
+ * A rule for a message's reactions. The body is the question, followed by one line per option that starts with
+ * the keycap emoji of its number and a space. A vote is that emoji as a reaction. A poll cannot be edited.
+ */
+export interface Poll {
+  /** number of options, from 2 to 10 */
+  options: number;
+  /** votes per user, from 1 to 3 and at most `options`; default 1 */
+  choices?: number;
+  /** from this time on, votes cannot change; 0 if the poll stays open */
+  untilMs?: number;
+}
+
 export interface MessageAt {
   chat: string;
   /** position of the message in the chat */
@@ -300,6 +313,11 @@ export interface ChatRules {
    * channel mentions only the staff. Once it is set, the post also mentions the subscribers.
    */
   mentionAll?: Role;
+  /**
+   * Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+   * either changes. Set it only if `welcome` lists the feature "browse".
+   */
+  listed?: Switch;
 }
 
 /**
@@ -537,6 +555,8 @@ export interface Policies {
   customEvents?: string;
   /** whether users may turn on disappearing messages: "on" or "off" */
   disappearingMessages?: string;
+  /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
+  listChats?: string;
 }
 
 /** Response to `hello`. */
@@ -812,6 +832,8 @@ export interface Message<M = Metadata> {
   lastReplyMs?: number;
   /** a thread notice, which is an inbox entry but not a chat entry, so its seq is 0 */
   threadState?: ThreadState;
+  /** the message is a poll, and `reactions` are its votes */
+  poll?: Poll;
   /** The message is end-to-end encrypted. */
   encrypted?: boolean;
   /** Its key is not proven to come from one of the sender's devices. */
@@ -914,6 +936,11 @@ export interface Summary<M = Metadata> {
   encrypted?: boolean;
   /** the other user has no display name, and peer_name is their last `as_name` */
   peerAlias?: boolean;
+  /**
+   * The user has cleared the entries up to this seq with chat.clear. If that includes `last`, it is a placeholder
+   * with `hidden`.
+   */
+  clearedSeq?: number;
 }
 
 export interface Member<M = Metadata> {
@@ -1037,6 +1064,8 @@ export interface ChatState {
   othersMissed?: number[];
   /** with marked_unread: the first message to show as unread, if the user chose one */
   unreadSeq?: number;
+  /** the user has cleared the entries up to this seq with chat.clear, so discard them */
+  clearedSeq?: number;
 }
 
 /**
@@ -1237,6 +1266,8 @@ export interface Pong {
   keyTenant?: string;
   /** with an API key: the key's own user */
   keyUser?: string;
+  /** in the HTTP API, with a token: the ID of the token's user */
+  tokenUser?: string;
   /** with an API key: the optional features that this edge has, such as "moderated" */
   keyFeatures?: string[];
 }
@@ -1266,6 +1297,8 @@ export interface AboutServer {
   accounts?: boolean;
   /** sign-up is disabled */
   loginOnly?: boolean;
+  /** the page at which users log in with single sign-on; absent if there is none */
+  loginUrl?: string;
 }
 
 export interface CardShown<M = Metadata> {

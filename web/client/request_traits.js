@@ -7,6 +7,7 @@ export const LOW_PRIORITY = new Set([
   'card',
   'cards',
   'chat.bans',
+  'chat.browse',
   'chat.event',
   'chat.get',
   'chat.invites',
@@ -61,6 +62,7 @@ export const SLOW_RESPONSE = new Set([
 
 /** The requests that identify a message by `message_id`, or else by `cursor_era`. */
 export const WITH_TARGET = new Set([
+  'chat.clear',
   'chat.unread',
   'message.delete',
   'message.edit',

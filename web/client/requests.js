@@ -42,7 +42,9 @@ const INTERRUPTED = { type: 'error', name: 'unavailable', retry: 'same' }; // en
  * @param {Frame} frame
  */
 function featureOf(frame) {
-  const { type, seq, threadOnly, stream, metadataOnly } = frame;
+  const { type, seq, threadOnly, stream, metadataOnly, poll, listed } = frame;
+  if (poll) return 'polls';
+  if (listed || type === 'chat.browse') return 'browse';
   if (type === 'search') return SEARCH_FILTERS.some((name) => frame[name]) && 'search_filters';
   if (type === 'chat.threads') return 'active_threads';
   if (type === 'chat.unread') return seq && 'unread_seq';

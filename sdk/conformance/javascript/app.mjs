@@ -10,7 +10,7 @@ const CAPABILITIES = ['changes', 'files', 'pending', 'prefetch', 'around', 'dire
 const LIFECYCLE = ['push_actions', 'push_secret', 'suspension', 'pending_list', 'offline_threads'];
 const THREADS = ['threads', 'thread_roots'];
 const FILES = ['resume', 'file_cache', 'photos'];
-const SERVER_FEATURES = ['search_filters', 'active_threads', 'unread_seq'];
+const SERVER_FEATURES = ['search_filters', 'active_threads', 'unread_seq', 'polls', 'browse'];
 
 /** @param {Json} file */
 const toFile = ({ text, base64, thumbnail, ...file }) => ({
@@ -143,6 +143,8 @@ export class App {
       edit_metadata: () => client.editMetadata(chat, seq, args.metadata),
       delete: () => client.remove(chat, seq, options),
       react: () => client.react(chat, seq, args.reaction, !args.off),
+      browse: () => client.browse(args),
+      set_listed: () => client.setRules(chat, { listed: args.off ? 'off' : 'on' }),
       read: () => client.read(chat, seq),
       read_all: () => client.readAll(),
       reply_in_thread: () => client.replyInThread(args),

@@ -244,6 +244,29 @@ class Attachment(json: Json) : Model(json) {
     val preview: Boolean get() = json.bool("preview")
 }
 
+/**
+ * A rule for a message's reactions. The body is the question, followed by one line per option that starts
+ * with the keycap emoji of its number and a space. A vote is that emoji as a reaction. A poll cannot be
+ * edited.
+ */
+class Poll(json: Json) : Model(json) {
+    constructor(
+        options: Long? = null,
+        choices: Long? = null,
+        untilMs: Long? = null,
+    ) : this(jsonOf(
+        Field("options", options),
+        Field("choices", choices),
+        Field("until_ms", untilMs),
+    ))
+    /** number of options, from 2 to 10 */
+    val options: Long get() = json.long("options")
+    /** votes per user, from 1 to 3 and at most `options`; default 1 */
+    val choices: Long get() = json.long("choices")
+    /** from this time on, votes cannot change; 0 if the poll stays open */
+    val untilMs: Long get() = json.long("until_ms")
+}
+
 class MessageAt(json: Json) : Model(json) {
     constructor(
         chat: String? = null,
@@ -810,6 +833,7 @@ class ChatRules(json: Json) : Model(json) {
         noDisappear: Boolean? = null,
         encrypted: Toggle? = null,
         mentionAll: Role? = null,
+        listed: Toggle? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -830,6 +854,7 @@ class ChatRules(json: Json) : Model(json) {
         Field("no_disappear", noDisappear),
         Field("encrypted", encrypted),
         Field("mention_all", mentionAll),
+        Field("listed", listed),
     ))
     constructor(
         chat: String? = null,
@@ -869,6 +894,47 @@ class ChatRules(json: Json) : Model(json) {
         Field("disappear_s", disappearS),
         Field("no_disappear", noDisappear),
         Field("encrypted", encrypted),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        add: Role? = null,
+        rename: Role? = null,
+        pin: Role? = null,
+        post: Role? = null,
+        locks: ChatLocks? = null,
+        keepDays: Long? = null,
+        join: Access? = null,
+        read: Access? = null,
+        grow: Toggle? = null,
+        slowS: Long? = null,
+        noSlow: Boolean? = null,
+        notify: Notify? = null,
+        listSubscribers: Toggle? = null,
+        disappearS: Long? = null,
+        noDisappear: Boolean? = null,
+        encrypted: Toggle? = null,
+        mentionAll: Role? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("add", add),
+        Field("rename", rename),
+        Field("pin", pin),
+        Field("post", post),
+        Field("locks", locks),
+        Field("keep_days", keepDays),
+        Field("join", join),
+        Field("read", read),
+        Field("grow", grow),
+        Field("slow_s", slowS),
+        Field("no_slow", noSlow),
+        Field("notify", notify),
+        Field("list_subscribers", listSubscribers),
+        Field("disappear_s", disappearS),
+        Field("no_disappear", noDisappear),
+        Field("encrypted", encrypted),
+        Field("mention_all", mentionAll),
     ))
     val chat: String get() = json.string("chat")
     val clientMsgId: String get() = json.string("client_msg_id")
@@ -922,6 +988,11 @@ class ChatRules(json: Json) : Model(json) {
      * a channel mentions only the staff. Once it is set, the post also mentions the subscribers.
      */
     val mentionAll: Role get() = json.choice("mention_all", Role.entries)
+    /**
+     * Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+     * either changes. Set it only if `welcome` lists the feature "browse".
+     */
+    val listed: Toggle get() = json.choice("listed", Toggle.entries)
 }
 
 /** The state of a stream after a request. A piece that arrives after the end is not stored. */
@@ -1242,6 +1313,7 @@ class Policies(json: Json) : Model(json) {
         reactions: String? = null,
         customEvents: String? = null,
         disappearingMessages: String? = null,
+        listChats: String? = null,
     ) : this(jsonOf(
         Field("create_chats", createChats),
         Field("encrypt_chats", encryptChats),
@@ -1250,6 +1322,7 @@ class Policies(json: Json) : Model(json) {
         Field("reactions", reactions),
         Field("custom_events", customEvents),
         Field("disappearing_messages", disappearingMessages),
+        Field("list_chats", listChats),
     ))
     /** who may create chats: "anyone" or "backend" */
     val createChats: String get() = json.string("create_chats")
@@ -1265,6 +1338,8 @@ class Policies(json: Json) : Model(json) {
     val customEvents: String get() = json.string("custom_events")
     /** whether users may turn on disappearing messages: "on" or "off" */
     val disappearingMessages: String get() = json.string("disappearing_messages")
+    /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
+    val listChats: String get() = json.string("list_chats")
 }
 
 /** Response to `hello`. */
@@ -1678,6 +1753,7 @@ class Message(json: Json) : Model(json) {
         deletedReplies: Long? = null,
         lastReplyMs: Long? = null,
         threadState: ThreadState? = null,
+        poll: Poll? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("seq", seq),
@@ -1734,6 +1810,7 @@ class Message(json: Json) : Model(json) {
         Field("deleted_replies", deletedReplies),
         Field("last_reply_ms", lastReplyMs),
         Field("thread_state", threadState),
+        Field("poll", poll),
     ))
     constructor(
         chat: String? = null,
@@ -1941,6 +2018,119 @@ class Message(json: Json) : Model(json) {
         Field("silent", silent),
         Field("sender_alias", senderAlias),
     ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        tsMs: Long? = null,
+        kind: EntryKind? = null,
+        sender: String? = null,
+        senderName: String? = null,
+        clientMsgId: String? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        count: Long? = null,
+        users: List<String>? = null,
+        name: String? = null,
+        chatKind: ChatKind? = null,
+        inboxSeq: Long? = null,
+        era: String? = null,
+        refSeq: Long? = null,
+        quote: Quote? = null,
+        thread: Long? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        forwarded: Forwarded? = null,
+        reaction: String? = null,
+        off: Boolean? = null,
+        editedMs: Long? = null,
+        deleted: Boolean? = null,
+        hidden: Boolean? = null,
+        expiresMs: Long? = null,
+        disappeared: Boolean? = null,
+        stream: StreamState? = null,
+        pieces: Long? = null,
+        endsStream: Boolean? = null,
+        reactions: List<Reaction>? = null,
+        replies: Long? = null,
+        role: Role? = null,
+        rules: ChatRules? = null,
+        previousRules: ChatRules? = null,
+        userNames: List<String>? = null,
+        erased: Boolean? = null,
+        notice: ChannelNotice? = null,
+        channel: Boolean? = null,
+        metadata: Json? = null,
+        metadataOnly: Boolean? = null,
+        system: Boolean? = null,
+        byAdmin: Boolean? = null,
+        apps: List<String>? = null,
+        chatDeleted: Boolean? = null,
+        chatEncrypted: Boolean? = null,
+        silent: Boolean? = null,
+        senderAlias: Boolean? = null,
+        threadOnly: Boolean? = null,
+        deletedReplies: Long? = null,
+        lastReplyMs: Long? = null,
+        threadState: ThreadState? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("ts_ms", tsMs),
+        Field("kind", kind),
+        Field("sender", sender),
+        Field("sender_name", senderName),
+        Field("client_msg_id", clientMsgId),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("count", count),
+        Field("users", users),
+        Field("name", name),
+        Field("chat_kind", chatKind),
+        Field("inbox_seq", inboxSeq),
+        Field("era", era),
+        Field("ref_seq", refSeq),
+        Field("quote", quote),
+        Field("thread", thread),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("forwarded", forwarded),
+        Field("reaction", reaction),
+        Field("off", off),
+        Field("edited_ms", editedMs),
+        Field("deleted", deleted),
+        Field("hidden", hidden),
+        Field("expires_ms", expiresMs),
+        Field("disappeared", disappeared),
+        Field("stream", stream),
+        Field("pieces", pieces),
+        Field("ends_stream", endsStream),
+        Field("reactions", reactions),
+        Field("replies", replies),
+        Field("role", role),
+        Field("rules", rules),
+        Field("previous_rules", previousRules),
+        Field("user_names", userNames),
+        Field("erased", erased),
+        Field("notice", notice),
+        Field("channel", channel),
+        Field("metadata", metadata),
+        Field("metadata_only", metadataOnly),
+        Field("system", system),
+        Field("by_admin", byAdmin),
+        Field("apps", apps),
+        Field("chat_deleted", chatDeleted),
+        Field("chat_encrypted", chatEncrypted),
+        Field("silent", silent),
+        Field("sender_alias", senderAlias),
+        Field("thread_only", threadOnly),
+        Field("deleted_replies", deletedReplies),
+        Field("last_reply_ms", lastReplyMs),
+        Field("thread_state", threadState),
+    ))
     val chat: String get() = json.string("chat")
     /** position in the chat: 1, 2, 3 and so on, without gaps */
     val seq: Long get() = json.long("seq")
@@ -2073,6 +2263,8 @@ class Message(json: Json) : Model(json) {
     val lastReplyMs: Long get() = json.long("last_reply_ms")
     /** a thread notice, which is an inbox entry but not a chat entry, so its seq is 0 */
     val threadState: ThreadState? get() = json.childOrNull("thread_state")?.let { ThreadState(it) }
+    /** the message is a poll, and `reactions` are its votes */
+    val poll: Poll? get() = json.childOrNull("poll")?.let { Poll(it) }
 }
 
 /** Response to `history`. */
@@ -2167,6 +2359,7 @@ class ChatSummary(json: Json) : Model(json) {
         peerAvatar: String? = null,
         encrypted: Boolean? = null,
         peerAlias: Boolean? = null,
+        clearedSeq: Long? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("kind", kind),
@@ -2193,6 +2386,7 @@ class ChatSummary(json: Json) : Model(json) {
         Field("peer_avatar", peerAvatar),
         Field("encrypted", encrypted),
         Field("peer_alias", peerAlias),
+        Field("cleared_seq", clearedSeq),
     ))
     constructor(
         chat: String? = null,
@@ -2244,6 +2438,59 @@ class ChatSummary(json: Json) : Model(json) {
         Field("metadata", metadata),
         Field("peer_avatar", peerAvatar),
         Field("encrypted", encrypted),
+    ))
+    constructor(
+        chat: String? = null,
+        kind: ChatKind? = null,
+        name: String? = null,
+        peer: String? = null,
+        last: Message? = null,
+        unread: Long? = null,
+        readSeq: Long? = null,
+        memberCount: Long? = null,
+        role: Role? = null,
+        restriction: Restriction? = null,
+        inboxSeq: Long? = null,
+        importedMs: Long? = null,
+        unavailable: Boolean? = null,
+        peerName: String? = null,
+        mentions: Long? = null,
+        request: Boolean? = null,
+        pinned: List<Long>? = null,
+        rules: ChatRules? = null,
+        picture: ChatPicture? = null,
+        channel: Boolean? = null,
+        notify: Notify? = null,
+        metadata: Json? = null,
+        peerAvatar: String? = null,
+        encrypted: Boolean? = null,
+        peerAlias: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("kind", kind),
+        Field("name", name),
+        Field("peer", peer),
+        Field("last", last),
+        Field("unread", unread),
+        Field("read_seq", readSeq),
+        Field("member_count", memberCount),
+        Field("role", role),
+        Field("restriction", restriction),
+        Field("inbox_seq", inboxSeq),
+        Field("imported_ms", importedMs),
+        Field("unavailable", unavailable),
+        Field("peer_name", peerName),
+        Field("mentions", mentions),
+        Field("request", request),
+        Field("pinned", pinned),
+        Field("rules", rules),
+        Field("picture", picture),
+        Field("channel", channel),
+        Field("notify", notify),
+        Field("metadata", metadata),
+        Field("peer_avatar", peerAvatar),
+        Field("encrypted", encrypted),
+        Field("peer_alias", peerAlias),
     ))
     val chat: String get() = json.string("chat")
     /** whether the chat is a group or a direct chat */
@@ -2306,6 +2553,11 @@ class ChatSummary(json: Json) : Model(json) {
     val encrypted: Boolean get() = json.bool("encrypted")
     /** the other user has no display name, and peer_name is their last `as_name` */
     val peerAlias: Boolean get() = json.bool("peer_alias")
+    /**
+     * The user has cleared the entries up to this seq with chat.clear. If that includes `last`, it is a
+     * placeholder with `hidden`.
+     */
+    val clearedSeq: Long get() = json.long("cleared_seq")
 }
 
 class Member(json: Json) : Model(json) {
@@ -2531,6 +2783,7 @@ class ChatState(json: Json) : Model(json) {
         hidden: List<Long>? = null,
         othersMissed: List<Long>? = null,
         unreadSeq: Long? = null,
+        clearedSeq: Long? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("read_seq", readSeq),
@@ -2551,6 +2804,7 @@ class ChatState(json: Json) : Model(json) {
         Field("hidden", hidden),
         Field("others_missed", othersMissed),
         Field("unread_seq", unreadSeq),
+        Field("cleared_seq", clearedSeq),
     ))
     constructor(
         chat: String? = null,
@@ -2628,6 +2882,47 @@ class ChatState(json: Json) : Model(json) {
         Field("hidden", hidden),
         Field("others_missed", othersMissed),
     ))
+    constructor(
+        chat: String? = null,
+        readSeq: Long? = null,
+        readCount: Long? = null,
+        othersDeliveredSeq: Long? = null,
+        othersReadSeq: Long? = null,
+        mentions: Long? = null,
+        mutedUntilMs: Long? = null,
+        pinned: Boolean? = null,
+        archived: Boolean? = null,
+        markedUnread: Boolean? = null,
+        tags: List<String>? = null,
+        draft: String? = null,
+        draftReplyTo: Long? = null,
+        request: Boolean? = null,
+        left: Boolean? = null,
+        restriction: Restriction? = null,
+        hidden: List<Long>? = null,
+        othersMissed: List<Long>? = null,
+        unreadSeq: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("read_seq", readSeq),
+        Field("read_count", readCount),
+        Field("others_delivered_seq", othersDeliveredSeq),
+        Field("others_read_seq", othersReadSeq),
+        Field("mentions", mentions),
+        Field("muted_until_ms", mutedUntilMs),
+        Field("pinned", pinned),
+        Field("archived", archived),
+        Field("marked_unread", markedUnread),
+        Field("tags", tags),
+        Field("draft", draft),
+        Field("draft_reply_to", draftReplyTo),
+        Field("request", request),
+        Field("left", left),
+        Field("restriction", restriction),
+        Field("hidden", hidden),
+        Field("others_missed", othersMissed),
+        Field("unread_seq", unreadSeq),
+    ))
     val chat: String get() = json.string("chat")
     /** position up to which the user has read */
     val readSeq: Long get() = json.long("read_seq")
@@ -2676,6 +2971,8 @@ class ChatState(json: Json) : Model(json) {
     val othersMissed: List<Long> get() = json.list("others_missed")
     /** with marked_unread: the first message to show as unread, if the user chose one */
     val unreadSeq: Long get() = json.long("unread_seq")
+    /** the user has cleared the entries up to this seq with chat.clear, so discard them */
+    val clearedSeq: Long get() = json.long("cleared_seq")
 }
 
 /**
@@ -3073,12 +3370,14 @@ class Pong(json: Json) : Model(json) {
         serverTimeMs: Long? = null,
         keyTenant: String? = null,
         keyUser: String? = null,
+        tokenUser: String? = null,
         keyFeatures: List<String>? = null,
     ) : this(jsonOf(
         Field("inbox_head", inboxHead),
         Field("server_time_ms", serverTimeMs),
         Field("key_tenant", keyTenant),
         Field("key_user", keyUser),
+        Field("token_user", tokenUser),
         Field("key_features", keyFeatures),
     ))
     constructor(
@@ -3107,6 +3406,8 @@ class Pong(json: Json) : Model(json) {
     val keyTenant: String get() = json.string("key_tenant")
     /** with an API key: the key's own user */
     val keyUser: String get() = json.string("key_user")
+    /** in the HTTP API, with a token: the ID of the token's user */
+    val tokenUser: String get() = json.string("token_user")
     /** with an API key: the optional features that this edge has, such as "moderated" */
     val keyFeatures: List<String> get() = json.list("key_features")
 }
@@ -3153,6 +3454,15 @@ class AboutServer(json: Json) : Model(json) {
     constructor(
         accounts: Boolean? = null,
         loginOnly: Boolean? = null,
+        loginUrl: String? = null,
+    ) : this(jsonOf(
+        Field("accounts", accounts),
+        Field("login_only", loginOnly),
+        Field("login_url", loginUrl),
+    ))
+    constructor(
+        accounts: Boolean? = null,
+        loginOnly: Boolean? = null,
     ) : this(jsonOf(
         Field("accounts", accounts),
         Field("login_only", loginOnly),
@@ -3161,6 +3471,8 @@ class AboutServer(json: Json) : Model(json) {
     val accounts: Boolean get() = json.bool("accounts")
     /** sign-up is disabled */
     val loginOnly: Boolean get() = json.bool("login_only")
+    /** the page at which users log in with single sign-on; absent if there is none */
+    val loginUrl: String get() = json.string("login_url")
 }
 
 class CardShown(json: Json) : Model(json) {
@@ -4016,6 +4328,7 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         replyToId: String? = null,
         cursorEra: String? = null,
         threadOnly: Boolean? = null,
+        poll: Poll? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("to", to),
@@ -4037,6 +4350,7 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         Field("reply_to_id", replyToId),
         Field("cursor_era", cursorEra),
         Field("thread_only", threadOnly),
+        Field("poll", poll),
     ))
     constructor(
         chat: String? = null,
@@ -4108,6 +4422,49 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
         Field("silent", silent),
         Field("predecessor", predecessor),
     ))
+    constructor(
+        chat: String? = null,
+        to: String? = null,
+        clientMsgId: String? = null,
+        contentType: String? = null,
+        body: String? = null,
+        attachments: List<Attachment>? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        mentionAll: Boolean? = null,
+        forward: MessageAt? = null,
+        tsMs: Long? = null,
+        metadata: Json? = null,
+        system: Boolean? = null,
+        stream: Boolean? = null,
+        epoch: String? = null,
+        silent: Boolean? = null,
+        predecessor: String? = null,
+        replyToId: String? = null,
+        cursorEra: String? = null,
+        threadOnly: Boolean? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("to", to),
+        Field("client_msg_id", clientMsgId),
+        Field("content_type", contentType),
+        Field("body", body),
+        Field("attachments", attachments),
+        Field("reply_to", replyTo),
+        Field("mentions", mentions),
+        Field("mention_all", mentionAll),
+        Field("forward", forward),
+        Field("ts_ms", tsMs),
+        Field("metadata", metadata),
+        Field("system", system),
+        Field("stream", stream),
+        Field("epoch", epoch),
+        Field("silent", silent),
+        Field("predecessor", predecessor),
+        Field("reply_to_id", replyToId),
+        Field("cursor_era", cursorEra),
+        Field("thread_only", threadOnly),
+    ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
     /** ID of the chat; set exactly one of chat and to */
@@ -4157,6 +4514,11 @@ class SendRequest(json: Json) : Request<Sent>("send", json) {
      * excludes mention_all. Set it only if `welcome` lists the feature "threads".
      */
     val threadOnly: Boolean get() = json.bool("thread_only")
+    /**
+     * Makes the message a poll. Excludes forward, stream and ts_ms. Set it only if `welcome` lists the feature
+     * "polls".
+     */
+    val poll: Poll? get() = json.childOrNull("poll")?.let { Poll(it) }
 }
 
 /** Acknowledges that the device has stored all inbox entries up to inbox_seq. */
@@ -4716,6 +5078,31 @@ class ChatDeleteRequest(json: Json) : Request<Sent>("chat.delete", json) {
     override fun readResponse(frame: Json) = Sent(frame)
     val chat: String get() = json.string("chat")
     val clientMsgId: String get() = json.string("client_msg_id")
+}
+
+/**
+ * Removes a chat's entries up to seq from this user's view, on all devices. The server keeps them for the
+ * other members. A seq below the current `cleared_seq` has no effect. Available if `welcome` lists the
+ * feature "clear".
+ */
+class ChatClearRequest(json: Json) : Request<Done>("chat.clear", json) {
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        cursorEra: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("cursor_era", cursorEra),
+    ))
+    override fun readResponse(frame: Json) = Done(frame)
+    val chat: String get() = json.string("chat")
+    /** position of the last entry to clear */
+    val seq: Long get() = json.long("seq")
+    val messageId: String get() = json.decimal("message_id")
+    val cursorEra: String get() = json.decimal("cursor_era")
 }
 
 /** Keeps the connection alive. The response is `pong`. */
@@ -5321,6 +5708,7 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
         noDisappear: Boolean? = null,
         encrypted: Toggle? = null,
         mentionAll: Role? = null,
+        listed: Toggle? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
@@ -5341,6 +5729,7 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
         Field("no_disappear", noDisappear),
         Field("encrypted", encrypted),
         Field("mention_all", mentionAll),
+        Field("listed", listed),
     ))
     constructor(
         chat: String? = null,
@@ -5380,6 +5769,47 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
         Field("disappear_s", disappearS),
         Field("no_disappear", noDisappear),
         Field("encrypted", encrypted),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        add: Role? = null,
+        rename: Role? = null,
+        pin: Role? = null,
+        post: Role? = null,
+        locks: ChatLocks? = null,
+        keepDays: Long? = null,
+        join: Access? = null,
+        read: Access? = null,
+        grow: Toggle? = null,
+        slowS: Long? = null,
+        noSlow: Boolean? = null,
+        notify: Notify? = null,
+        listSubscribers: Toggle? = null,
+        disappearS: Long? = null,
+        noDisappear: Boolean? = null,
+        encrypted: Toggle? = null,
+        mentionAll: Role? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("add", add),
+        Field("rename", rename),
+        Field("pin", pin),
+        Field("post", post),
+        Field("locks", locks),
+        Field("keep_days", keepDays),
+        Field("join", join),
+        Field("read", read),
+        Field("grow", grow),
+        Field("slow_s", slowS),
+        Field("no_slow", noSlow),
+        Field("notify", notify),
+        Field("list_subscribers", listSubscribers),
+        Field("disappear_s", disappearS),
+        Field("no_disappear", noDisappear),
+        Field("encrypted", encrypted),
+        Field("mention_all", mentionAll),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -5435,6 +5865,11 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
      * a channel mentions only the staff. Once it is set, the post also mentions the subscribers.
      */
     val mentionAll: Role get() = json.choice("mention_all", Role.entries)
+    /**
+     * Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+     * either changes. Set it only if `welcome` lists the feature "browse".
+     */
+    val listed: Toggle get() = json.choice("listed", Toggle.entries)
 }
 
 /**
@@ -6750,6 +7185,29 @@ class TenantUsageRequest(json: Json) : Request<UsagePage>("tenant.usage", json) 
     override fun readResponse(frame: Json) = UsagePage(frame)
     /** `next` of the previous page */
     val after: String get() = json.string("after")
+}
+
+/**
+ * Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and
+ * metadata.
+ */
+class ChatBrowseRequest(json: Json) : Request<ChatPage>("chat.browse", json) {
+    constructor(
+        prefix: String? = null,
+        after: String? = null,
+        limit: Long? = null,
+    ) : this(jsonOf(
+        Field("prefix", prefix),
+        Field("after", after),
+        Field("limit", limit),
+    ))
+    override fun readResponse(frame: Json) = ChatPage(frame)
+    /** matched against the name, as in user.search; omit it to get all listed chats */
+    val prefix: String get() = json.string("prefix")
+    /** `next` of the previous page */
+    val after: String get() = json.string("after")
+    /** 1..100, default 50 */
+    val limit: Long get() = json.long("limit")
 }
 
 /** Finds users by name, if edge.user_search is enabled. The response is `users`. */

@@ -3,7 +3,7 @@
 const words = (text) => text.trim().split(/\s+/);
 
 export const DENIED_TO_GUESTS = words(`
-  chat.create chat.add chat.invite user.search cards
+  chat.create chat.add chat.invite chat.browse user.search cards
   tenant.get tenant.plan tenant.suspend tenant.usage
   user.set user.list chat.list user.presence user.revoke user.ban user.bans reports report.resolve user.erase
   user.erased user.export chat.import`);

@@ -104,6 +104,7 @@ export const rows = [
   row('card', 'card', (f) => ({ user: f.peer }), READ),
   row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query string cannot hold a list
   row('user.search', 'users', () => ({ prefix: 'nobody' }), READ),
+  row('chat.browse', 'chat.list', () => ({}), READ),
   row('download', 'link', file('early'), READ, PAST_MEMBERS, VIEWERS),
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL, VIEWERS),
 

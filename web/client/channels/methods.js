@@ -41,6 +41,10 @@ export class ChannelMethods {
   peek(target) {
     return this.#client.call('peek', target);
   }
+  /** @type {import('../index.js').Client['browse']} */
+  browse(options) {
+    return this.#client.call('ask', 'chat.browse', { ...options });
+  }
   /**
    * @param {string} chat
    * @param {{untilMs?: number, uses?: number}} [options]

@@ -121,11 +121,24 @@ export function formatLastSeen(ms, now = Date.now()) {
  * Describes each rule other than the permissions, in a fixed order.
  * @param {import('../index.js').ChatRules} rules
  */
-const rulePhrases = ({ encrypted, disappearS, slowS, join, read, grow, notify, listSubscribers, locks, keepDays }) => [
+const rulePhrases = ({
+  encrypted,
+  disappearS,
+  slowS,
+  join,
+  listed,
+  read,
+  grow,
+  notify,
+  listSubscribers,
+  locks,
+  keepDays,
+}) => [
   encrypted === 'on' ? t.encryptedRule : '',
   disappearS ? t.timerRule(formatDuration(disappearS)) : t.timerOff,
   slowS ? t.slowRule(formatDuration(slowS)) : t.slowOff,
   join === 'anyone' ? t.anyoneJoins : t.invitedJoin,
+  t.listedRule[listed === 'on' ? 'on' : 'off'],
   read === 'anyone' ? t.anyoneReads : t.subscribersRead,
   t.growRule[grow === 'on' ? 'on' : 'off'],
   t.notifyRule[notify === 'mentions' ? 'mentions' : 'all'],

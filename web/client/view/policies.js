@@ -5,6 +5,7 @@ const FORBIDDING = {
   createChats: 'backend',
   encryptChats: 'backend',
   streamMessages: 'backend',
+  listChats: 'backend',
   changeName: 'off',
   customEvents: 'off',
   disappearingMessages: 'off',

@@ -18,8 +18,8 @@ export const isPermitted = ({ kind, role, rules }, action) =>
  * @param {Chat} chat
  * @param {import('../index.js').Message} message
  */
-export const isEditable = (chat, { encrypted, undecryptable, stream }) =>
-  stream !== 'open' && !chat.rules.locks?.editing && (!chat.encrypted || Boolean(encrypted && !undecryptable));
+export const isEditable = (chat, { encrypted, undecryptable, stream, poll }) =>
+  !poll && stream !== 'open' && !chat.rules.locks?.editing && (!chat.encrypted || Boolean(encrypted && !undecryptable));
 /** @param {Chat} chat */
 export const isSubscriber = ({ channel, role }) => channel && role === 'member';
 /**

@@ -260,6 +260,20 @@ final class Attachment extends Model {
   bool get preview => json['preview'] as bool? ?? false;
 }
 
+/// A rule for a message's reactions. The body is the question, followed by one line per option that starts with
+/// the keycap emoji of its number and a space. A vote is that emoji as a reaction. A poll cannot be edited.
+final class Poll extends Model {
+  Poll({int? options, int? choices, int? untilMs})
+    : super(writeFields({'options': options, 'choices': choices, 'until_ms': untilMs}));
+  const Poll.fromJson(super.json);
+  /// number of options, from 2 to 10
+  int get options => json['options'] as int? ?? 0;
+  /// votes per user, from 1 to 3 and at most `options`; default 1
+  int get choices => json['choices'] as int? ?? 0;
+  /// from this time on, votes cannot change; 0 if the poll stays open
+  int get untilMs => json['until_ms'] as int? ?? 0;
+}
+
 final class MessageAt extends Model {
   MessageAt({String? chat, int? seq, String? messageId})
     : super(writeFields({'chat': chat, 'seq': seq, 'message_id': messageId}));
@@ -659,6 +673,7 @@ final class ChatRules extends Model {
       bool? noDisappear,
       Toggle? encrypted,
       Role? mentionAll,
+      Toggle? listed,
   })
     : super(writeFields({
       'chat': chat,
@@ -680,6 +695,7 @@ final class ChatRules extends Model {
       'no_disappear': noDisappear,
       'encrypted': encrypted,
       'mention_all': mentionAll,
+      'listed': listed,
   }));
   const ChatRules.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -722,6 +738,9 @@ final class ChatRules extends Model {
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
   Role get mentionAll => readEnum(json['mention_all'], Role.values);
+  /// Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+  /// either changes. Set it only if `welcome` lists the feature "browse".
+  Toggle get listed => readEnum(json['listed'], Toggle.values);
 }
 
 /// The state of a stream after a request. A piece that arrives after the end is not stored.
@@ -967,6 +986,7 @@ final class Policies extends Model {
       String? reactions,
       String? customEvents,
       String? disappearingMessages,
+      String? listChats,
   })
     : super(writeFields({
       'create_chats': createChats,
@@ -976,6 +996,7 @@ final class Policies extends Model {
       'reactions': reactions,
       'custom_events': customEvents,
       'disappearing_messages': disappearingMessages,
+      'list_chats': listChats,
   }));
   const Policies.fromJson(super.json);
   /// who may create chats: "anyone" or "backend"
@@ -992,6 +1013,8 @@ final class Policies extends Model {
   String get customEvents => json['custom_events'] as String? ?? '';
   /// whether users may turn on disappearing messages: "on" or "off"
   String get disappearingMessages => json['disappearing_messages'] as String? ?? '';
+  /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
+  String get listChats => json['list_chats'] as String? ?? '';
 }
 
 /// Response to `hello`.
@@ -1266,6 +1289,7 @@ final class Message extends Model {
       int? deletedReplies,
       int? lastReplyMs,
       ThreadState? threadState,
+      Poll? poll,
   })
     : super(writeFields({
       'chat': chat,
@@ -1323,6 +1347,7 @@ final class Message extends Model {
       'deleted_replies': deletedReplies,
       'last_reply_ms': lastReplyMs,
       'thread_state': threadState,
+      'poll': poll,
   }));
   const Message.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1440,6 +1465,8 @@ final class Message extends Model {
   int get lastReplyMs => json['last_reply_ms'] as int? ?? 0;
   /// a thread notice, which is an inbox entry but not a chat entry, so its seq is 0
   ThreadState? get threadState => readModel(json['thread_state'], ThreadState.fromJson);
+  /// the message is a poll, and `reactions` are its votes
+  Poll? get poll => readModel(json['poll'], Poll.fromJson);
 }
 
 /// Response to `history`.
@@ -1517,6 +1544,7 @@ final class ChatSummary extends Model {
       String? peerAvatar,
       bool? encrypted,
       bool? peerAlias,
+      int? clearedSeq,
   })
     : super(writeFields({
       'chat': chat,
@@ -1544,6 +1572,7 @@ final class ChatSummary extends Model {
       'peer_avatar': peerAvatar,
       'encrypted': encrypted,
       'peer_alias': peerAlias,
+      'cleared_seq': clearedSeq,
   }));
   const ChatSummary.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1599,6 +1628,9 @@ final class ChatSummary extends Model {
   bool get encrypted => json['encrypted'] as bool? ?? false;
   /// the other user has no display name, and peer_name is their last `as_name`
   bool get peerAlias => json['peer_alias'] as bool? ?? false;
+  /// The user has cleared the entries up to this seq with chat.clear. If that includes `last`, it is a placeholder
+  /// with `hidden`.
+  int get clearedSeq => json['cleared_seq'] as int? ?? 0;
 }
 
 final class Member extends Model {
@@ -1743,6 +1775,7 @@ final class ChatState extends Model {
       List<int>? hidden,
       List<int>? othersMissed,
       int? unreadSeq,
+      int? clearedSeq,
   })
     : super(writeFields({
       'chat': chat,
@@ -1764,6 +1797,7 @@ final class ChatState extends Model {
       'hidden': hidden,
       'others_missed': othersMissed,
       'unread_seq': unreadSeq,
+      'cleared_seq': clearedSeq,
   }));
   const ChatState.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1808,6 +1842,8 @@ final class ChatState extends Model {
   List<int> get othersMissed => readList(json['others_missed']);
   /// with marked_unread: the first message to show as unread, if the user chose one
   int get unreadSeq => json['unread_seq'] as int? ?? 0;
+  /// the user has cleared the entries up to this seq with chat.clear, so discard them
+  int get clearedSeq => json['cleared_seq'] as int? ?? 0;
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.
@@ -2115,12 +2151,20 @@ final class Reconnect extends Model {
 }
 
 final class Pong extends Model {
-  Pong({int? inboxHead, int? serverTimeMs, String? keyTenant, String? keyUser, List<String>? keyFeatures})
+  Pong({
+      int? inboxHead,
+      int? serverTimeMs,
+      String? keyTenant,
+      String? keyUser,
+      String? tokenUser,
+      List<String>? keyFeatures,
+  })
     : super(writeFields({
       'inbox_head': inboxHead,
       'server_time_ms': serverTimeMs,
       'key_tenant': keyTenant,
       'key_user': keyUser,
+      'token_user': tokenUser,
       'key_features': keyFeatures,
   }));
   const Pong.fromJson(super.json);
@@ -2132,6 +2176,8 @@ final class Pong extends Model {
   String get keyTenant => json['key_tenant'] as String? ?? '';
   /// with an API key: the key's own user
   String get keyUser => json['key_user'] as String? ?? '';
+  /// in the HTTP API, with a token: the ID of the token's user
+  String get tokenUser => json['token_user'] as String? ?? '';
   /// with an API key: the optional features that this edge has, such as "moderated"
   List<String> get keyFeatures => readList(json['key_features']);
 }
@@ -2161,13 +2207,15 @@ final class Account extends Model {
 
 /// If `accounts` is set, users can log in with a password. They can also sign up unless login_only is set.
 final class AboutServer extends Model {
-  AboutServer({bool? accounts, bool? loginOnly})
-    : super(writeFields({'accounts': accounts, 'login_only': loginOnly}));
+  AboutServer({bool? accounts, bool? loginOnly, String? loginUrl})
+    : super(writeFields({'accounts': accounts, 'login_only': loginOnly, 'login_url': loginUrl}));
   const AboutServer.fromJson(super.json);
   /// users can log in with a password
   bool get accounts => json['accounts'] as bool? ?? false;
   /// sign-up is disabled
   bool get loginOnly => json['login_only'] as bool? ?? false;
+  /// the page at which users log in with single sign-on; absent if there is none
+  String get loginUrl => json['login_url'] as String? ?? '';
 }
 
 final class CardShown extends Model {
@@ -2780,6 +2828,7 @@ final class SendRequest extends Request<Sent> {
       String? replyToId,
       String? cursorEra,
       bool? threadOnly,
+      Poll? poll,
   })
     : super(writeFields({
       'chat': chat,
@@ -2802,6 +2851,7 @@ final class SendRequest extends Request<Sent> {
       'reply_to_id': replyToId,
       'cursor_era': cursorEra,
       'thread_only': threadOnly,
+      'poll': poll,
   }));
   const SendRequest.fromJson(super.json);
   @override String get type => 'send';
@@ -2848,6 +2898,9 @@ final class SendRequest extends Request<Sent> {
   /// Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes
   /// mention_all. Set it only if `welcome` lists the feature "threads".
   bool get threadOnly => json['thread_only'] as bool? ?? false;
+  /// Makes the message a poll. Excludes forward, stream and ts_ms. Set it only if `welcome` lists the feature
+  /// "polls".
+  Poll? get poll => readModel(json['poll'], Poll.fromJson);
 }
 
 /// Acknowledges that the device has stored all inbox entries up to inbox_seq.
@@ -3220,6 +3273,21 @@ final class ChatDeleteRequest extends Request<Sent> {
   @override Sent readResponse(Json frame) => Sent.fromJson(frame);
   String get chat => json['chat'] as String? ?? '';
   String get clientMsgId => json['client_msg_id'] as String? ?? '';
+}
+
+/// Removes a chat's entries up to seq from this user's view, on all devices. The server keeps them for the other
+/// members. A seq below the current `cleared_seq` has no effect. Available if `welcome` lists the feature "clear".
+final class ChatClearRequest extends Request<Done> {
+  ChatClearRequest({String? chat, int? seq, String? messageId, String? cursorEra})
+    : super(writeFields({'chat': chat, 'seq': seq, 'message_id': messageId, 'cursor_era': cursorEra}));
+  const ChatClearRequest.fromJson(super.json);
+  @override String get type => 'chat.clear';
+  @override Done readResponse(Json frame) => Done.fromJson(frame);
+  String get chat => json['chat'] as String? ?? '';
+  /// position of the last entry to clear
+  int get seq => json['seq'] as int? ?? 0;
+  String get messageId => json['message_id'] as String? ?? '0';
+  String get cursorEra => json['cursor_era'] as String? ?? '0';
 }
 
 /// Keeps the connection alive. The response is `pong`.
@@ -3623,6 +3691,7 @@ final class ChatRulesRequest extends Request<Sent> {
       bool? noDisappear,
       Toggle? encrypted,
       Role? mentionAll,
+      Toggle? listed,
   })
     : super(writeFields({
       'chat': chat,
@@ -3644,6 +3713,7 @@ final class ChatRulesRequest extends Request<Sent> {
       'no_disappear': noDisappear,
       'encrypted': encrypted,
       'mention_all': mentionAll,
+      'listed': listed,
   }));
   const ChatRulesRequest.fromJson(super.json);
   @override String get type => 'chat.rules';
@@ -3689,6 +3759,9 @@ final class ChatRulesRequest extends Request<Sent> {
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
   Role get mentionAll => readEnum(json['mention_all'], Role.values);
+  /// Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+  /// either changes. Set it only if `welcome` lists the feature "browse".
+  Toggle get listed => readEnum(json['listed'], Toggle.values);
 }
 
 /// Adds a piece of text to the user's own streamed message. Wait for the response, `stream`, before sending the
@@ -4640,6 +4713,21 @@ final class TenantUsageRequest extends Request<UsagePage> {
   @override UsagePage readResponse(Json frame) => UsagePage.fromJson(frame);
   /// `next` of the previous page
   String get after => json['after'] as String? ?? '';
+}
+
+/// Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and metadata.
+final class ChatBrowseRequest extends Request<ChatPage> {
+  ChatBrowseRequest({String? prefix, String? after, int? limit})
+    : super(writeFields({'prefix': prefix, 'after': after, 'limit': limit}));
+  const ChatBrowseRequest.fromJson(super.json);
+  @override String get type => 'chat.browse';
+  @override ChatPage readResponse(Json frame) => ChatPage.fromJson(frame);
+  /// matched against the name, as in user.search; omit it to get all listed chats
+  String get prefix => json['prefix'] as String? ?? '';
+  /// `next` of the previous page
+  String get after => json['after'] as String? ?? '';
+  /// 1..100, default 50
+  int get limit => json['limit'] as int? ?? 0;
 }
 
 /// Finds users by name, if edge.user_search is enabled. The response is `users`.

@@ -8,6 +8,7 @@ internal val LOW_PRIORITY = setOf(
     "card",
     "cards",
     "chat.bans",
+    "chat.browse",
     "chat.event",
     "chat.get",
     "chat.invites",
@@ -62,6 +63,7 @@ internal val SLOW_RESPONSE = setOf(
 
 /** The requests that identify a message by `message_id`, or else by `cursor_era`. */
 internal val WITH_TARGET = setOf(
+    "chat.clear",
     "chat.unread",
     "message.delete",
     "message.edit",

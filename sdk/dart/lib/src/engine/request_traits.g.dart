@@ -7,6 +7,7 @@ const lowPriority = {
   'card',
   'cards',
   'chat.bans',
+  'chat.browse',
   'chat.event',
   'chat.get',
   'chat.invites',
@@ -61,6 +62,7 @@ const slowResponse = {
 
 /// The requests that identify a message by `message_id`, or else by `cursor_era`.
 const withTarget = {
+  'chat.clear',
   'chat.unread',
   'message.delete',
   'message.edit',

@@ -7,6 +7,7 @@ let lowPriority: Set<String> = [
   "card",
   "cards",
   "chat.bans",
+  "chat.browse",
   "chat.event",
   "chat.get",
   "chat.invites",
@@ -61,6 +62,7 @@ let slowResponse: Set<String> = [
 
 /// The requests that identify a message by `message_id`, or else by `cursor_era`.
 let withTarget: Set<String> = [
+  "chat.clear",
   "chat.unread",
   "message.delete",
   "message.edit",

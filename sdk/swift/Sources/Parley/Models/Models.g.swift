@@ -251,6 +251,25 @@ public struct Attachment: ParleyModel {
   public var preview: Bool { json.get("preview", or: false) }
 }
 
+/// A rule for a message's reactions. The body is the question, followed by one line per option that starts with
+/// the keycap emoji of its number and a space. A vote is that emoji as a reaction. A poll cannot be edited.
+public struct Poll: ParleyModel {
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(options: Int? = nil, choices: Int? = nil, untilMs: Int? = nil) {
+    json = JSONObject()
+    json.set("options", options)
+    json.set("choices", choices)
+    json.set("until_ms", untilMs)
+  }
+  /// number of options, from 2 to 10
+  public var options: Int { json.get("options", or: 0) }
+  /// votes per user, from 1 to 3 and at most `options`; default 1
+  public var choices: Int { json.get("choices", or: 0) }
+  /// from this time on, votes cannot change; 0 if the poll stays open
+  public var untilMs: Int { json.get("until_ms", or: 0) }
+}
+
 public struct MessageAt: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
@@ -814,7 +833,8 @@ public struct ChatRules: ParleyModel {
     disappearS: Int? = nil,
     noDisappear: Bool? = nil,
     encrypted: RuleSwitch? = nil,
-    mentionAll: Role? = nil
+    mentionAll: Role? = nil,
+    listed: RuleSwitch? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -836,6 +856,7 @@ public struct ChatRules: ParleyModel {
     json.set("no_disappear", noDisappear)
     json.set("encrypted", encrypted)
     json.set("mention_all", mentionAll)
+    json.set("listed", listed)
   }
   public init(
     chat: String?,
@@ -877,6 +898,48 @@ public struct ChatRules: ParleyModel {
     json.set("no_disappear", noDisappear)
     json.set("encrypted", encrypted)
   }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    add: Role?,
+    rename: Role?,
+    pin: Role?,
+    post: Role?,
+    locks: ChatLocks?,
+    keepDays: Int?,
+    join: Access?,
+    read: Access?,
+    grow: RuleSwitch?,
+    slowS: Int?,
+    noSlow: Bool?,
+    notify: Notify?,
+    listSubscribers: RuleSwitch?,
+    disappearS: Int?,
+    noDisappear: Bool?,
+    encrypted: RuleSwitch?,
+    mentionAll: Role?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("add", add)
+    json.set("rename", rename)
+    json.set("pin", pin)
+    json.set("post", post)
+    json.set("locks", locks)
+    json.set("keep_days", keepDays)
+    json.set("join", join)
+    json.set("read", read)
+    json.set("grow", grow)
+    json.set("slow_s", slowS)
+    json.set("no_slow", noSlow)
+    json.set("notify", notify)
+    json.set("list_subscribers", listSubscribers)
+    json.set("disappear_s", disappearS)
+    json.set("no_disappear", noDisappear)
+    json.set("encrypted", encrypted)
+    json.set("mention_all", mentionAll)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// the role needed to add members
@@ -917,6 +980,9 @@ public struct ChatRules: ParleyModel {
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
   public var mentionAll: Role { json.get("mention_all", or: .fallback) }
+  /// Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+  /// either changes. Set it only if `welcome` lists the feature "browse".
+  public var listed: RuleSwitch { json.get("listed", or: .fallback) }
 }
 
 /// The state of a stream after a request. A piece that arrives after the end is not stored.
@@ -1224,7 +1290,8 @@ public struct Policies: ParleyModel {
     changeName: String? = nil,
     reactions: String? = nil,
     customEvents: String? = nil,
-    disappearingMessages: String? = nil
+    disappearingMessages: String? = nil,
+    listChats: String? = nil
   ) {
     json = JSONObject()
     json.set("create_chats", createChats)
@@ -1234,6 +1301,7 @@ public struct Policies: ParleyModel {
     json.set("reactions", reactions)
     json.set("custom_events", customEvents)
     json.set("disappearing_messages", disappearingMessages)
+    json.set("list_chats", listChats)
   }
   /// who may create chats: "anyone" or "backend"
   public var createChats: String { json.get("create_chats", or: "") }
@@ -1249,6 +1317,8 @@ public struct Policies: ParleyModel {
   public var customEvents: String { json.get("custom_events", or: "") }
   /// whether users may turn on disappearing messages: "on" or "off"
   public var disappearingMessages: String { json.get("disappearing_messages", or: "") }
+  /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
+  public var listChats: String { json.get("list_chats", or: "") }
 }
 
 /// Response to `hello`.
@@ -1652,7 +1722,8 @@ public struct Message: ParleyModel {
     threadOnly: Bool? = nil,
     deletedReplies: Int? = nil,
     lastReplyMs: Int? = nil,
-    threadState: ThreadState? = nil
+    threadState: ThreadState? = nil,
+    poll: Poll? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -1710,6 +1781,7 @@ public struct Message: ParleyModel {
     json.set("deleted_replies", deletedReplies)
     json.set("last_reply_ms", lastReplyMs)
     json.set("thread_state", threadState)
+    json.set("poll", poll)
   }
   public init(
     chat: String?,
@@ -1919,6 +1991,120 @@ public struct Message: ParleyModel {
     json.set("silent", silent)
     json.set("sender_alias", senderAlias)
   }
+  public init(
+    chat: String?,
+    seq: Int?,
+    messageId: String?,
+    tsMs: Int?,
+    kind: EntryKind?,
+    sender: String?,
+    senderName: String?,
+    clientMsgId: String?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    count: Int?,
+    users: [String]?,
+    name: String?,
+    chatKind: ChatKind?,
+    inboxSeq: Int?,
+    era: String?,
+    refSeq: Int?,
+    quote: Quote?,
+    thread: Int?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    forwarded: Forwarded?,
+    reaction: String?,
+    off: Bool?,
+    editedMs: Int?,
+    deleted: Bool?,
+    hidden: Bool?,
+    expiresMs: Int?,
+    disappeared: Bool?,
+    stream: StreamState?,
+    pieces: Int?,
+    endsStream: Bool?,
+    reactions: [Reaction]?,
+    replies: Int?,
+    role: Role?,
+    rules: ChatRules?,
+    previousRules: ChatRules?,
+    userNames: [String]?,
+    erased: Bool?,
+    notice: ChannelNotice?,
+    channel: Bool?,
+    metadata: JSONObject?,
+    metadataOnly: Bool?,
+    system: Bool?,
+    byAdmin: Bool?,
+    apps: [String]?,
+    chatDeleted: Bool?,
+    chatEncrypted: Bool?,
+    silent: Bool?,
+    senderAlias: Bool?,
+    threadOnly: Bool?,
+    deletedReplies: Int?,
+    lastReplyMs: Int?,
+    threadState: ThreadState?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+    json.set("ts_ms", tsMs)
+    json.set("kind", kind)
+    json.set("sender", sender)
+    json.set("sender_name", senderName)
+    json.set("client_msg_id", clientMsgId)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("count", count)
+    json.set("users", users)
+    json.set("name", name)
+    json.set("chat_kind", chatKind)
+    json.set("inbox_seq", inboxSeq)
+    json.set("era", era)
+    json.set("ref_seq", refSeq)
+    json.set("quote", quote)
+    json.set("thread", thread)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("forwarded", forwarded)
+    json.set("reaction", reaction)
+    json.set("off", off)
+    json.set("edited_ms", editedMs)
+    json.set("deleted", deleted)
+    json.set("hidden", hidden)
+    json.set("expires_ms", expiresMs)
+    json.set("disappeared", disappeared)
+    json.set("stream", stream)
+    json.set("pieces", pieces)
+    json.set("ends_stream", endsStream)
+    json.set("reactions", reactions)
+    json.set("replies", replies)
+    json.set("role", role)
+    json.set("rules", rules)
+    json.set("previous_rules", previousRules)
+    json.set("user_names", userNames)
+    json.set("erased", erased)
+    json.set("notice", notice)
+    json.set("channel", channel)
+    json.set("metadata", metadata)
+    json.set("metadata_only", metadataOnly)
+    json.set("system", system)
+    json.set("by_admin", byAdmin)
+    json.set("apps", apps)
+    json.set("chat_deleted", chatDeleted)
+    json.set("chat_encrypted", chatEncrypted)
+    json.set("silent", silent)
+    json.set("sender_alias", senderAlias)
+    json.set("thread_only", threadOnly)
+    json.set("deleted_replies", deletedReplies)
+    json.set("last_reply_ms", lastReplyMs)
+    json.set("thread_state", threadState)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position in the chat: 1, 2, 3 and so on, without gaps
   public var seq: Int { json.get("seq", or: 0) }
@@ -2034,6 +2220,8 @@ public struct Message: ParleyModel {
   public var lastReplyMs: Int { json.get("last_reply_ms", or: 0) }
   /// a thread notice, which is an inbox entry but not a chat entry, so its seq is 0
   public var threadState: ThreadState? { json.get("thread_state") }
+  /// the message is a poll, and `reactions` are its votes
+  public var poll: Poll? { json.get("poll") }
 }
 
 /// Response to `history`.
@@ -2133,7 +2321,8 @@ public struct ChatSummary: ParleyModel {
     metadata: JSONObject? = nil,
     peerAvatar: String? = nil,
     encrypted: Bool? = nil,
-    peerAlias: Bool? = nil
+    peerAlias: Bool? = nil,
+    clearedSeq: Int? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -2161,6 +2350,7 @@ public struct ChatSummary: ParleyModel {
     json.set("peer_avatar", peerAvatar)
     json.set("encrypted", encrypted)
     json.set("peer_alias", peerAlias)
+    json.set("cleared_seq", clearedSeq)
   }
   public init(
     chat: String?,
@@ -2213,6 +2403,60 @@ public struct ChatSummary: ParleyModel {
     json.set("metadata", metadata)
     json.set("peer_avatar", peerAvatar)
     json.set("encrypted", encrypted)
+  }
+  public init(
+    chat: String?,
+    kind: ChatKind?,
+    name: String?,
+    peer: String?,
+    last: Message?,
+    unread: Int?,
+    readSeq: Int?,
+    memberCount: Int?,
+    role: Role?,
+    restriction: Restriction?,
+    inboxSeq: Int?,
+    importedMs: Int?,
+    unavailable: Bool?,
+    peerName: String?,
+    mentions: Int?,
+    request: Bool?,
+    pinned: [Int]?,
+    rules: ChatRules?,
+    picture: ChatPicture?,
+    channel: Bool?,
+    notify: Notify?,
+    metadata: JSONObject?,
+    peerAvatar: String?,
+    encrypted: Bool?,
+    peerAlias: Bool?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("kind", kind)
+    json.set("name", name)
+    json.set("peer", peer)
+    json.set("last", last)
+    json.set("unread", unread)
+    json.set("read_seq", readSeq)
+    json.set("member_count", memberCount)
+    json.set("role", role)
+    json.set("restriction", restriction)
+    json.set("inbox_seq", inboxSeq)
+    json.set("imported_ms", importedMs)
+    json.set("unavailable", unavailable)
+    json.set("peer_name", peerName)
+    json.set("mentions", mentions)
+    json.set("request", request)
+    json.set("pinned", pinned)
+    json.set("rules", rules)
+    json.set("picture", picture)
+    json.set("channel", channel)
+    json.set("notify", notify)
+    json.set("metadata", metadata)
+    json.set("peer_avatar", peerAvatar)
+    json.set("encrypted", encrypted)
+    json.set("peer_alias", peerAlias)
   }
   public var chat: String { json.get("chat", or: "") }
   /// whether the chat is a group or a direct chat
@@ -2267,6 +2511,9 @@ public struct ChatSummary: ParleyModel {
   public var encrypted: Bool { json.get("encrypted", or: false) }
   /// the other user has no display name, and peer_name is their last `as_name`
   public var peerAlias: Bool { json.get("peer_alias", or: false) }
+  /// The user has cleared the entries up to this seq with chat.clear. If that includes `last`, it is a placeholder
+  /// with `hidden`.
+  public var clearedSeq: Int { json.get("cleared_seq", or: 0) }
 }
 
 public struct Member: ParleyModel {
@@ -2486,7 +2733,8 @@ public struct ChatState: ParleyModel {
     restriction: Restriction? = nil,
     hidden: [Int]? = nil,
     othersMissed: [Int]? = nil,
-    unreadSeq: Int? = nil
+    unreadSeq: Int? = nil,
+    clearedSeq: Int? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -2508,6 +2756,7 @@ public struct ChatState: ParleyModel {
     json.set("hidden", hidden)
     json.set("others_missed", othersMissed)
     json.set("unread_seq", unreadSeq)
+    json.set("cleared_seq", clearedSeq)
   }
   public init(
     chat: String?,
@@ -2587,6 +2836,48 @@ public struct ChatState: ParleyModel {
     json.set("hidden", hidden)
     json.set("others_missed", othersMissed)
   }
+  public init(
+    chat: String?,
+    readSeq: Int?,
+    readCount: Int?,
+    othersDeliveredSeq: Int?,
+    othersReadSeq: Int?,
+    mentions: Int?,
+    mutedUntilMs: Int?,
+    pinned: Bool?,
+    archived: Bool?,
+    markedUnread: Bool?,
+    tags: [String]?,
+    draft: String?,
+    draftReplyTo: Int?,
+    request: Bool?,
+    left: Bool?,
+    restriction: Restriction?,
+    hidden: [Int]?,
+    othersMissed: [Int]?,
+    unreadSeq: Int?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("read_seq", readSeq)
+    json.set("read_count", readCount)
+    json.set("others_delivered_seq", othersDeliveredSeq)
+    json.set("others_read_seq", othersReadSeq)
+    json.set("mentions", mentions)
+    json.set("muted_until_ms", mutedUntilMs)
+    json.set("pinned", pinned)
+    json.set("archived", archived)
+    json.set("marked_unread", markedUnread)
+    json.set("tags", tags)
+    json.set("draft", draft)
+    json.set("draft_reply_to", draftReplyTo)
+    json.set("request", request)
+    json.set("left", left)
+    json.set("restriction", restriction)
+    json.set("hidden", hidden)
+    json.set("others_missed", othersMissed)
+    json.set("unread_seq", unreadSeq)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position up to which the user has read
   public var readSeq: Int { json.get("read_seq", or: 0) }
@@ -2629,6 +2920,8 @@ public struct ChatState: ParleyModel {
   public var othersMissed: [Int] { json.get("others_missed", or: []) }
   /// with marked_unread: the first message to show as unread, if the user chose one
   public var unreadSeq: Int { json.get("unread_seq", or: 0) }
+  /// the user has cleared the entries up to this seq with chat.clear, so discard them
+  public var clearedSeq: Int { json.get("cleared_seq", or: 0) }
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.
@@ -3017,6 +3310,7 @@ public struct Pong: ParleyModel {
     serverTimeMs: Int? = nil,
     keyTenant: String? = nil,
     keyUser: String? = nil,
+    tokenUser: String? = nil,
     keyFeatures: [String]? = nil
   ) {
     json = JSONObject()
@@ -3024,6 +3318,7 @@ public struct Pong: ParleyModel {
     json.set("server_time_ms", serverTimeMs)
     json.set("key_tenant", keyTenant)
     json.set("key_user", keyUser)
+    json.set("token_user", tokenUser)
     json.set("key_features", keyFeatures)
   }
   public init(inboxHead: Int?, serverTimeMs: Int?) {
@@ -3046,6 +3341,8 @@ public struct Pong: ParleyModel {
   public var keyTenant: String { json.get("key_tenant", or: "") }
   /// with an API key: the key's own user
   public var keyUser: String { json.get("key_user", or: "") }
+  /// in the HTTP API, with a token: the ID of the token's user
+  public var tokenUser: String { json.get("token_user", or: "") }
   /// with an API key: the optional features that this edge has, such as "moderated"
   public var keyFeatures: [String] { json.get("key_features", or: []) }
 }
@@ -3085,7 +3382,13 @@ public struct Account: ParleyModel {
 public struct AboutServer: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(accounts: Bool? = nil, loginOnly: Bool? = nil) {
+  public init(accounts: Bool? = nil, loginOnly: Bool? = nil, loginUrl: String? = nil) {
+    json = JSONObject()
+    json.set("accounts", accounts)
+    json.set("login_only", loginOnly)
+    json.set("login_url", loginUrl)
+  }
+  public init(accounts: Bool?, loginOnly: Bool?) {
     json = JSONObject()
     json.set("accounts", accounts)
     json.set("login_only", loginOnly)
@@ -3094,6 +3397,8 @@ public struct AboutServer: ParleyModel {
   public var accounts: Bool { json.get("accounts", or: false) }
   /// sign-up is disabled
   public var loginOnly: Bool { json.get("login_only", or: false) }
+  /// the page at which users log in with single sign-on; absent if there is none
+  public var loginUrl: String { json.get("login_url", or: "") }
 }
 
 public struct CardShown: ParleyModel {
@@ -3951,7 +4256,8 @@ public struct SendRequest: ParleyRequest {
     predecessor: String? = nil,
     replyToId: String? = nil,
     cursorEra: String? = nil,
-    threadOnly: Bool? = nil
+    threadOnly: Bool? = nil,
+    poll: Poll? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -3974,6 +4280,7 @@ public struct SendRequest: ParleyRequest {
     json.set("reply_to_id", replyToId)
     json.set("cursor_era", cursorEra)
     json.set("thread_only", threadOnly)
+    json.set("poll", poll)
   }
   public init(
     chat: String?,
@@ -4047,6 +4354,50 @@ public struct SendRequest: ParleyRequest {
     json.set("silent", silent)
     json.set("predecessor", predecessor)
   }
+  public init(
+    chat: String?,
+    to: String?,
+    clientMsgId: String?,
+    contentType: String?,
+    body: String?,
+    attachments: [Attachment]?,
+    replyTo: Int?,
+    mentions: [String]?,
+    mentionAll: Bool?,
+    forward: MessageAt?,
+    tsMs: Int?,
+    metadata: JSONObject?,
+    system: Bool?,
+    stream: Bool?,
+    epoch: String?,
+    silent: Bool?,
+    predecessor: String?,
+    replyToId: String?,
+    cursorEra: String?,
+    threadOnly: Bool?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("to", to)
+    json.set("client_msg_id", clientMsgId)
+    json.set("content_type", contentType)
+    json.set("body", body)
+    json.set("attachments", attachments)
+    json.set("reply_to", replyTo)
+    json.set("mentions", mentions)
+    json.set("mention_all", mentionAll)
+    json.set("forward", forward)
+    json.set("ts_ms", tsMs)
+    json.set("metadata", metadata)
+    json.set("system", system)
+    json.set("stream", stream)
+    json.set("epoch", epoch)
+    json.set("silent", silent)
+    json.set("predecessor", predecessor)
+    json.set("reply_to_id", replyToId)
+    json.set("cursor_era", cursorEra)
+    json.set("thread_only", threadOnly)
+  }
   /// ID of the chat; set exactly one of chat and to
   public var chat: String { json.get("chat", or: "") }
   /// user ID: sends to the direct chat with that user, creating it if needed
@@ -4088,6 +4439,9 @@ public struct SendRequest: ParleyRequest {
   /// Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes
   /// mention_all. Set it only if `welcome` lists the feature "threads".
   public var threadOnly: Bool { json.get("thread_only", or: false) }
+  /// Makes the message a poll. Excludes forward, stream and ts_ms. Set it only if `welcome` lists the feature
+  /// "polls".
+  public var poll: Poll? { json.get("poll") }
 }
 
 /// Acknowledges that the device has stored all inbox entries up to inbox_seq.
@@ -4646,6 +5000,27 @@ public struct ChatDeleteRequest: ParleyRequest {
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
+}
+
+/// Removes a chat's entries up to seq from this user's view, on all devices. The server keeps them for the other
+/// members. A seq below the current `cleared_seq` has no effect. Available if `welcome` lists the feature "clear".
+public struct ChatClearRequest: ParleyRequest {
+  public typealias Response = Done
+  public var type: String { "chat.clear" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(chat: String? = nil, seq: Int? = nil, messageId: String? = nil, cursorEra: String? = nil) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+    json.set("cursor_era", cursorEra)
+  }
+  public var chat: String { json.get("chat", or: "") }
+  /// position of the last entry to clear
+  public var seq: Int { json.get("seq", or: 0) }
+  public var messageId: String { json.get("message_id", or: "0") }
+  public var cursorEra: String { json.get("cursor_era", or: "0") }
 }
 
 /// Keeps the connection alive. The response is `pong`.
@@ -5248,7 +5623,8 @@ public struct ChatRulesRequest: ParleyRequest {
     disappearS: Int? = nil,
     noDisappear: Bool? = nil,
     encrypted: RuleSwitch? = nil,
-    mentionAll: Role? = nil
+    mentionAll: Role? = nil,
+    listed: RuleSwitch? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -5270,6 +5646,7 @@ public struct ChatRulesRequest: ParleyRequest {
     json.set("no_disappear", noDisappear)
     json.set("encrypted", encrypted)
     json.set("mention_all", mentionAll)
+    json.set("listed", listed)
   }
   public init(
     chat: String?,
@@ -5311,6 +5688,48 @@ public struct ChatRulesRequest: ParleyRequest {
     json.set("no_disappear", noDisappear)
     json.set("encrypted", encrypted)
   }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    add: Role?,
+    rename: Role?,
+    pin: Role?,
+    post: Role?,
+    locks: ChatLocks?,
+    keepDays: Int?,
+    join: Access?,
+    read: Access?,
+    grow: RuleSwitch?,
+    slowS: Int?,
+    noSlow: Bool?,
+    notify: Notify?,
+    listSubscribers: RuleSwitch?,
+    disappearS: Int?,
+    noDisappear: Bool?,
+    encrypted: RuleSwitch?,
+    mentionAll: Role?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("add", add)
+    json.set("rename", rename)
+    json.set("pin", pin)
+    json.set("post", post)
+    json.set("locks", locks)
+    json.set("keep_days", keepDays)
+    json.set("join", join)
+    json.set("read", read)
+    json.set("grow", grow)
+    json.set("slow_s", slowS)
+    json.set("no_slow", noSlow)
+    json.set("notify", notify)
+    json.set("list_subscribers", listSubscribers)
+    json.set("disappear_s", disappearS)
+    json.set("no_disappear", noDisappear)
+    json.set("encrypted", encrypted)
+    json.set("mention_all", mentionAll)
+  }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
   /// the role needed to add members
@@ -5351,6 +5770,9 @@ public struct ChatRulesRequest: ParleyRequest {
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
   public var mentionAll: Role { json.get("mention_all", or: .fallback) }
+  /// Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when
+  /// either changes. Set it only if `welcome` lists the feature "browse".
+  public var listed: RuleSwitch { json.get("listed", or: .fallback) }
 }
 
 /// Adds a piece of text to the user's own streamed message. Wait for the response, `stream`, before sending the
@@ -6661,6 +7083,26 @@ public struct TenantUsageRequest: ParleyRequest {
   }
   /// `next` of the previous page
   public var after: String { json.get("after", or: "") }
+}
+
+/// Lists the chats that have the rule `listed`, in no particular order. Omits creator, created_ms and metadata.
+public struct ChatBrowseRequest: ParleyRequest {
+  public typealias Response = ChatPage
+  public var type: String { "chat.browse" }
+  public private(set) var json: JSONObject
+  public init(json: JSONObject) { self.json = json }
+  public init(prefix: String? = nil, after: String? = nil, limit: Int? = nil) {
+    json = JSONObject()
+    json.set("prefix", prefix)
+    json.set("after", after)
+    json.set("limit", limit)
+  }
+  /// matched against the name, as in user.search; omit it to get all listed chats
+  public var prefix: String { json.get("prefix", or: "") }
+  /// `next` of the previous page
+  public var after: String { json.get("after", or: "") }
+  /// 1..100, default 50
+  public var limit: Int { json.get("limit", or: 0) }
 }
 
 /// Finds users by name, if edge.user_search is enabled. The response is `users`.
