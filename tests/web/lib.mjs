@@ -3,6 +3,7 @@
 //
 // Code in a page can import the app's modules that EXPOSED in scripts/web/page-app.mjs lists, such as /app/model.js.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before } from 'node:test';
 import { LONG_MS, parley, tempDir, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
@@ -33,6 +34,10 @@ export async function call(credential, type, fields) {
   assert.equal(status, 200, text);
   return frame;
 }
+
+/** Returns a function like call() that acts as this user, and gives each request a `client_msg_id`. */
+export const caller = (user, name) => (type, fields) =>
+  call(token(user, name), type, { client_msg_id: randomUUID(), ...fields });
 
 /** Runs in the page. Sets `isGoingBack` from the app's request to go back until the browser has done so. */
 function trackHistory() {

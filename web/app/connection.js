@@ -42,7 +42,11 @@ async function probeServer(model) {
  * @param {Model} model
  * @returns {import('../client/index.js').ConnectionState}
  */
-export const connectionState = (model) => (model.state(State).isLeaving ? 'connecting' : model.client.connection.state);
+export function connectionState(model) {
+  const { state, error } = model.client.connection;
+  const isStarting = state === 'closed' && !error; // the client is still opening its storage
+  return isStarting || model.state(State).isLeaving ? 'connecting' : state;
+}
 
 /** @param {Model} model @param {boolean} now */
 function setLeaving(model, now) {

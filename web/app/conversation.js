@@ -10,10 +10,11 @@ import { outgoingMessages } from './media/files.js';
 import { actionsOf, isRemoved, openChatMenu } from './menus.js';
 import { messageList } from './message.js';
 import { isWide, openChat, openPanel } from './open.js';
-import { groupModule, panel } from './panel.js';
+import { panel } from './panel.js';
+import { openProfile } from './people.js';
 import { canRead } from '../client/view/roles.js';
 import { isAtEnd, isLaidOut, keepScroll, followLayout, placeChat } from './scroll.js';
-import { avatarOf, showError, showToast } from './text.js';
+import { avatarOf, showError, showToast, spinner } from './text.js';
 import { selectionModule } from './text/streaming.js';
 import { t } from '../client/view/texts.js';
 import { textOf } from '../client/view/format.js';
@@ -61,8 +62,9 @@ function markReadIfVisible(model) {
   // unread" flag is cleared only at that moment.
   const isOpened = state.reader !== chat.id;
   state.reader = chat.id;
+  if (chat.markedUnread && !isOpened) return; // a read receipt would clear the flag
   const now = `${chat.id} ${chat.last.seq}`;
-  if (chat.last.seq <= chat.readSeq ? !(isOpened && chat.markedUnread) : now === state.lastReceipt) return;
+  if (chat.last.seq <= chat.readSeq ? !chat.markedUnread : now === state.lastReceipt) return;
   state.lastReceipt = now;
   model.client.read(chat.id).catch(() => {});
 }
@@ -161,18 +163,16 @@ function onScroll(model) {
 /** @param {Model} model @param {Event} e */
 async function onClick(model, e) {
   const target = /** @type {HTMLElement} */ (e.target);
-  const writer = target.closest('.sender, .bubble > .avatar');
-  const { chat } = model;
-  if (writer && chat)
-    return (await groupModule.load())?.openMember(
-      model,
-      chat,
-      writer.parentElement?.querySelector('.sender')?.getAttribute('title') ?? '',
-      writer,
-    );
   const seq = target.closest('[data-go]')?.getAttribute('data-go');
   if (seq && !(await model.goTo(Number(seq)).catch((error) => showError(model, error))))
     showToast(model, t.messageGone);
+}
+
+/** Opens the profile behind an author's name or avatar, in the chat or a thread. @param {Model} model @param {Event} e */
+function onAuthorClick(model, e) {
+  const at = /** @type {HTMLElement} */ (e.target).closest('.bubble > :is(.sender, .avatar)');
+  const user = at?.parentElement?.querySelector('.sender')?.getAttribute('title');
+  if (at && user && model.chat) openProfile(model, model.chat, user, at);
 }
 
 /** @param {Model} model */
@@ -185,6 +185,7 @@ function conversation(model) {
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
     ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}${threadBar(model)}
     <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(model, chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
+    ${!timeline.isLoaded && (timeline.isLoading || model.isMoving) ? spinner() : nothing}
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>
     ${hasStatusLine(model) ? nothing : typingLine(model, chat)}${chat.pending ? nothing : model.encryption.value?.chatNotices(chat)}
     ${composerBar(model, chat) ?? html`${model.unknownUsers?.unknownPeerWarning(model, chat)}${composer(model, chat)}`}
@@ -193,7 +194,7 @@ function conversation(model) {
 
 /** Renders the open chat and its side panel. @param {Model} model */
 export const chatView = (model) =>
-  html`<div class="columns ${model.panel ? 'in-panel' : ''}">${conversation(model)}${panel(model)}</div>`;
+  html`<div class="columns ${model.panel ? 'in-panel' : ''}" @click=${(/** @type {Event} */ e) => onAuthorClick(model, e)}>${conversation(model)}${panel(model)}</div>`;
 
 /**
  * Calls `draw` and preserves the scroll positions and the selection.
@@ -203,6 +204,8 @@ export const chatView = (model) =>
 export function renderKeepingScroll(model, draw) {
   const state = model.state(State);
   const text = model.dom.byId('text')?.value;
+  // An element may never close its chat, so showing it again, sending and jumping to the end also count as opening it.
+  if (state.reader !== model.openId || !model.isOnScreen || model.place === 'end') state.reader = '';
   keepScroll(model, () => {
     const root = model.dom.byId('messages')?.getRootNode();
     const restore = root && selectionModule.value?.saveSelection(root);
@@ -211,7 +214,6 @@ export function renderKeepingScroll(model, draw) {
     placeChat(model);
   });
   if (model.dom.byId('text')?.value !== text) resizeTextarea(model);
-  if (state.reader !== model.openId) state.reader = '';
   if (!model.chat) return;
   scrolled(model); // Load more messages if the loaded ones do not fill the viewport.
   markReadIfVisible(model);

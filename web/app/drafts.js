@@ -137,6 +137,15 @@ export class Drafts {
     if (!typed.text) typed.isPrivate = false;
   }
 
+  /** Returns the text of a draft that exists only in this browser, or ''. @param {string} key */
+  localText(key) {
+    return this.#typed.get(key)?.text.trim() ?? '';
+  }
+  /** The keys of all such drafts. */
+  get localKeys() {
+    return [...this.#typed.keys()];
+  }
+
   /** Keeps the typed text in this browser until it is sent or cleared. @param {string} chat */
   keepPrivate(chat) {
     const typed = this.#typed.get(chat);

@@ -9,16 +9,17 @@ import { openSearch } from './threads/open_search.js';
 import { retentionSection, timerSection } from './group_lifetime.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { isRemoved, muteItems } from './menus.js';
+import { tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { sanitizeName } from '../client/view/names.js';
 import { openChat } from './open.js';
 import { confirmLeave, TITLE_MAX } from './people.js';
 import { openMember } from './people/member_menu.js';
-import { openMenu, openPrompt } from './popup.js';
+import { openConfirm, openMenu, openPrompt } from './popup.js';
 import { pickImage, cropSquare } from './media/square_pictures.js';
 import { isAdminOrOwner, isPermitted, RANKS } from '../client/view/roles.js';
 import { avatar, avatarOf, showError } from './text.js';
 import { t } from '../client/view/texts.js';
-import { topicNotes } from './topic.js';
+import { topicButton, topicNotes } from './topic.js';
 import { authorLabel, senderLabel, presenceText, textOf, formatTimestamp } from '../client/view/format.js';
 
 export { followModeration } from './channels/moderation.js';
@@ -106,6 +107,7 @@ function head(model, chat) {
   return html`<section class="face">${avatarOf(model, chat)}<h3 id="group-name" dir="auto">${name}</h3>${model.isEmbedded ? nothing : topicNotes(chat)}
     <div class="actions">
       <button class="plain" type="button" ?hidden=${!canRename} @click=${(/** @type {Event} */ e) => rename(model, chat, at(e))}>${t.rename}</button>
+      ${model.isEmbedded ? nothing : topicButton(model, chat)}
       <button class="plain" type="button" aria-haspopup="menu" ?hidden=${!canRename || !uploadsEnabled(model)} @click=${(/** @type {Event} */ e) => openPicture(model, chat, at(e))}>${t.changePicture}</button>
       <button class="plain" type="button" aria-haspopup="menu" ?hidden=${isRemoved(model, 'mute', chat)} @click=${(/** @type {Event} */ e) => openMenu(model, { at: at(e), title: t.notifications }, muteItems(model, chat))}>${isMuted ? t.isMuted : t.mute}</button>
       <button class="plain" type="button" ?hidden=${!model.has('search') || isRemoved(model, 'search', chat)} @click=${() => openSearch(model, true)}>${t.search}</button>
@@ -265,6 +267,25 @@ function rules(model, chat) {
   return html`<section aria-labelledby="rules-title"><h3 id="rules-title">${t.whoMay}</h3>${rows}</section>`;
 }
 
+// ---- deletion ----
+
+/** Deletes a group or channel for everyone, and removes it from the owner's list. @param {Model} model @param {Chat} chat */
+async function deleteGroup(model, { id, tags }) {
+  const last = await model.client.deleteChat(id);
+  if (model.openId === id) openChat(model, '');
+  await model.client.tagChat(id, tagsAfterDeletion({ tags, last }));
+}
+
+/** @param {Model} model @param {Chat} chat */
+function deleteButton(model, chat) {
+  if (!model.has('delete-group') || chat.role !== 'owner' || chat.rules.locks?.deleting) return nothing;
+  const action = chat.channel ? t.deleteChannel : t.deleteGroup;
+  const question = { title: t.deleteGroupAsk(model.titleOf(chat)), text: t.deleteGroupEffect, action, isDanger: true };
+  const ask = () =>
+    openConfirm(model, question, () => deleteGroup(model, chat).catch((error) => showError(model, error)));
+  return html`<button id="delete-group" class="plain wide danger" type="button" @click=${ask}>${action}</button>`;
+}
+
 // ---- view ----
 
 /**
@@ -284,7 +305,7 @@ export function groupInfo(model, chat) {
   if (chat.role === 'none')
     return html`<div class="inside">${head(model, chat)}<p class="note">${chat.channel ? t.notInChannel : t.notInGroup}</p></div>`;
   const settings = html`${rules(model, chat)}${settingsSection(model, chat)}${model.isEmbedded ? '' : invitesSection(model, chat)}${bansSection(model, chat)}${timerSection(model, chat)}${retentionSection(model, chat)}
-    <button id="leave" class="plain wide danger" type="button" ?hidden=${isRemoved(model, 'leave', chat)} ?disabled=${Boolean(chat.rules.locks?.leaving)} @click=${() => confirmLeave(model, chat)}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>`;
+    <button id="leave" class="plain wide danger" type="button" ?hidden=${isRemoved(model, 'leave', chat)} ?disabled=${Boolean(chat.rules.locks?.leaving)} @click=${() => confirmLeave(model, chat)}>${chat.channel ? t.leaveChannel : t.leaveThis}</button>${deleteButton(model, chat)}`;
   // In a channel, put the member list last. It loads more members as the user scrolls, so a section below it would
   // be hard to reach.
   const sections = chat.channel

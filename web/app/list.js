@@ -8,7 +8,7 @@ import { openChat } from './open.js';
 import { RowWindow } from './row_window.js';
 import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
-import { threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
+import { draftRoots, draftSign, threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
 import { formatTimestamp } from '../client/view/format.js';
 import {
@@ -47,6 +47,9 @@ function preview(model, chat) {
   return sender ? withSender(sender, text) : text;
 }
 
+/** The chat's thread bar leads to such a draft. @param {Model} model @param {Chat} chat */
+const hasThreadDraft = (model, { id }) => model.hasThreads && draftRoots(model, id).length > 0;
+
 /** @param {Chat} chat */
 export const badge = (chat) =>
   isUnread(chat)
@@ -73,7 +76,7 @@ function row(model, chat, isStop, isMentioned) {
     ${avatarOf(model, chat, state)}
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(model, chat)}</div></div>
     <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
-      ${lockSign(chat)}${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
+      ${hasThreadDraft(model, chat) ? draftSign() : nothing}${lockSign(chat)}${isMuted(chat) ? sign(icon('bell-off'), t.muted) : nothing}${chat.pinned ? sign(icon('pin'), t.pinned) : nothing}
       ${isMentioned ? html`<span class="badge in-thread" role="img" aria-label=${t.mentionsYouInThread} title=${t.mentionsYouInThread}>${icon('message-square-text')}@</span>` : nothing}${threadBadges({ mentions: chat.mentions })}${badge(chat)}
     </div></div></button>`;
 }
@@ -94,6 +97,7 @@ function rowDeps(model, chat) {
     openId === chat.id,
     openId === chat.id || drafts.get(chat).text,
     waits,
+    hasThreadDraft(model, chat),
     isMuted(chat),
   ];
 }

@@ -6,6 +6,7 @@ import { startViews } from './elements/start.js';
 import { styles } from './elements/styles.js';
 import { hideForm, showForm } from './form.js';
 import { startKeptEdits } from './kept_edits.js';
+import { startKeptNames } from './kept_names.js';
 import { startKeptPolicies } from './kept_policies.js';
 import { chatList } from './list.js';
 import { html, render } from './lit.js';
@@ -94,6 +95,7 @@ async function start(login) {
   model.onChange(() => renderKeepingScroll(model, drawChat));
   startViews(model);
   startKeptEdits();
+  startKeptNames();
   startKeptPolicies();
   startNavigation(model);
   startRouter();

@@ -6,17 +6,18 @@ import { openThread, threadModule } from './threads/start.js';
 import { canSetTimer, openTimerMenu } from './disappearing.js';
 import { encryptionItem } from './encryption/start.js';
 import { canSetRetention, openRetentionMenu } from './retention.js';
+import { html } from './lit.js';
 import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
-import { peopleItems } from './people.js';
+import { openProfile, peopleItems } from './people.js';
 import { closeIfForMessage, openConfirm, openList, openMenu, openPrompt } from './popup.js';
 import { isPermitted } from '../client/view/roles.js';
 import { showError, showToast } from './text.js';
 import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
 import { t } from '../client/view/texts.js';
-import { errorMessage, textOf } from '../client/view/format.js';
+import { errorMessage, formatFullTime, textOf } from '../client/view/format.js';
 import { hasReacted, hasThread, messageActions, muteEndMs, REASON_MAX } from '../client/view/actions.js';
-import { isMuted } from '../client/view/chat_list.js';
+import { isMuted, isUnread } from '../client/view/chat_list.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -96,7 +97,7 @@ function forward(model, message, at) {
     openConfirm(model, { title: t.forwardAsk(model.fullTitleOf(to)), text, action: t.forwardNow }, () => send(to));
   openMenu(
     model,
-    { at, title: t.forwardTo },
+    { at, title: t.forwardTo, hasSearch: true },
     client.chats
       .filter(
         (to) => to.last && (to.kind === 'direct' || to.role !== 'none') && (!to.channel || isPermitted(to, 'post')),
@@ -251,6 +252,15 @@ function messageItems(model, chat, message, at) {
         icon: 'smile',
         run: () => showReactors(model, message, at),
       },
+    model.has('profiles') &&
+      chat.kind === 'group' &&
+      message.sender &&
+      message.sender !== model.me && {
+        id: 'profile',
+        label: t.viewProfile,
+        icon: 'user',
+        run: () => openProfile(model, chat, message.sender, at),
+      },
     may.report && { id: 'report', label: t.report, icon: 'flag', run: () => report(model, message, at) },
     (may.deleteForMe || may.deleteForAll) && {
       id: 'delete',
@@ -276,7 +286,9 @@ export function openMessageMenu(model, at, seq, how = {}) {
   const items = all.filter(({ id }) => id !== 'react');
   const row =
     items.length < all.length ? [...reactionItems(model, message), moreReactionsItem(model, message, at)] : [];
-  if (all.length > 0) openMenu(model, { at, ...how }, items, row);
+  // A touch screen cannot show the tooltip of the message's time.
+  const header = () => (how.byFinger ? html`<p class="sent-at">${formatFullTime(message.tsMs ?? 0)}</p>` : undefined);
+  if (all.length > 0) openMenu(model, { at, header, ...how }, items, row);
 }
 
 // ---- chat menu ----
@@ -286,6 +298,14 @@ function markUnread(model, { id }, seq) {
   // Close the chat first, because an open chat would be marked as read again immediately.
   if (model.openId === id) openChat(model, '');
   model.client.markUnread(id, true, seq).catch((error) => showError(model, error));
+}
+
+/** @param {Model} model @param {Chat} chat */
+function unreadItem(model, chat) {
+  if (!model.has('mark-read') || !isUnread(chat))
+    return { id: 'mark-unread', label: t.markUnread, icon: 'message-square-dot', run: () => markUnread(model, chat) };
+  const run = () => model.client.read(chat.id).catch((error) => showError(model, error));
+  return { id: 'mark-unread', label: t.markRead, icon: 'check-check', run };
 }
 
 /** @param {Model} model @param {Chat} chat */
@@ -316,7 +336,7 @@ function chatItems(model, chat, at) {
   return [
     searchItem,
     !model.isEmbedded && { id: 'link', label: t.copyAddress, icon: 'link', run: () => copyLink(model, id) },
-    { id: 'mark-unread', label: t.markUnread, icon: 'message-square-dot', run: () => markUnread(model, chat) },
+    unreadItem(model, chat),
     {
       id: 'pin-chat',
       label: pinned ? t.unpin : t.pin,

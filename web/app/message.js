@@ -27,13 +27,14 @@ import { isLoneEmoji } from '../client/view/text/parser.js';
 import { reactionChips } from './text/reactions.js';
 import { richText } from './text/rich_text.js';
 import { streamStatus } from './text/streaming.js';
-import { threadModule, threadSummary } from './threads/start.js';
+import { threadDraft, threadModule, threadSummary } from './threads/start.js';
 import { t } from '../client/view/texts.js';
 import {
   authorLabel,
   formatTime,
   formatDay,
   formatDeadline,
+  formatFullTime,
   describe,
   errorMessage,
   formatSize,
@@ -157,12 +158,13 @@ const bubble = ({
   reactions: below,
   link,
   time,
+  date,
   expiresMs,
   mark = '',
   after,
 }) => html`<div
   class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said" data-author=${author}></span>`}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
-  class="meta">${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
+  class="meta" title=${date ?? nothing}>${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
  * @param {Model} model
@@ -187,6 +189,7 @@ function stored(model, chat, message, isNext, root) {
     isNext && 'next',
   ];
   const time = isEdited(message) ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
+  const date = formatFullTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine && model.has('receipts') ? markOf(chat, message) : '';
   const withMark = `${expiresMs ? MARK_SPACE : ''}${time}${mark ? MARK_SPACE : ''}`;
   const link = root ? undefined : threadSummary(model, chat, message);
@@ -219,12 +222,14 @@ function stored(model, chat, message, isNext, root) {
       text: body(model, idOf(model, message), textOf(message), { time: link ? '' : withMark }),
       link,
       time,
+      date,
       mark,
     });
   return bubble({
     classes: [...classes, isEmoji && 'emoji', isPhoto && 'photo', !hasText && isTextLast && 'bare'],
     seq,
     time,
+    date,
     mark,
     root,
     sender: from,
@@ -432,6 +437,7 @@ function rowDeps(model, chat, line) {
         line.message.stream === 'open' && model.state(Pacer).version,
         line.isNext,
         line.message.replies && model.followed(line.message.seq),
+        threadDraft(model, chat.id, line.message.seq),
         names.version,
         line.message.sender === me && markOf(chat, line.message),
         state.whole.has(idOf(model, line.message)),

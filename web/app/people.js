@@ -3,8 +3,9 @@ import { Invitations, join } from './channels/joining.js';
 import { isRemoved } from './menus.js';
 import { tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { openChat, openPanel } from './open.js';
+import { groupModule } from './panel.js';
 import { openConfirm, openPrompt } from './popup.js';
-import { showError } from './text.js';
+import { showError, showToast } from './text.js';
 import { t } from '../client/view/texts.js';
 import { sanitizeName } from '../client/view/names.js';
 import { restrictionOf } from '../client/view/posting.js';
@@ -60,6 +61,13 @@ export function postingRestriction(model, chat) {
 }
 
 // ---- user actions ----
+
+/** @param {Model} model @param {Chat} chat @param {string} user @param {Element} at */
+export async function openProfile(model, chat, user, at) {
+  const views = await groupModule.load();
+  if (views) views.openMember(model, chat, user, at);
+  else showToast(model, model.loadProblem);
+}
 
 /**
  * @param {Model} model

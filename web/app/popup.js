@@ -84,14 +84,14 @@ function placeInElement(model, at) {
  * @param {Options} options
  * @param {import('./types.js').View} inside
  */
-export function openPopup(model, { at, point, title, byFinger = false }, inside) {
+export function openPopup(model, { at, point, title, header, byFinger = false }, inside) {
   if (model.signal.aborted) return; // the element was removed while the content loaded
   const state = model.state(State);
   const popup = model.dom.byId('popup');
   popup.close();
   state.content = () => nothing;
   draw(model); // clear the previous content, including typed input
-  state.content = () => html`${title ? html`<h2>${title}</h2>` : nothing}${inside()}`;
+  state.content = () => html`${header?.() ?? (title ? html`<h2>${title}</h2>` : nothing)}${inside()}`;
   draw(model);
   popup.setAttribute('aria-label', title ?? t.menu);
   for (const name of ['role', 'aria-describedby', 'style']) popup.removeAttribute(name);
@@ -125,8 +125,15 @@ const button = (
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
   data-user=${user ?? nothing} @click=${closeAnd(model, run)}>${picture ? icon(picture) : nothing}${user ? presenceDot(model.presenceOf(user)?.state) : ''}${symbol ?? label}</button>`;
 
+/** @param {Model} model @param {KeyboardEvent} e */
+function pickFirstOnEnter(model, e) {
+  if (e.key !== 'Enter' || isComposing(e)) return;
+  e.preventDefault(); // the key would also press the focused button of a confirmation that the item opens
+  menuButtons(model)[0]?.click();
+}
+
 /**
- * Renders the search box of a long menu. Enter activates the first match.
+ * Renders the search box of a menu.
  * @param {Model} model
  * @param {string} text
  * @param {OnText} look
@@ -137,11 +144,11 @@ const searchBox = (
   look,
 ) => html`<input id="seek" type="search" aria-label=${t.search} placeholder=${t.search} autocomplete="off" autocapitalize="none" .value=${text}
   @input=${(/** @type {Event} */ e) => look(/** @type {HTMLInputElement} */ (e.target).value)}
-  @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !isComposing(e) && menuButtons(model)[0]?.click()}>`;
+  @keydown=${(/** @type {KeyboardEvent} */ e) => pickFirstOnEnter(model, e)}>`;
 
 /**
  * @param {Model} model
- * @param {Options} options
+ * @param {import('./types.js').MenuOptions} options
  * @param {(Item | false | undefined | '' | null)[]} items Falsy items are skipped.
  * @param {Item[]} [first] Short items, shown in a row at the top.
  */
@@ -151,22 +158,23 @@ export function openMenu(model, options, items, first = []) {
       ? html`<div class="row" role="group" aria-label=${t.reactions}>${first.map((item) => button(model, item))}</div>`
       : nothing;
   const all = /** @type {Item[]} */ (items.filter(Boolean));
-  const isLong = all.length > LONG;
+  const hasSearch = options.hasSearch || all.length > LONG;
   let text = '';
   const look = (/** @type {string} */ now) => {
     text = now;
     draw(model);
   };
-  const found = () => (text.trim() ? all.filter(({ label }) => matchesQuery(label, text)) : all);
-  openPopup(
-    model,
-    options,
-    () =>
-      html`${isLong ? searchBox(model, text, look) : nothing}<div class="menu" role="menu">${row}${found().map((item) => button(model, item))}</div>`,
-  );
-  if (isLong && matchMedia('(pointer: coarse)').matches)
+  openPopup(model, options, () => {
+    const found = text.trim() ? all.filter(({ label }) => matchesQuery(label, text)) : all;
+    const menu =
+      text && found.length === 0
+        ? html`<p class="no-chats" role="status">${t.nothingCalled(text)}</p>`
+        : html`<div class="menu" role="menu">${row}${found.map((item) => button(model, item))}</div>`;
+    return html`${hasSearch ? searchBox(model, text, look) : nothing}${menu}`;
+  });
+  if (hasSearch && matchMedia('(pointer: coarse)').matches)
     // Focus the first item, not the search box, so that the on-screen keyboard does not cover the list.
-    menuButtons(model)[0].focus();
+    menuButtons(model)[0]?.focus();
 }
 
 /**

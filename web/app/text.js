@@ -41,6 +41,9 @@ export function viewsOf(model, part) {
 export const missingPart = (model, { failures }) =>
   failures > 0 ? html`<p class="no-chats" role="alert">${model.loadProblem}</p>` : undefined;
 
+/** Renders a progress indicator in the middle of the nearest positioned element. */
+export const spinner = () => html`<div class="spinner" role="progressbar" aria-label=${t.loading}></div>`;
+
 // ---- avatars ----
 
 const DOTS = new Set(['online', 'away', 'busy']);

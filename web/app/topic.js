@@ -1,8 +1,14 @@
-// A chat's topic and purpose, which the importer stores in its metadata. The embedded elements do not show them.
+// A chat's topic and purpose, which are keys of its metadata. The embedded elements do not show them.
 import { html, nothing } from './lit.js';
+import { openPrompt } from './popup.js';
+import { showError } from './text.js';
 import { sanitizeName } from '../client/view/names.js';
+import { isPermitted } from '../client/view/roles.js';
+import { t } from '../client/view/texts.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
+
+const TOPIC_MAX = 250; // characters
 
 /** Metadata can have any type, and members can set it. @param {Chat | undefined} chat @param {string} key */
 function textAt(chat, key) {
@@ -16,6 +22,21 @@ export function topicLine(chat) {
   return topic
     ? html`<p id="topic" class="topic" slot="header-actions" dir="auto" title=${topic}>${topic}</p>`
     : nothing;
+}
+
+/** Renders the info panel's button. @param {import('./view_model.js').Model} model @param {Chat} chat */
+export function topicButton(model, chat) {
+  if (chat.kind !== 'group' || !isPermitted(chat, 'rename') || chat.rules.locks?.chatMetadata) return nothing;
+  const save = (/** @type {string} */ text) => {
+    const { topic: _, ...others } = model.client.chat(chat.id)?.metadata ?? {}; // an update replaces all keys
+    const topic = sanitizeName(text);
+    model.client.setMetadata(chat.id, topic ? { ...others, topic } : others).catch((error) => showError(model, error));
+  };
+  const note = () => (chat.encrypted ? t.sendUnencryptedEffect : '');
+  const prompt = { label: t.topic, action: t.save, max: TOPIC_MAX, value: textAt(chat, 'topic'), note };
+  const open = (/** @type {Event} */ e) =>
+    openPrompt(model, { at: /** @type {Element} */ (e.currentTarget), title: t.topic }, prompt, save);
+  return html`<button id="edit-topic" class="plain" type="button" @click=${open}>${t.topic}</button>`;
 }
 
 /** Returns the whole topic and purpose for the info panel. @param {Chat} chat */

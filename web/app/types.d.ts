@@ -72,6 +72,8 @@ export interface BubbleParts {
   extra?: Content;
   expiresMs?: number;
   time: string;
+  /** The complete date and time, for a tooltip. */
+  date?: string;
   seq?: number;
   /** The root of the thread, if the bubble is in the thread panel. */
   root?: number;
@@ -106,7 +108,13 @@ export interface PopupOptions {
   /** The position of a right click. It takes precedence over the anchor's position. */
   point?: { x: number; y: number };
   title?: string;
+  /** Renders content in place of the title, which then only labels the dialog. */
+  header?: View;
   byFinger?: boolean;
+}
+export interface MenuOptions extends PopupOptions {
+  /** Shows the search box even if the menu is short. */
+  hasSearch?: boolean;
 }
 export interface Confirmation {
   /** The question. */

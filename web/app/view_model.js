@@ -61,6 +61,8 @@ export class Model {
   isOnScreen = true;
   toast = '';
   names = new Names((name, user) => t.withId(name, user));
+  /** @type {Map<string, string>} Group ID -> its last known name. The server erases the name of a deleted group. */
+  groupNames = new Map();
   drafts = new Drafts();
   /** The page is visible and the user is not idle. */
   isActive = false;
@@ -339,7 +341,7 @@ export class Model {
       this.changed();
     });
     this.listen('chats', (chats) => {
-      for (const chat of chats) this.names.learnChat(chat, client.me.contacts);
+      for (const chat of chats) this.#learnChat(chat);
       this.#followMark();
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
@@ -392,7 +394,13 @@ export class Model {
     this.wasOffline = connection.state === 'offline';
     this.names.learn(user, connection.server?.name, connection.server?.serverTimeMs ?? 0);
     this.names.setContacts(me.contacts);
-    for (const chat of chats) this.names.learnChat(chat, me.contacts);
+    for (const chat of chats) this.#learnChat(chat);
+  }
+
+  /** @param {Chat} chat */
+  #learnChat(chat) {
+    this.names.learnChat(chat, this.client.me.contacts);
+    if (chat.kind === 'group' && chat.role !== 'none') this.groupNames.set(chat.id, titleOf(this, chat));
   }
 
   /** Moves the divider if the user marks the open chat as unread, on any device. */
@@ -426,7 +434,7 @@ export class Model {
 
   /** @param {Chat} chat */
   titleOf(chat) {
-    return titleOf(this, chat);
+    return (chat.deleted && this.groupNames.get(chat.id)) || titleOf(this, chat);
   }
 
   /**

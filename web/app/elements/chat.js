@@ -4,7 +4,7 @@ import { chatView, renderKeepingScroll } from '../conversation.js';
 import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { PendingChat, placeholderId } from '../pending_chat.js';
-import { showToast } from '../text.js';
+import { showToast, spinner } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../../client/view/texts.js';
 import { openThread, selectedThreads } from '../threads/start.js';
@@ -102,9 +102,10 @@ export class ParleyChat extends ParleyElement {
 
   /** @param {Model} model */
   view(model) {
-    return !model.shownChat && (this.chat || this.peer)
-      ? html`<p class="nothing" role="status">${model.state(Lookup).problem}</p>`
-      : chatView(model);
+    if (model.shownChat || !(this.chat || this.peer)) return chatView(model);
+    const { problem } = model.state(Lookup);
+    const isLoading = !problem && !model.wasOffline && model.client.connection.state !== 'closed';
+    return html`<p class="nothing" role="status">${problem}</p>${isLoading ? spinner() : ''}`;
   }
 
   get #chatKey() {

@@ -21,6 +21,8 @@ import { isInDoubt, isRefused, storageOf, storagesOf } from './tenant.js';
 /** The attribute `no-NAME` turns a feature off. */
 const FEATURES =
   'emoji events files formulas header info previews reactions receipts replies search threads typing voice'.split(' ');
+/** These features are off without the attribute `NAME`. */
+const OPTIONAL = ['delete-group', 'mark-read', 'profiles'];
 const RETRY_MS = 1000; // first delay after the token function fails; doubles on each failure
 const RETRY_MAX_MS = 30000;
 
@@ -39,6 +41,7 @@ export class ParleyElement extends Base {
     'theme',
     'threads',
     'thread',
+    ...OPTIONAL,
     ...FEATURES.map((name) => `no-${name}`),
   ];
 
@@ -308,7 +311,10 @@ export class ParleyElement extends Base {
   /** Applies the attributes and renders everything again. @protected */
   refresh() {
     if (!this.#model) return;
-    this.#model.disabled = new Set(FEATURES.filter((name) => this.isSet(`no-${name}`)));
+    this.#model.disabled = new Set([
+      ...FEATURES.filter((name) => this.isSet(`no-${name}`)),
+      ...OPTIONAL.filter((name) => !this.isSet(name)),
+    ]);
     this.#model.selectActions = this.#actions ?? undefined;
     this.#model.redraw();
   }

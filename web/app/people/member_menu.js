@@ -1,9 +1,11 @@
-// The menu of a member of a group or channel. It loads on demand, with the info panel.
+// The profile and the menu of a member of a group or channel. It loads on demand, with the info panel.
 import { banItems, forgetMember } from '../channels/moderation.js';
 import { presenceText } from '../../client/view/format.js';
+import { addStyles } from '../elements/styles.js';
+import { html } from '../lit.js';
 import { blockItem, contactItems } from '../people.js';
 import { openConfirm, openMenu } from '../popup.js';
-import { showError } from '../text.js';
+import { avatar, showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { memberActions } from '../../client/view/member_actions.js';
 import { messageUser } from './direct_chat.js';
@@ -11,6 +13,23 @@ import { messageUser } from './direct_chat.js';
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Chat} Chat */
 /** @typedef {import('../../client/index.js').Role} Role */
+
+const STYLES = `
+.profile-card { display: flex; align-items: center; gap: .8rem; padding: 1rem; border-bottom: 1px solid var(--line); }
+.profile-card .avatar { width: 56px; height: 56px; font-size: 1.4rem; }
+.profile-card .who { display: grid; min-width: 0; }
+.popup .profile-card h2 { padding: 0; font-size: 1.05rem; }
+.profile-card .state { white-space: normal; overflow-wrap: anywhere; }`;
+
+/** presence.js subscribes to the user in `data-user`. @param {Model} model @param {string} user @param {Role} [role] */
+function profileCard(model, user, role = 'none') {
+  addStyles(STYLES);
+  const name = model.names.of(user);
+  const person = model.presenceOf(user);
+  const facts = [name !== user && user, t.roles[role], model.names.isGuest(user) && t.guest].filter(Boolean);
+  return html`<div class="profile-card" data-user=${user}>${avatar(model, { id: user, name, state: person?.state })}
+    <div class="who"><h2 dir="auto">${name}</h2><span class="state">${facts.join(' · ')}</span><span class="state">${presenceText(person)}</span></div></div>`;
+}
 
 /**
  * @param {Model} model
@@ -57,5 +76,6 @@ export function openMember(model, chat, user, at) {
   ];
   const items = model.offer(all, { menu: 'member', chat, user });
   const title = [name, presenceText(model.presenceOf(user))].filter(Boolean).join(', ');
-  if (items.length > 0) openMenu(model, { at, title }, items);
+  const header = model.has('profiles') ? () => profileCard(model, user, role) : undefined;
+  if (items.length > 0) openMenu(model, { at, title, header }, items);
 }

@@ -7,7 +7,7 @@ import { openPopup } from '../popup.js';
 import { direction, t } from '../../client/view/texts.js';
 import { ActiveThreads } from './active.js';
 import { threadPreview } from './preview.js';
-import { openRoot, openThread, threadBadges, unreadThreads } from './start.js';
+import { draftRoots, openRoot, openThread, threadBadges, unreadThreads } from './start.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
@@ -15,6 +15,7 @@ const STYLES = `
 .thread-bar { flex: none; display: flex; align-items: center; gap: .4rem; color: var(--link); }
 .thread-bar b { font-weight: 600; }
 .thread-bar .newest { overflow: hidden; text-overflow: ellipsis; color: var(--soft); }
+.thread-bar em { color: var(--bad); font-style: normal; }
 .popup:has(.active-threads) { width: 22rem; }
 .active-threads { padding: 0 0 .3rem; }
 .active-threads li { height: auto; content-visibility: visible; }
@@ -45,13 +46,19 @@ function row(model, item) {
   };
   return html`<li><button type="button" @click=${open}>
     <div class="middle"><div class="title" dir="auto">${root}</div><div class="preview" dir="auto">${reply}</div></div>
-    <div class="side"><time>${formatTimestamp(item.lastMs)}</time><div class="signs">${threadBadges(model.followed(item.thread))}</div></div></button></li>`;
+    <div class="side"><time>${item.lastMs ? formatTimestamp(item.lastMs) : ''}</time><div class="signs">${threadBadges(model.followed(item.thread))}</div></div></button></li>`;
+}
+
+/** Returns the active threads, followed by the others that have a draft. @param {Model} model */
+function itemsOf(model) {
+  const { items } = model.state(ActiveThreads);
+  const others = draftRoots(model, model.openId).filter((root) => !items.some(({ thread }) => thread === root));
+  return [...items, ...others.map((thread) => ({ chat: model.openId, thread, lastSeq: thread, lastMs: 0 }))];
 }
 
 /** Shows the newest reply in the chat, and opens its thread, or the list if there are several. @param {Model} model */
 function activeBar(model) {
-  const active = model.state(ActiveThreads);
-  const { items } = active;
+  const items = itemsOf(model);
   if (items.length === 0) return nothing;
   const open = (/** @type {Event} */ e) => {
     if (items.length === 1) return openThread(model, items[0].thread);
@@ -62,7 +69,7 @@ function activeBar(model) {
       { at, point: { x: direction === 'rtl' ? right : left, y: bottom }, title: t.activeThreads },
       () =>
         html`<ul class="chats active-threads">${repeat(
-          active.items,
+          itemsOf(model),
           ({ thread }) => thread,
           (item) => row(model, item),
         )}</ul>`,

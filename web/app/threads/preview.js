@@ -1,8 +1,10 @@
-// The two lines by which a list shows a thread: its root and its newest reply, each with its author.
+// The two lines by which a list shows a thread: its root and the user's draft, or else its newest reply.
 import { authorLabel, textOf } from '../../client/view/format.js';
+import { html } from '../lit.js';
 import { withSender } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { hasVanished } from '../../client/view/lines.js';
+import { threadDraft } from './start.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
@@ -26,8 +28,10 @@ export function threadPreview(model, { chat, thread, lastSeq }) {
   const before = shown.get(key) ?? lastSeq;
   if (before < lastSeq) model.pins.delete(`${chat} ${before}`); // the cache would otherwise keep every reply
   shown.set(key, Math.max(before, lastSeq));
+  const draft = threadDraft(model, chat, thread);
+  const reply = lastSeq > thread ? previewOf(model, model.messageAt(chat, lastSeq)) : t.replyCount(0);
   return {
     root: previewOf(model, model.messageAt(chat, thread)) || t.thread,
-    reply: lastSeq > thread ? previewOf(model, model.messageAt(chat, lastSeq)) : t.replyCount(0),
+    reply: draft ? html`<em>${t.draft}</em> ${draft}` : reply,
   };
 }

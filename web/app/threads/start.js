@@ -5,6 +5,7 @@ import { offerFocus } from '../focus.js';
 import { formatTimestamp } from '../../client/view/format.js';
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
+import { threadKey } from '../media/files.js';
 import { isRemoved } from '../menus.js';
 import { isWide, openPanel } from '../open.js';
 import { showToast, viewsOf } from '../text.js';
@@ -47,6 +48,20 @@ export const threadBadges = ({ unread, mentions } = {}) =>
       : nothing
   }`;
 
+/** Returns a thread's draft, or '' while its composer shows it. @param {Model} model @param {string} chat @param {number} root */
+export const threadDraft = (model, chat, root) =>
+  chat === model.openId && root === openRoot(model) ? '' : model.drafts.localText(threadKey(chat, root));
+
+/** Returns the roots of a chat's threads that have a draft. @param {Model} model @param {string} chat */
+export const draftRoots = (model, chat) =>
+  model.drafts.localKeys.flatMap((key) => {
+    const root = Number(key.slice(chat.length));
+    return key === threadKey(chat, root) && threadDraft(model, chat, root) ? root : [];
+  });
+
+export const draftSign = () =>
+  html`<span class="sign draft-sign" role="img" aria-label=${t.threadDraft} title=${t.threadDraft}>${icon('pencil')}</span>`;
+
 /** @param {Model} model @param {Message} root */
 export const replyCount = (model, { replies = 0, deletedReplies = 0 }) =>
   model.hasThreads ? replies - deletedReplies : replies;
@@ -60,10 +75,12 @@ export const replyCount = (model, { replies = 0, deletedReplies = 0 }) =>
 export function threadSummary(model, chat, root) {
   const { hasThreads } = model;
   const count = replyCount(model, root);
-  if (!count || !model.has('threads') || (!hasThreads && isRemoved(model, 'thread', chat, root))) return undefined;
+  const draft = threadDraft(model, chat.id, root.seq);
+  if (!(count || draft) || !model.has('threads') || (!hasThreads && isRemoved(model, 'thread', chat, root)))
+    return undefined;
   const lastMs = hasThreads && root.lastReplyMs;
   return html`<button class="thread-link" type="button" title=${t.allReplies} @click=${() => openThread(model, root.seq)}>${icon('message-square-text')}<b>${t.replyCount(count)}</b>
-    ${threadBadges(model.followed(root.seq))} ${lastMs ? html`<time>${t.lastReply(formatTimestamp(lastMs))}</time>` : nothing}</button>`;
+    ${draft ? draftSign() : nothing}${threadBadges(model.followed(root.seq))} ${lastMs ? html`<time>${t.lastReply(formatTimestamp(lastMs))}</time>` : nothing}</button>`;
 }
 
 /** Returns the threads with unread replies, newest first. @param {Model} model @param {string} [id] Only this chat's. */

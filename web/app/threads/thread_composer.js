@@ -45,6 +45,8 @@ function write(model, key, change) {
   model.drafts.write(asChat(key), change);
   if (model.isPersistent && model.drafts.writeLocally(asChat(key), change)) unsaved.delete(key);
   else unsaved.add(key);
+  // A <parley-chat-list> marks the draft too, and gets no storage event from its own page.
+  if (model.showsMessages) for (const list of model.siblings) if (!list.showsMessages) write(list, key, change);
   model.changed();
 }
 

@@ -20,6 +20,9 @@ export type Feature =
   | 'typing'
   | 'voice';
 
+/** An attribute with one of these names turns that feature on. */
+export type OptionalFeature = 'delete-group' | 'mark-read' | 'profiles';
+
 /** A JWT, or a function that fetches a new one from your backend. */
 export type Token = string | (() => string | Promise<string>);
 
@@ -70,10 +73,12 @@ type ChatActionId =
 type MemberActionId = 'message-user' | 'contact' | 'role' | 'remove-member' | 'restrict' | 'block';
 /** The built-in actions. Variants of an action, such as muting and unmuting, share an ID. */
 export type ActionId = MessageActionId | ChatActionId | MemberActionId;
+/** The built-in actions that need an `OptionalFeature`. */
+export type OptionalActionId = 'profile';
 
 /** An item of a menu. */
 export interface Action {
-  id: ActionId | (string & {});
+  id: ActionId | OptionalActionId | (string & {});
   label: string;
   run: () => void;
   /** Shows the item in the color of destructive actions. */

@@ -4,7 +4,15 @@
  */
 import type { HTMLAttributes, ReactElement, ReactNode, RefAttributes } from 'react';
 import type { Client, Message, Metadata } from '../index.js';
-import type { CreateChat, Feature, ParleyChat, ParleyChatList, SelectActions, Token } from './index.js';
+import type {
+  CreateChat,
+  Feature,
+  OptionalFeature,
+  ParleyChat,
+  ParleyChatList,
+  SelectActions,
+  Token,
+} from './index.js';
 
 /** Returns a card, or nothing. It must not call React's hooks itself, but the components that it returns can. */
 export type RenderCard<M = Metadata> = (message: Message<M>) => ReactNode;
@@ -12,7 +20,7 @@ export type RenderCard<M = Metadata> = (message: Message<M>) => ReactNode;
 /** The element's properties and attributes. A handler receives the `detail` of its event. */
 export interface SharedProps<M extends Metadata = Metadata>
   extends Omit<HTMLAttributes<HTMLElement>, 'onError'>,
-    Partial<Record<`no-${Feature | 'formulas'}`, boolean>> {
+    Partial<Record<`no-${Feature | 'formulas'}` | OptionalFeature, boolean>> {
   client?: Client<M>;
   url?: string;
   token?: Token;

@@ -12,7 +12,7 @@ export const isDeletedFromList = ({ role, tags, last }) =>
 
 /**
  * Returns the chat's tags, plus the tag that marks the chat as deleted.
- * @param {Chat} chat
+ * @param {{tags: Chat['tags'], last?: {seq: number} | null}} chat
  */
 export const tagsAfterDeletion = ({ tags, last }) => [
   ...tags.filter((tag) => !tag.startsWith(PREFIX)),

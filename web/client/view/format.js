@@ -92,6 +92,9 @@ export function formatDay(ms, now = Date.now()) {
  */
 export const isSameDay = (a, b) => midnight(a) === midnight(b);
 
+/** Formats a moment with its weekday, date, year and time. @param {number} ms */
+export const formatFullTime = (ms) => `${formats.dayOfYear.format(ms)} · ${formatTime(ms)}`;
+
 /** Formats the time at which a ban or an invite link expires. @param {number} ms */
 export const formatDeadline = (ms) => `${formats.date.format(ms)} ${formatTime(ms)}`;
 

@@ -58,7 +58,7 @@ function flatten(node) {
   const text = node.tag === 'formula' ? (node.detail ?? '') : node.children.map(flatten).join('');
   if (!node.isBlock) return text;
   // One line cannot show the layout of a block, so the block keeps its marker.
-  const marker = node.tag === 'blockquote' ? '>' : /^(li|pre)$/.test(node.tag) && node.detail;
+  const marker = node.tag === 'blockquote' ? '>' : node.tag === 'li' && node.detail;
   return marker ? `\n${marker} ${text}\n` : `\n${text}\n`;
 }
 
