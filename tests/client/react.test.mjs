@@ -6,6 +6,7 @@ import { setImmediate as settled } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { ParleyError } from '../../web/client/errors.js';
+import { History } from '../../web/client/history.js';
 import { Listeners } from '../../web/client/listeners.js';
 import { Client } from '../../web/client/node.js';
 import { Conversation } from '../../web/client/react/conversation.js';
@@ -13,6 +14,7 @@ import { directoryOf } from '../../web/client/react/directory.js';
 import { Drafts } from '../../web/client/react/drafts.js';
 import { memberListOf } from '../../web/client/react/member_list.js';
 import { FileUrlStore } from '../../web/client/react/file_url.js';
+import { activeThreadsStore, rootStore } from '../../web/client/react/subscriptions.js';
 import { openChat, typeIn } from '../../web/client/open_chats.js';
 import { watchUsers } from '../../web/client/watched_users.js';
 import { Screens } from '../../web/client/screens.js';
@@ -518,4 +520,102 @@ test('a member list loads in pages, follows the chat, and recovers from errors',
   await emit('reset');
   await refuse('denied');
   assert.deepEqual(shown(), []);
+});
+
+// ---- failed loads ----
+
+/** Replaces setTimeout. Returns a function that ends all pauses, and resolves with their lengths. */
+function holdTimers(t) {
+  const timers = new Set();
+  t.mock.method(globalThis, 'clearTimeout', (timer) => timers.delete(timer));
+  t.mock.method(globalThis, 'setTimeout', (run, ms) => {
+    const timer = { run, ms };
+    timers.add(timer);
+    return timer;
+  });
+  return async () => {
+    await settled();
+    const due = [...timers];
+    timers.clear();
+    for (const { run } of due) run();
+    await settled();
+    return due.map(({ ms }) => ms);
+  };
+}
+
+const STORES = {
+  useMessages: (client) => new Conversation(client, 'g'),
+  useMembers: (client) => memberListOf(client, 'g'),
+  useThreadRoot: (client) => rootStore(client, 'g', 1),
+  useActiveThreads: (client) => activeThreadsStore(client, 'g'),
+  useFile: (client) => new FileUrlStore(client, { chat: 'g', seq: 1, attachment: { ref: 'r' } }),
+  'the root of useThread': (client) => {
+    client.history = async () => ({ messages: [], hasMore: false });
+    return new Conversation(client, 'g', undefined, undefined, 1);
+  },
+};
+
+for (const [name, create] of Object.entries(STORES))
+  test(`${name} repeats a load only after a temporary error, and only while it is mounted`, async (t) => {
+    const endPauses = holdTimers(t);
+    const { client, asked, emit } = clientWithPeople(true);
+    const ask = () => client.request();
+    Object.assign(client, { pending: [], history: ask, threadRoot: ask, activeThreads: ask, fileUrl: ask });
+    const store = create(client);
+    async function fail(error) {
+      await settled();
+      asked.at(-1).fail(new ParleyError(error));
+      return endPauses();
+    }
+    let unmount = store.subscribe(() => {});
+    t.after(() => unmount());
+    await fail({ name: 'offline' });
+    assert.equal(asked.length, 2, 'the connection has stayed up');
+    const [pause] = await fail({ name: 'rate_limited', code: 400, afterMs: 90000 });
+    assert.ok(pause >= 90000, `${pause} ms`);
+
+    client.connection = { state: 'offline', live: false };
+    await fail({ name: 'offline' });
+    assert.equal(asked.length, 3);
+    await emit('connection', { state: 'online', live: true });
+    assert.equal(asked.length, 4);
+    assert.deepEqual(await fail({ name: 'denied', code: 203 }), []);
+
+    unmount();
+    unmount = store.subscribe(() => {});
+    await settled();
+    asked[4].fail(new ParleyError({ name: 'busy', code: 401 }));
+    await settled();
+    unmount();
+    assert.deepEqual(await endPauses(), []);
+  });
+
+test("a page that stands in for the server's is requested again", async (t) => {
+  const endPauses = holdTimers(t);
+  const { conversation, loads, respond, bodies } = mount();
+  loads[0].done({ messages: [message(4)], hasMore: true, fallback: true });
+  await endPauses();
+  await respond(1, [3, 4], true);
+  conversation.loadOlder();
+  loads[2].done({ messages: [], hasMore: true, fallback: true });
+  await endPauses();
+  await respond(3, [1, 2]);
+  assert.deepEqual([bodies(), await endPauses()], [['1', '2', '3', '4'], []]);
+});
+
+test("the engine marks every kind of page that stands in for the server's", async () => {
+  async function isMarked(options, { isComplete = false, channel = false } = {}) {
+    const messages = [message(4)];
+    const history = new History({
+      cache: new Map([['c', { head: 4, from: 4, own: {}, channel }]]),
+      messages: { read: async () => ({ messages, hasMore: true, isComplete }), thread: async () => messages },
+      fetchPage: () => Promise.reject(new ParleyError({ name: 'offline' })),
+    });
+    return Boolean((await history.page('c', options)).fallback);
+  }
+  for (const options of [{}, { before: 4 }, { after: 1 }, { around: 4 }, { thread: 1 }])
+    assert.ok(await isMarked(options), JSON.stringify(options));
+  assert.ok(await isMarked({}, { isComplete: true, channel: true }));
+  assert.ok(!(await isMarked({}, { isComplete: true })));
+  assert.ok(!(await isMarked({ around: 4 }, { isComplete: true })));
 });

@@ -12,6 +12,7 @@ import { t } from '../client/view/texts.js';
 /** @typedef {import('./login.js').Login} Login */
 /** @typedef {import('./accounts.js').ApiError} Refusal */
 
+const OPTIONS_RETRY_MS = 5000;
 export const PASSWORD_MIN = 8;
 const ACCOUNTS_SETTING = '    accounts = on';
 
@@ -146,7 +147,20 @@ export async function showForm(then, options = {}) {
   ({ accounts, signUp } = await fetchLoginOptions());
   set({ problem: options.problem ?? '', isBusy: false, isNew: false });
   showInvitation();
+  retryOptions();
   addEventListener('hashchange', showInvitation);
   if (accounts && options.user) model.dom.byId('user').value = options.user;
   model.dom.byId(!accounts ? 'token' : options.user ? 'password' : 'user').focus();
+}
+
+/** Until the server responds, the form accepts only a token. It stays that way once the user has entered one. */
+async function retryOptions() {
+  while (accounts === undefined) {
+    await new Promise((done) => setTimeout(done, OPTIONS_RETRY_MS));
+    const options = await fetchLoginOptions();
+    if (model.dom.byId('login').hidden || model.dom.byId('token')?.value !== '') return;
+    ({ accounts, signUp } = options);
+    draw();
+    showInvitation();
+  }
 }

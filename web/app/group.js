@@ -202,7 +202,7 @@ const PAGE = 200; // members per page
 function followSubscribers(model, { id, memberCount, role, rules }) {
   const state = model.state(State);
   const now = `${id} ${memberCount} ${role} ${rules.listSubscribers}`;
-  if (now !== state.counted && (model.members.get(id)?.size ?? 0) <= PAGE) model.members.load(id);
+  if (now !== state.counted && (model.members.get(id)?.size ?? 0) <= PAGE) model.loadMembers();
   state.counted = now;
 }
 

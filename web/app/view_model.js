@@ -6,10 +6,12 @@ import { openChat } from '../client/open_chats.js';
 import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
 import { Conversions } from './encryption/conversions.js';
+import { findMessage } from '../client/view/find_message.js';
 import { Members } from '../client/view/members.js';
 import { Memo } from './memo.js';
 import { Names } from '../client/view/names.js';
 import { allows } from '../client/view/policies.js';
+import { isTemporary, RepeatedLoad } from '../client/view/retry.js';
 import { storage } from './storage.js';
 import { ownerIn } from './tenant_storages.js';
 import { importModule, OnDemand } from './text/on_demand.js';
@@ -56,6 +58,8 @@ export class Model {
   siblings = new Set();
   /** @type {Set<ReturnType<typeof setTimeout>>} */
   #timers = new Set();
+  /** @type {Map<string, RepeatedLoad>} */
+  #loads = new Map();
   tenantStorage = ''; // see tenant_storages.js
   showsMessages = true; // false for a chat list on its own
   isOnScreen = true;
@@ -284,6 +288,17 @@ export class Model {
     const timer = setTimeout(() => this.#timers.delete(timer) && run(), ms);
     this.#timers.add(timer);
   }
+  /**
+   * Runs a load, and repeats it after temporary errors until the model closes.
+   * @param {string} name A later load with this name replaces it.
+   * @param {() => Promise<unknown>} load It must check that it is still wanted.
+   */
+  async keepLoading(name, load) {
+    if (this.signal.aborted) return;
+    const repeated = this.#loads.get(name) ?? new RepeatedLoad(this.client);
+    this.#loads.set(name, repeated);
+    await repeated.start(load);
+  }
   /** Releases everything that the model and its views hold. The client stays connected. */
   close() {
     this.open('');
@@ -292,6 +307,7 @@ export class Model {
     this.#lifetime.abort();
     for (const release of this.#releases.splice(0)) release();
     for (const timer of this.#timers) clearTimeout(timer);
+    for (const load of this.#loads.values()) load.stop();
     this.dom.roots = [];
   }
 
@@ -471,8 +487,14 @@ export class Model {
     this.#releaseChat ??= openChat(client, id, PAGE);
     this.typing = [];
     this.readBy = { seq: 0, count: 0 };
-    if (chat?.kind === 'group' || !this.names.isKnown(chat?.peer ?? '')) this.members.load(id);
+    if (chat?.kind === 'group' || !this.names.isKnown(chat?.peer ?? '')) this.loadMembers();
     await this.#begin(at);
+  }
+
+  /** Loads the first page of the open chat's members. */
+  loadMembers() {
+    const id = this.openId;
+    return this.keepLoading('members', async () => id === this.openId && this.members.loadPage(id));
   }
 
   #leave() {
@@ -549,8 +571,7 @@ export class Model {
       else timeline.replace(messages, hasMore);
     } catch (error) {
       timeline.failLoad(); // for example, the user has left the chat
-      if (timeline === this.timeline && ['offline', 'unavailable'].includes(/** @type {Error} */ (error).name))
-        this.#recordMissing(where, 0, true);
+      if (timeline === this.timeline && isTemporary(error)) this.#recordMissing(where, 0, true);
     }
     this.changed();
   }
@@ -590,7 +611,7 @@ export class Model {
     await this.#loading;
     if (!this.openId || timeline !== this.timeline) return;
     this.isMissing = this.isEndMissing = this.#isOld = false;
-    if (this.chat?.kind === 'group' && !this.members.has(this.openId)) this.members.load(this.openId);
+    if (this.chat?.kind === 'group' && !this.members.has(this.openId)) this.loadMembers();
     const at = this.isFollowed ? 0 : this.inView().seq;
     await this.#load(at ? { around: at, limit: 4 * PAGE } : {});
   }
@@ -668,14 +689,17 @@ export class Model {
       pins.set(key, message ?? null);
       this.changed();
     };
-    this.fetchMessage(chat, seq).then(take, () => pins.delete(key));
+    this.fetchMessage(chat, seq).then(take, (error) => {
+      pins.delete(key); // the next render asks again
+      if (isTemporary(error) && this.client.connection.live) this.after(RETRY_MS, () => this.changed());
+    });
   }
 
   /** Returns a message, which may be a thread-only reply. @param {string} chat @param {number} seq */
   async fetchMessage(chat, seq) {
     if (this.hasThreads) return this.client.threadRoot(chat, seq); // finds any message, also outside the stored range
-    const { messages } = await fullHistory(this.client, chat, { around: seq, limit: 10 });
-    return messages.find((one) => one.seq === seq);
+    const page = await fullHistory(this.client, chat, { around: seq, limit: 10 });
+    return findMessage(page, (one) => one.seq === seq);
   }
 
   // ---- messages ----

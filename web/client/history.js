@@ -41,7 +41,8 @@ export class History {
     const isBehind = record?.head && (around || (before ? before - 1 : (record.last?.seq ?? 0))) > record.head;
     // A channel is also read from the server first. Reactions in a channel create no chat entries, so only the server
     // has the current counts.
-    if (messagesOnly || isBehind || record?.channel || record?.role === 'none' || record?.own.left) {
+    const asksServer = messagesOnly || isBehind || record?.channel || record?.role === 'none' || record?.own.left;
+    if (asksServer) {
       try {
         return await this.#remote(fields);
       } catch (error) {
@@ -49,6 +50,7 @@ export class History {
       }
     }
     const found = await (around ? this.#around(chat, around, limit) : this.#range(chat, { before, after, limit }));
+    if (asksServer && found.from === 'device') found.fallback = true;
     return messagesOnly ? { ...found, messages: found.messages.filter(isMessage) } : found;
   }
 
@@ -65,7 +67,7 @@ export class History {
       const start = after === undefined ? Math.max(0, found.length - skipped - limit) : 0;
       const isComplete = all[0].seq === thread && all.length > (all[0].replies ?? 0);
       const hasMore = !isComplete || (after === undefined ? start > 0 : found.length > limit);
-      return { messages: found.slice(start, start + limit), hasMore, from: 'device' };
+      return { messages: found.slice(start, start + limit), hasMore, from: 'device', fallback: true };
     }
   }
 
@@ -98,6 +100,7 @@ export class History {
       }
     } catch (error) {
       if (!isOffline(error)) throw error;
+      return { messages: local.messages, hasMore: local.hasMore, from, fallback: true };
     }
     return { messages: local.messages, hasMore: local.hasMore, from };
   }
@@ -111,7 +114,7 @@ export class History {
     const local = { messages: [...older.messages, ...newer.messages], hasMore: older.hasMore, from: 'device' };
     if (older.isComplete && newer.isComplete) return local;
     return this.#remote({ chat, around: seq, limit }, local.messages.length > 0).catch((error) => {
-      if (local.messages.length > 0 && isOffline(error)) return local;
+      if (local.messages.length > 0 && isOffline(error)) return { ...local, fallback: true };
       throw error;
     });
   }

@@ -410,6 +410,8 @@ export interface History<M = Metadata> {
   hasMore: boolean;
   /** `device` if the page was served from local storage alone. */
   from: 'device' | 'server';
+  /** The server was needed but unavailable, so the page may lack messages or changes. Request it again later. */
+  fallback?: boolean;
   /** With `@parley/client/offline`: the page is not on the device, so it has only the chat's last message. */
   incomplete?: boolean;
 }

@@ -73,8 +73,8 @@ export function followModeration(/** @type {Model} */ model) {
   const id = chat && panel === 'group' && isAdminOrOwner(chat) && client.connection.live ? chat.id : '';
   if (id === state.lists.chat) return;
   state.lists = noLists(id);
-  // Ignore errors, because the panel is usable without the lists.
-  if (id) Promise.all([loadInvites(model), loadBans(model)]).catch(() => {});
+  // Errors are not shown, because the panel is usable without the lists.
+  if (id) model.keepLoading('moderation', () => Promise.all([loadInvites(model), loadBans(model)]));
 }
 
 // ---- invite links ----

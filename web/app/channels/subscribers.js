@@ -11,7 +11,7 @@ export function startSubscribers(/** @type {Model} */ model) {
   let channel = ''; // ID of the open chat if it is a channel; otherwise ''
   model.onChange(() => {
     const { chat } = model;
-    if (chat?.id === channel && !chat.channel) model.members.load(channel);
+    if (chat?.id === channel && !chat.channel) model.loadMembers();
     channel = chat?.channel ? chat.id : '';
   });
 }

@@ -10,6 +10,7 @@ import { t } from '../../client/view/texts.js';
 import { openThread, selectedThreads } from '../threads/start.js';
 import { Cards } from './cards.js';
 import { ParleyElement } from './element.js';
+import { isTemporary } from '../../client/view/retry.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 
@@ -138,7 +139,8 @@ export class ParleyChat extends ParleyElement {
     if (key !== lookup.key) Object.assign(lookup, new Lookup(), { key });
     this.#updatePending(model);
     const isMissing = !model.shownChat && (chat || peer);
-    if (isMissing && client.connection.live && !lookup.isAsked) this.#askServer(model, lookup);
+    if (isMissing && client.connection.live && !lookup.isAsked)
+      model.keepLoading('lookup', async () => key === lookup.key && !model.shownChat && this.#askServer(model, lookup));
   }
 
   /** Opens the thread that the attribute or a list names, once its chat is open. @param {Model} model */
@@ -233,8 +235,10 @@ export class ParleyChat extends ParleyElement {
       this.refresh();
     } catch (error) {
       if (signal.aborted || key !== lookup.key) return;
-      lookup.problem = chat || !canCreateChats ? t.chatNotFound : errorMessage(/** @type {Error} */ (error));
+      const isMissing = !isTemporary(error) && (chat || !canCreateChats);
+      lookup.problem = isMissing ? t.chatNotFound : errorMessage(/** @type {Error} */ (error));
       this.report(error);
+      throw error;
     }
   }
 }

@@ -28,7 +28,7 @@ export class Recovery {
     this.#model = model;
     this.#keys = model.client.encryption;
     this.#savedName = `recovery ${model.owner}`;
-    const refresh = () => this.refresh().catch(() => {}); // repeated at the next connection
+    const refresh = () => model.keepLoading('recovery', () => this.refresh());
     model.listen('encryption', refresh);
     model.listen('connection', ({ live }) => live && refresh());
     addEventListener('storage', ({ key }) => key === this.#savedName && refresh(), { signal: model.signal });

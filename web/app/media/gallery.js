@@ -45,6 +45,7 @@ class Gallery {
     this.#model = model;
     model.listen('message', (message) => this.history?.update(message));
     model.listen('changed', (message) => this.history?.update(message));
+    model.listen('connection', ({ live }) => void (live && this.history?.hasFailed && this.show(this.tab, this.count)));
     model.listen('reset', () => this.#forget());
     model.listen('gap', ({ chat }) => void (chat === this.history?.chat && this.#forget()));
     model.onChange(() => model.openId !== this.history?.chat && this.#forget());

@@ -189,6 +189,11 @@ class Viewer {
 
   /** Adds the key, swipe and zoom listeners until `signal` aborts. */
   listen(/** @type {AbortSignal} */ signal) {
+    const off = this.#model.client.on(
+      'connection',
+      ({ live }) => void (live && this.hasFailed && this.show(this.item)),
+    );
+    signal.addEventListener('abort', off);
     const viewer = this.#model.dom.byId('viewer');
     const zoom = new Zoom(/** @type {HTMLElement} */ (viewer.querySelector('.file')), signal);
     this.zoom = zoom;

@@ -4,6 +4,7 @@ import { openChat } from '../open.js';
 import { showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { parseFragment, urlOf } from './address.js';
+import { isTemporary } from '../../client/view/retry.js';
 
 /** @typedef {import('./address.js').Address} Address */
 
@@ -16,10 +17,13 @@ let waiting = null;
 /**
  * Opens a chat that is not in the user's list, which succeeds only if it is public.
  * @param {Address} address
+ * @param {string} from The chat that must still be open.
  */
-async function visit({ chat, seq }) {
-  const from = model.openId;
-  const found = await model.client.peek({ chat }).catch(() => null);
+async function visit({ chat, seq }, from) {
+  if (model.openId !== from) return;
+  const found = await model.client.peek({ chat }).catch((error) => {
+    if (isTemporary(error)) throw error;
+  });
   if (model.openId !== from) return;
   if (!found) showToast(model, t.chatNotFound);
   else if (model.client.chat(chat)) openChat(model, chat, seq);
@@ -34,7 +38,7 @@ function openWaiting() {
   waiting = null;
   if (model.openId !== from) return; // the user has opened another chat meanwhile
   if (isKnown) openChat(model, to.chat, to.seq);
-  else visit(to);
+  else model.keepLoading('link', () => visit(to, from));
 }
 
 /** @param {Address} to */

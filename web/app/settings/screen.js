@@ -14,6 +14,7 @@ import { devices, loadDevices } from './devices.js';
 import { notifications } from './notifications.js';
 import { privacy } from './privacy.js';
 import { profile } from './profile.js';
+import { ParleyError } from '../../client/errors.js';
 
 /**
  * A section's optional `load` runs when the section opens, and fetches the data that it shows.
@@ -40,10 +41,19 @@ const dialog = /** @type {HTMLDialogElement} */ (model.dom.byId('settings'));
 let section = SECTIONS[0];
 let isInSection = false; // on a phone: true to show the section, false to show the list
 
+/** Shows an error, and also rejects with it. @param {Section} chosen */
+async function loadSection(chosen) {
+  if (!chosen.load || chosen !== section || !dialog.open) return;
+  if (!model.client.connection.live) throw new ParleyError({ name: 'offline' });
+  const loading = chosen.load();
+  report(model, loading);
+  await loading;
+}
+
 /** @param {Section} chosen */
 function select(chosen) {
   [section, isInSection, outcome.text] = [chosen, true, ''];
-  if (chosen.load && model.client.connection.live) report(model, chosen.load());
+  model.keepLoading('settings', () => loadSection(chosen));
   draw();
   model.dom.byId('settings-section').focus();
 }

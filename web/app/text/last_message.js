@@ -1,5 +1,6 @@
 // Finds the message that the chat list previews. This is the chat's last one, unless the user has removed that one with
 // "Delete for me". Does not use the DOM.
+import { findMessage } from '../../client/view/find_message.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */
@@ -37,11 +38,10 @@ export function lastVisible(model, { id, last }) {
   if (searches.get(id)?.before === last.seq) return searches.get(id)?.message;
   const search = { before: last.seq };
   searches.set(id, search);
-  model.client.history(id, { before: last.seq, limit: LOOK_BACK, messagesOnly: true }).then(
-    ({ messages }) => {
-      Object.assign(search, { message: messages.findLast(({ hidden }) => !hidden) });
-      model.redraw();
-    },
-    () => {}, // the next connection searches again
-  );
+  model.keepLoading(`preview ${id}`, async () => {
+    if (searches.get(id) !== search) return;
+    const page = await model.client.history(id, { before: last.seq, limit: LOOK_BACK, messagesOnly: true });
+    Object.assign(search, { message: findMessage(page, ({ hidden }) => !hidden) });
+    model.redraw();
+  });
 }

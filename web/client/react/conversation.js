@@ -1,6 +1,7 @@
 // An external store for React's useSyncExternalStore() that holds the messages of one chat, or the replies of one
 // thread. It loads pages of history and updates them from the client's events.
 import { isNoAccess, isOffline } from '../errors.js';
+import { isTemporary, Retry } from '../view/retry.js';
 import { reusing } from './identity.js';
 
 /**
@@ -66,6 +67,8 @@ export class Conversation {
   #updates = null;
   #isCurrent = false; // true if the newest page was requested after the client had caught up with the server
   #isIncomplete = false;
+  #needsReload = false; // the server was unavailable for all or part of the list's last load
+  #retry;
   #hasGap = false; // the list may lack messages between the loaded ones
   #loadedAccess = ''; // the value of #access when the last load began
 
@@ -83,6 +86,7 @@ export class Conversation {
     this.#thread = thread;
     this.#around = around || undefined;
     this.#client = client;
+    this.#retry = new Retry(client);
     this.#chat = chat ?? '';
     this.#limit = limit;
     this.#state = { messages: [], hasMore: false, hasNewer: false, loading: Boolean(chat), error: null };
@@ -107,7 +111,7 @@ export class Conversation {
       client.on('connection', ({ state, live }) => {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
         const isRetry = state === 'connecting' && this.#isIncomplete;
-        if (isFirst || isRetry || (live && !this.#isCurrent)) this.#load();
+        if (isFirst || isRetry || (live && (this.#needsReload || !this.#isCurrent))) this.#load();
       }),
       client.on('chats', (chats) => {
         if (chats.some(({ id }) => id === this.#chat) && (isOffline(this.#state.error) || this.#isOutdated))
@@ -117,6 +121,7 @@ export class Conversation {
     if (client.connection.state !== 'closed') this.#load();
     return () => {
       for (const remove of removers) remove();
+      this.#retry.cancel();
       this.#updates = null;
       this.#hasGap = true;
     };
@@ -133,9 +138,8 @@ export class Conversation {
   };
 
   loadNewest = async () => {
-    const { messages, hasNewer, loading } = this.#state;
-    const isFull = messages.length + (this.#limit ?? PAGE) > this.#maxMessages;
-    const mayEndEarly = loading && (this.#around || isFull); // when the running load ends
+    const { hasNewer, loading } = this.#state;
+    const mayEndEarly = loading && (this.#around || this.#isFull); // when the running load ends
     if (!hasNewer && !mayEndEarly) return;
     this.#around = undefined;
     await this.#restart();
@@ -151,6 +155,11 @@ export class Conversation {
   #restart() {
     this.#hasGap = true;
     return this.#load();
+  }
+
+  // True if another page would displace messages.
+  get #isFull() {
+    return this.#state.messages.length + (this.#limit ?? PAGE) > this.#maxMessages;
   }
 
   // What the chat list says about the user's access to the chat.
@@ -238,9 +247,13 @@ export class Conversation {
       this.#set({ thread: root, root: undefined });
       return this.#restart();
     }
-    if (this.#thread && isFirst) await this.#loadRoot(this.#thread, result.page?.messages[0], updates);
+    const rootError =
+      this.#thread && isFirst && (await this.#loadRoot(this.#thread, result.page?.messages[0], updates));
     if (this.#updates !== updates) return;
     this.#updates = null;
+    const failure = result.error ?? rootError;
+    if (isFirst) this.#needsReload = Boolean(result.page?.fallback) || isTemporary(failure);
+    this.#planRetry(result.page, failure, before ? this.loadOlder : this.loadNewer);
     if (!result.page) {
       const { error } = result;
       const isRejected = error.code > 0 && !isOffline(error);
@@ -279,6 +292,17 @@ export class Conversation {
   }
 
   /**
+   * @param {Page | null} page @param {unknown} error Of the load that has ended.
+   * @param {() => unknown} loadMore Repeats it, if it was meant to add a page.
+   */
+  #planRetry(page, error, loadMore) {
+    const lacksPage = !page || (page.fallback && page.messages.length === 0);
+    if (this.#needsReload) this.#retry.schedule(() => this.#updates || this.#load(), error);
+    else if (lacksPage) this.#retry.schedule(() => this.#isFull || loadMore(), error);
+    else this.#retry.cancel();
+  }
+
+  /**
    * Adds pages on both sides until the page covers the list that it replaces, because the user may be reading any part.
    * @param {Page} page @param {number} newest @param {Update[]} updates The load's.
    */
@@ -291,22 +315,33 @@ export class Conversation {
     while (page.hasMore && first() > from && this.#updates === updates) {
       const older = await this.#page({ before: first() }, newest);
       page = { ...page, messages: [...older.messages, ...page.messages], hasMore: older.hasMore };
+      page.fallback ||= older.fallback;
       if (older.messages.length === 0) break;
     }
     while (this.#around && last() < to && this.#updates === updates) {
-      const { messages: newer, hasMore, endsEarly } = await this.#page({ after: last() }, newest);
+      const { messages: newer, hasMore, endsEarly, fallback } = await this.#page({ after: last() }, newest);
       page = { ...page, messages: [...page.messages, ...newer], endsEarly: hasMore && endsEarly };
+      page.fallback ||= fallback;
       if (newer.length === 0) break;
     }
     return page;
   }
 
-  /** @param {number} thread @param {Message | undefined} first Of the page. @param {Update[]} updates The load's. */
+  /**
+   * @param {number} thread @param {Message | undefined} first Of the page. @param {Update[]} updates The load's.
+   * @returns {Promise<unknown>} The error, if the root has not loaded.
+   */
   async #loadRoot(thread, first, updates) {
-    const root =
-      first?.seq === thread ? first : await this.#client.threadRoot(this.#chat, thread).catch(() => undefined);
+    let root;
+    let failure;
+    try {
+      root = first?.seq === thread ? first : await this.#client.threadRoot(this.#chat, thread);
+    } catch (error) {
+      failure = error;
+    }
     const isChanged = updates.some(({ message, isNew }) => !isNew && message.seq === thread);
     if (this.#updates === updates && !isChanged) this.#set({ root });
+    return failure;
   }
 
   /**

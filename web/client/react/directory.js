@@ -2,13 +2,12 @@
 // for photos, so it also works offline.
 import { isLocalImage } from '../view/avatars.js';
 import { Names } from '../view/names.js';
+import { isTemporary } from '../view/retry.js';
 
 /** @typedef {import('../index.js').Client} Client */
 /** @typedef {import('./people_types.js').People} Lookup */
 
-/** After these errors, a later lookup of a profile may succeed. */
-const TEMPORARY = ['offline', 'closed', 'rate_limited', 'busy', 'unavailable'];
-const PAUSE_MS = 60000; // delay after such an error, for example at the rate limit
+const PAUSE_MS = 60000; // delay after a temporary error, for example at the rate limit
 
 /** The isolates keep a right-to-left name from reordering the ID. @type {(name: string, user: string) => string} */
 let labelFormat = (name, user) => (/^[ -\u058f]*$/.test(name) ? `${name} (${user})` : `\u2068${name}\u2069 (${user})`);
@@ -178,7 +177,7 @@ export class Directory {
       if (user !== client.user) this.names.setGuest(user, guest); // the user's own card has no mark
       this.names.setAvatar(user, isLocalImage({ client }, largeAvatar) ? largeAvatar : '');
     } catch (error) {
-      if (TEMPORARY.includes(/** @type {Error} */ (error).name)) {
+      if (isTemporary(error)) {
         if (client.connection.live) this.#pause();
         return;
       }

@@ -1,5 +1,6 @@
 // An external store for useFile(): the URL of one sent or pending file.
-import { isOffline, ParleyError } from '../errors.js';
+import { ParleyError } from '../errors.js';
+import { Retry } from '../view/retry.js';
 
 /**
  * @typedef {import('../index.js').Client & Partial<Pick<PhoneClient, FileMethod>>} Client
@@ -44,6 +45,7 @@ export class FileUrlStore {
   #client;
   #source;
   #loader;
+  #retry;
   /** @type {State} */
   #state;
   /** @type {(() => void) | undefined} */
@@ -57,6 +59,7 @@ export class FileUrlStore {
    */
   constructor(client, source, loader = loadFile, url) {
     this.#loader = loader;
+    this.#retry = new Retry(client);
     this.#client = client;
     this.#source = source;
     this.#state = { url, loading: Boolean(source) && !url, error: null };
@@ -86,14 +89,14 @@ export class FileUrlStore {
   /** Supports one subscriber at a time. @param {() => void} changed */
   subscribe = (changed) => {
     this.#changed = changed;
-    const off = this.#client.on('connection', ({ state, live }) => {
-      const { error } = this.#state;
-      if ((live && isOffline(error)) || (state !== 'closed' && error?.name === 'closed')) this.retry();
+    const off = this.#client.on('connection', ({ state }) => {
+      if (state !== 'closed' && this.#state.error?.name === 'closed') this.retry();
     });
     if (!this.#state.url) this.retry();
     else if (this.#state.url.startsWith('file:')) this.#load(); // a sent file has left the outbox's folder
     return () => {
       off();
+      this.#retry.cancel();
       this.#version++;
       if (!this.#release) return;
       this.#release();
@@ -117,6 +120,7 @@ export class FileUrlStore {
       else release?.();
     } catch (error) {
       if (version !== this.#version || this.#isAboutToBeReplaced()) return;
+      this.#retry.schedule(() => this.#state.error && this.retry(), error);
       this.#set({ url: undefined, loading: false, error: /** @type {import('../index.js').ParleyError} */ (error) });
     }
   }

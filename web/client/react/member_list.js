@@ -2,6 +2,7 @@
 // stores the start of the list, which is shown until the server responds.
 import { isNoAccess } from '../errors.js';
 import { Members } from '../view/members.js';
+import { Retry } from '../view/retry.js';
 import { directoryOf } from './directory.js';
 
 /** @typedef {import('../index.js').Client} Client */
@@ -35,6 +36,7 @@ export class MemberList {
   #chat;
   #members;
   #directory;
+  #retry;
   /** @type {import('../offline/member_rows.js').StoredMembers | undefined} */
   #storage;
   /** @type {Pick<State, 'members' | 'hasMore'> | undefined} The stored list, until the server has responded. */
@@ -60,6 +62,7 @@ export class MemberList {
   constructor(client, chat) {
     this.#client = client;
     this.#chat = chat;
+    this.#retry = new Retry(client);
     this.#storage = /** @type {any} */ (client).storedMembers;
     const directory = directoryOf(client);
     this.#directory = directory;
@@ -97,6 +100,7 @@ export class MemberList {
   #listen() {
     const client = this.#client;
     this.#removers = [
+      () => this.#retry.cancel(),
       client.on('message', (message) => this.#apply(message)),
       client.on('chats', () => this.#publish()), // for the count
       client.on('gap', ({ chat }) => {
@@ -185,6 +189,8 @@ export class MemberList {
     this.#error = null;
     this.#loading = this.#loadPages().then(() => {
       this.#loading = undefined;
+      if (this.#error && this.#subscribers.size > 0) this.#retry.schedule(() => this.#load(), this.#error);
+      else this.#retry.cancel();
       this.#publish();
     });
     this.#publish();

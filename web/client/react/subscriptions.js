@@ -1,6 +1,7 @@
 // Typing indicators, presence, the roots of threads and a chat's active threads as external stores for React.
 import { isNoAccess } from '../errors.js';
 import { watchRoot } from '../threads/watch.js';
+import { RepeatedLoad, Retry } from '../view/retry.js';
 import { watchUsers } from '../watched_users.js';
 
 /** @typedef {import('../index.js').Client} Client */
@@ -66,7 +67,7 @@ export function presenceStore(client, users) {
 export function rootStore(client, chat, thread) {
   /** @type {import('../index.js').Message | undefined} */
   let root;
-  let version = 0; // a later load or change discards the result of a running load
+  const loading = new RepeatedLoad(client);
   let isLoaded = false;
   return {
     initial: undefined,
@@ -74,16 +75,12 @@ export function rootStore(client, chat, thread) {
     subscribe(changed) {
       const set = (/** @type {typeof root} */ message) => {
         [root, isLoaded] = [message, true];
-        version++;
+        loading.stop(); // its result may be older
         changed();
       };
       const load = () => {
-        const own = ++version;
         isLoaded = false;
-        client.threadRoot(chat, thread).then(
-          (message) => own === version && set(message),
-          () => {}, // the next change of the connection tries again
-        );
+        loading.start((isCurrent) => client.threadRoot(chat, thread).then((message) => isCurrent() && set(message)));
       };
       const removers = [
         client.on('changed', (message) => message.chat === chat && message.seq === thread && set(message)),
@@ -91,6 +88,7 @@ export function rootStore(client, chat, thread) {
         client.on('gap', (gap) => gap.chat === chat && load()),
         client.on('reset', load),
         watchRoot(client, chat, thread),
+        () => loading.stop(),
       ];
       load();
       return () => {
@@ -115,6 +113,7 @@ export function activeThreadsStore(client, chat, limit) {
       let isSubscribed = true;
       let isLoading = false;
       let isOutdated = false;
+      const retry = new Retry(client);
       const set = (/** @type {typeof threads} */ list) => {
         threads = list;
         changed();
@@ -126,8 +125,15 @@ export function activeThreadsStore(client, chat, limit) {
         isLoading = true;
         while (isOutdated && isSubscribed && client.connection.live) {
           isOutdated = false;
-          const list = await client.activeThreads(chat, { limit }).catch((error) => (isNoAccess(error) ? [] : threads));
-          if (isSubscribed) set(list);
+          try {
+            const list = await client.activeThreads(chat, { limit });
+            retry.cancel();
+            if (isSubscribed) set(list);
+          } catch (error) {
+            if (!isSubscribed) return;
+            if (isNoAccess(error)) set([]);
+            retry.schedule(() => isLoading || load(), error);
+          }
         }
         isLoading = false;
       };
@@ -147,6 +153,7 @@ export function activeThreadsStore(client, chat, limit) {
       load();
       return () => {
         isSubscribed = false;
+        retry.cancel();
         for (const remove of removers) remove();
       };
     },

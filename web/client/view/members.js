@@ -60,14 +60,22 @@ export class Members extends Map {
   }
 
   /**
+   * Like loadPage(), but ignores errors. The request fails if the user has left the chat, for example.
+   * @param {string} id
+   * @param {string} [after]
+   */
+  load(id, after) {
+    return this.loadPage(id, after).catch(() => {});
+  }
+
+  /**
    * Loads a page of members.
    * @param {string} id
    * @param {string} [after] The pagination cursor; '' for the first page.
    */
-  async load(id, after = '') {
-    // The request fails if the user has left the chat; `page` is then null.
-    const page = await this.#model.client.members(id, after ? { after } : {}).catch(() => null);
-    if (!page || (after && after !== this.ends.get(id))) return;
+  async loadPage(id, after = '') {
+    const page = await this.#model.client.members(id, after ? { after } : {});
+    if (after && after !== this.ends.get(id)) return;
     const members = new Map(after ? this.get(id) : []);
     for (const { user, role, name, alias, app, guest } of page.members ?? []) {
       if (app) this.#apps.add(user);

@@ -1,6 +1,7 @@
 // The recovery key: saving it, unlocking this device with it, and replacing it through a reset.
 import { useEffect, useState } from 'react';
 import { useClient, useConnection } from '../../../react/index.js';
+import { RepeatedLoad } from '../../../view/retry.js';
 import { errorMessage } from '../../../view/format.js';
 import { useServices, useTexts } from '../contexts.js';
 import { useOverlay } from '../overlay/contexts.js';
@@ -38,16 +39,13 @@ function useIsUnsaved() {
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new connection repeats a check that has failed
   useEffect(() => {
     if (status.state !== 'ready') return;
-    let isCurrent = true;
-    async function check() {
+    const check = new RepeatedLoad(client);
+    check.start(async (isCurrent) => {
       const own = await ownKeyOf(client);
       const saved = await savedIdentities(storage, client);
-      if (isCurrent) setUnsaved(own && !saved.includes(own.identity) ? own.identity : '');
-    }
-    check().catch(() => {});
-    return () => {
-      isCurrent = false;
-    };
+      if (isCurrent()) setUnsaved(own && !saved.includes(own.identity) ? own.identity : '');
+    });
+    return () => check.stop();
   }, [client, storage, status, live]);
   return status.state === 'ready' && unsaved !== '' && unsaved !== savedIdentity;
 }

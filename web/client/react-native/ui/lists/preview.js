@@ -2,9 +2,11 @@
 import { useEffect, useState } from 'react';
 import { useClient, useDraft } from '../../../react/index.js';
 import { previewOf } from '../../../view/chat_list.js';
+import { findMessage } from '../../../view/find_message.js';
 import { textOf } from '../../../view/format.js';
 import { markOf } from '../../../view/marks.js';
 import { isImage } from '../../../view/media/attachments.js';
+import { RepeatedLoad } from '../../../view/retry.js';
 import { useFeature, useTexts } from '../contexts.js';
 import { useRowViewer } from './row_viewer.js';
 
@@ -32,12 +34,16 @@ function useLastVisible({ id, last }) {
   const [found, setFound] = useState(/** @type {{before: number, message?: Message}} */ ({ before: 0 }));
   useEffect(() => {
     if (!before) return;
+    const loading = new RepeatedLoad(client);
     const search = () =>
-      client.history(id, { before, limit: LOOK_BACK, messagesOnly: true }).then(
-        ({ messages }) => setFound({ before, message: messages.findLast(({ hidden }) => !hidden) }),
-        () => {}, // the next connection searches again
-      );
+      loading.start(async (isCurrent) => {
+        const page = await client.history(id, { before, limit: LOOK_BACK, messagesOnly: true });
+        if (!isCurrent()) return;
+        setFound({ before }); // the previous result may have been hidden since
+        setFound({ before, message: findMessage(page, ({ hidden }) => !hidden) });
+      });
     const removers = [
+      () => loading.stop(),
       client.on('changed', ({ chat }) => void (chat === id && search())),
       client.on('connection', ({ live }) => void (live && search())),
     ];

@@ -1,5 +1,7 @@
-import { useCallback, useEffect, useState } from 'react';
+import { useCallback, useEffect, useMemo, useState } from 'react';
 import { useClient } from '../../../react/index.js';
+import { findMessage } from '../../../view/find_message.js';
+import { Retry } from '../../../view/retry.js';
 
 /**
  * @typedef {import('../../../index.js').Client} Client
@@ -10,8 +12,8 @@ import { useClient } from '../../../react/index.js';
 /** @param {Client} client @param {string} chat @param {number} seq */
 async function fetchMessage(client, chat, seq) {
   if (client.threadsAvailable) return client.threadRoot(chat, seq); // it also finds a reply that is not in the timeline
-  const { messages } = await client.history(chat, { before: seq + 1, limit: 1 });
-  return messages.find((message) => message.seq === seq);
+  const page = await client.history(chat, { before: seq + 1, limit: 1 });
+  return findMessage(page, (message) => message.seq === seq);
 }
 
 /** Loads one message, and follows its changes, such as a deletion. @param {string} chat @param {number} seq */
@@ -19,6 +21,12 @@ export function useMessage(chat, seq) {
   const client = useClient();
   const [state, setState] = useState(/** @type {State} */ ({ isLoading: true }));
   const retry = useCallback(() => setState((old) => (old.message ? old : { isLoading: true })), []);
+
+  const repetition = useMemo(() => new Retry(client), [client]);
+  useEffect(() => () => repetition.cancel(), [repetition]);
+  useEffect(() => {
+    if (state.error) repetition.schedule(retry, state.error);
+  }, [repetition, retry, state]);
 
   useEffect(() => {
     if (!state.isLoading) return;
