@@ -213,6 +213,22 @@ test('a mention from any page survives a start offline, and a draft waits for th
   assert.deepEqual((await arrival(online, 'Hi @crowd99')).mentions, ['crowd99']);
 });
 
+test('a subscriber mentions the author of a loaded post, with a Japanese keyboard', async (t) => {
+  const author = await enter(t, 'sub1');
+  await author.setName('Taro');
+  const { chat } = await bob.createChannel('Hall', ['sub1', 'sub2']);
+  await bob.setRules(chat, { post: 'member' });
+  await author.send({ chat, body: 'Who has the key?' });
+  const phone = await open(t, 'sub2', { chat });
+  await phone.see('Answer');
+  await phone.type(INPUT, '＠ｔａ');
+  await phone.see({ role: 'button', label: 'Taro' });
+  await phone.type(INPUT, 'ｒｏ　はい');
+  await phone.tap(SEND);
+  const sent = async () => (await author.history(chat)).messages.find(({ sender }) => sender === 'sub2');
+  assert.deepEqual((await phone.until('the post is stored', sent)).mentions, ['sub1']);
+});
+
 test('mentions are suggested at the cursor, and an edit keeps them and the draft', async (t) => {
   const { chat } = await bob.createGroup('Team', ['eve', 'fay']);
   await bob.setRole(chat, 'eve', 'admin');

@@ -14,6 +14,7 @@ import { OnDemand } from '../../web/app/text/on_demand.js';
 import { Pacer } from '../../web/app/text/pacer.js';
 import { isLoneEmoji, trimBlankLines } from '../../web/client/view/text/parser.js';
 import { findReactors } from '../../web/app/text/reactors.js';
+import { mentionable, mentionHighlighter, mentionsOf, suggestMentions } from '../../web/client/view/text/mentions.js';
 
 const build = new URL('../../build/', import.meta.url);
 const parse = createParser(createRequire(new URL('page/', build))('markdown-it'));
@@ -508,4 +509,38 @@ test('a document with too many levels, cells or copies of an address is shown as
   const links = `[a]: https://x.example/${'a'.repeat(1000)}\n\n${'[a] '.repeat(1000)}`;
   for (const text of [`${'>'.repeat(50)} a`, `${'*'.repeat(200)}a${'*'.repeat(200)}`, table, links])
     assert.deepEqual(parseDocument(text), [text]);
+});
+
+const VIEWER = { me: 'me', names: { publicOf: (user) => ({ taro: '山田　太郎', ken: 'Ｋｅｎｊｉ' })[user] ?? user } };
+const OWN_GROUP = { kind: 'group', role: 'owner', rules: {} };
+
+test('full-width characters mention, suggest and highlight like their ASCII forms', () => {
+  const context = { viewer: VIEWER, chat: OWN_GROUP, members: ['bob', 'taro', 'ken'] };
+  const sent = (text) => mentionsOf(context, {}, text, false);
+  assert.deepEqual(sent('＠Ｂｏｂ　と＠山田 太郎さん、@kenji').mentions, ['bob', 'taro', 'ken']);
+  assert.deepEqual(sent('＠ａｌｌ　ａｎｎ＠ｂｏｂ　＠ｂｏｂｂｙ'), { mentions: [], mentionAll: true });
+  assert.deepEqual(['ねえ＠ｂｏ', '＠　'].map(begunMention), ['bo', undefined]);
+  const highlight = mentionHighlighter(VIEWER, { mentions: ['bob'] }, (text) => [text]);
+  assert.deepEqual(highlight('㍿＠ｂｏｂ！'), ['㍿', ['＠ｂｏｂ'], '！']);
+});
+
+test('@channel and @here suggest @all where it is allowed, unless they name a member', () => {
+  const offers = (typed, members = [], threadOnly = false) =>
+    suggestMentions(VIEWER, OWN_GROUP, members, typed, 6, threadOnly).map(({ text }) => text);
+  for (const typed of ['channel', 'Here', 'cha']) assert.deepEqual(offers(typed), ['@all '], typed);
+  assert.deepEqual([offers('h'), offers('here', ['here']), offers('here', [], true)], [[], [], []]);
+});
+
+test('loaded messages supply the members that an incomplete list lacks', () => {
+  const messages = [
+    { kind: 'added', sender: 'ann', users: ['bob', 'cat', 'dan'] },
+    { kind: 'text', sender: 'cat' },
+    { kind: 'left', sender: 'cat' },
+    { kind: 'removed', sender: 'ann', users: ['dan'] },
+    { kind: 'text', sender: 'eve' },
+  ].map((one, seq) => ({ ...one, seq }));
+  const users = (chat, isComplete) => mentionable(chat, { users: ['ann', 'zoe'], isComplete }, messages).join();
+  assert.equal(users({}, false), 'eve,ann,bob,zoe');
+  assert.equal(users({ channel: true }, true), 'eve,ann,bob,zoe');
+  assert.equal(users({}, true), 'ann,zoe');
 });

@@ -17,7 +17,7 @@ import { keepScroll } from './scroll.js';
 import { showError, showToast } from './text.js';
 import { handleComposerKey } from './text/composer_keys.js';
 import { emojiButton, expandShortcode } from './text/emoji.js';
-import { mentionsIn } from './text/mentions.js';
+import { arrivalOfMembers, mentionsIn } from './text/mentions.js';
 import { trimBlankLines } from '../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from './text/suggestions.js';
 import { t } from '../client/view/texts.js';
@@ -222,7 +222,7 @@ export function saveEdit(model, chat, editing, key = chat.id) {
   model.changed();
   const old = model.find(seq);
   if (old && text === (old.body ?? '')) return;
-  const options = { ...mentionsIn(model, chat, text, threadOnly), messageId };
+  const options = { ...mentionsIn(model, chat, text, threadOnly, old), messageId };
   if (model.conversions.stateOf({ chat: chat.id })) {
     const fields = { chat: chat.id, seq, body: text, ...options };
     return void model.unsent.submit({ id: model.newMessageId(), type: 'message.edit', fields, atMs: Date.now() });
@@ -265,7 +265,7 @@ export function resizeTextarea(model, id = 'text') {
 }
 
 /** @param {Model} model @param {Chat} chat */
-function submit(model, chat) {
+function submit(model, chat, hasWaited = false) {
   const editing = model.edits.get(chat.id);
   if (editing) return saveEdit(model, chat, editing);
   const draft = model.drafts.get(chat);
@@ -273,6 +273,9 @@ function submit(model, chat) {
   const text = trimBlankLines(draft.text);
   const reading = readingFiles(model);
   if (reading) return void reading.then(() => submit(model, chat));
+  const arrival = !hasWaited && arrivalOfMembers(model, chat, text);
+  const isUnchanged = () => model.drafts.get(chat).text === draft.text && !model.edits.has(chat.id);
+  if (arrival) return void arrival.then((isOpen) => isOpen && isUnchanged() && submit(model, chat, true));
   const hasFiles = filesFor(model, chat.id).length > 0;
   if (!text.trim() && !hasFiles) return;
   if (secondsLeft(model, chat) > 0) return; // Slow mode is counting down, so leave the text in the composer.

@@ -3,7 +3,7 @@ import { html, nothing } from '../lit.js';
 import { composerBox, composerId } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { begunShortcode, emojiLibrary, replaceInComposer } from './emoji.js';
-import { begunMention } from '../../client/view/text/mention_syntax.js';
+import { AT_SIGN, begunMention } from '../../client/view/text/mention_syntax.js';
 import { loadMembers, suggestMembers } from './mentions.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -31,7 +31,8 @@ function offer(model, chat, threadOnly) {
   const state = model.state(State);
   const name = begunMention(beforeCursor(model));
   const code = begunShortcode(model, beforeCursor(model));
-  state.begun = code ? `:${code}` : `@${name}`;
+  const mention = name === undefined ? '' : beforeCursor(model).slice(-name.length - 1);
+  state.begun = code ? `:${code}` : mention;
   if (code) state.offered = emojiLibrary(model).value?.suggestEmoji(code, OFFERED) ?? [];
   else state.offered = name === undefined ? [] : suggestMembers(model, chat, name, OFFERED, threadOnly);
   state.chosen = 0;
@@ -47,7 +48,7 @@ export function updateSuggestions(model, chat, threadOnly = false) {
     model.dom.focused === composerBox(model) &&
     offer(model, chat, threadOnly);
   if (model.state(State).begun.startsWith(':') && !emojiLibrary(model).value) emojiLibrary(model).load().then(again);
-  if (composerBox(model).value.includes('@')) loadMembers(model, chat).then(again);
+  if (AT_SIGN.test(composerBox(model).value)) loadMembers(model, chat).then(again);
 }
 
 /** @param {Model} model */

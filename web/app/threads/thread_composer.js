@@ -13,7 +13,7 @@ import { postingRestriction } from '../people.js';
 import { showToast } from '../text.js';
 import { handleComposerKey } from '../text/composer_keys.js';
 import { emojiButton, expandShortcode } from '../text/emoji.js';
-import { mentionsIn } from '../text/mentions.js';
+import { arrivalOfMembers, mentionsIn } from '../text/mentions.js';
 import { trimBlankLines } from '../../client/view/text/parser.js';
 import { activeSuggestionId, closeSuggestions, suggestionList, updateSuggestions } from '../text/suggestions.js';
 import { t } from '../../client/view/texts.js';
@@ -134,7 +134,7 @@ function replyTarget(model, chat, root) {
  * @param {number} root
  * @param {() => void} onSent
  */
-function submit(model, chat, root, onSent) {
+function submit(model, chat, root, onSent, hasWaited = false) {
   const key = threadKey(chat.id, root);
   const editing = model.edits.get(key);
   if (editing) return saveEdit(model, chat, editing, key);
@@ -142,6 +142,10 @@ function submit(model, chat, root, onSent) {
   if (reading) return void reading.then(() => submit(model, chat, root, onSent));
   const { text, replyTo } = draftOf(model, key);
   const body = trimBlankLines(text);
+  const arrival = !hasWaited && arrivalOfMembers(model, chat, body);
+  const isUnchanged = () =>
+    model.panel === `thread-${root}` && draftOf(model, key).text === text && !model.edits.has(key);
+  if (arrival) return void arrival.then((isOpen) => isOpen && isUnchanged() && submit(model, chat, root, onSent, true));
   const hasFiles = filesFor(model, key).length > 0;
   if (!body.trim() && !hasFiles) return;
   if (secondsLeft(model, chat) > 0) return showToast(model, t.slowEvery(formatDuration(chat.rules.slowS ?? 0)));

@@ -53,6 +53,19 @@ export function pendingIn(client, outbox, { chat, to, thread }, { messages, hasN
   );
 }
 
+/** @type {WeakMap<import('../index.js').Client, Set<Conversation>>} */
+const mounted = new WeakMap();
+
+/**
+ * Returns the messages of a chat in all mounted lists, in no particular order.
+ * @param {import('../index.js').Client} client @param {string} chat
+ */
+export const loadedMessages = (client, chat) =>
+  [...(mounted.get(client) ?? [])]
+    .map((conversation) => conversation.snapshot())
+    .flatMap(({ root, messages }) => (root ? [root, ...messages] : messages))
+    .filter((message) => message.chat === chat);
+
 export class Conversation {
   #client;
   #chat;
@@ -100,6 +113,7 @@ export class Conversation {
     if (!this.#chat) return () => {};
     const client = this.#client;
     this.#changed = changed;
+    mounted.set(client, (mounted.get(client) ?? new Set()).add(this));
     const removers = [
       client.on('message', (message) => {
         this.#take({ message, isNew: true });
@@ -121,6 +135,7 @@ export class Conversation {
     if (client.connection.state !== 'closed') this.#load();
     return () => {
       for (const remove of removers) remove();
+      mounted.get(client)?.delete(this);
       this.#retry.cancel();
       this.#updates = null;
       this.#hasGap = true;

@@ -15,16 +15,32 @@ const UNSPACED =
   /^[\p{scx=Han}\p{scx=Hiragana}\p{scx=Katakana}\p{sc=Hangul}\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]/u;
 const CODE_OR_URL = /```[\s\S]*?```|`[^`\n]+`|(?:https?:\/\/|\bwww\.)[!-~]+/gi;
 
+/** Chinese and Japanese keyboards type the full-width form. */
+export const AT_SIGN = /[@＠]/;
+const FULL_WIDTH = /[！-～]/g;
+const FULL_WIDTH_OFFSET = 0xfee0;
+
+/** Replaces full-width characters with ASCII. Unlike normalize(), it keeps all offsets. @param {string} text */
+const narrow = (text) =>
+  text.replace(FULL_WIDTH, (one) => String.fromCharCode(one.charCodeAt(0) - FULL_WIDTH_OFFSET)).replace(/\u3000/g, ' ');
+
+/** Returns the form in which names are compared. @param {string} name */
+export const comparable = (name) => narrow(name).toLowerCase();
+
 /**
  * Returns the mentions in a text, in order. The longest name wins, so that "@Ann Lee" does not mention Ann.
  * EVERYBODY wins over an equal ID, and an ID over an equal name.
- * @param {string} text
+ * @param {string} written
  * @param {Name[]} names
  */
-export function findMentions(text, names) {
+export function findMentions(written, names) {
+  if (!AT_SIGN.test(written)) return [];
+  const text = narrow(written);
   const rank = (/** @type {Name} */ one) =>
     3 * one.name.length + (one === EVERYBODY ? 2 : Number(one.name === one.user));
-  const longestFirst = text.includes('@') ? [...names].sort((a, b) => rank(b) - rank(a)) : [];
+  const longestFirst = [...names]
+    .sort((a, b) => rank(b) - rank(a))
+    .map(({ user, name }) => ({ user, name: narrow(name) }));
   const found = [];
   for (let start = text.indexOf('@'), end = 0; start >= 0; start = text.indexOf('@', Math.max(start + 1, end))) {
     if (start > end && ADDRESS_END.test(text[start - 1])) continue;
@@ -58,13 +74,14 @@ export const mentionedUsers = (text, names) =>
 
 /**
  * Returns the partial name if the text may end in an unfinished mention. A name can contain spaces.
- * @param {string} text
+ * @param {string} written
  */
-export function begunMention(text) {
+export function begunMention(written) {
+  const text = narrow(written);
   const at = text.lastIndexOf('@');
   const before = text.slice(0, Math.max(at, 0));
   const typed = text.slice(at + 1);
-  const isInUrl = /:\/\/[!-~]*$/.test(before);
+  const isInUrl = /:\/\/[!-~]*$/.test(written.slice(0, before.length));
   return at < 0 || /^\s|\n/.test(typed) || ADDRESS_END.test(before) || isInUrl ? undefined : typed;
 }
 
@@ -77,7 +94,7 @@ export function begunMention(text) {
  * @param {boolean} mayMentionAll
  */
 export function matchMembers(members, typed, limit, mayMentionAll) {
-  const isSame = (/** @type {string} */ a, /** @type {string} */ b) => a.toLowerCase() === b.toLowerCase();
+  const isSame = (/** @type {string} */ a, /** @type {string} */ b) => comparable(a) === comparable(b);
   const meansAll = (/** @type {string} */ name) => mayMentionAll && isSame(name, EVERYBODY.name);
   const mentionOf = (/** @type {Name} */ { user, name }) =>
     meansAll(name) || members.some((one) => one.user !== user && (isSame(one.name, name) || isSame(one.user, name)))

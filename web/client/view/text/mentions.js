@@ -1,12 +1,35 @@
 // Mentions in a chat: whom a draft mentions, whom to suggest after an @, and what to highlight in a message.
 import { isPermitted } from '../roles.js';
 import { t } from '../texts.js';
-import { EVERYBODY, findMentions, matchMembers, mentionedUsers } from './mention_syntax.js';
+import { AT_SIGN, comparable, EVERYBODY, findMentions, matchMembers, mentionedUsers } from './mention_syntax.js';
 
 /** @typedef {import('../../index.js').Chat} Chat */
+/** @typedef {import('../../index.js').Message} Message */
 /** @typedef {Pick<import('../types.js').Viewer, 'me' | 'names'>} Viewer */
 
 export const SIGNS_MAX = 500; // after this many @ in a message, mentions are not highlighted
+const SYNONYMS_OF_ALL = ['channel', 'here', 'everyone']; // as in other chat apps
+const SYNONYM_MIN = 3; // fewer characters are more likely the start of a name
+
+/**
+ * Returns the users of a group that a text can mention. The member list may be missing, as offline, or partial, as in a
+ * channel. The loaded messages then supply further members, the most recent first.
+ * @param {Chat} chat
+ * @param {{users: string[], isComplete: boolean}} list
+ * @param {Message[]} messages
+ */
+export function mentionable({ channel }, list, messages) {
+  if (list.isComplete && !channel) return list.users;
+  /** @type {Map<string, boolean>} */
+  const isMember = new Map();
+  for (const { kind, sender, senderAlias, system, users = [] } of [...messages].sort((a, b) => b.seq - a.seq)) {
+    if (sender && !system && !senderAlias && !isMember.has(sender)) isMember.set(sender, kind !== 'left');
+    if (kind !== 'added' && kind !== 'removed') continue;
+    for (const user of users) if (!isMember.has(user)) isMember.set(user, kind === 'added');
+  }
+  const seen = [...isMember.keys()].filter((user) => isMember.get(user));
+  return [...new Set([...seen, ...list.users])];
+}
 
 /** @param {Viewer} viewer @param {Chat} chat @param {string[]} members */
 const others = ({ me }, { kind, peer }, members) =>
@@ -23,15 +46,15 @@ const mayMentionAll = (chat, threadOnly) => !threadOnly && chat.kind === 'group'
 const namesOf = ({ names }, user) => [...new Set([names.publicOf(user), user])].map((name) => ({ user, name }));
 
 /**
- * Returns the mention options for the client's send() and edit().
+ * Returns the mentions that a text shows.
  * @param {Viewer} viewer
  * @param {Chat} chat
- * @param {string[]} members The IDs of a group's loaded members.
+ * @param {string[]} members From mentionable().
  * @param {string} text
  * @param {boolean} threadOnly
  */
-export function mentionOptions(viewer, chat, members, text, threadOnly) {
-  if (!text.includes('@')) return {};
+function mentionOptions(viewer, chat, members, text, threadOnly) {
+  if (!AT_SIGN.test(text)) return {};
   const names = others(viewer, chat, members).flatMap((user) => namesOf(viewer, user));
   if (mayMentionAll(chat, threadOnly)) names.push(EVERYBODY);
   const found = mentionedUsers(text, names);
@@ -40,11 +63,31 @@ export function mentionOptions(viewer, chat, members, text, threadOnly) {
 }
 
 /**
+ * Returns the mention options for the client's send() and edit(). A mention stays if the old text does not show it, as
+ * when the user has another name by now, or an app has set it.
+ * @param {{viewer: Viewer, chat: Chat, members: string[]}} context
+ * @param {Pick<Message, 'body' | 'mentions' | 'mentionAll'>} old Empty for a new message.
+ * @param {string} text
+ * @param {boolean} threadOnly
+ */
+export function mentionsOf({ viewer, chat, members }, old, text, threadOnly) {
+  const { body = '', mentions = [], mentionAll = false } = old;
+  const candidates = [...new Set([...members, ...mentions])];
+  const before = mentionOptions(viewer, chat, candidates, body, false);
+  const after = mentionOptions(viewer, chat, candidates, text, threadOnly);
+  const hidden = mentions.filter((user) => !before.mentions?.includes(user));
+  return {
+    mentions: [...new Set([...hidden, ...(after.mentions ?? [])])],
+    mentionAll: after.mentionAll || (mentionAll && !before.mentionAll && !threadOnly),
+  };
+}
+
+/**
  * Suggests the members whose ID, or any word of whose name, starts with `typed`, and then @all, whose `user` is empty.
  * `text` replaces the @ and what follows it.
  * @param {Viewer} viewer
  * @param {Chat} chat
- * @param {string[]} members The IDs of a group's loaded members.
+ * @param {string[]} members From mentionable().
  * @param {string} typed From begunMention().
  * @param {number} limit
  * @param {boolean} threadOnly
@@ -60,9 +103,11 @@ export function suggestMentions(viewer, chat, members, typed, limit, threadOnly)
     text: `@${mention} `,
   }));
   const all = `@${EVERYBODY.name}`;
-  const isBegun = typed.length < EVERYBODY.name.length && EVERYBODY.name.startsWith(typed.toLowerCase());
+  const word = comparable(typed);
+  const isSynonym = word.length >= SYNONYM_MIN && SYNONYMS_OF_ALL.some((one) => one.startsWith(word));
+  const isBegun = isSynonym || (word !== EVERYBODY.name && EVERYBODY.name.startsWith(word));
   // A member may be called Al, and Enter must then send the message.
-  const isName = named.some(({ user, name }) => [user, name].some((one) => one.toLowerCase() === typed.toLowerCase()));
+  const isName = named.some(({ user, name }) => [user, name].some((one) => comparable(one) === word));
   return mayAll && isBegun && !isName
     ? [...found, { user: EVERYBODY.user, name: '@', label: t.withId(t.everyone, all), text: `${all} ` }]
     : found;
@@ -82,7 +127,7 @@ export function mentionHighlighter(viewer, { mentions = [], mentionAll }, draw) 
   let signs = 0;
   return (text) => {
     if (names.length === 0 || signs >= SIGNS_MAX) return text;
-    const searched = text.split('@', SIGNS_MAX - signs + 1);
+    const searched = text.split(AT_SIGN, SIGNS_MAX - signs + 1);
     signs += searched.length - 1;
     const parts = [];
     let done = 0;

@@ -2,6 +2,7 @@
 import { useEffect, useMemo, useRef } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { isTooLong } from '../../../view/posting.js';
+import { AT_SIGN } from '../../../view/text/mention_syntax.js';
 import { IconButton } from '../base/button.jsx';
 import { LARGE_SCALE } from '../base/metrics.js';
 import { useParts, useTexts, useTheme } from '../contexts.js';
@@ -108,7 +109,7 @@ export function Editor({ chat, thread }) {
 
   return (
     <>
-      {cursor.position !== undefined && text.includes('@') && (
+      {cursor.position !== undefined && AT_SIGN.test(text) && (
         <Suggestions
           chat={chat}
           members={members}

@@ -1,8 +1,11 @@
 // Finds the users that the composer's text can mention, and those that it does.
-import { useEffect, useMemo } from 'react';
-import { useMembers } from '../../../react/index.js';
+import { useEffect } from 'react';
+import { loadedMessages } from '../../../react/conversation.js';
+import { directoryOf } from '../../../react/directory.js';
+import { useClient, useMembers } from '../../../react/index.js';
 import { memberListOf } from '../../../react/member_list.js';
-import { mentionOptions } from '../../../view/text/mentions.js';
+import { AT_SIGN } from '../../../view/text/mention_syntax.js';
+import { mentionable, mentionsOf } from '../../../view/text/mentions.js';
 
 /**
  * @typedef {import('../../../index.js').Chat} Chat
@@ -17,20 +20,36 @@ const WAIT_MS = 2000; // how long a message with an at sign waits for the member
 const lacksPages = ({ members, hasMore, error }) => hasMore && !error && members.length < MEMBERS_MAX;
 
 /**
- * Returns the IDs of a group's members. The first page loads early, so that it is there if the network fails. The other
- * pages, and the subscribers of a channel, load once the text has an at sign.
+ * Reads the stores, which may be ahead of the last render.
+ * @param {Viewer['client']} client
+ * @param {Chat} chat
+ */
+function membersOf(client, chat) {
+  if (chat.kind !== 'group') return [];
+  const { members, hasMore, loading, error } = memberListOf(client, chat.id).snapshot();
+  const isComplete = members.length > 0 && !hasMore && !loading && !error;
+  const messages = loadedMessages(client, chat.id);
+  directoryOf(client).learn(messages); // an app's own list may not record names
+  return mentionable(chat, { users: members.map(({ user }) => user), isComplete }, messages);
+}
+
+/**
+ * Returns the users to suggest. The first page of members loads early, so that it is there if the network fails. The
+ * other pages, and the subscribers of a channel, load once the text has an at sign.
  * @param {Chat} chat
  * @param {string} text
  */
-export function useMentionable({ id, kind, channel }, text) {
-  const isWanted = text.includes('@');
+export function useMentionable(chat, text) {
+  const client = useClient();
+  const { id, kind, channel } = chat;
+  const isWanted = AT_SIGN.test(text);
   const pages = useMembers(kind === 'group' && (isWanted || !channel) ? id : null);
-  const { members, loading, loadMore } = pages;
+  const { loading, loadMore } = pages;
   const needsMore = isWanted && !loading && lacksPages(pages);
   useEffect(() => {
     if (needsMore) loadMore();
   }, [needsMore, loadMore]);
-  return useMemo(() => members.map(({ user }) => user), [members]);
+  return isWanted ? membersOf(client, chat) : [];
 }
 
 /**
@@ -50,7 +69,7 @@ export function keepMentionable({ client }, { id, kind }, user) {
  * @returns {Promise<unknown> | undefined}
  */
 export function arrivalOfMembers({ viewer: { client }, chat }, text) {
-  if (chat.kind !== 'group' || !text.includes('@') || !client.connection.live) return undefined;
+  if (chat.kind !== 'group' || !AT_SIGN.test(text) || !client.connection.live) return undefined;
   const { snapshot } = memberListOf(client, chat.id);
   const isIncomplete = () => snapshot().loading || lacksPages(snapshot());
   if (!isIncomplete()) return undefined;
@@ -61,32 +80,13 @@ export function arrivalOfMembers({ viewer: { client }, chat }, text) {
 }
 
 /**
- * Reads the store, which may be ahead of the last render. The server ignores a user who has left.
- * @param {Viewer} viewer
- * @param {Chat} chat
- */
-function candidatesOf({ client }, { id, kind }) {
-  if (kind !== 'group') return [];
-  const list = memberListOf(client, id);
-  return [...list.snapshot().members.map(({ user }) => user), ...list.kept];
-}
-
-/**
- * Returns the mentions of a changed text. A mention stays if the old text does not show it, as when the user has
- * another name by now, or an app has set it.
+ * Returns the mentions of a changed text. The server ignores a user who has left.
  * @param {{viewer: Viewer, chat: Chat}} context
  * @param {Pick<Message, 'body' | 'mentions' | 'mentionAll'>} old
  * @param {string} text
  * @param {boolean} threadOnly
  */
 export function mentionsAfterChange({ viewer, chat }, old, text, threadOnly) {
-  const { body = '', mentions = [], mentionAll = false } = old;
-  const candidates = [...new Set([...candidatesOf(viewer, chat), ...mentions])];
-  const before = mentionOptions(viewer, chat, candidates, body, false);
-  const after = mentionOptions(viewer, chat, candidates, text, threadOnly);
-  const hidden = mentions.filter((user) => !before.mentions?.includes(user));
-  return {
-    mentions: [...new Set([...hidden, ...(after.mentions ?? [])])],
-    mentionAll: after.mentionAll || (mentionAll && !before.mentionAll && !threadOnly),
-  };
+  const kept = chat.kind === 'group' ? memberListOf(viewer.client, chat.id).kept : [];
+  return mentionsOf({ viewer, chat, members: [...membersOf(viewer.client, chat), ...kept] }, old, text, threadOnly);
 }

@@ -3,6 +3,7 @@ import { StyleSheet, Text } from 'react-native';
 import { useClient } from '../../../react/index.js';
 import { textOf } from '../../../view/format.js';
 import { aliasOf } from '../../../view/names.js';
+import { AT_SIGN } from '../../../view/text/mention_syntax.js';
 import { mentionHighlighter, SIGNS_MAX } from '../../../view/text/mentions.js';
 import { parse } from '../../../view/text/parser.js';
 import { Button } from '../base/button.jsx';
@@ -41,7 +42,7 @@ function usePen(message, names) {
   const latest = useLatest(message);
   const mentioned = useStable({ mentions: message.mentions, mentionAll: message.mentionAll });
   // One highlighter bounds the work for a text with too many signs. It counts them, so it serves only that text.
-  const crowded = (message.body ?? '').split('@', SIGNS_MAX + 1).length > SIGNS_MAX ? message : undefined;
+  const crowded = (message.body ?? '').split(AT_SIGN, SIGNS_MAX + 1).length > SIGNS_MAX ? message : undefined;
   return useMemo(() => {
     const onLongPress = () => openMenu(latest.current);
     let key = 0;
