@@ -398,7 +398,7 @@ test('a failed message keeps its files, whether or not they were uploaded', asyn
     };
   });
   await page.press('#text', 'Enter');
-  await page.locator('.bubble.failed', { hasText: 'refused' }).waitFor();
+  await page.locator('.bubble.failed', { hasText: 'You don’t have permission' }).waitFor();
   const before = puts;
   await page.getByRole('button', { name: 'Edit and resend' }).click();
   assert.deepEqual(await page.locator('#chosen .name').allTextContents(), ['hall.png']);

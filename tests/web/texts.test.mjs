@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { runInNewContext } from 'node:vm';
+import { errorMessage, formatDeadline } from '../../web/client/view/format.js';
 import { LANGUAGES, selectLanguage, setTranslations, t } from '../../web/client/view/texts.js';
 import en from '../../web/client/view/texts/en.js';
 
@@ -116,6 +117,58 @@ test('only arguments in the opposite text direction are isolated', () => {
   assert.equal(t.left('Ann'), 'Ann left');
   assert.equal(t.left('דנה'), '\u2068דנה\u2069 left');
   assert.equal(t.added('Ann', ['دينا', 'Bob']), 'Ann added \u2068دينا\u2069, Bob');
+});
+
+// ---- errors ----
+
+const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+
+// The SDK handles these itself, or they are bugs in a program. They share one sentence.
+const TECHNICAL = [
+  ...['malformed', 'unknown_type', 'hello_first', 'hello_twice', 'ack_beyond', 'stale_keys', 'resync', 'out_of_order'],
+  ...['closed', 'cancelled', 'no_token'],
+];
+
+test('every documented error has a sentence in every language', async (context) => {
+  context.after(() => setTranslations('en'));
+  const ofServer = [...read('docs/reference/errors.md').matchAll(/^\| (?<code>\d{3}) \| `(?<name>\w+)` \|/gm)];
+  const ofClient = [...read('web/client/README.md').matchAll(/^\| `(?<name>\w+)` \| (?<code>0) \|/gm)];
+  assert.ok(ofServer.length >= 29 && ofClient.length >= 11, 'the tables were found');
+  const [, message] = /"refused",.*"(.+)"/.exec(read('mesh/fault.c')); // from a webhook that gives no reason
+  const errors = [...ofServer, ...ofClient].map(({ groups }) => ({
+    name: groups.name,
+    code: Number(groups.code),
+    message,
+  }));
+  const inEnglish = errors.map((error) => errorMessage(error));
+  for (const language of LANGUAGES) {
+    await setTranslations(language, {}, { builtIn: true });
+    for (const error of errors) {
+      const text = errorMessage(error);
+      const label = `${language}: ${error.name}: ${text}`;
+      assert.match(text, /[.。]$/, label);
+      assert.notEqual(text, message, label);
+      assert.equal(inEnglish.includes(text), language === 'en', label);
+      assert.equal(text === t.otherProblem, TECHNICAL.includes(error.name), label);
+    }
+  }
+});
+
+test("an error keeps a webhook's reason, an application's wording and the end of a ban", async (context) => {
+  context.after(() => setTranslations('en'));
+  await setTranslations('de', {}, { builtIn: true });
+  assert.equal(errorMessage({ name: 'refused', code: 206, message: 'No phone numbers.' }), 'No phone numbers.');
+  assert.equal(errorMessage(new Error('Kein Foto.')), 'Kein Foto.');
+  assert.equal(errorMessage({ name: 'refused', code: 0, message: 'HTTP 400' }), t.otherProblem);
+  assert.equal(errorMessage({ name: 'of_a_later_release', code: 499, message: 'x' }), t.otherProblem);
+  const untilMs = Date.UTC(2030, 0, 2);
+  const end = ` bis ${formatDeadline(untilMs)}`;
+  const message = 'This user is banned until 2030-01-02T00:00:00Z.';
+  assert.equal(errorMessage({ name: 'banned', code: 207, message }), `Dein Konto ist${end} gesperrt.`);
+  assert.equal(
+    errorMessage({ name: 'denied', code: 203, restriction: { kind: 'muted', untilMs } }),
+    t.youAreMuted(end),
+  );
 });
 
 // ---- no hard-coded strings ----

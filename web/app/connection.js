@@ -82,7 +82,7 @@ function offlineReason(/** @type {Model} */ model) {
   if (state === 'online' || state === 'closed') return '';
   if (own.why) return own.why;
   if (model.isEmbedded && ['unauthorized', 'token_expired'].includes(error?.name ?? '')) return ''; // for the developer
-  return error?.code ? errorMessage(error) : '';
+  return error?.code ? errorMessage(error, '') : '';
 }
 
 /**

@@ -8,6 +8,7 @@ import { model } from './model.js';
 import { USER_ID } from '../client/view/names.js';
 import { limitTo } from './text.js';
 import { t } from '../client/view/texts.js';
+import { errorMessage } from '../client/view/format.js';
 
 /** @typedef {import('./login.js').Login} Login */
 /** @typedef {import('./accounts.js').ApiError} Refusal */
@@ -70,8 +71,12 @@ async function submitPassword(e) {
     );
     start({ user: account.user, token: account.token, hasPassword: true });
   } catch (error) {
-    const { name: kind, message } = /** @type {Refusal} */ (error);
-    set({ isBusy: false, problem: /** @type {Record<string, string>} */ (t.loginProblems)[kind] ?? message });
+    const refusal = /** @type {Refusal} */ (error);
+    const kind = refusal.name;
+    set({
+      isBusy: false,
+      problem: /** @type {Record<string, string>} */ (t.loginProblems)[kind] ?? errorMessage(refusal),
+    });
     model.dom.byId(kind === 'conflict' ? 'user' : 'password').focus();
   }
 }

@@ -212,15 +212,15 @@ export async function findLogin() {
     replace(login.user);
     return { login };
   } catch (error) {
-    const { name, message } = /** @type {import('./accounts.js').ApiError} */ (error);
+    const refusal = /** @type {import('./accounts.js').ApiError} */ (error);
+    const { name } = refusal;
     const isOver = name in t.linkProblems;
     if (isOver) cleanAddress();
     // The link is no longer valid, but its user is already logged in, so keep that login.
     if (isOver && isSameAccount(known, { user, token: code })) return { login: known };
     return {
       login: null,
-      problem:
-        /** @type {Record<string, string>} */ (t.linkProblems)[name] ?? t.loadAgain(errorMessage({ name, message })),
+      problem: /** @type {Record<string, string>} */ (t.linkProblems)[name] ?? t.loadAgain(errorMessage(refusal)),
     };
   }
 }

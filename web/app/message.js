@@ -343,7 +343,8 @@ function waiting(model, item, root) {
   const files = upload ? asAttachments(upload.files) : fields.attachments;
   const replied = fields.replyTo && fields.replyTo !== root ? model.find(fields.replyTo) : undefined;
   const question = model.conversions.needsConsent(item) && `${t.encryptionNotOn} ${t.sendUnencryptedAsk}`;
-  const time = problem ? `${formatTime(atMs)} ${question || errorMessage(problem)}` : formatTime(atMs);
+  const reason = problem && (problem.name === 'files_lost' ? problem.message : errorMessage(problem));
+  const time = problem ? `${formatTime(atMs)} ${question || reason}` : formatTime(atMs);
   const origin = item.type === 'send' ? fields.forward && t.forwardNow : t.editMessage;
   const isPhoto = arePhotos(model, files);
   const isEmoji = !problem && !files && !replied && isLoneEmoji(fields.body ?? '');

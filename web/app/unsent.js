@@ -108,8 +108,8 @@ export class Unsent {
       this.items = this.items.filter((one) => one !== item);
       return true;
     } catch (error) {
-      const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
-      const refused = { ...item, error: { name, message, code } };
+      const { name, message, code, restriction } = /** @type {import('../client/index.js').ErrorData} */ (error);
+      const refused = { ...item, error: { name, message, code, restriction } };
       this.items = this.items.map((one) => (one === item ? refused : one));
       if (this.items.includes(refused)) this.save(refused); // otherwise the outbox has it
       return false;

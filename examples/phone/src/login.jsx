@@ -23,13 +23,16 @@ const PASSWORD_MIN = 8;
  * @param {Record<string, string>} wording Texts by the name of the error.
  */
 function useSubmit(action, wording) {
+  const { problems } = useTexts();
   const [isBusy, setIsBusy] = useState(false);
   const [problem, setProblem] = useState('');
   async function submit() {
     if (isBusy) return;
     setIsBusy(true);
     setProblem('');
-    await action().catch((error) => setProblem(wording[error.name] ?? error.message));
+    await action().catch((error) =>
+      setProblem(wording[error.name] ?? Reflect.get(problems, error.name) ?? error.message),
+    );
     setIsBusy(false);
   }
   return { submit, isBusy, problem };
@@ -156,7 +159,7 @@ export function Login({ previous, endReason }) {
   }
   return (
     <Form>
-      {endReason && <Note text={t.sessionEnded(endReason)} />}
+      {endReason && <Note text={t.sessionEnded(Reflect.get(t.problems, endReason) ?? endReason)} />}
       {previous?.user && <Note text={texts.keptFor(previous.user)} />}
       {server ? (
         <Credentials server={server} user={previous?.user} onBack={goBack} />

@@ -24,7 +24,7 @@ import { tenantOf } from './tokens.js';
  * @property {string} [tenant] The client's tenant, if its token tells it.
  * @property {Error} [failure] Why the secure store or the database could not be opened.
  * @property {{url: string, user?: string}} [previous] Fills in the login form.
- * @property {string} [endReason] Why the server has ended the session.
+ * @property {string} [endReason] The name of the error that has ended the session.
  */
 
 const TOKEN_ERRORS = ['unauthorized', 'token_expired', 'wrong_user'];
@@ -127,9 +127,9 @@ class Session {
       stop();
       this.#enqueue(async () => {
         if (this.state.client !== client) return; // the user has logged out meanwhile
-        this.#show({ previous: { url: login.url, user: login.user }, endReason: error.message });
+        this.#show({ previous: { url: login.url, user: login.user }, endReason: error.name });
         await client.close();
-        await saveLogin(login, 'expired', error.message);
+        await saveLogin(login, 'expired', error.name);
       });
     });
     await client.connect(); // does not wait for the network

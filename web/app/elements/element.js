@@ -324,8 +324,10 @@ export class ParleyElement extends Base {
    * @param {unknown} error
    */
   report(error) {
-    const { name, message = String(error) } = Object(error);
-    this.#problem = errorMessage({ name, message: name === 'banned' ? message : t.problems.unavailable });
+    const { name, message = String(error), code } = Object(error);
+    const { unavailable } = t.problems;
+    const isAboutToken = ['unauthorized', 'token_expired', 'wrong_user'].includes(name); // only the page can fix that
+    this.#problem = isAboutToken ? unavailable : errorMessage({ name, message, code: Number(code ?? 0) }, unavailable);
     if (message !== this.#logged) console.error(`<${this.localName}>: ${message}`);
     this.#logged = message;
     if (this.#model) this.#model.changed();

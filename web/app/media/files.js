@@ -12,7 +12,7 @@ import { LocalPreviews } from './previews.js';
 import { hasStorage } from '../storage.js';
 import { showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
-import { errorMessage, formatSize } from '../../client/view/format.js';
+import { formatSize } from '../../client/view/format.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
@@ -413,10 +413,10 @@ function begin(model, message, files) {
 }
 
 /** @param {Model} model @param {Upload} upload @param {import('../../client/index.js').ErrorData} error */
-function fail(model, upload, { name, message, code }) {
+function fail(model, upload, { name, message, code, restriction }) {
   model.unsent.order.release(upload.item.id);
   if (upload.control.signal.aborted) return;
-  upload.item = { ...upload.item, error: { name, message: errorMessage({ name, message }), code } };
+  upload.item = { ...upload.item, error: { name, message, code, restriction } };
   model.changed();
 }
 

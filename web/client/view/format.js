@@ -275,5 +275,27 @@ export function presenceText(person) {
 /** @param {number} count */
 export const unsentText = (count) => t.unsent(count);
 
-/** @param {{name: string, message: string}} error */
-export const errorMessage = ({ name, message }) => /** @type {Record<string, string>} */ (t.problems)[name] ?? message;
+/** @param {number} [ms] */
+const untilText = (ms) => (ms ? ` ${t.until(formatDeadline(ms))}` : '');
+
+/** @param {Pick<import('../index.js').Chat, 'restriction'>} subject A chat or an error. */
+export const restrictionText = ({ restriction }) =>
+  restriction && (restriction.kind === 'muted' ? t.youAreMuted : t.youAreBanned)(untilText(restriction.untilMs));
+
+const WITHOUT_REASON = /^The message was rejected by moderation\.$/; // the server's text if the webhook gives none
+const END_OF_BAN = /\d{4}-\S+Z/; // only the message has it
+
+/**
+ * Returns the text that the user sees. The messages of the server and the SDK are for developers, except for a
+ * moderation webhook's reason. An application's own error, which has no code, keeps its message.
+ * @param {{name: string, message: string, code?: unknown} & Pick<import('../index.js').Chat, 'restriction'>} error
+ * @param {string} [otherwise] For an error of the server or the SDK that has no text of its own.
+ */
+export function errorMessage(error, otherwise = t.otherProblem) {
+  const { name, message, code } = error;
+  const text = restrictionText(error) ?? /** @type {Record<string, string | undefined>} */ (t.problems)[name];
+  if (text !== undefined) return text;
+  if (name === 'banned') return t.accountBanned(untilText(Date.parse(END_OF_BAN.exec(message)?.[0] ?? '')));
+  if (name === 'refused' && code) return WITHOUT_REASON.test(message) ? t.rejectedByModeration : message;
+  return typeof code === 'number' ? otherwise : message;
+}

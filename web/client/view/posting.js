@@ -1,5 +1,5 @@
 // The composer's rules: who may post, how often, and how much. The server enforces all of them.
-import { formatDeadline, formatDuration } from './format.js';
+import { formatDuration, restrictionText } from './format.js';
 import { allows } from './policies.js';
 import { canRead, isAdminOrOwner, isPermitted } from './roles.js';
 import { t } from './texts.js';
@@ -12,12 +12,6 @@ const TEXT_MAX = 100000; // maximum characters in a message
 
 /** @param {string} text */
 export const isTooLong = (text) => text.length > TEXT_MAX && [...text].length > TEXT_MAX;
-
-/** @param {Chat} chat */
-function restrictionText({ restriction }) {
-  const end = restriction?.untilMs ? ` ${t.until(formatDeadline(restriction.untilMs))}` : '';
-  return restriction && (restriction.kind === 'muted' ? t.youAreMuted(end) : t.youAreBanned(end));
-}
 
 /**
  * Returns what replaces the composer, or undefined if the user can post.

@@ -33,7 +33,7 @@ export function Status() {
   const isDisconnected = useIsDisconnected(connection);
   const { state, error } = connection;
   const isForUser = error?.code && error.code !== ABNORMAL_CLOSURE && !TOKEN_ERRORS.includes(error.name);
-  const reason = isForUser ? errorMessage(error) : t.noConnection;
+  const reason = isForUser ? errorMessage(error, t.noConnection) : t.noConnection;
   useAnnouncement(isDisconnected ? reason : '');
   if (!isDisconnected) return null;
 
