@@ -61,7 +61,8 @@ bool edge_request_types_allows_guest(const Client__Request *request)
 {
     if (request->body_case == CLIENT__REQUEST__BODY_CHAT_RULES) { /* opening a chat is like inviting everyone */
         return request->chat_rules->join != CLIENT__ACCESS__ACCESS_ANYONE &&
-               request->chat_rules->read != CLIENT__ACCESS__ACCESS_ANYONE;
+               request->chat_rules->read != CLIENT__ACCESS__ACCESS_ANYONE &&
+               request->chat_rules->listed != CLIENT__SWITCH__SWITCH_ON;
     }
     return (edge_request_types_get(request->body_case)->flags & EDGE_REQUEST_NO_GUESTS) == 0;
 }

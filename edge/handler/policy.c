@@ -115,10 +115,6 @@ bool edge_policy_allows_encryption(const edge_ctx *ctx)
 
 bool edge_policy_allows_listing(const edge_ctx *ctx, Client__Switch listed)
 {
-    if (listed == CLIENT__SWITCH__SWITCH_ON && ctx->session->guest) {
-        edge_ctx_error(ctx, FAULT_DENIED, "A guest may not list a chat.");
-        return false;
-    }
     if (listed == CLIENT__SWITCH__SWITCH_ON && edge_tenant_policy_restricts(ctx->session, MESH_TENANT_BACKEND_LISTS)) {
         edge_ctx_error(ctx, FAULT_DENIED, "Only the application's backend may list a chat.");
         return false;
