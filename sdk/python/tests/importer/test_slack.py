@@ -53,6 +53,20 @@ def test_private_chats_stay_private(site, run):
                 site.request(request, chat=chat, as_="UC")
 
 
+def test_only_public_channels_are_listed_and_only_on_request(site, run):
+    def listed():
+        return [room["chat"] for room in site.items("chat.browse", as_="UC")]
+
+    export = workspace([say(1, "UA", "public")]) | {"groups.json": [{"id": "G1", "name": "hr", "members": ["UA"]}]}
+    run("slack", export, "--open-public")
+    assert listed() == []
+    run("slack", export, "--open-public", "--list-public")
+    assert listed() == ["slack:C1"]
+    site.request("chat.convert", chat="slack:C1", channel=True)
+    run("slack", export)
+    assert listed() == ["slack:C1"]
+
+
 def test_no_user_is_notified(site, run):
     messages = [say(1, "UA", "<@UB> <!channel>", reactions=[reaction("eyes", "UA")])]
     run("slack", workspace(messages) | {"dms.json": [{"id": "D1", "members": ["UA", "UB"]}], "D1/1.json": messages})

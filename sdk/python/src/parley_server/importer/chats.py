@@ -7,7 +7,7 @@ from itertools import islice
 from .. import ParleyError
 from .attachments import Copier, Postponed
 from .batch import actor
-from .chat_settings import extend_mention_all, set_rule, update_description, update_rules
+from .chat_settings import extend_mention_all, list_chat, set_rule, update_description, update_rules
 from .history import History
 from .members import GROUP_MAX, find_removals, list_members, update_members
 from .model import MARKER, THREADS_VERSION, VERSION, Chat, Json
@@ -98,6 +98,7 @@ def _joins_last(target: Target, chat: Chat) -> bool:
 
 def _update_group(target: Target, copier: Copier, chat: Chat, summary: Json, stored: Stored) -> None:
     was_open = summary["rules"].get("join") == "anyone"
+    was_listed = summary["rules"].get("listed") == "on"  # closing a channel for the import unlists it
     is_older = target.stage.end_ms > 0 and stored.has_message_after(target.stage.end_ms)
     if is_older:
         for user in sorted(chat.members - list_members(target, summary["chat"]).keys()):
@@ -121,6 +122,8 @@ def _update_group(target: Target, copier: Copier, chat: Chat, summary: Json, sto
         extend_mention_all(target, chat, summary)  # the new members may have turned the group into a channel
     if is_open:
         set_rule(target, summary, "join", "anyone")
+        if was_listed or (target.list_public and chat.public and not is_older):
+            list_chat(target, chat, summary)
 
 
 def _open(target: Target, chat: Chat) -> Json:

@@ -57,6 +57,7 @@ def _parse(argv: list[str] | None) -> argparse.Namespace:
     add("--file-host", action="append", default=[], metavar="HOST", help="with --files: allow this host too")
     add("--link-failed", action="store_true", help="link to a file that cannot be copied, instead of stopping its chat")
     add("--open-public", action="store_true", help="let every user of the tenant join the public channels")
+    add("--list-public", action="store_true", help="with --open-public: also list them in the room directory")
     add("--report", type=Path, default=_REPORT, metavar="FILE", help="default: %(default)s")
     add("--jobs", type=int, default=8, metavar="N", help="chats to import in parallel (default: %(default)s)")
     options = parser.parse_args(argv)
@@ -66,6 +67,8 @@ def _parse(argv: list[str] | None) -> argparse.Namespace:
         parser.error(f"--jobs is {options.jobs}; it must be from 1 to 64")
     if (options.force and not options.delete) or (options.file_host and not options.files):
         parser.error("--force needs --delete, and --file-host needs --files")
+    if options.list_public and not options.open_public:
+        parser.error("--list-public needs --open-public")
     return options
 
 
@@ -131,7 +134,7 @@ def _run(options: argparse.Namespace, report: Report, stack: ExitStack) -> None:
     if backend and not has_threads and not options.delete:
         print(NO_THREADS)
     target = backend and Target(
-        backend, stage, ids, options.open_public, options.keep_missing, options.jobs, has_threads
+        backend, stage, ids, options.open_public, options.keep_missing, options.jobs, has_threads, options.list_public
     )
     check_open_chats(stage, target.is_open if target else lambda _: options.open_public)
     if is_refused := options.strict and report.gains and not options.delete:
