@@ -4,7 +4,7 @@ import { Backend } from '@parley/client/server';
 
 const backend = new Backend({ url: process.env.PARLEY_URL, key: process.env.PARLEY_KEY, strict: true });
 
-// ---- A room directory ----
+// ---- Rooms of workspaces that share a tenant ----
 
 /**
  * @param {string} workspace
@@ -20,12 +20,6 @@ export async function createRoom(workspace, name, { listed = true, history = 'al
 
 const isListed = (room, workspace) =>
   room.kind === 'group' && room.metadata?.workspace === workspace && room.metadata.listed;
-
-export async function directory(workspace) {
-  const rooms = [];
-  for await (const room of backend.list('chat.list', { limit: 100 })) if (isListed(room, workspace)) rooms.push(room);
-  return rooms.sort((a, b) => a.name.localeCompare(b.name));
-}
 
 // `workspace` is the user's, from your own database.
 export async function joinRoom(user, workspace, chat) {
@@ -87,32 +81,6 @@ export async function savedBy(user) {
   const { messages = [] } = await backend.call('history', { as: user, chat, limit: 20, messagesOnly: true });
   const references = messages.reverse().flatMap((note) => note.metadata?.saved ?? []);
   return (await Promise.all(references.map((reference) => load(user, reference)))).filter(Boolean);
-}
-
-// ---- Polls ----
-
-// Polls and votes bypass moderation, mutes, bans from the tenant and the rule `post`. Check them in your own route.
-
-async function requireMember(user, chat) {
-  const { role } = await backend.call('chat.get', { as: user, chat }); // also succeeds for a former member
-  if (!['owner', 'admin', 'member'].includes(role)) throw new Error('only members can do this');
-}
-
-export async function startPoll(user, chat, question, options) {
-  await requireMember(user, chat);
-  return backend.call('send', { chat, body: question, metadata: { options } });
-}
-
-export async function vote(user, { chat, seq, messageId }, choice) {
-  await requireMember(user, chat);
-  const poll = await load(user, { chat, seq, messageId });
-  if (!poll?.metadata?.options?.includes(choice)) throw new Error('no such poll or option');
-  const metadataPatch = { [`vote:${user}`]: poll.metadata.options.indexOf(choice) };
-  await backend.call('message.edit', { chat, seq, messageId, metadataOnly: true, metadataPatch });
-}
-
-export function tally({ metadata: { options, ...votes } }) {
-  return options.map((option, i) => [option, Object.values(votes).filter((choice) => choice === i).length]);
 }
 
 // ---- Scheduled messages ----

@@ -126,6 +126,15 @@ test('the sample for moderation rejects a phone number', async (t) => {
   await assert.rejects(client.send({ to: 'dan', body: 'Call 0171 555123' }), { name: 'refused' });
 });
 
+test('the samples for polls and the room directory vote and find the room', async (t) => {
+  const client = await enter(t, 'gardener');
+  const { chat } = await client.createGroup('Garden', []);
+  const seq = await runSample('polls', { client, chat }, 'seq');
+  const { messages } = await backend.call('history', { chat, around: seq, limit: 1 });
+  assert.deepEqual(messages[0].reactions, [{ reaction: '2️⃣', count: 1 }]);
+  assert.equal(await runSample('invites-and-bans', { client, chat }, 'chats[0].chat', 1), chat);
+});
+
 test('the sample for admin access replaces a message with a notice', async () => {
   const { chat } = await backend.call('send', { as: 'eve', to: 'fay', body: 'Call 0171 555123' });
   await runSample('admin-access', { backend, chat });

@@ -79,16 +79,13 @@ const fails = (promise, name) => assert.rejects(promise, { name });
 const becomes = (get, expected) =>
   until(`the result is ${JSON.stringify(expected)}`, async () => isDeepStrictEqual(await get(), expected));
 
-test('the directory lists the public rooms of one workspace, and users can join only those', async () => {
+test('users can join only the public rooms of their workspace', async () => {
   const [ann, eve] = [person(), person()];
   const random = await guide.createRoom('acme', 'random');
-  await guide.createRoom('acme', 'general');
   const hidden = await guide.createRoom('acme', 'board', { listed: false });
   const foreign = await guide.createRoom('globex', 'general');
   const direct = (await backend.call('chat.create', { as: eve.id, kind: 'direct', members: [ann.id] })).chat;
   await eve.call('chat.update', { chat: direct, metadata: { workspace: 'acme', listed: true } });
-  const names = (await guide.directory('acme')).map(({ name }) => name);
-  assert.deepEqual(names, ['general', 'random']);
   for (const chat of [hidden, foreign, direct]) await assert.rejects(guide.joinRoom(ann.id, 'acme', chat), /no such/);
   await guide.joinRoom(ann.id, 'acme', random);
   await ann.call('send', { chat: random, body: 'hello', mentionAll: true });
@@ -145,25 +142,6 @@ test('saved messages follow edits and deletions, and give no access', async () =
   assert.deepEqual(bodies(await guide.savedBy(bob.id)), ['edited']);
   await guide.save(outsider.id, first);
   assert.deepEqual(await guide.savedBy(outsider.id), []);
-});
-
-test('a poll counts concurrent votes, and one for each member', async () => {
-  const [chat, ...users] = await room(6);
-  const [ann, bob] = users;
-  const poll = await guide.startPoll(ann.id, chat, 'Lunch?', ['pizza', 'sushi']);
-  await Promise.all(users.map(({ id }) => guide.vote(id, poll, 'pizza')));
-  await guide.vote(ann.id, poll, 'sushi');
-  await assert.rejects(guide.vote(ann.id, poll, 'tacos'), /no such/);
-  await fails(guide.vote(person().id, poll, 'sushi'), 'not_found');
-  await bob.call('chat.leave', { chat });
-  await assert.rejects(guide.vote(bob.id, poll, 'sushi'), /only members/);
-  await assert.rejects(guide.startPoll(bob.id, chat, 'Again?', ['yes']), /only members/);
-  await fails(ann.call('message.edit', { chat, seq: poll.seq, metadata: { options: [] } }), 'denied');
-  const [message] = (await ann.call('history', { chat, around: poll.seq, limit: 1 })).messages;
-  assert.deepEqual(Object.fromEntries(guide.tally(message)), { pizza: 5, sushi: 1 });
-  assert.equal(message.body, 'Lunch?');
-  const metadataPatch = Object.fromEntries(Array.from({ length: 164 }, () => [`vote:${randomUUID()}`, 0]));
-  await backend.call('message.edit', { chat, seq: poll.seq, metadataOnly: true, metadataPatch }); // 170 votes fit
 });
 
 test('a scheduled message is sent once, and leaves an unread room flagged', async (t) => {
