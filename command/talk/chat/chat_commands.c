@@ -339,7 +339,7 @@ static const struct {
     { "role", talk_chat_do_role, "/role @u owner|admin|member  set a user's role in the open group", true },
     { "rules", talk_chat_do_rules,
       "/rules write|add|rename|pin owner|admin|member  set the role required for an action in the open group; "
-      "also /rules join|read anyone|members and /rules grow on|off",
+      "also /rules join|read anyone|members and /rules grow|listed on|off",
       true },
     { "delete", talk_chat_do_delete, "/delete [#N] [me]      delete a message for everyone, or only for you", true },
     { "seen", talk_chat_do_seen, "/seen [#N]             show receipts for message N (default: your last one)", true },

@@ -197,7 +197,7 @@ static bool parse_role_rule(const char *rest, Client__ChatRules *rules)
     return true;
 }
 
-/* Like parse_role_rule, for the rules `join`, `read` and `grow`. */
+/* Like parse_role_rule, for the rules `join`, `read`, `grow` and `listed`. */
 static bool parse_access_rule(const char *rest, Client__ChatRules *rules)
 {
     if (strcmp(rest, "join anyone") == 0 || strcmp(rest, "join members") == 0) {
@@ -206,6 +206,8 @@ static bool parse_access_rule(const char *rest, Client__ChatRules *rules)
         rules->read = strstr(rest, "anyone") ? CLIENT__ACCESS__ACCESS_ANYONE : CLIENT__ACCESS__ACCESS_MEMBERS;
     } else if (strcmp(rest, "grow on") == 0 || strcmp(rest, "grow off") == 0) {
         rules->grow = strstr(rest, "off") ? CLIENT__SWITCH__SWITCH_OFF : CLIENT__SWITCH__SWITCH_ON;
+    } else if (strcmp(rest, "listed on") == 0 || strcmp(rest, "listed off") == 0) {
+        rules->listed = strstr(rest, "off") ? CLIENT__SWITCH__SWITCH_OFF : CLIENT__SWITCH__SWITCH_ON;
     } else {
         return false;
     }
@@ -217,7 +219,8 @@ bool talk_chat_do_rules(talk_chat *chat, char *rest)
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     if (!parse_role_rule(rest, &rules) && !parse_access_rule(rest, &rules)) {
         talk_chat_fail(
-            chat, "usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow on|off");
+            chat,
+            "usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow|listed on|off");
     } else if (talk_chat_need_open(chat)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);

@@ -109,6 +109,7 @@ static void put_rules(mesh_buf *line, const Client__ChatRules *rules)
     mesh_buf_puts(line, rules->join == CLIENT__ACCESS__ACCESS_ANYONE ? ", join: anyone" : "");
     mesh_buf_puts(line, rules->read == CLIENT__ACCESS__ACCESS_ANYONE ? ", read: anyone" : "");
     mesh_buf_puts(line, rules->grow == CLIENT__SWITCH__SWITCH_ON ? ", grow: on" : "");
+    mesh_buf_puts(line, rules->listed == CLIENT__SWITCH__SWITCH_ON ? ", listed: on" : "");
     if (rules->slow_s > 0) {
         mesh_buf_printf(line, ", slow mode: %u s", rules->slow_s);
     }

@@ -95,6 +95,9 @@ TEST_WITH(moderation_commands_build_their_requests, terminal_setup_tty, terminal
     r = terminal_type(d, "/rules grow on");
     assert_int_equal(r->chat_rules->grow, CLIENT__SWITCH__SWITCH_ON);
     terminal_done(d, r->id);
+    r = terminal_type(d, "/rules listed off");
+    assert_int_equal(r->chat_rules->listed, CLIENT__SWITCH__SWITCH_OFF);
+    terminal_done(d, r->id);
     const char *const invalid[] = { "/ban",     "/ban eve", "/ban @eve 2x", "/invite soon", "/slow 0",   "/slow -1",
                                     "/convert", "/join",    "/notify none", "/unban",       "/uninvite", "/channel" };
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {

@@ -65,7 +65,8 @@ TEST_WITH(invalid_commands_print_an_error, terminal_setup_tty, terminal_teardown
     assert_recorded(&d->f, "! usage: /delete [#N] [me]\n");
     assert_null(terminal_type(d, "/rules writ admin"));
     assert_recorded(
-        &d->f, "! usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow on|off\n");
+        &d->f,
+        "! usage: /rules write|add|rename|pin owner|admin|member, join|read anyone|members, or grow|listed on|off\n");
 }
 
 TEST_WITH(edits_reactions_and_deletions_are_printed, terminal_setup_tty, terminal_teardown)
