@@ -95,6 +95,8 @@ export function requestOf(type, fields) {
   if (request.silent || request.metadataPatch || request.ifMetadata || isTimed) request.strict ??= true;
   // Release 1.2.0 would return unfiltered results.
   if (type === 'search' && SEARCH_FILTERS.some((name) => request[name])) request.strict ??= true;
+  // Release 1.3.0 would send plain text, or leave the chat unlisted.
+  if ((type === 'send' && request.poll) || (type === 'chat.rules' && request.listed)) request.strict ??= true;
   return request;
 }
 

@@ -131,6 +131,8 @@ def request_of(type: str, arguments: Mapping[str, Any], skew_ms: int = 0) -> Fie
         any(request.get(name) for name in ("metadata_only", "metadata_patch", "if_metadata", "silent"))
         or (request.get("stream") and request.get("attachments"))
         or (type == "chat.create" and request.get("disappear_s"))
+        or (type == "send" and request.get("poll"))
+        or (type == "chat.rules" and request.get("listed"))
         or (type == "search" and any(map(request.get, ("sender", "since_ms", "until_ms", "has_file", "exclude"))))
     ):
         request.setdefault("strict", True)

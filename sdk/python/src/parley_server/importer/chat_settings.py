@@ -52,14 +52,6 @@ def extend_mention_all(target: Target, chat: Chat, summary: Json) -> None:
         target.stage.report.drop("rules", chat.label, reason)
 
 
-def list_chat(target: Target, chat: Chat, summary: Json) -> None:
-    """Checks the result, because release 1.3.0 ignores the rule."""
-    id = summary["chat"]
-    ack = target.attempt("rules", chat.label, "chat.rules", chat=id, listed="on")
-    if ack and target.request("chat.get", chat=id)["rules"].get("listed") != "on":
-        target.stage.report.drop("rules", chat.label, "it is not listed; upgrade parley, then repeat the import")
-
-
 def set_rule(target: Target, summary: Json, rule: str, value: str) -> None:
     if summary["rules"].get(rule, "members") != value:
         target.request("chat.rules", chat=summary["chat"], **{rule: value})

@@ -7,7 +7,7 @@ from itertools import islice
 from .. import ParleyError
 from .attachments import Copier, Postponed
 from .batch import actor
-from .chat_settings import extend_mention_all, list_chat, set_rule, update_description, update_rules
+from .chat_settings import extend_mention_all, set_rule, update_description, update_rules
 from .history import History
 from .members import GROUP_MAX, find_removals, list_members, update_members
 from .model import MARKER, THREADS_VERSION, VERSION, Chat, Json
@@ -123,7 +123,7 @@ def _update_group(target: Target, copier: Copier, chat: Chat, summary: Json, sto
     if is_open:
         set_rule(target, summary, "join", "anyone")
         if was_listed or (target.list_public and chat.public and not is_older):
-            list_chat(target, chat, summary)
+            target.attempt("rules", chat.label, "chat.rules", chat=summary["chat"], listed="on")
 
 
 def _open(target: Target, chat: Chat) -> Json:
