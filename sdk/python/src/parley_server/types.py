@@ -31,6 +31,8 @@ class AboutServer(TypedDict, total=False):
     """Users can log in with a password."""
     login_only: bool
     """Sign-up is disabled."""
+    login_url: str
+    """The page at which users log in with single sign-on; absent if there is none."""
 
 
 class AccountCodeArguments(TypedDict, total=False):
@@ -458,6 +460,74 @@ class BanList(TypedDict, total=False):
     """More results follow this page."""
 
 
+class ChatBrowseArguments(TypedDict, total=False):
+    """The fields of `chat.browse`."""
+    prefix: str | None
+    """Matched against the name, as in user.search; omit it to get all listed chats."""
+    after: str | None
+    """`next` of the previous page."""
+    limit: int | None
+    """1..100, default 50."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
+class ListedChat(TypedDict, total=False):
+    chat: Required[str]
+    """Chat ID."""
+    kind: Literal["group", "direct"]
+    """A channel has the kind `group`."""
+    channel: bool
+    """The chat is a channel."""
+    name: str
+    """Empty for a direct chat."""
+    member_count: int
+    """Includes subscribers and the users of API keys."""
+    creator: str
+    """ID of the user who created the chat."""
+    created_ms: int
+    """Creation time."""
+    metadata: dict[str, Any]
+    """The chat's metadata."""
+
+
+class ChatPage(TypedDict, total=False):
+    chats: list[ListedChat]
+    """May be empty even if a next page exists."""
+    next: str
+    """`after` of the next page; absent on the last page."""
+
+
+class ChatClearArguments(TypedDict, total=False):
+    """The fields of `chat.clear`."""
+    chat: Required[str]
+    """ID of the chat."""
+    seq: Required[int]
+    """Position of the last entry to clear."""
+    message_id: str | None
+    """ID of the message `seq`; `not_found` if it has another ID, as it can after a restore from backup."""
+    cursor_era: str | None
+    """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
+    as_: UserId | None
+    """The user to act as. Defaults to the key's own user."""
+    as_name: str | None
+    """The sender name to show on the message."""
+    tenant: str | None
+    """The tenant to act in, with the key of a tenant family or without a credential."""
+    moderated: bool | None
+    """Applies the moderation webhook and the user's ban."""
+    strict: bool | None
+    """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
+
+
 class ChatConvertArguments(TypedDict, total=False):
     """The fields of `chat.convert`."""
     chat: Required[str]
@@ -675,6 +745,8 @@ class ChatRules(TypedDict, total=False):
     """Backend only: replaces the chat's locks; {} removes all of them."""
     mention_all: Literal["none", "owner", "admin", "member"]
     """The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a channel mentions only the staff. Once it is set, the post also mentions the subscribers."""
+    listed: Literal["none", "on", "off"]
+    """Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when either changes. Set it only if `welcome` lists the feature \"browse\"."""
 
 
 class ChannelNotice(TypedDict, total=False):
@@ -717,6 +789,16 @@ class ThreadState(TypedDict, total=False):
     """Number of unread replies, at most 100."""
     mentions: int
     """Number of unread replies that mention the user."""
+
+
+class Poll(TypedDict, total=False):
+    """A rule for a message's reactions. The body is the question, followed by one line per option that starts with the keycap emoji of its number and a space. A vote is that emoji as a reaction. A poll cannot be edited."""
+    options: Required[int]
+    """Number of options, from 2 to 10."""
+    choices: int
+    """Votes per user, from 1 to 3 and at most `options`; default 1."""
+    until_ms: int
+    """From this time on, votes cannot change; 0 if the poll stays open."""
 
 
 class Message(TypedDict, total=False):
@@ -831,6 +913,8 @@ class Message(TypedDict, total=False):
     """Time of the last of `replies`; 0 if unknown."""
     thread_state: ThreadState
     """A thread notice, which is an inbox entry but not a chat entry, so its seq is 0."""
+    poll: Poll
+    """The message is a poll, and `reactions` are its votes."""
 
 
 class Picture(TypedDict, total=False):
@@ -901,6 +985,8 @@ class Summary(TypedDict, total=False):
     """The user's current mute or ban in this chat."""
     peer_alias: bool
     """The other user has no display name, and peer_name is their last `as_name`."""
+    cleared_seq: int
+    """The user has cleared the entries up to this seq with chat.clear. If that includes `last`, it is a placeholder with `hidden`."""
 
 
 _OldMessage = TypedDict("_OldMessage", {"as": UserId}, total=False)
@@ -1081,32 +1167,6 @@ class ChatListArguments(TypedDict, total=False):
     """Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields."""
 
 
-class ListedChat(TypedDict, total=False):
-    chat: Required[str]
-    """Chat ID."""
-    kind: Literal["group", "direct"]
-    """A channel has the kind `group`."""
-    channel: bool
-    """The chat is a channel."""
-    name: str
-    """Empty for a direct chat."""
-    member_count: int
-    """Includes subscribers and the users of API keys."""
-    creator: str
-    """ID of the user who created the chat."""
-    created_ms: int
-    """Creation time."""
-    metadata: dict[str, Any]
-    """The chat's metadata."""
-
-
-class ChatPage(TypedDict, total=False):
-    chats: list[ListedChat]
-    """May be empty even if a next page exists."""
-    next: str
-    """`after` of the next page; absent on the last page."""
-
-
 class ChatMuteArguments(TypedDict, total=False):
     """The fields of `chat.mute`."""
     chat: Required[str]
@@ -1277,6 +1337,8 @@ class ChatRulesArguments(TypedDict, total=False):
     """Backend only: replaces the chat's locks; {} removes all of them."""
     mention_all: Literal["none", "owner", "admin", "member"] | None
     """The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a channel mentions only the staff. Once it is set, the post also mentions the subscribers."""
+    listed: Literal["none", "on", "off"] | None
+    """Whether chat.browse shows the chat. `on` requires the rule join = anyone and no encryption, and ends when either changes. Set it only if `welcome` lists the feature \"browse\"."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -2240,6 +2302,8 @@ class Pong(TypedDict, total=False):
     """With an API key: the key's own user."""
     key_features: list[str]
     """With an API key: the optional features that this edge has, such as \"moderated\"."""
+    token_user: str
+    """In the HTTP API, with a token: the ID of the token's user."""
 
 
 class ProfileArguments(TypedDict, total=False):
@@ -2575,6 +2639,8 @@ class SendArguments(TypedDict, total=False):
     """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
     thread_only: bool | None
     """Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes mention_all. Set it only if `welcome` lists the feature \"threads\"."""
+    poll: Poll | None
+    """Makes the message a poll. Excludes forward, stream and ts_ms. Set it only if `welcome` lists the feature \"polls\"."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -3137,6 +3203,8 @@ class ChatState(TypedDict, total=False):
     """In a direct chat: the messages that the receipts do not cover, because the peer never received them. Each pair of numbers is the first and last seq of a range."""
     unread_seq: int
     """With marked_unread: the first message to show as unread, if the user chose one."""
+    cleared_seq: int
+    """The user has cleared the entries up to this seq with chat.clear, so discard them."""
 
 
 class Settings(TypedDict, total=False):
@@ -3425,6 +3493,8 @@ class StreamArguments(TypedDict, total=False):
     """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
     thread_only: bool | None
     """Keeps the reply in its thread: it is unread only for the thread's followers. Requires reply_to, and excludes mention_all. Set it only if `welcome` lists the feature \"threads\"."""
+    poll: Poll | None
+    """Makes the message a poll. Excludes forward, stream and ts_ms. Set it only if `welcome` lists the feature \"polls\"."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -3576,6 +3646,8 @@ class WebhookEvent(TypedDict, total=False):
     """sender_name is from `as_name`, and applies only to this message."""
     thread_only: bool
     """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
+    poll: Poll
+    """The message is a poll, and `reactions` are its votes."""
 
 
 class WebhookBefore(TypedDict, total=False):
@@ -3690,6 +3762,8 @@ class WebhookBefore(TypedDict, total=False):
     """sender_name is from `as_name`, and applies only to this message."""
     thread_only: bool
     """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
+    poll: Poll
+    """The message is a poll, and `reactions` are its votes."""
 
 
 class Webhook(TypedDict, total=False):

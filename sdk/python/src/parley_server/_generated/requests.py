@@ -98,6 +98,18 @@ class Requests(ABC):
         """Iterates over the items of all pages of `chat.bans`."""
         return self.items("chat.bans", **known("chat.bans", types.ChatBansArguments, fields))
 
+    def chat_browse(self, **fields: Unpack[types.ChatBrowseArguments]) -> types.ChatPage:
+        """List the open chats that have the rule `listed`, paginated: pass `next` of a page as `after`. An API key needs the `read` permission."""
+        return cast(types.ChatPage, self.request("chat.browse", **known("chat.browse", types.ChatBrowseArguments, fields)))
+
+    def iter_chat_browse(self, **fields: Unpack[types.ChatBrowseArguments]) -> Iterator[types.ListedChat]:
+        """Iterates over the items of all pages of `chat.browse`."""
+        return self.items("chat.browse", **known("chat.browse", types.ChatBrowseArguments, fields))
+
+    def chat_clear(self, **fields: Unpack[types.ChatClearArguments]) -> types.Done:
+        """Delete the history of a chat up to `seq`, only for the user. An API key needs the `manage` permission."""
+        return cast(types.Done, self.request("chat.clear", **known("chat.clear", types.ChatClearArguments, fields)))
+
     def chat_convert(self, **fields: Unpack[types.ChatConvertArguments]) -> types.Sent:
         """Convert a group to a channel, or a channel to a group. An API key needs the `manage` permission."""
         return cast(types.Sent, self.request("chat.convert", **known("chat.convert", types.ChatConvertArguments, fields)))
@@ -573,6 +585,18 @@ class AsyncRequests(ABC):
     def iter_chat_bans(self, **fields: Unpack[types.ChatBansArguments]) -> AsyncIterator[types.Ban]:
         """Iterates over the items of all pages of `chat.bans`."""
         return self.items("chat.bans", **known("chat.bans", types.ChatBansArguments, fields))
+
+    async def chat_browse(self, **fields: Unpack[types.ChatBrowseArguments]) -> types.ChatPage:
+        """List the open chats that have the rule `listed`, paginated: pass `next` of a page as `after`. An API key needs the `read` permission."""
+        return cast(types.ChatPage, await self.request("chat.browse", **known("chat.browse", types.ChatBrowseArguments, fields)))
+
+    def iter_chat_browse(self, **fields: Unpack[types.ChatBrowseArguments]) -> AsyncIterator[types.ListedChat]:
+        """Iterates over the items of all pages of `chat.browse`."""
+        return self.items("chat.browse", **known("chat.browse", types.ChatBrowseArguments, fields))
+
+    async def chat_clear(self, **fields: Unpack[types.ChatClearArguments]) -> types.Done:
+        """Delete the history of a chat up to `seq`, only for the user. An API key needs the `manage` permission."""
+        return cast(types.Done, await self.request("chat.clear", **known("chat.clear", types.ChatClearArguments, fields)))
 
     async def chat_convert(self, **fields: Unpack[types.ChatConvertArguments]) -> types.Sent:
         """Convert a group to a channel, or a channel to a group. An API key needs the `manage` permission."""

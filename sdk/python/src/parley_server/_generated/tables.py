@@ -26,6 +26,7 @@ WITH_CLIENT_MSG_ID = {
 ITEMS = {
     "blocks": "users",
     "chat.bans": "bans",
+    "chat.browse": "chats",
     "chat.list": "chats",
     "chats": "chats",
     "contacts": "contacts",
