@@ -21,6 +21,8 @@ static uint64_t *era_field(Client__Request *r)
         return r->draft->reply_to != 0 && r->draft->reply_to_id == 0 ? &r->draft->cursor_era : NULL;
     case CLIENT__REQUEST__BODY_READ:
         return ERA_UNLESS_ID(r->read);
+    case CLIENT__REQUEST__BODY_CHAT_CLEAR:
+        return ERA_UNLESS_ID(r->chat_clear);
     case CLIENT__REQUEST__BODY_CHAT_UNREAD:
         return r->chat_unread->seq != 0 ? ERA_UNLESS_ID(r->chat_unread) : NULL;
     case CLIENT__REQUEST__BODY_MESSAGE_EDIT:

@@ -29,6 +29,7 @@ static const struct feature {
     { "unread_seq", 0, STORE_GROUP_LEVEL_V1_3 },
     { "polls", 0, STORE_GROUP_LEVEL_V1_4 },
     { "browse", 0, STORE_GROUP_LEVEL_V1_4 },
+    { "clear", 0, STORE_GROUP_LEVEL_V1_4 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

@@ -472,6 +472,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         chat->unread = from->unread;
         chat->encrypted = from->encrypted;
         chat->read_seq = from->read_seq;
+        chat->cleared_seq = from->cleared_seq;
         chat->member_count = from->member_count;
         chat->role = (Client__Role)from->role;
         chat->restriction = edge_user_ban_restriction(arena, from->restriction);
@@ -515,6 +516,7 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->archived = from->archived;
     to->marked_unread = from->marked_unread;
     to->unread_seq = from->unread_seq;
+    to->cleared_seq = from->cleared_seq;
     to->n_tags = from->n_tags;
     to->tags = from->tags;
     mesh_slice draft = { from->draft.data, from->draft.len };

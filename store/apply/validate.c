@@ -356,6 +356,11 @@ bool store_validate_read(const Mesh__Msg *msg)
     return user_and_chat(msg->key, msg->read->user, msg->read->chat);
 }
 
+bool store_validate_chat_clear(const Mesh__Msg *msg)
+{
+    return user_and_chat(msg->key, msg->chat_clear->user, msg->chat_clear->chat);
+}
+
 bool store_validate_chat_notify(const Mesh__Msg *msg)
 {
     const Mesh__ChatNotify *m = msg->chat_notify;

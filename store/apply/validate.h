@@ -59,6 +59,7 @@ store_field_validator store_validate_push_awake;
 store_field_validator store_validate_push_results;
 store_field_validator store_validate_push_set;
 store_field_validator store_validate_read;
+store_field_validator store_validate_chat_clear;
 store_field_validator store_validate_chat_notify;
 store_field_validator store_validate_thread_request;
 store_field_validator store_validate_threads;

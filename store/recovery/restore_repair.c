@@ -344,6 +344,7 @@ static mesh_err repair_state(repairer *m, const char *user, const char *chat, ui
     if (state != NULL) {
         state->read_seq = mesh_min(state->read_seq, end);
         state->read_count = mesh_min(state->read_count, count);
+        state->cleared_seq = mesh_min(state->cleared_seq, end);
         state->others_delivered_seq = mesh_min(state->others_delivered_seq, end);
         state->others_read_seq = mesh_min(state->others_read_seq, end);
         for (size_t i = 0; i < state->n_others_missed; i++) {
@@ -583,6 +584,31 @@ static mesh_err match_read_position(repairer *m, const char *chat, const char *u
     return behind ? raise_member(m, chat, user, *member, seq, count) : MESH_OK;
 }
 
+/* Like match_read_position, for the seq up to which the user has cleared the chat. */
+static mesh_err match_cleared(repairer *m, const char *chat, const char *user, Store__MemberRow *member, uint64_t end)
+{
+    const Mesh__ChatState *state;
+    mesh_err err = get_state(m, user, chat, &state);
+    if (err != MESH_OK) {
+        return err;
+    }
+    const uint64_t seq = mesh_min(state->cleared_seq, end);
+    if (member->cleared_seq < seq) {
+        store_key key;
+        member->cleared_seq = seq;
+        store_key_member(&key, mesh_ring_slot(m->ring, chat), chat, user);
+        restore_put_row(&m->shards[m->at], &key, member);
+    } else if (member->cleared_seq > seq) {
+        Mesh__Marks marks = MESH__MARKS__INIT;
+        marks.to = (char *)(uintptr_t)user;
+        marks.chat = (char *)(uintptr_t)chat;
+        marks.cleared_seq = member->cleared_seq;
+        marks.clears_history = true;
+        queue_marks(m, marks);
+    }
+    return MESH_OK;
+}
+
 /* Copies the user's guest mark to the member row. A notice could not lower the version of a copy that is ahead. */
 static mesh_err match_guest_mark(repairer *m, const char *chat, const char *user, Store__MemberRow *member)
 {
@@ -636,7 +662,8 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
     if (position->last_seq < end) {
         add_end(m, end);
     }
-    return end > 0 ? match_read_position(m, chat, user, &member, position, end) : MESH_OK;
+    err = match_cleared(m, chat, user, &member, end);
+    return err == MESH_OK && end > 0 ? match_read_position(m, chat, user, &member, position, end) : err;
 }
 
 /* ---- both passes ---- */

@@ -4,6 +4,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/clear.h"
 #include "store/apply/common/entry.h"
 
 static Store__ActiveThreadsRow load(store_fsm *fsm, mesh_arena *arena, const store_chat *chat)
@@ -55,7 +56,7 @@ void store_active_threads_put(store_fsm *fsm, const store_chat *chat, uint64_t t
 static bool may_see(const store_chat *chat, const store_member *member, uint64_t seq)
 {
     return store_member_present(member) && seq > chat->expired_seq && seq <= chat->head_seq &&
-           (store_chat_is_open(chat) || store_member_entitled(member, seq));
+           seq > store_clear_seq(chat, member) && (store_chat_is_open(chat) || store_member_entitled(member, seq));
 }
 
 static Mesh__ThreadList *list_visible(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,

@@ -108,6 +108,12 @@ static void send_notice(store_fsm *fsm, const char *chat, const char *user, Mesh
     store_notice_enqueue(fsm, &marks);
 }
 
+static uint64_t cleared_seq_of(const thread *t, const follower *f)
+{
+    const store_member *member = store_chat_member(t->chat, f->user);
+    return member != NULL ? member->cleared_seq : 0;
+}
+
 static void send_state(thread *t, const follower *f)
 {
     Mesh__ThreadState state = MESH__THREAD_STATE__INIT;
@@ -119,6 +125,7 @@ static void send_state(thread *t, const follower *f)
     state.read_seq = f->read_seq;
     state.unread = set_size(&f->unread);
     state.mentions = set_size(&f->mentions);
+    state.cleared = cleared_seq_of(t, f) >= mesh_max(t->root, t->row.last_seq);
     size_t alert = place_of(t, t->row.alert_seq);
     if (set_has(&f->unread, alert)) {
         state.alert_id = t->row.alert_id;
@@ -591,6 +598,20 @@ void store_followers_on_leave(store_fsm *fsm, const store_chat *chat, const char
     }
 }
 
+void store_followers_on_clear(store_fsm *fsm, const store_chat *chat, const store_member *member)
+{
+    store_key key;
+    store_key_thread_member(&key, chat->slot, chat->id, member->user);
+    if (store_row_load(fsm, &key, &store__thread_member_row__descriptor, fsm->arena) == NULL) {
+        return;
+    }
+    Mesh__ThreadState all = MESH__THREAD_STATE__INIT;
+    all.version = store_entry_next_id(fsm);
+    all.cleared = true;
+    all.read_seq = member->cleared_seq;
+    send_notice(fsm, chat->id, member->user, &all);
+}
+
 size_t store_followers_list_unread(store_fsm *fsm, const store_chat *chat, uint64_t root, const uint64_t *seqs,
                                    size_t n, store_followers_unread list[STORE_FOLLOWERS_MAX])
 {
@@ -690,6 +711,9 @@ static mesh_fault apply_request(store_fsm *fsm, const Mesh__ThreadRequest *reque
         f->changed = true;
         if (request->op == MESH__THREAD_OP__THREAD_READ) {
             read_up_to(&t, f, request->seq);
+        }
+        if (cleared_seq_of(&t, f) > f->read_seq) {
+            read_up_to(&t, f, cleared_seq_of(&t, f));
         }
     }
     if (tracked && (f != NULL || t.n < t.row.n_followers)) {

@@ -34,6 +34,9 @@ void store_followers_on_expiry(store_fsm *fsm, const store_chat *chat, const Mes
 /* Ends all follows of a user who is no longer in the chat, with one notice. For a subscriber, call it right after the
  * channel's notice of the removal. */
 void store_followers_on_leave(store_fsm *fsm, const store_chat *chat, const char *user);
+/* Call after the member's cleared_seq has risen. Only the user's shard can list the user's threads, so one notice makes
+ * it ask for the new state of each. The user keeps following them, and therefore misses no later reply. */
+void store_followers_on_clear(store_fsm *fsm, const store_chat *chat, const store_member *member);
 
 typedef struct store_followers_unread {
     const char *user; /* in fsm->arena; the user may have left the chat */

@@ -244,6 +244,22 @@ void store_predict_chat_read(store_prediction *p, const Mesh__Msg *msg)
     }
 }
 
+void store_predict_chat_clear(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__ChatClear *clear = msg->chat_clear;
+    store_predict_member_state(p, clear->user, msg->key);
+    const store_chat *chat = store_prediction_chat(p, msg->key);
+    if (chat == NULL) {
+        return;
+    }
+    store_predict_member_access(p, chat, clear->user);
+    store_key key;
+    store_key_entry(&key, chat->slot, chat->id, clear->seq);
+    store_prediction_row(p, &key);
+    store_key_thread_member(&key, chat->slot, chat->id, clear->user);
+    store_prediction_row(p, &key);
+}
+
 /* ---- members ---- */
 
 static void newcomers(store_prediction *p, const char *chat, char *const *users, size_t n)

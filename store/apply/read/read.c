@@ -12,6 +12,7 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/clear.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/deleted_index.h"
@@ -211,6 +212,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->request = ask->request;
     /* ask->mentions comes from the user's shard, which may not know yet that the chat was read. */
     summary->mentions = summary->unread > 0 ? ask->mentions : 0;
+    store_clear_summary(chat, member, summary);
     return store_member_present(member) ? put_metadata_entry(fsm, arena, chat, summary) : MESH_OK;
 }
 

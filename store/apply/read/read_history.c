@@ -3,6 +3,7 @@
  * - `all`: a current member sees everything, and a former member sees everything up to their last removal.
  * - `from_join`, and direct chats: members see the entries from their periods of membership (spans; see
  *   store/apply/model/chat.h).
+ * Only an export includes the entries that the user has cleared (store/apply/chat/clear.h).
  *
  * A limit of UINT32_MAX marks an export (edge/api/export_walk.h). An export page has as many entries as fit. In an
  * export, another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only
@@ -18,6 +19,7 @@
 #include "mesh/num.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
+#include "store/apply/chat/clear.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/cold/cold_miss.h"
@@ -94,6 +96,18 @@ static void view_open(view *v, const store_member *member)
     for (unsigned i = 0; i < member->n_spans; i++) {
         add_range(v, member->spans[i].from, member->spans[i].to != 0 ? member->spans[i].to : end);
     }
+}
+
+/* Removes the entries up to seq from the view. */
+static void view_clear(view *v, uint64_t seq)
+{
+    unsigned kept = 0;
+    for (unsigned i = 0; i < v->n_ranges; i++) {
+        if (v->ranges[i].to > seq) {
+            v->ranges[kept++] = (store_span){ mesh_max(v->ranges[i].from, seq + 1), v->ranges[i].to };
+        }
+    }
+    v->n_ranges = kept;
 }
 
 /* Returns the first visible seq >= seq, or 0 if there is none. */
@@ -500,7 +514,7 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
 
 static void plan_prefetch(const view *v, filters *f, const Mesh__Page *page)
 {
-    if (page->last_seq != 0 && page->oldest_available <= v->chat->cold_seq) {
+    if (v->n_ranges > 0 && page->oldest_available <= v->chat->cold_seq) {
         (void)snprintf(v->fsm->cold_miss.chat, sizeof v->fsm->cold_miss.chat, "%s", v->chat->id);
         const store_span seqs = { page->oldest_available, mesh_min(page->last_seq, v->chat->cold_seq) };
         store_search_ahead_plan(&f->skipper, seqs, STORE_SEARCH_AHEAD_PREFETCH);
@@ -560,6 +574,19 @@ static void omit_known_text(const Mesh__History *history, Mesh__Page *page)
     }
 }
 
+/* Starts a page with the bounds of the view, and removes the cleared entries from the view. A client discards what
+ * precedes `oldest_available`, so the page reports that bound even if nothing follows it. */
+static Mesh__Page *start_page(view *v, uint64_t cleared_seq)
+{
+    Mesh__Page *page = mesh_arena_alloc(v->arena, sizeof *page);
+    mesh__page__init(page);
+    page->chat = mesh_arena_strdup(v->arena, v->chat->id);
+    page->last_seq = shown_upto(v, UINT64_MAX);
+    view_clear(v, cleared_seq);
+    page->oldest_available = v->n_ranges == 0 && cleared_seq > 0 ? cleared_seq + 1 : shown_from(v, 1);
+    return page;
+}
+
 void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__History *history = msg->history;
@@ -593,11 +620,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         v.hides_subscribers = store_privacy_hides_subscribers(fsm, chat, member);
         view_open(&v, member);
     }
-    Mesh__Page *page = mesh_arena_alloc(arena, sizeof *page);
-    mesh__page__init(page);
-    page->chat = mesh_arena_strdup(arena, chat->id);
-    page->oldest_available = shown_from(&v, 1);
-    page->last_seq = shown_upto(&v, UINT64_MAX);
+    Mesh__Page *page = start_page(&v, v.names || v.with_hidden ? 0 : store_clear_seq(chat, member));
     bool searches = store_search_criteria_is_search(history);
     err = searches                 ? fill_matches(&v, history, page)
           : history->messages_only ? fill_messages(v, history, page)

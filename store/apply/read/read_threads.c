@@ -43,7 +43,8 @@ void store_read_threads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     page->threads = all.threads;
     for (size_t i = 0; i < all.n && !page->has_more; i++) {
         Mesh__ThreadState *row = all.threads[i];
-        if ((ask->unread && row->unread == 0) || (before.chat[0] != '\0' && compare(row, &before) <= 0)) {
+        if (row->cleared || (ask->unread && row->unread == 0) ||
+            (before.chat[0] != '\0' && compare(row, &before) <= 0)) {
             continue;
         }
         page->has_more = page->n_threads == ask->limit;

@@ -164,6 +164,11 @@ static Mesh__Entry *announce(store_fsm *fsm, store_user *user, Mesh__ThreadState
     mesh__entry__init(row);
     row->chat = state.chat;
     row->ts_ms = fsm->stamp;
+    if (state.cleared) {
+        Mesh__ThreadState unlisted = MESH__THREAD_STATE__INIT;
+        unlisted.thread = state.thread;
+        state = unlisted;
+    }
     state.chat = row->name; /* empty */
     state.version = state.alert_inbox_seq = 0;
     row->thread_state = mesh_arena_alloc_uninit(fsm->arena, sizeof state);
@@ -237,7 +242,7 @@ static void count_new_row(store_fsm *fsm, store_user *user, const store_key *key
 static bool looks_the_same(const Mesh__ThreadState *a, const Mesh__ThreadState *b)
 {
     return a->last_seq == b->last_seq && a->last_ms == b->last_ms && a->read_seq == b->read_seq &&
-           a->unread == b->unread && a->mentions == b->mentions;
+           a->unread == b->unread && a->mentions == b->mentions && a->cleared == b->cleared;
 }
 
 /* `old` is NULL if the user has no row for the thread. Returns the new inbox entry, if there is one. */
@@ -278,11 +283,28 @@ static void leave_chat(store_fsm *fsm, store_user *user, const char *chat, uint6
     }
 }
 
+/* Asks for the state of each thread that starts in the cleared part of a chat. The floor does the same for a thread
+ * whose first notice has yet to arrive. */
+static void check_cleared(store_fsm *fsm, const store_user *user, const Mesh__ThreadState *clear)
+{
+    store_followed_list list = load_current(fsm, user, clear->chat);
+    raise_floor(fsm, user, clear->chat, clear->version);
+    for (size_t i = 0; i < list.n; i++) {
+        if (list.threads[i]->thread <= clear->read_seq) {
+            ask_chat(fsm, user, list.threads[i], MESH__THREAD_OP__THREAD_CHECK);
+        }
+    }
+}
+
 Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
     Mesh__ThreadState state = *marks->thread_state;
     state.chat = marks->chat;
     fsm->entry.notice_work++;
+    if (state.thread == 0 && state.cleared) {
+        check_cleared(fsm, user, &state);
+        return NULL;
+    }
     if (state.thread == 0) {
         leave_chat(fsm, user, state.chat, state.version);
         return NULL;
