@@ -233,6 +233,7 @@ export const ASYNCHRONOUS = {
   threadRoot: { chat: id, thread: seq },
   activeThreads: { chat: id, options: options({ limit: integer(1, 100) }) },
   markUnread: { chat: id, on: flag, seq: optional(count) },
+  clearChat: { chat: id, seq: optional(seq) },
   muteChat: { chat: id, untilMs: time },
   pinChat: { chat: id, on: flag },
   archiveChat: { chat: id, on: flag },

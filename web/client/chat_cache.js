@@ -1,6 +1,7 @@
 // In-memory cache of the user's chats, settings and contacts. The application sees the server's state with the user's
 // unconfirmed changes applied on top. engine.js fills the cache and persists its rows.
 import { newChat, toPublicChat, confirmDraft, applyOwn, applyState, applySummary } from './chats.js';
+import { withoutCleared } from './cleared.js';
 import { confirmRestriction } from './restrictions.js';
 
 /**
@@ -306,6 +307,10 @@ export class ChatCache {
    * @returns {import('./internal.js').Put[]}
    */
   takeDirtyRows() {
+    for (const id of this.#dirty) {
+      const chat = this.#chats.get(id);
+      if (chat?.last) chat.last = withoutCleared(chat.last, chat.own.clearedSeq);
+    }
     /** @type {import('./internal.js').Put[]} */
     const rows = [...this.#dirty].map((id) => [`c/${id}`, this.#chats.get(id)]);
     for (const id of this.#dirty) if (this.#encrypted.has(id)) this.markEncrypted(id); // its peer may be known by now

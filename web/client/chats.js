@@ -1,6 +1,7 @@
 // Pure functions that apply inbox entries, chat summaries and the user's own changes to cached chats and messages.
 // They implement the rules in docs/reference/derived-state.md.
 import { applyChannelSummary } from './channels/records.js';
+import { raiseCleared } from './cleared.js';
 import { applyRestriction, isSameRestriction } from './restrictions.js';
 import { endIfCutOff } from './streams/reader.js';
 import { quoteBody } from './text.js';
@@ -340,6 +341,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
   if (chat.unavailable) return; // The server could not load the chat's details, so keep the cached ones.
+  raiseCleared(chat, summary.clearedSeq);
   if (summary.channel) return applyChannelSummary(chat, summary, isBehind);
   chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
@@ -427,12 +429,13 @@ export function applyState(chat, state, now = Infinity) {
   const known = chat.own.restriction;
   if (state.restriction && !(known && isSameRestriction(state.restriction, known)))
     applyRestriction(chat, state.restriction);
-  const { draft, draftReplyTo } = chat.own;
+  const { draft, draftReplyTo, clearedSeq } = chat.own;
   // A subscriber's read position starts where the user joined, which only the channel's summary reports.
   const readSeq = Math.max(chat.own.readSeq ?? 0, state.readSeq ?? 0);
   // The draft of an encrypted chat exists only on this device.
   chat.own = chat.encrypted || isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
   chat.own = { mentions: 0, ...chat.own, readSeq };
+  raiseCleared(chat, clearedSeq);
   chat.request = state.request ?? false;
   chat.seen = Math.max(chat.seen, state.readCount ?? 0);
 }
@@ -449,6 +452,10 @@ export function applyOwn(chat, { type, fields, count = 0, order = Infinity }) {
   if (type === 'read.all' && chat.order <= order) return applyRead(chat, chat.last?.seq ?? 0, chat.count);
   if (fields.chat !== chat.id) return;
   if (type === 'read') applyRead(chat, fields.seq, count);
+  if (type === 'chat.clear' && fields.seq > (chat.own.clearedSeq ?? 0)) {
+    raiseCleared(chat, fields.seq);
+    applyRead(chat, 0, count);
+  }
   if (type === 'chat.mute') chat.own = { ...chat.own, mutedUntilMs: fields.untilMs };
   if (type === 'chat.notify') chat.notify = fields.notify;
   if (type === 'chat.pin') chat.own = { ...chat.own, pinned: !fields.off };
@@ -479,6 +486,8 @@ export function toPublicChat(record, items, contacts) {
   const contactName = Object.hasOwn(contacts, chat.peer) ? contacts[chat.peer] : ''; // "constructor" is a valid ID
   const role = own.left ? 'none' : chat.role;
   const unread = role === 'none' ? 0 : Math.max(0, chat.count - chat.seen);
+  const { clearedSeq = 0 } = own;
+  const last = chat.last && chat.last.seq > clearedSeq ? chat.last : null;
   return {
     id: chat.id,
     kind: chat.kind,
@@ -494,7 +503,9 @@ export function toPublicChat(record, items, contacts) {
     memberCount: role === 'none' && !chat.channel ? 0 : chat.memberCount,
     ...(chat.viewerCount && { viewerCount: chat.viewerCount }),
     ...(chat.restriction && { restriction: chat.restriction }),
-    last: chat.last && endIfCutOff(toPublicMessage(chat.last), chat),
+    last: last && endIfCutOff(toPublicMessage(last), chat),
+    ...(clearedSeq && { clearedSeq }),
+    ...(clearedSeq && !last && { cleared: true }),
     importedMs: chat.importedMs ?? 0,
     unread,
     mentions: Math.min(unread, own.mentions ?? 0),
@@ -502,7 +513,7 @@ export function toPublicChat(record, items, contacts) {
     othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
     othersReadSeq: own.othersReadSeq ?? 0,
     ...(own.othersMissed && { othersMissed: own.othersMissed }),
-    pinnedMessages: role === 'none' && !chat.channel ? [] : chat.pinnedMessages,
+    pinnedMessages: role === 'none' && !chat.channel ? [] : chat.pinnedMessages.filter((seq) => seq > clearedSeq),
     rules: { ...DEFAULT_RULES, ...chat.rules, ...(chat.encrypted && { encrypted: 'on' }) },
     picture: chat.picture,
     ...(chat.metadata && { metadata: chat.metadata }),

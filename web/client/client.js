@@ -398,6 +398,7 @@ export class BaseClient extends RequestMethods {
   #onSnapshot({ connection, chats, pending, me, presence, encryption, threads, skewMs, tenant = {} }) {
     this.#onEvent('tenant', tenant);
     this.clockSkewMs = skewMs ?? this.clockSkewMs;
+    const cleared = this.#withOtherBound(chats);
     this.#chats.clear();
     this.presence = new Map(presence.map((person) => [person.user, person]));
     this.#sendScreen();
@@ -407,6 +408,7 @@ export class BaseClient extends RequestMethods {
     this.#onEvent('chats', chats);
     this.#onEvent('threads', threads);
     this.#onEvent('connection', connection);
+    for (const { id } of cleared) this.#emit('gap', { chat: id });
   }
 
   /** @type {import('./internal.js').Emit} */
@@ -444,6 +446,7 @@ export class BaseClient extends RequestMethods {
       this.#chats.clear();
       this.#lastEmitted.clear();
     }
+    const cleared = event === 'chats' ? this.#withOtherBound(value) : [];
     if (event === 'chats' || event === 'reset') {
       for (const chat of value ?? []) this.#chats.set(chat.id, chat);
       this.#sorted = null;
@@ -452,7 +455,14 @@ export class BaseClient extends RequestMethods {
       if (value.seq <= (this.#lastEmitted.get(value.chat) ?? 0)) return;
       this.#lastEmitted.set(value.chat, value.seq);
     }
-    return this.#emit(event, event === 'reset' ? undefined : detail);
+    const listening = this.#emit(event, event === 'reset' ? undefined : detail);
+    for (const { id } of cleared) this.#emit('gap', { chat: id });
+    return listening;
+  }
+
+  /** Returns the known chats whose `clearedSeq` has changed. @param {Chat[]} chats */
+  #withOtherBound(chats) {
+    return chats.filter(({ id, clearedSeq }) => this.#chats.has(id) && this.#chats.get(id)?.clearedSeq !== clearedSeq);
   }
 
   // ---- events ----
@@ -607,7 +617,10 @@ export class BaseClient extends RequestMethods {
   async activeThreads(chat, options) {
     /** @type {import('./protocol.js').ActiveThreads} */
     const { threads = [] } = await this.#call('ask', 'chat.threads', { ...options, chat });
-    return threads.map((active) => activeItem(chat, active, this.thread(chat, active.thread)));
+    const { clearedSeq = 0 } = this.chat(chat) ?? {};
+    return threads
+      .filter(({ lastSeq }) => lastSeq > clearedSeq)
+      .map((active) => activeItem(chat, active, this.thread(chat, active.thread)));
   }
 
   // ---- streamed messages ----

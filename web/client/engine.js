@@ -9,6 +9,7 @@ import { Calls } from './calls.js';
 import { Channels } from './channels/channels.js';
 import { readsLog } from './channels/records.js';
 import { ChatCache, newMe } from './chat_cache.js';
+import { pageAbove, withoutCleared } from './cleared.js';
 import { Confirmed } from './confirmed.js';
 import { Conversions } from './conversions.js';
 import { Delivery } from './delivery.js';
@@ -172,6 +173,7 @@ export class Engine {
     this.#endRestrictions();
     await this.#messages.expire(this.#expiry.now);
     await this.#listing.load();
+    await this.#dropCleared(this.#cache.ids);
     this.#mutations.load(await rows.range('o/', 'o0'));
     if (encryption) this.context.cipher = await encryption.attach(this.context, device);
     if (threads) {
@@ -656,7 +658,15 @@ export class Engine {
     if (chats.length > 0) this.#streams.chatsChanged();
     if (me) this.#emit('me', me);
     if (chats.length > 0) this.#emit('chats', chats);
-    this.#updateObservers(chats.map(({ id }) => id));
+    const ids = chats.map(({ id }) => id);
+    this.#dropCleared(ids).catch(this.context.failed);
+    this.#updateObservers(ids);
+  }
+
+  /** @param {string[]} chats */
+  #dropCleared(chats) {
+    const due = chats.filter((id) => this.#cache.get(id)?.own.clearedSeq !== this.#cache.get(id)?.droppedSeq);
+    return Promise.all(due.map((id) => this.#messages.dropCleared(id)));
   }
 
   /** @param {string[]} chats */
@@ -667,7 +677,16 @@ export class Engine {
   /** @type {import('./internal.js').Emit} */
   #emit(event, detail) {
     if (this.#tenant.refusal && EVENTS_WITH_DATA.test(event)) return;
-    return this.#options.emit(event, this.#show(event, detail));
+    if (event !== 'message' && event !== 'changed') return this.#options.emit(event, this.#show(event, detail));
+    const [message] = this.#uncleared([/** @type {Message} */ (detail)]);
+    return message && this.#options.emit(event, this.#show(event, /** @type {any} */ (message)));
+  }
+  /** @param {Message[]} messages @returns {Message[]} */
+  #uncleared(messages) {
+    return messages.flatMap((message) => {
+      const seq = this.#mutations.clearedSeq(message.chat);
+      return message.seq > seq ? withoutCleared(message, seq) : [];
+    });
   }
   /** @template T @param {string} event @param {T} detail @returns {T} */
   #show(event, detail) {
@@ -759,7 +778,7 @@ export class Engine {
   /** @param {string} chat @param {import('./internal.js').PageOptions} options */
   async history(chat, options) {
     await this.#channels.sync(chat);
-    const page = await ((options.main && this.context.threads) || this.#history).page(chat, options);
+    const page = await this.#pageAboveCleared(chat, options);
     // A former member gets no entry when the chat is converted to encryption. query() records the summary's flag.
     const { role, encrypted, channel } = this.#cache.get(chat) ?? {};
     if (page.from === 'server' && role === 'none' && !encrypted && !channel)
@@ -770,20 +789,34 @@ export class Engine {
     return this.context.pages?.show(chat, options, shown) ?? shown;
   }
 
+  /** @param {string} chat @param {import('./internal.js').PageOptions} options */
+  async #pageAboveCleared(chat, options) {
+    const { before, around } = options;
+    const isForward = options.after !== undefined && !before && !around;
+    const after = isForward ? Math.max(options.after ?? 0, this.#mutations.clearedSeq(chat)) : undefined;
+    const page = await ((options.main && this.context.threads) || this.#history).page(chat, { ...options, after });
+    const clearedSeq = this.#mutations.clearedSeq(chat); // it may have risen meanwhile
+    const end = before || (this.#cache.get(chat)?.last?.seq ?? 0) + 1;
+    return clearedSeq ? pageAbove(page, clearedSeq, isForward ? undefined : end) : page;
+  }
+
   /** @param {string} chat @param {number} seq */
   threadRoot(chat, seq) {
-    return this.context.threads?.root(chat, seq);
+    return seq > this.#mutations.clearedSeq(chat) ? this.context.threads?.root(chat, seq) : undefined;
   }
 
   /** @param {string} words @param {import('./search.js').Options} [options] */
   async search(words, options) {
-    return this.#withOwn(await this.#channels.searchCurrent(() => this.#messages.search(words, options)));
+    const found = await this.#channels.searchCurrent(() => this.#messages.search(words, options));
+    return this.#withOwn(this.#uncleared(found));
   }
   searchFiltered = this.search;
   /** @param {string} words @param {string} chat @param {number} [before] */
   async searchOlder(words, chat, before) {
     await this.#channels.sync(chat);
-    return this.#history.search(words, chat, before, await this.context.threads?.localMatches(words, chat, before));
+    const skipped = await this.context.threads?.localMatches(words, chat, before);
+    const older = await this.#history.search(words, chat, before, skipped);
+    return { ...older, messages: this.#uncleared(older.messages) };
   }
   /** @param {string[]} chats */
   heads(chats) {

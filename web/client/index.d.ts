@@ -249,6 +249,10 @@ export interface Chat<M = Metadata> {
   markedUnread: boolean;
   /** With `markedUnread`: the first message to show as unread, if the user chose one. No count depends on it. */
   unreadSeq?: number;
+  /** The user has cleared the messages up to this seq with `clearChat()`. */
+  clearedSeq?: number;
+  /** The chat has no message after `clearedSeq`, so `last` is null. A chat list usually hides such a chat. */
+  cleared?: boolean;
   /** The user's private tags. Set them with `tagChat()`. */
   tags: string[];
   mutedUntilMs: number;
@@ -590,7 +594,7 @@ export interface Events<M = Metadata> {
    * conversation.
    */
   reset: undefined;
-  /** Some messages of this chat were skipped before the newest ones. If the chat is open, call `history` again. */
+  /** Some messages of this chat were skipped or cleared. If the chat is open, call `history` again. */
   gap: { chat: string };
   /** The list of unconfirmed mutations has changed. */
   pending: Pending[];
@@ -913,6 +917,11 @@ export declare class Client<M extends Metadata = Metadata> {
    * `unreadSeq`. It causes `unsupported` on a server without the feature `unread_seq`.
    */
   markUnread(chat: string, on?: boolean, seq?: number): Promise<void>;
+  /**
+   * Deletes a chat's messages up to `seq` for this user, on all devices. The default is the newest message that the
+   * device knows. The other members keep them. A server without the feature `clear` causes `unsupported`.
+   */
+  clearChat(chat: string, seq?: number): Promise<void>;
   /**
    * Mutes a chat until `untilMs` (ms since the Unix epoch). 0 unmutes it. This applies to all of the user's devices.
    */

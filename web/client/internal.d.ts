@@ -163,6 +163,8 @@ export interface ChatRecord {
   rechecks?: number;
   /** True from when the user rejoins or unblocks a direct chat until its stored messages have been discarded. */
   rejoined?: boolean;
+  /** The value of `own.clearedSeq` up to which the stored entries have been deleted. */
+  droppedSeq?: number;
   importedMs?: number;
   request: boolean;
   own: ChatState;
@@ -397,7 +399,7 @@ export interface Parts {
   hints: Pick<Hints, 'refocus' | 'written'>;
   history: Pick<History, 'again' | 'page' | 'restOf'>;
   listing: Pick<Listing, 'complete'>;
-  mutations: Pick<Mutations, 'items' | 'rejectNew' | 'reset' | 'resume' | 'rulesChanged' | 'stall'>;
+  mutations: Pick<Mutations, 'clearedSeq' | 'items' | 'rejectNew' | 'reset' | 'resume' | 'rulesChanged' | 'stall'>;
   tenant: Tenant;
 }
 

@@ -18,6 +18,7 @@ import {
   toPublicMessage,
   withoutErased,
 } from './chats.js';
+import { withoutCleared } from './cleared.js';
 import { deadlineOf, withoutExpired } from './expiry.js';
 import { Search } from './search.js';
 
@@ -301,6 +302,25 @@ export class Messages {
     });
   }
 
+  /**
+   * Deletes the entries that the user has cleared, unless that is done already. #write() stores no further ones.
+   * @param {string} id
+   */
+  dropCleared(id) {
+    return this.serialize(async () => {
+      const chat = this.#cache.get(id);
+      const seq = chat?.own.clearedSeq;
+      if (!seq || seq === chat.droppedSeq) return;
+      const changes = new Changes(this.#rows);
+      changes.purge = true;
+      await this.#drop(id, seq + 1, changes);
+      for (const row of await this.#rows.range(rowOf(id, seq + 1), `m/${id}0`))
+        changes.replace(row, withoutCleared(row, seq));
+      if (this.#cache.get(id)?.own.clearedSeq === seq) this.#cache.edit(id).droppedSeq = seq;
+      await this.#write(changes);
+    });
+  }
+
   /** @param {string} chat @param {number} seq @param {Changes} changes */
   async #hide(chat, seq, changes) {
     const message = await changes.get(rowOf(chat, seq));
@@ -389,6 +409,12 @@ export class Messages {
 
   /** @param {Changes} changes */
   async #write({ put, clear, purge }) {
+    for (const [key, row] of put) {
+      const clearedSeq = key.startsWith('m/') && this.#cache.get(row.chat)?.own.clearedSeq;
+      if (!clearedSeq) continue;
+      if (row.seq <= clearedSeq) put.delete(key);
+      else put.set(key, withoutCleared(row, clearedSeq));
+    }
     for (const [key, row] of put) {
       if (key.startsWith('m/') && lacksKey(row)) put.set(unreadableOf(row), { chat: row.chat, seq: row.seq });
       if (!key.startsWith('m/') || deadlineOf(row) === Infinity) continue;
@@ -506,7 +532,9 @@ export class Messages {
    */
   async read(id, { before, after, limit }, chat = this.#cache.get(id), isInTimeline = undefined) {
     if (!chat || chat.head === 0) return { messages: [], hasMore: true, isComplete: false };
-    const { from, head, atStart } = chat;
+    const { from, head } = chat;
+    const clearedSeq = this.#cache.get(id)?.own.clearedSeq;
+    const atStart = chat.atStart || Boolean(clearedSeq && from <= clearedSeq + 1);
     if (after !== undefined) {
       if (after < from - 1) return { messages: [], hasMore: true, isComplete: false };
       const messages = await this.#collect(id, after + 1, head, limit, 1, isInTimeline);

@@ -2,6 +2,7 @@
 //
 //    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { backoff } from './backoff.js';
+import { newestSeq } from './cleared.js';
 import { lengthOf } from './codec.js';
 import { fromStored, isConversion, NOT_CONVERTED, toStored } from './conversions.js';
 import { isChange } from './optimistic.js';
@@ -121,6 +122,12 @@ export class Mutations {
     return this.items.filter((item) => !item.sent).map((item) => rowOf(item, item));
   }
 
+  /** Returns the seq up to which a chat is cleared, with the queued requests. @param {string} chat */
+  clearedSeq(chat) {
+    const queued = this.outbox.clears.filter(({ fields }) => fields.chat === chat).map(({ fields }) => fields.seq);
+    return Math.max(this.#context.cache.get(chat)?.own.clearedSeq ?? 0, ...queued);
+  }
+
   /** True if a caller is waiting for a result. */
   get isAwaited() {
     return this.#results.size > 0;
@@ -221,9 +228,13 @@ export class Mutations {
     const rows = [...given, ...(uploads?.added(item) ?? []), ...(changes?.replaceWith(item) ?? [])];
     rows.push(...conversions.added(item, guard));
     if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
+    if (item.type === 'chat.clear' && !item.fields.seq) {
+      const { cache, threads } = this.#context;
+      item.fields = { ...item.fields, seq: newestSeq(cache.get(item.fields.chat), threads?.list) };
+    }
     const identifying = this.#identify(item);
     if (identifying) await identifying;
-    if (item.type === 'read') item.count = await this.#countAt(item);
+    if (item.type === 'read' || item.type === 'chat.clear') item.count = await this.#countAt(item);
     const chat = item.type === 'read' ? this.#context.cache.get(item.fields.chat) : undefined;
     // For a channel, set `known` to the seq of the newest post that the client has loaded. The server then notifies the
     // client only of posts after that seq.
@@ -274,7 +285,7 @@ export class Mutations {
   }
 
   /**
-   * Returns the `count` of the message that a `read` item refers to: the number of messages in the chat up to and
+   * Returns the `count` of the message that an item refers to: the number of messages in the chat up to and
    * including that message. Unread counts are derived from it.
    * @param {OutboxItem} item
    */
@@ -630,9 +641,11 @@ export class Mutations {
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
     this.#context.threads?.confirmed(item);
-    // Until its state update arrives, a confirmed draft exists only in the chat's row. The next engine must find it.
+    // Until its state update arrives, a confirmed draft or clear exists only in the chat's row. The next engine must
+    // find it.
     const rows = this.#endRows({ ...item, sent: /** @type {any} */ (answer) }, changes?.confirmed(item));
-    persist({ put: [...rows, ...(item.type === 'draft' ? cache.takeDirtyRows() : cache.takeEncryptedRows())] });
+    const isInChatRow = item.type === 'draft' || item.type === 'chat.clear';
+    persist({ put: [...rows, ...(isInChatRow ? cache.takeDirtyRows() : cache.takeEncryptedRows())] });
     this.#context.channels.confirmed(item, answer);
     // A resync may have skipped the entry, and the chat list does not show that for a thread-only reply.
     if (answer.dup && item.fields.threadOnly) this.reset();

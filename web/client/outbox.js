@@ -86,6 +86,8 @@ export class Outbox {
   #restored = new WeakSet();
   /** @type {WeakMap<OutboxItem, Attempts>} */
   #attempts = new WeakMap();
+  /** @type {{of?: OutboxItem[], items: OutboxItem[]}} */
+  #clears = { items: [] };
   #directOf;
 
   /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
@@ -98,6 +100,13 @@ export class Outbox {
     this.items = items;
     this.#restored = new WeakSet(items);
     this.#attempts = new WeakMap(items.map((item) => [item, new Attempts(item.tried)]));
+  }
+
+  /** The `chat.clear` items. They are cached, because every received message is checked against them. */
+  get clears() {
+    if (this.#clears.of !== this.items)
+      this.#clears = { of: this.items, items: this.items.filter(({ type }) => type === 'chat.clear') };
+    return this.#clears.items;
   }
 
   /** @param {OutboxItem} item */

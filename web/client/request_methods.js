@@ -189,6 +189,12 @@ export class RequestMethods extends ChannelMethods {
   markUnread(chat, on = true, seq = 0) {
     return this.#client.set('chat.unread', { chat, off: !on, ...(on && seq && { seq }) });
   }
+  /** @param {string} chat @param {number} [seq] */
+  clearChat(chat, seq) {
+    if (seq || this.#client.chat(chat)?.unavailable === false) return this.#client.set('chat.clear', { chat, seq });
+    const message = `clearChat: the client has no message of the chat ${chat}; check the ID, or wait for live()`;
+    return Promise.reject(new ParleyError({ name: 'not_found', message }));
+  }
   /** @param {string} chat @param {number} untilMs */
   muteChat(chat, untilMs) {
     return this.#client.set('chat.mute', { chat, untilMs });

@@ -47,6 +47,7 @@ function featureOf(frame) {
   if (listed || type === 'chat.browse') return 'browse';
   if (type === 'search') return SEARCH_FILTERS.some((name) => frame[name]) && 'search_filters';
   if (type === 'chat.threads') return 'active_threads';
+  if (type === 'chat.clear') return 'clear';
   if (type === 'chat.unread') return seq && 'unread_seq';
   return threadOnly || type.startsWith('thread') ? 'threads' : (stream || metadataOnly) && 'streams';
 }

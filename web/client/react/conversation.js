@@ -121,7 +121,11 @@ export class Conversation {
       }),
       client.on('changed', (message) => this.#take({ message, isNew: false })),
       client.on('reset', () => void this.#restart()),
-      client.on('gap', ({ chat }) => void (chat === this.#chat && this.#restart())),
+      client.on('gap', ({ chat }) => {
+        if (chat !== this.#chat) return;
+        this.#dropCleared();
+        this.#restart();
+      }),
       client.on('connection', ({ state, live }) => {
         const isFirst = state !== 'closed' && this.#state.loading && !this.#updates;
         const isRetry = state === 'connecting' && this.#isIncomplete;
@@ -175,6 +179,15 @@ export class Conversation {
   // True if another page would displace messages.
   get #isFull() {
     return this.#state.messages.length + (this.#limit ?? PAGE) > this.#maxMessages;
+  }
+
+  // The next load may be slow, or fail.
+  #dropCleared() {
+    const { clearedSeq } = this.#client.chat(this.#chat) ?? {};
+    if (!clearedSeq) return;
+    const { messages, root } = this.#state;
+    if (root && root.seq <= clearedSeq) this.#set({ root: undefined });
+    this.#set({ messages: messages.filter(({ seq }) => seq > clearedSeq) });
   }
 
   // What the chat list says about the user's access to the chat.

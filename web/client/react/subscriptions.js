@@ -145,7 +145,10 @@ export function activeThreadsStore(client, chat, limit) {
           if (message.chat === chat && (message.deletedReplies || (message.thread && message.deleted))) load();
         }),
         client.on('gap', (gap) => {
-          if (gap.chat === chat) load();
+          if (gap.chat !== chat) return;
+          const { clearedSeq } = client.chat(chat) ?? {};
+          if (clearedSeq) set(threads.filter(({ lastSeq }) => lastSeq > clearedSeq));
+          load();
         }),
         client.on('connection', () => void load()),
         client.on('reset', () => set([])),

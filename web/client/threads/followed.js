@@ -42,11 +42,13 @@ export class Followed {
   get list() {
     const { mutations, expiry } = this.#context;
     const requests = mutations.items.filter(changesItems);
-    const sources = [this.#items, ...requests];
+    const isCleared = (/** @type {import('../index.js').Thread} */ { chat, lastSeq }) =>
+      lastSeq > 0 && lastSeq <= mutations.clearedSeq(chat);
+    const sources = [this.#items, ...requests, ...[...this.#items.values()].filter(isCleared)];
     const old = this.#shown;
     if (sources.length === old.sources.length && sources.every((one, i) => one === old.sources[i])) return old.list;
     const items = requests.reduce((all, request) => afterRequest(all, request, expiry.skewMs), this.#items);
-    const list = [...items.values()].sort(latestFirst);
+    const list = [...items.values()].filter((item) => !isCleared(item)).sort(latestFirst);
     this.#shown = { sources, list: JSON.stringify(list) === JSON.stringify(old.list) ? old.list : list };
     return this.#shown.list;
   }

@@ -1,0 +1,54 @@
+// Pure functions for a chat that the user has cleared up to a seq. `own.clearedSeq` is the bound that the server has
+// confirmed, and messages.js deletes everything up to it. A queued request only hides messages, because it can fail.
+
+/**
+ * @typedef {import('./internal.js').ChatRecord} ChatRecord
+ * @typedef {import('./internal.js').StoredMessage} StoredMessage
+ */
+
+/**
+ * Raises the bound. A late response or state update cannot lower it.
+ * @param {ChatRecord} chat Modified in place.
+ */
+export function raiseCleared(chat, seq = 0) {
+  if (seq > (chat.own.clearedSeq ?? 0)) chat.own = { ...chat.own, clearedSeq: seq };
+}
+
+/**
+ * Returns the seq of a chat's newest entry that this device knows of.
+ * @param {ChatRecord | undefined} chat @param {import('./index.js').Thread[]} threads
+ */
+export function newestSeq(chat, threads = []) {
+  if (!chat) return 0;
+  const replies = threads.filter((item) => item.chat === chat.id).map(({ lastSeq }) => lastSeq);
+  return Math.max(chat.last?.seq ?? 1, chat.noted, chat.head, ...replies);
+}
+
+/**
+ * Returns the entry without the content of cleared messages, or the same object if it has none. A plaintext quote keeps
+ * its text, because the server sends it to every device.
+ * @param {StoredMessage} entry
+ * @returns {StoredMessage}
+ */
+export function withoutCleared(entry, clearedSeq = 0) {
+  if (entry.seq <= clearedSeq) {
+    const { chat, seq, messageId, sender, tsMs, count, chatDeleted } = entry;
+    return { chat, seq, messageId, sender, tsMs, count, chatDeleted, kind: 'text', deleted: true, hidden: true };
+  }
+  const { encrypted, refSeq, quote } = entry;
+  if (!encrypted) return entry;
+  if (refSeq && refSeq <= clearedSeq) return { ...entry, body: '', attachments: undefined, metadata: undefined };
+  return quote?.body && quote.seq <= clearedSeq ? { ...entry, quote: { ...quote, body: '' } } : entry;
+}
+
+/**
+ * Removes the cleared messages from a page. Nothing precedes a page that reaches the bound.
+ * @param {import('./index.js').History} page
+ * @param {number} clearedSeq
+ * @param {number} [end] The seq before which the page was read. Omit it for a page that was read forward.
+ */
+export function pageAbove(page, clearedSeq, end) {
+  const messages = page.messages.filter(({ seq }) => seq > clearedSeq);
+  const isAtStart = end !== undefined && (page.messages[0]?.seq ?? end) <= clearedSeq + 1;
+  return { ...page, messages, hasMore: page.hasMore && !isAtStart };
+}
