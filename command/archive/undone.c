@@ -9,6 +9,7 @@
 #include "command/node/point_in_time.h"
 #include "command/operator/json.h"
 #include "mesh/msg/invite.h"
+#include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/invite_rows.h"
@@ -158,6 +159,21 @@ static void note_change(const note *n, const Mesh__Msg *msg)
     put_chat_request(n, "message.delete",
                      json_pack("{so ss so* ss*}", "seq", number(change->seq), "message_id", id, "for_me", flag(hides),
                                "as", hides ? mesh_qid_bare(change->user) : NULL));
+}
+
+/* The request names at most the last entry that the user has in the restored chat, because later seqs are reused. */
+static void note_clear(const note *n, const Mesh__Msg *msg)
+{
+    const Mesh__ChatClear *clear = msg->chat_clear;
+    const store_chat *chat = !n->moved && has_chat(n) ? find_chat(n, n->undone->restored) : NULL;
+    const store_member *member = chat != NULL ? store_chat_member(chat, clear->user) : NULL;
+    if (member == NULL) {
+        return;
+    }
+    const uint64_t seq = mesh_min(clear->seq, store_member_end(member, chat->head_seq));
+    if (seq > member->cleared_seq) {
+        put_chat_request(n, "chat.clear", json_pack("{so ss}", "seq", number(seq), "as", mesh_qid_bare(clear->user)));
+    }
 }
 
 static void note_removal(const note *n, char *const *users, size_t n_users)
@@ -311,6 +327,7 @@ static lister *lister_of(const Mesh__Msg *msg)
     static lister *const listers[] = {
         [MESH__MSG__BODY_CHANGE] = note_change,
         [MESH__MSG__BODY_CHANGE_JUDGED] = note_change,
+        [MESH__MSG__BODY_CHAT_CLEAR] = note_clear,
         [MESH__MSG__BODY_CHAT_EDIT] = note_chat_edit,
         [MESH__MSG__BODY_CHAT_EDIT_MORE] = note_chat_edit,
         [MESH__MSG__BODY_CHAT_DELETE] = note_chat_delete,

@@ -2,6 +2,7 @@
  * updates may have been lost, so that router/inbox/inbox_heads.c can tell the edges to read them from the store. */
 #include "router/inbox/state_feed.h"
 
+#include "mesh/num.h"
 #include "router/inbox/session.h"
 
 /* Returns true if the update must also be sent for sessions that do not subscribe to state updates. This applies to
@@ -56,7 +57,8 @@ static void track_reads(const router_core *core, router_session *s, const Mesh__
     for (size_t i = 0; i < news->n_items && news->era == s->era; i++) {
         const Mesh__ChatState *state = news->items[i]->chat;
         if (state != NULL) {
-            router_unread_read(&s->unread, mesh_id_hash(mesh_conf_hash_key(core->conf), state->chat), state->read_seq);
+            router_unread_read(&s->unread, mesh_id_hash(mesh_conf_hash_key(core->conf), state->chat),
+                               mesh_max(state->read_seq, state->cleared_seq));
         }
     }
 }

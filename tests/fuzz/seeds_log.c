@@ -87,12 +87,23 @@ static void put_notices(seeds_visit *visit, void *arg)
     put(visit, arg, &msg, ANN);
 }
 
+static void put_clear(seeds_visit *visit, void *arg)
+{
+    Mesh__ChatClear clear = MESH__CHAT_CLEAR__INIT;
+    clear.user = BOB;
+    clear.chat = CHAT;
+    clear.seq = ROOT + 1;
+    MESH_MSG(msg, CHAT_CLEAR, chat_clear, &clear);
+    put(visit, arg, &msg, CHAT);
+}
+
 void seeds_log_thread(seeds_visit *visit, void *arg)
 {
     static const Mesh__ThreadOp ops[] = { MESH__THREAD_OP__THREAD_FOLLOW, MESH__THREAD_OP__THREAD_READ,
                                           MESH__THREAD_OP__THREAD_UNFOLLOW };
     put_send(visit, arg, BOB, "reply", ROOT);
     put_notices(visit, arg);
+    put_clear(visit, arg);
     for (size_t i = 0; i < sizeof ops / sizeof *ops; i++) {
         Mesh__ThreadRequest request = MESH__THREAD_REQUEST__INIT;
         request.user = ANN;

@@ -121,6 +121,7 @@ static const request scenarios[] = {
     { USER, "threads", "'unread':true,'limit':1,'before':'4102444800000:2:g'" },
     { USER, "chat.threads", "'chat':'g','limit':1" },
     { USER, "chat.unread", "'chat':'g','seq':2" },
+    { USER, "chat.clear", "'chat':'g','seq':2" },
     { USER, "thread.read", "'chat':'g','thread':2,'seq':4,'message_id':'1'" }, /* the ID of no message */
     { USER, "draft", "'chat':'g','body':'reply','reply_to':2,'reply_to_id':'1'" },
     { USER, "read.all", "" },

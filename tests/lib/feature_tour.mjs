@@ -85,6 +85,7 @@ export async function tourFeatures(cluster, phase) {
     await attempt(owner, 'thread.follow', { chat, thread: seq, off: true });
     // Below level 13, `seq` is rejected or ignored.
     await attempt(member, 'chat.unread', { chat, seq });
+    await attempt(member, 'chat.clear', { chat, seq: 1 }); // rejected below level 14
     // From level 13 on, this unfollow holds, and the deletion makes the first reply the thread's last one again.
     const root = await post(admin, { mentions: [member] });
     await attempt(admin, 'thread.follow', { chat, thread: root, off: true });

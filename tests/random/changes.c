@@ -329,6 +329,8 @@ static void step(const workload *w)
         move_slots(w);
     } else if (n >= 40 && n < 43 && p->rough) {
         stall_during_edit(p, message);
+    } else if (n >= 43 && n < 48) {
+        sim_clear(c, message->chat, message->seq);
     } else if (n >= 97) {
         plan_backend_patch(p, owner_or(w, message->chat, c), message->chat, 0);
     } else if (n >= 91) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/num.h"
 #include "tests/simulator/impl.h"
 
 const char *const sim_model_reactions[MODEL_REACTIONS] = { "+1", "ha", "\xf0\x9f\x98\x80" };
@@ -274,6 +275,9 @@ static void replay_unordered(const model *m, const sim_op *op)
     if (r->body_case == CLIENT__REQUEST__BODY_READ) {
         uint64_t *read = &sim_model_chat(m, r->read->chat)->read[user];
         *read = r->read->seq > *read ? r->read->seq : *read;
+    } else if (r->body_case == CLIENT__REQUEST__BODY_CHAT_CLEAR) {
+        uint64_t *cleared = &sim_model_chat(m, r->chat_clear->chat)->cleared[user];
+        *cleared = mesh_max(*cleared, r->chat_clear->seq);
     } else if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_DELETE && r->message_delete->for_me) {
         model_entry *e = &sim_model_chat(m, r->message_delete->chat)->entries[r->message_delete->seq];
         e->hidden_outside |= MODEL_BIT(user) & ~e->hidden;
@@ -442,6 +446,11 @@ void sim_model_fini(model *m)
 bool sim_model_may_read(const model_chat *chat, size_t user, uint64_t seq)
 {
     return chat->from_join ? (chat->entries[seq].audience & MODEL_BIT(user)) != 0 : seq <= chat->last[user];
+}
+
+bool sim_model_in_history(const model_chat *chat, size_t user, uint64_t seq)
+{
+    return seq > chat->cleared[user] && sim_model_may_read(chat, user, seq);
 }
 
 /* A former member sees no text for a message that was edited after the member left. */

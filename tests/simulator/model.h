@@ -99,6 +99,7 @@ typedef struct model_chat {
     uint64_t joined[MODEL_USERS]; /* the entry that last added the user */
     uint64_t last[MODEL_USERS];   /* by user: seq of the last entry that the user receives, or 0 */
     uint64_t read[MODEL_USERS];
+    uint64_t cleared[MODEL_USERS];
 } model_chat;
 
 typedef struct model {
@@ -132,6 +133,8 @@ model_chat *sim_model_chat(const model *m, const char *id); /* NULL if the chat 
 model_users sim_model_users(const model *m, char *const *names, size_t n);
 size_t sim_model_reaction(const char *reaction); /* the index in sim_model_reactions */
 bool sim_model_may_read(const model_chat *chat, size_t user, uint64_t seq);
+/* Like sim_model_may_read, but false if the user has cleared the entry. The inbox and quotes can still have it. */
+bool sim_model_in_history(const model_chat *chat, size_t user, uint64_t seq);
 /* Returns the seq of the entry that gave message `seq` this text, or 0 if the message never had it. With `prefix`, the
  * text may be truncated, as in a quote. */
 uint64_t sim_model_version(const model_chat *chat, uint64_t seq, const char *text, bool prefix);

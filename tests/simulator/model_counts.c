@@ -8,15 +8,15 @@
 #include "mesh/num.h"
 
 typedef struct badges {
-    uint64_t unread, mentions, read_seq;
+    uint64_t unread, mentions, read_seq, cleared_seq;
 } badges;
 
 static badges badges_due(const model_chat *chat, size_t user)
 {
-    badges due = { .read_seq = chat->read[user] };
+    badges due = { .read_seq = chat->read[user], .cleared_seq = chat->cleared[user] };
     uint64_t position =
         chat->members & MODEL_BIT(user) ? mesh_max(chat->read[user], chat->joined[user] - 1) : chat->head;
-    for (uint64_t seq = chat->head; seq > position; seq--) {
+    for (uint64_t seq = chat->head; seq > mesh_max(position, due.cleared_seq); seq--) {
         const model_entry *e = &chat->entries[seq];
         if (e->thread_only) {
             continue;
@@ -35,6 +35,10 @@ static badges badges_due(const model_chat *chat, size_t user)
 static void compare(const model *m, size_t user, const char *where, const char *chat, badges is)
 {
     badges due = badges_due(sim_model_chat(m, chat), user);
+    if (is.cleared_seq != due.cleared_seq) {
+        sim_violation(m->s, "model: %s/%s has cleared_seq %" PRIu64 " in %s; the model has %" PRIu64,
+                      m->connected[user]->user, where, is.cleared_seq, chat, due.cleared_seq);
+    }
     if (is.unread != due.unread || is.mentions != due.mentions || is.read_seq != due.read_seq) {
         sim_violation(m->s,
                       "model: %s/%s has unread %" PRIu64 ", mentions %" PRIu64 ", read_seq %" PRIu64
@@ -46,7 +50,8 @@ static void compare(const model *m, size_t user, const char *where, const char *
 
 void sim_model_check_summary(const model *m, size_t user, const Client__Summary *summary)
 {
-    compare(m, user, "chat list", summary->chat, (badges){ summary->unread, summary->mentions, summary->read_seq });
+    compare(m, user, "chat list", summary->chat,
+            (badges){ summary->unread, summary->mentions, summary->read_seq, summary->cleared_seq });
 }
 
 /* Returns true if this is the user's own message in the timeline, or the entry that added the user. */
@@ -84,5 +89,6 @@ static uint64_t unread_on_device(const model *m, size_t user, const sim_client *
 void sim_model_check_badges(const model *m, size_t user, const sim_client *c, const char *chat)
 {
     const Client__ChatState *state = sim_state(c, chat);
-    compare(m, user, c->device, chat, (badges){ unread_on_device(m, user, c, chat), state->mentions, state->read_seq });
+    compare(m, user, c->device, chat,
+            (badges){ unread_on_device(m, user, c, chat), state->mentions, state->read_seq, state->cleared_seq });
 }

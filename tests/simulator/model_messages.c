@@ -244,7 +244,7 @@ static void check_page(const model *m, size_t user, const sim_client *c, const C
     const model_chat *chat = sim_model_chat(m, summary->chat);
     for (size_t i = 0; i < page->n_messages; i++) {
         const Client__Message *entry = page->messages[i];
-        if (entry->seq > chat->head || !sim_model_may_read(chat, user, entry->seq)) {
+        if (entry->seq > chat->head || !sim_model_in_history(chat, user, entry->seq)) {
             sim_violation(m->s, "model: history shows %s %" PRIu64 " to %s", chat->id, entry->seq, c->user);
             continue;
         }
@@ -259,6 +259,21 @@ static void check_page(const model *m, size_t user, const sim_client *c, const C
     }
 }
 
+static void check_preview(const sim_client *c, size_t user, const model_chat *chat, const Client__Summary *summary)
+{
+    const Client__Message *last = summary->last;
+    if (last->seq > chat->cleared[user]) {
+        check_texts(c, user, chat, last, true);
+    } else if (!last->hidden || last->body[0] || last->quote) {
+        sim_violation(c->s, "model: %s lists %s with a cleared message", c->name, chat->id);
+    }
+    for (size_t i = 0; i < summary->n_pinned; i++) {
+        if (summary->pinned[i] <= chat->cleared[user]) {
+            sim_violation(c->s, "model: %s lists %s with a cleared pin", c->name, chat->id);
+        }
+    }
+}
+
 void sim_model_check_history(const model *m, size_t user, sim_client *c, const Client__Summary *summary)
 {
     const model_chat *chat = sim_model_chat(m, summary->chat);
@@ -269,7 +284,7 @@ void sim_model_check_history(const model *m, size_t user, sim_client *c, const C
         sim_violation(m->s, "model: %s has the wrong metadata %s", chat->id, summary->metadata);
     }
     if (summary->last) {
-        check_texts(c, user, chat, summary->last, true);
+        check_preview(c, user, chat, summary);
     }
     for (bool more = true; more;) {
         const sim_op *op = sim_history(c, chat->id, 0, after, after == 0, 200);
@@ -284,7 +299,7 @@ void sim_model_check_history(const model *m, size_t user, sim_client *c, const C
         after = more ? page->messages[page->n_messages - 1]->seq : after;
     }
     for (uint64_t seq = 1; seq <= chat->head; seq++) {
-        due += sim_model_may_read(chat, user, seq);
+        due += sim_model_in_history(chat, user, seq);
     }
     if (shown != due) {
         sim_violation(m->s, "model: history of %s shows %zu entries to %s; the model has %zu", chat->id, shown, c->user,

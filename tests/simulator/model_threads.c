@@ -113,7 +113,8 @@ static Client__ThreadState thread_due(const model *m, const model_chat *chat, si
 {
     Client__ThreadState due = follow_by_replies(m, chat, user, root);
     apply_requests(m, chat, user, root, &due);
-    if (!due.following || !(chat->members & MODEL_BIT(user))) {
+    due.read_seq = mesh_max(due.read_seq, chat->cleared[user]);
+    if (!due.following || !(chat->members & MODEL_BIT(user)) || due.last_seq <= chat->cleared[user]) {
         return (Client__ThreadState)CLIENT__THREAD_STATE__INIT;
     }
     for (uint64_t seq = due.last_seq; seq > due.read_seq; seq--) {
@@ -202,7 +203,7 @@ void sim_model_check_active_threads(const model *m, size_t user, sim_client *c, 
     const Client__ActiveThreads *list = op->answer->active_threads;
     size_t n = 0;
     for (uint64_t seq = chat->head; seq > 0 && (chat->members & MODEL_BIT(user)); seq--) {
-        if (!is_last_reply(chat, seq) || !sim_model_may_read(chat, user, seq)) {
+        if (!is_last_reply(chat, seq) || !sim_model_in_history(chat, user, seq)) {
             continue;
         }
         const Client__ActiveThread *is = n < list->n_threads ? list->threads[n] : NULL;
@@ -270,7 +271,7 @@ static bool is_in_timeline(const model_chat *chat, size_t user, uint64_t seq)
     Client__Request__BodyCase type = e->op->request->body_case;
     bool membership = type == CLIENT__REQUEST__BODY_CHAT_ADD || type == CLIENT__REQUEST__BODY_CHAT_REMOVE ||
                       type == CLIENT__REQUEST__BODY_CHAT_LEAVE;
-    return sim_model_may_read(chat, user, seq) && (e->text ? !e->thread_only : membership || seq == 1);
+    return sim_model_in_history(chat, user, seq) && (e->text ? !e->thread_only : membership || seq == 1);
 }
 
 /* Returns the nearest seq of the timeline after `seq` or before it, or 0. */

@@ -339,6 +339,17 @@ sim_op *sim_read(sim_client *c, const char *chat, uint64_t seq)
     return sim_ask(c, &request, true);
 }
 
+sim_op *sim_clear(sim_client *c, const char *chat, uint64_t seq)
+{
+    Client__ChatClear clear = CLIENT__CHAT_CLEAR__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    clear.chat = (char *)chat;
+    clear.seq = seq;
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_CLEAR;
+    request.chat_clear = &clear;
+    return sim_ask(c, &request, true);
+}
+
 sim_op *sim_history(sim_client *c, const char *chat, uint64_t before, uint64_t after, bool from_start, unsigned limit)
 {
     Client__History history = CLIENT__HISTORY__INIT;

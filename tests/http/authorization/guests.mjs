@@ -16,7 +16,7 @@ export const ALLOWED_TO_GUESTS = words(`
   chats chat.get unread members chat.update chat.delete chat.remove chat.leave chat.role chat.rules chat.answer
   chat.convert chat.notify heads
   chat.join chat.peek chat.preview chat.invites chat.uninvite chat.ban chat.bans
-  chat.mute chat.pin chat.archive chat.unread chat.tag draft settings
+  chat.mute chat.pin chat.archive chat.unread chat.clear chat.tag draft settings
   profile card.set card block blocks report
   contact.add contact.remove contacts audience status watch focus typing chat.event
   device.push push.remove pushes

@@ -183,6 +183,7 @@ export const rows = [
   row('chat.unread', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
   row('chat.unread from a message', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
   row('chat.unread from a late message', 'done', at('late'), OWN_STATE, AFTER_REMOVAL),
+  row('chat.clear', 'done', inChat({ seq: 1 }), OWN_STATE, PAST_MEMBERS),
   row('chat.tag', 'done', inChat({ tags: ['work'] }), OWN_STATE, PAST_MEMBERS),
   row('draft', 'done', inChat({ body: 'draft' }), OWN_STATE, PAST_MEMBERS),
   row('read.all', 'done', none, OWN_STATE),

@@ -169,6 +169,26 @@ TEST(a_deleted_message_is_listed_once_with_its_id)
     assert_ptr_equal(strstr(t.text, "{\"at\":\"2023-11-14T22:14:20.001Z\","), t.text);
 }
 
+TEST(a_cleared_chat_is_listed_up_to_its_restored_end)
+{
+    prepare();
+    restore();
+    store_chat *chat;
+    assert_int_equal(store_chats_get(t.r->fsm->chats, t.chat, &chat), MESH_OK);
+    const uint64_t end = chat->head_seq;
+    Mesh__Change reaction = change_of(t.r, "bob", t.chat, MESH__CHANGE_OP__CHANGE_REACT, 2);
+    reaction.client_msg_id = reaction.reaction = "r";
+    APPLY(CHANGE, change, &reaction, t.chat);
+    Mesh__ChatClear clear = MESH__CHAT_CLEAR__INIT;
+    clear.user = fixture_qualify(t.r, "eve");
+    clear.chat = t.chat;
+    clear.seq = end + 1;
+    APPLY(CHAT_CLEAR, chat_clear, &clear, t.chat);
+    char expected[64];
+    snprintf(expected, sizeof expected, "chat.clear {'seq':%ju,'as':'eve'};", (uintmax_t)end);
+    assert_lines(expected);
+}
+
 TEST(denied_deletions_and_those_of_later_messages_are_not_listed)
 {
     prepare();
