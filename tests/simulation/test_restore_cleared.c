@@ -16,16 +16,16 @@ TEST(bound_survives_in_either_shard_and_spares_a_reused_seq)
         sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
         sim_client *gil = scenario_connect(s, "gil", "phone", "edge1");
         const char *chat = scenario_group_at(s, ann, "gil", 1 - of_user);
-        finished(s, sim_send(ann, chat, "in both backups"));
+        finished(s, sim_post(ann, chat, "in both backups"));
         assert_true(sim_backup_make(s));
-        finished(s, sim_send(ann, chat, "in the later backup"));
+        finished(s, sim_post(ann, chat, "in the later backup"));
         finished(s, sim_clear(gil, chat, 3));
         assert_true(sim_backup_again(s, later));
         assert_true(sim_restore(s));
         sim_run(s, 10000);
 
         const uint64_t bound = later == of_user ? 2 : 3;
-        assert_int_equal(sim_sent(finished(s, sim_send(ann, chat, "new")))->seq, bound + 1);
+        assert_int_equal(sim_sent(finished(s, sim_post(ann, chat, "new")))->seq, bound + 1);
         assert_int_equal(sim_state(gil, chat)->cleared_seq, bound);
         const Client__Page *page = finished(s, sim_history(gil, chat, 0, 0, true, 10))->answer->page;
         assert_int_equal(page->n_messages, 1);
