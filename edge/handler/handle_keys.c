@@ -144,7 +144,7 @@ static ProtobufCBinaryData pack_send(const job *j, const Mesh__Keys *part)
     return pack(j, &request);
 }
 
-/* Moves the remaining users who are on the first one's shard to `part`. */
+/* Moves the remaining users who are on the first one's shard to `part`, as many as a store accepts. */
 static void take_shard(job *j, Mesh__Keys *part)
 {
     const mesh_ring *ring = j->ctx->core->ring;
@@ -154,7 +154,7 @@ static void take_shard(job *j, Mesh__Keys *part)
     part->users = mesh_arena_alloc(j->arena, n * sizeof *part->users);
     j->state.n_users = 0;
     for (size_t i = 0; i < n; i++) {
-        if (mesh_ring_shard_of(ring, users[i]) == shard) {
+        if (mesh_ring_shard_of(ring, users[i]) == shard && part->n_users < MESH_KEYS_USERS) {
             part->users[part->n_users++] = users[i];
         } else {
             users[j->state.n_users++] = users[i];

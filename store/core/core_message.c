@@ -6,6 +6,7 @@
 
 #include "mesh/log.h"
 #include "store/apply/admission/restrictions.h"
+#include "store/apply/chat/encrypted_size.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/chat/former_member.h"
 #include "store/apply/chat/group_presence.h"
@@ -127,6 +128,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     form.group_presence = store_group_presence_is_wanted(core->fsm, msg);
     form.follow_addressees = store_followers_wants_addressees(core->fsm, msg, store_message_type_of(msg)->posts);
     form.guests_inherit_last = store_succession_wants_guests_last(core->fsm, msg);
+    form.encrypted_members = store_encrypted_size_to_log(core->fsm, msg);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
         attach.marks = attach.receipts;
@@ -152,7 +154,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
         form.begin = &begin;
     } else if (form.group_presence == msg->group_presence && form.recreate == msg->recreate &&
                form.follow_addressees == msg->follow_addressees &&
-               form.guests_inherit_last == msg->guests_inherit_last) {
+               form.guests_inherit_last == msg->guests_inherit_last &&
+               form.encrypted_members == msg->encrypted_members) {
         return packed;
     }
     mesh_buf_clear(&core->scratch);

@@ -1,5 +1,5 @@
 // Tests the server's rules for encrypted chats, with made-up ciphertext. The tenant `default` lets users encrypt, and
-// the tenant `shop` has the default policy.
+// the tenant `shop` has the default policy and larger groups.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -34,6 +34,8 @@ before(async () => {
 tenant
     default
         encrypt_chats = anyone
+    shop
+        encrypted_members = 500
 hook
     moderation
         url = "http://127.0.0.1:${hook.address().port}/"
@@ -170,6 +172,19 @@ test('an encrypted group has at most 200 members and never becomes a channel', a
   await fails(full, 'kim', 'chat.join', { chat });
   await fails(/invalid/, 'jon', 'chat.rules', { chat, grow: 'on' });
   await fails(/invalid/, 'jon', 'chat.convert', { chat, channel: true });
+});
+
+test('a tenant can raise the limit to 500 members, all of whom get keys', async () => {
+  const members = Array.from({ length: 500 }, (_, i) => `member${i}`);
+  const [key, as, full] = ['shop key', 'owner', /too_many_members/];
+  await fails(full, key, 'chat.create', { as, members, encrypted: true });
+  await ok(key, 'chat.create', { as, members: members.slice(1), encrypted: true });
+  const { chat } = await ok(key, 'chat.create', { as, members: members.slice(3), history: 'from_join' });
+  await ok(key, 'chat.rules', { as, chat, encrypted: 'on', join: 'anyone' });
+  await ok(key, 'chat.add', { as, chat, members: ['member2'] });
+  await ok('customer', 'chat.join', { chat });
+  await fails(full, key, 'chat.add', { as, chat, members: ['member1'] });
+  assert.equal((await ok('customer', 'keys.query', { chat })).members.length, 500);
 });
 
 test('moderation, search and the terminal skip ciphertext, and a report carries the text', async () => {

@@ -109,7 +109,7 @@ void store_join_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         if (!admits(fsm, fsm->arena, chat, join, open, fsm->stamp, answer)) {
             return;
         }
-        store_apply_chat_admit(fsm, join, answer);
+        store_apply_chat_admit(fsm, msg, answer);
         if (answer->body_case != MESH__MSG__BODY_SENT) {
             return;
         }

@@ -12,6 +12,7 @@
 #include "store/apply/chat/apply_rules.h"
 #include "store/apply/chat/convert.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/encrypted_size.h"
 #include "store/apply/chat/epoch.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/chat/group_avatar.h"
@@ -32,8 +33,9 @@ static char empty[] = "";
 /* The state of an edit, filled in by check_edit. Nothing is changed until the check has passed. */
 typedef struct edit {
     const Mesh__ChatEdit *request;
-    bool forced;      /* see apply_edit */
-    bool guests_last; /* Msg.guests_inherit_last */
+    bool forced;            /* see apply_edit */
+    bool guests_last;       /* Msg.guests_inherit_last */
+    uint32_t encrypted_max; /* members of an encrypted group */
     store_chat *chat;
     store_member *by; /* the requesting member */
     char **users;     /* users to add or remove, without duplicates */
@@ -119,7 +121,7 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
          * such extra chat entries. */
         return FAULT_BUSY;
     }
-    uint32_t members_max = e->chat->epoch != 0 ? MESH_ENCRYPTED_GROUP_MAX : MESH_GROUP_MAX;
+    uint32_t members_max = e->chat->epoch != 0 ? e->encrypted_max : MESH_GROUP_MAX;
     mesh_fault fault = channel ? check_room(e, store_convert_staff(e->chat), STORE_STAFF_MAX)
                                : check_room(e, e->chat->member_count, members_max);
     return fault != FAULT_NONE ? fault
@@ -217,7 +219,7 @@ static mesh_fault check_edit(store_fsm *fsm, edit *e)
         return FAULT_NONE;
     case MESH__EDIT_OP__EDIT_ROLE:
     case MESH__EDIT_OP__EDIT_RULES:
-        return store_apply_rules_check(fsm, e->chat, e->by, e->request, &e->changes);
+        return store_apply_rules_check(fsm, e->chat, e->by, e->request, e->encrypted_max, &e->changes);
     default:
         return FAULT_INVALID;
     }
@@ -459,6 +461,7 @@ static void apply_edit(store_fsm *fsm, const Mesh__Msg *msg, bool forced, Mesh__
         return;
     }
     edit e = { .request = request, .forced = forced, .guests_last = msg->guests_inherit_last, .metadata = empty };
+    e.encrypted_max = store_encrypted_size_limit(fsm, msg);
     mesh_err err = store_chats_get(fsm->chats, request->chat, &e.chat);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
@@ -514,8 +517,9 @@ void store_apply_chat_dismiss(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     apply_edit(fsm, msg, true, answer);
 }
 
-void store_apply_chat_admit(store_fsm *fsm, const Mesh__ChatJoin *join, Mesh__Msg *answer)
+void store_apply_chat_admit(store_fsm *fsm, const Mesh__Msg *request, Mesh__Msg *answer)
 {
+    const Mesh__ChatJoin *join = request->chat_join;
     Mesh__ChatEdit add = MESH__CHAT_EDIT__INIT;
     MESH_MSG(msg, CHAT_EDIT, chat_edit, &add);
     add.user = join->user;
@@ -525,5 +529,6 @@ void store_apply_chat_admit(store_fsm *fsm, const Mesh__ChatJoin *join, Mesh__Ms
     add.op = MESH__EDIT_OP__EDIT_ADD;
     add.members = &add.user;
     add.n_members = 1;
+    msg.encrypted_members = request->encrypted_members;
     apply_edit(fsm, &msg, true, answer);
 }

@@ -9,8 +9,8 @@ store_fsm_handler store_apply_chat_edit;
  * that leaves a channel without an owner. */
 store_fsm_handler store_apply_chat_dismiss;
 
-/* Adds join->user to an existing group or channel, without checking permissions or bans. The limits on members and
+/* Adds the user of a chat_join to a group or channel, without checking permissions or bans. The limits on members and
  * chats apply, and the response is that of chat_edit. */
-void store_apply_chat_admit(store_fsm *fsm, const Mesh__ChatJoin *join, Mesh__Msg *answer);
+void store_apply_chat_admit(store_fsm *fsm, const Mesh__Msg *request, Mesh__Msg *answer);
 
 #endif

@@ -7,6 +7,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/chat/app_members.h"
 #include "store/apply/chat/direct_chat.h"
+#include "store/apply/chat/encrypted_size.h"
 #include "store/apply/chat/epoch.h"
 #include "store/apply/chat/recreate.h"
 #include "store/apply/chat/redelivery.h"
@@ -170,12 +171,12 @@ static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, s
     return users;
 }
 
-static void start_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, bool encrypted,
-                        Mesh__Msg *answer)
+static void start_group(store_fsm *fsm, const Mesh__Msg *msg, uint64_t hash, bool encrypted, Mesh__Msg *answer)
 {
+    const Mesh__ChatCreate *create = msg->chat_create;
     size_t n;
     char **users = distinct_members(fsm, create, &n);
-    if (n > (encrypted ? MESH_ENCRYPTED_GROUP_MAX : MESH_GROUP_MAX) && !create->channel) {
+    if (n > (encrypted ? store_encrypted_size_limit(fsm, msg) : MESH_GROUP_MAX) && !create->channel) {
         static char size[] = FAULT_DETAIL_ENCRYPTED_SIZE;
         store_entry_respond_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
         answer->fault->detail = encrypted ? size : empty;
@@ -184,14 +185,15 @@ static void start_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     create_chat(fsm, create, hash, users, n, answer);
 }
 
-static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t hash, bool recreates,
-                         Mesh__Msg *answer)
+static void create_group(store_fsm *fsm, const Mesh__Msg *msg, uint64_t hash, Mesh__Msg *answer)
 {
+    const Mesh__ChatCreate *create = msg->chat_create;
+    const bool recreates = store_recreate_is_allowed(fsm, msg);
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->deleted && recreates && chat->kind == create->kind) {
         if (store_recreate_check(fsm, chat, create, answer)) {
-            start_group(fsm, create, hash, create->encrypted || chat->epoch != 0, answer);
+            start_group(fsm, msg, hash, create->encrypted || chat->epoch != 0, answer);
         }
         return;
     }
@@ -216,7 +218,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
         store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         return;
     }
-    start_group(fsm, create, hash, create->encrypted, answer);
+    start_group(fsm, msg, hash, create->encrypted, answer);
 }
 
 void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -240,7 +242,7 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     } else if (create->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
         create_direct(fsm, create, hash, store_recreate_is_allowed(fsm, msg), answer);
     } else {
-        create_group(fsm, create, hash, store_recreate_is_allowed(fsm, msg), answer);
+        create_group(fsm, msg, hash, answer);
     }
 }
 

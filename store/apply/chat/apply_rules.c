@@ -161,7 +161,8 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
 /* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period or
  * the rules `join`, `read`, `grow`, `encrypted`, `listed` and `list_subscribers`, nor change a rule to or from "owner
  * only". */
-static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
+static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
+                              uint32_t encrypted_max, bool *changes)
 {
     if (!store_permissions_manages(by)) {
         return FAULT_DENIED;
@@ -169,7 +170,7 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     if (edit->rules == NULL || !are_valid(chat, edit->rules)) {
         return FAULT_INVALID;
     }
-    if (encrypts(chat, edit->rules) && chat->member_count > MESH_ENCRYPTED_GROUP_MAX) {
+    if (encrypts(chat, edit->rules) && chat->member_count > encrypted_max) {
         return FAULT_TOO_MANY_MEMBERS;
     }
     *changes = changes_pace(chat, edit->rules) || changes_timer(chat, edit->rules) || changes_locks(chat, edit->rules);
@@ -194,7 +195,7 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
 }
 
 mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by,
-                                   const Mesh__ChatEdit *edit, bool *changes)
+                                   const Mesh__ChatEdit *edit, uint32_t encrypted_max, bool *changes)
 {
     *changes = false;
     if (edit->rules != NULL && !mesh_content_timer_valid(edit->rules->disappear_s)) {
@@ -207,7 +208,7 @@ mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const
         return edit->op == MESH__EDIT_OP__EDIT_RULES ? check_direct(chat, edit, changes) : FAULT_DENIED;
     }
     return edit->op == MESH__EDIT_OP__EDIT_ROLE ? check_role(fsm, chat, by, edit, changes)
-                                                : check_rules(chat, by, edit, changes);
+                                                : check_rules(chat, by, edit, encrypted_max, changes);
 }
 
 static void change_role(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit)

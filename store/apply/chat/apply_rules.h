@@ -7,7 +7,7 @@
 /* Checks whether `by` may make this change. *changes is false if it would have no effect. Returns FAULT_NOT_FOUND if
  * the target user is not a member. */
 mesh_fault store_apply_rules_check(store_fsm *fsm, const store_chat *chat, const store_member *by,
-                                   const Mesh__ChatEdit *edit, bool *changes);
+                                   const Mesh__ChatEdit *edit, uint32_t encrypted_max, bool *changes);
 /* Applies a change that passed store_apply_rules_check. Also fills in `entry`, which announces the change to the
  * members. */
 void store_apply_rules_change(store_fsm *fsm, store_chat *chat, const Mesh__ChatEdit *edit, Mesh__Entry *entry);

@@ -2,7 +2,6 @@
  * always count as members, because the list must not reveal that one has left or has blocked the other. */
 #include <string.h>
 
-#include "mesh/msg/keys_request.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/common/entry.h"
@@ -25,8 +24,8 @@ static void list_members(mesh_arena *arena, const store_chat *chat, const store_
             named[after - 1] = may_name(chat, by, chat->members[after - 1]);
         }
     }
-    list->users = mesh_arena_alloc(arena, MESH_KEYS_USERS * sizeof *list->users);
-    for (size_t i = 0; i < chat->n_members && list->n_users < MESH_KEYS_USERS; i++) {
+    list->users = mesh_arena_alloc(arena, (chat->n_members + 1) * sizeof *list->users);
+    for (size_t i = 0; i < chat->n_members; i++) {
         if (ask->n_users > 0 ? named[i] : store_direct_chat_is_listed(chat, chat->members[i])) {
             list->users[list->n_users++] = mesh_arena_strdup(arena, chat->members[i]->user);
         }
