@@ -1,6 +1,7 @@
 // Clears chats on a real server. The conformance scenarios cover the order of events on one device.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
@@ -48,7 +49,9 @@ test('the bound applies to the reads of one user, and not to exports or admin ac
   for (const reader of ['ann', key])
     assert.deepEqual(textsOf(await call(reader, 'history', { chat })), ['secret again']);
   await call('bob', 'chat.clear', { chat, seq: (await call('bob', 'send', { chat, body: 'my own words' })).seq });
-  assert.match(server.command('user', 'export', 'bob'), /my own words/);
+  const file = `${server.data}/export`;
+  server.command('user', 'export', '--user', 'bob', '--to', file);
+  assert.match(readFileSync(file, 'utf8'), /my own words/);
 });
 
 test('the bound outlasts rejoining and a conversion to a channel', async () => {

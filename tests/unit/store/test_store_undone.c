@@ -174,7 +174,7 @@ TEST(a_cleared_chat_is_listed_up_to_its_restored_end)
     prepare();
     restore();
     store_chat *chat;
-    assert_int_equal(store_chats_get(t.r->fsm->chats, t.chat, &chat), MESH_OK);
+    assert_int_equal(store_chats_get(t.r->core->fsm->chats, t.chat, &chat), MESH_OK);
     const uint64_t end = chat->head_seq;
     Mesh__Change reaction = change_of(t.r, "bob", t.chat, MESH__CHANGE_OP__CHANGE_REACT, 2);
     reaction.client_msg_id = reaction.reaction = "r";
