@@ -11,53 +11,85 @@
 
 #define KEY_MAX 4096
 
-struct push_apns {
-    const mesh_conf *conf;
-    mesh_buf key; /* the private key as NUL-terminated PEM */
+typedef struct signer {
+    mesh_buf key;           /* the private key as NUL-terminated PEM */
+    const char *id_setting; /* the name of the setting with the key's ID */
     char *token;
     mesh_ms token_at; /* when `token` was signed (monotonic time) */
+} signer;
+
+struct push_apns {
+    const mesh_conf *conf;
+    signer production, sandbox;
+    bool has_sandbox_key;
+    const char *sandbox_problem;
 };
 
 /* Signs a new provider token unless the current one is still fresh. */
-static mesh_err refresh(push_apns *apns, mesh_time now)
+static mesh_err refresh(const mesh_conf *conf, signer *s, mesh_time now)
 {
-    if (apns->token && now.mono - apns->token_at < PUSH_APNS_TOKEN_MS) {
+    if (s->token && now.mono - s->token_at < PUSH_APNS_TOKEN_MS) {
         return MESH_OK;
     }
-    const push_claims claims = { .kid = mesh_conf_str(apns->conf, "push.apns_key_id"),
-                                 .iss = mesh_conf_str(apns->conf, "push.apns_team"),
+    const push_claims claims = { .kid = mesh_conf_str(conf, s->id_setting),
+                                 .iss = mesh_conf_str(conf, "push.apns_team"),
                                  .iat = now.wall / 1000 };
     char *token;
-    mesh_err err = push_sign(PUSH_ES256, (const char *)apns->key.data, &claims, &token);
+    mesh_err err = push_sign(PUSH_ES256, (const char *)s->key.data, &claims, &token);
     if (err == MESH_OK) {
-        free(apns->token);
-        apns->token = token;
-        apns->token_at = now.mono;
+        free(s->token);
+        s->token = token;
+        s->token_at = now.mono;
     }
     return err;
 }
 
+typedef struct key_source {
+    const char *file_setting, *id_setting;
+    const char *unreadable, *incomplete, *invalid; /* error messages */
+} key_source;
+
+#define KEY_SOURCE(file, id)                                                                                           \
+    {                                                                                                                  \
+        file, id, file " cannot be read", id ", push.apns_team and push.apns_apps must also be set",                   \
+            file " does not contain a valid APNs key"                                                                  \
+    }
+static const key_source PRODUCTION = KEY_SOURCE("push.apns_key_file", "push.apns_key_id");
+static const key_source SANDBOX = KEY_SOURCE("push.apns_sandbox_key_file", "push.apns_sandbox_key_id");
+
+static bool is_set(const mesh_conf *conf, const char *setting)
+{
+    return mesh_conf_str(conf, setting)[0] != '\0';
+}
+
+/* Returns NULL, or the reason why the key is unusable. */
+static const char *load_key(const mesh_conf *conf, const key_source *source, signer *s)
+{
+    if (mesh_text_file_read(mesh_conf_str(conf, source->file_setting), KEY_MAX, &s->key) != MESH_OK) {
+        return source->unreadable;
+    }
+    if (!is_set(conf, source->id_setting) || !is_set(conf, "push.apns_team") || !is_set(conf, "push.apns_apps")) {
+        return source->incomplete;
+    }
+    mesh_buf_put(&s->key, "", 1);
+    s->id_setting = source->id_setting;
+    return refresh(conf, s, mesh_clock_now()) == MESH_OK ? NULL : source->invalid;
+}
+
 push_apns *push_apns_new(const mesh_conf *conf, const char **why)
 {
-    const char *file = mesh_conf_str(conf, "push.apns_key_file");
     *why = NULL;
-    if (file[0] == '\0') {
+    if (!is_set(conf, PRODUCTION.file_setting)) {
         return NULL;
     }
     push_apns *apns = mesh_alloc(sizeof *apns);
     apns->conf = conf;
-    if (mesh_text_file_read(file, KEY_MAX, &apns->key) != MESH_OK) {
-        *why = "push.apns_key_file cannot be read";
-    } else if (mesh_conf_str(conf, "push.apns_key_id")[0] == '\0' || mesh_conf_str(conf, "push.apns_team")[0] == '\0' ||
-               mesh_conf_str(conf, "push.apns_apps")[0] == '\0') {
-        *why = "push.apns_key_id, push.apns_team and push.apns_apps must also be set";
-    }
-    mesh_buf_put(&apns->key, "", 1);
-    if (!*why && refresh(apns, mesh_clock_now()) != MESH_OK) {
-        *why = "push.apns_key_file does not contain a valid APNs key";
-    }
+    *why = load_key(conf, &PRODUCTION, &apns->production);
     if (*why) {
         push_apns_destroy(&apns);
+    } else if (is_set(conf, SANDBOX.file_setting)) {
+        apns->sandbox_problem = load_key(conf, &SANDBOX, &apns->sandbox);
+        apns->has_sandbox_key = apns->sandbox_problem == NULL;
     }
     return apns;
 }
@@ -66,19 +98,33 @@ void push_apns_destroy(push_apns **apns_p)
 {
     push_apns *apns = *apns_p;
     if (apns) {
-        mesh_buf_fini(&apns->key);
-        free(apns->token);
+        mesh_buf_fini(&apns->production.key);
+        mesh_buf_fini(&apns->sandbox.key);
+        free(apns->production.token);
+        free(apns->sandbox.token);
         free(apns);
         *apns_p = NULL;
     }
 }
 
+const char *push_apns_sandbox_problem(const push_apns *apns)
+{
+    return apns ? apns->sandbox_problem : NULL;
+}
+
+static void discard_token(signer *s, mesh_ms made_at)
+{
+    if (s->token_at == made_at) {
+        free(s->token);
+        s->token = NULL;
+    }
+}
+
 void push_apns_renew(push_apns *apns, mesh_ms made_at)
 {
-    if (apns->token_at == made_at) {
-        free(apns->token);
-        apns->token = NULL;
-    }
+    /* If both tokens were signed at that time, both have expired. */
+    discard_token(&apns->production, made_at);
+    discard_token(&apns->sandbox, made_at);
 }
 
 /* Finds an app in push.apns_apps; an empty name selects the first. Returns a pointer into the setting and sets *size,
@@ -108,13 +154,14 @@ const char *push_apns_request(push_apns *apns, const push_task *task, mesh_time 
     if (!app) {
         return "its app is not in push.apns_apps";
     }
-    if (refresh(apns, now) != MESH_OK) {
-        return "push.apns_key_file cannot sign";
+    signer *s = target->sandbox && apns->has_sandbox_key ? &apns->sandbox : &apns->production;
+    if (refresh(apns->conf, s, now) != MESH_OK) {
+        return s == &apns->sandbox ? "push.apns_sandbox_key_file cannot sign" : "push.apns_key_file cannot sign";
     }
-    request->token_at = apns->token_at;
+    request->token_at = s->token_at;
     const char *host = mesh_conf_str(apns->conf, target->sandbox ? "push.apns_sandbox_url" : "push.apns_url");
     mesh_buf_printf(&request->url, "%s/3/device/%s", host, target->token);
-    mesh_http_request_header(request, "authorization: bearer %s", apns->token);
+    mesh_http_request_header(request, "authorization: bearer %s", s->token);
     mesh_http_request_header(request, "apns-topic: %.*s", (int)size, app);
     mesh_http_request_header(request, "apns-push-type: %s", task->payload.silent ? "background" : "alert");
     /* APNs requires priority 5 for background pushes */

@@ -30,6 +30,7 @@ typedef struct trial { /* one credential check; mesh_http_post passes it back to
     check *c;
     Mesh__PushPlatform platform;
     bool access;
+    bool sandbox;
     char what[APP_MAX + 32]; /* label in the output */
 } trial;
 
@@ -88,6 +89,7 @@ static void try_message(check *c, trial *t, const char *app)
     to.target = &target;
     target.token = t->platform == APNS ? device : fake_token;
     target.app = (char *)(uintptr_t)app;
+    target.sandbox = t->sandbox;
     mesh_time now = mesh_clock_now();
     mesh_http_request_clear(&c->request);
     const char *why = t->platform == APNS ? push_apns_request(c->apns, &task, now, &c->request)
@@ -101,7 +103,7 @@ static void try_message(check *c, trial *t, const char *app)
 }
 
 /* Checks each app in push.apns_apps. */
-static void try_apple(check *c, trial trials[], size_t max)
+static void try_apple(check *c, bool sandbox, trial trials[], size_t max)
 {
     const char *apps = mesh_conf_str(c->conf, "push.apns_apps");
     size_t i = 0;
@@ -109,8 +111,8 @@ static void try_apple(check *c, trial trials[], size_t max)
         char app[APP_MAX + 1];
         size_t n = strcspn(apps, " ");
         (void)snprintf(app, sizeof app, "%.*s", (int)n, apps);
-        trials[i] = (trial){ .c = c, .platform = APNS };
-        (void)snprintf(trials[i].what, sizeof trials[i].what, "Apple, %s", app);
+        trials[i] = (trial){ .c = c, .platform = APNS, .sandbox = sandbox };
+        (void)snprintf(trials[i].what, sizeof trials[i].what, "Apple%s, %s", sandbox ? " sandbox" : "", app);
         try_message(c, &trials[i++], app);
         apps += n;
     }
@@ -152,7 +154,7 @@ int push_check_run(const mesh_conf *conf, FILE *to)
         return 1;
     }
     check c = { .conf = conf, .to = to };
-    trial apple[16], firebase = { .c = &c, .platform = FCM, .access = true, .what = "Firebase" };
+    trial apple[16], sandbox[16], firebase = { .c = &c, .platform = FCM, .access = true, .what = "Firebase" };
     const char *wrong;
     const mesh_allow none = { .n = 0 };
     const mesh_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"), .allow = &none, .connections = 1 };
@@ -160,9 +162,15 @@ int push_check_run(const mesh_conf *conf, FILE *to)
     c.http = mesh_http_new(c.loop, &http, on_done, &c);
     c.apns = push_apns_new(conf, &wrong);
     if (c.apns) {
-        try_apple(&c, apple, sizeof apple / sizeof *apple);
+        try_apple(&c, false, apple, sizeof apple / sizeof *apple);
     } else if (wrong) {
         report(&c, "Apple", wrong);
+    }
+    wrong = push_apns_sandbox_problem(c.apns);
+    if (wrong) {
+        report(&c, "Apple sandbox", wrong);
+    } else if (c.apns && mesh_conf_str(conf, "push.apns_sandbox_key_file")[0] != '\0') {
+        try_apple(&c, true, sandbox, sizeof sandbox / sizeof *sandbox);
     }
     c.fcm = push_fcm_new(conf, &wrong);
     if (c.fcm) {

@@ -77,6 +77,7 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
     gateway->out = out;
     gateway->apns = push_apns_new(conf, &why);
     report_key(conf, "apns", "push.apns_key_file", why);
+    report_key(conf, "apns-sandbox", "push.apns_sandbox_key_file", push_apns_sandbox_problem(gateway->apns));
     gateway->fcm = push_fcm_new(conf, &why);
     report_key(conf, "fcm", "push.fcm_account_file", why);
     gateway->web = push_web_new(conf, &why);

@@ -59,6 +59,7 @@ static const rule apns[] = {
     { 403, 403, "InvalidProviderToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 403, 403, "MissingProviderToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 403, 403, "BadEnvironmentKeyIdInToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
+    { 403, 403, "BadEnvironmentKeyInToken", CONFIG, 0, 0, PUSH_PAUSE, 0 },
     { 401, 403, NULL, REFUSED, 0, 0, PUSH_SAME_RATE, 0 },
     { 404, 405, NULL, OURS, 0, 0, PUSH_SAME_RATE, 0 },
     { 410, 410, NULL, GONE, 0, 0, PUSH_SAME_RATE, 0 },

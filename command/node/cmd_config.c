@@ -115,6 +115,7 @@ static size_t check_push_keys(const mesh_conf *conf, const char *conf_path)
     const char *why;
     push_apns *apns = push_apns_new(conf, &why);
     size_t n = report_push_key(conf, conf_path, "push.apns_key_file", why);
+    n += report_push_key(conf, conf_path, "push.apns_sandbox_key_file", push_apns_sandbox_problem(apns));
     push_fcm *fcm = push_fcm_new(conf, &why);
     n += report_push_key(conf, conf_path, "push.fcm_account_file", why);
     push_web *web = push_web_new(conf, &why);

@@ -156,6 +156,10 @@ size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *pro
     if (!is_literal(mesh_conf_str(conf, "push.apns_apps"))) {
         report(&c, "push.apns_apps", mesh_conf_str(conf, "push.apns_apps"), "is not a pattern; list exact bundle IDs");
     }
+    const char *login_url = mesh_conf_str(conf, "edge.login_url");
+    if (login_url[0] != '\0' && !mesh_conf_url_valid(login_url)) {
+        report(&c, "edge.login_url", login_url, "is not a URL such as https://login.example.com/");
+    }
     check_words(&c, "edge.public_url", mesh_conf_url_valid, "is not a URL such as https://chat.example.com");
     check_not_empty(&c, "edge.token_audience", "matches no audience; use * to accept any");
     check_not_empty(&c, "edge.token_audience_claims", "names no claim");

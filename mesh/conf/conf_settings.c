@@ -69,6 +69,8 @@ const mesh_setting mesh_conf_settings[] = {
     TEXT("edge.public_url", EDGE, LOCAL, "",
          "URL at which users reach the web app, for the login links that `parley serve` prints. Set it behind a proxy "
          "or a mapped port. Empty uses edge.host and edge.port."),
+    TEXT("edge.login_url", EDGE, 0, "",
+         "URL of your single sign-on service. The web app links to it, and opens it when a token expires."),
     INT("edge.reuse_port", EDGE, LOCAL, "1", 0, 1,
         "1 lets several edges on one host share edge.port (SO_REUSEPORT); 0 disables sharing."),
     { "edge.auto_admin_port", EDGE, LOCAL, MESH_SETTING_SWITCH, "on", 0, 0,
@@ -322,6 +324,9 @@ const mesh_setting mesh_conf_settings[] = {
     PATH("push.apns_key_file", PUSH, 0, "",
          "APNs authentication key from Apple, a .p8 file. Empty disables push notifications through APNs."),
     TEXT("push.apns_key_id", PUSH, 0, "", "ID of the APNs key in push.apns_key_file (10 letters and digits)."),
+    PATH("push.apns_sandbox_key_file", PUSH, 0, "",
+         "A second APNs key, for the sandbox. Empty uses push.apns_key_file for both environments."),
+    TEXT("push.apns_sandbox_key_id", PUSH, 0, "", "ID of the APNs key in push.apns_sandbox_key_file."),
     TEXT("push.apns_team", PUSH, 0, "", "ID of the Apple developer team that owns the APNs key."),
     WORDS("push.apns_apps", PUSH, 0, "",
           "Space-separated bundle IDs of the apps that use APNs. The first is the default for devices that do not "
@@ -496,6 +501,9 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "store.follow_addressees", "1.2.0" },
     { "store.encrypted_members", "1.3.0" },
     { "edge.list_chats", "1.3.0" },
+    { "edge.login_url", "1.3.0" },
+    { "push.apns_sandbox_key_file", "1.3.0" },
+    { "push.apns_sandbox_key_id", "1.3.0" },
     { "store.guests_inherit_last", "1.3.0" },
     { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },

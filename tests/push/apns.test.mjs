@@ -5,7 +5,7 @@ import { constants } from 'node:http2';
 import { test } from 'node:test';
 import { jwtVerify } from 'jose';
 import { sleep } from '../lib/cluster.mjs';
-import { Gateway, Node, apns, apnsKey, chat } from './lib.mjs';
+import { Gateway, Node, apns, apnsKey, apnsSandbox, chat, sandboxKey } from './lib.mjs';
 
 const phone = (n, more) => ({
   devices: [{ device: `phone${n}`, number: 1, platform: 'apns', token: 'ab12', ...more }],
@@ -13,9 +13,9 @@ const phone = (n, more) => ({
 const many = (node, n) => Promise.all(Array.from({ length: n }, (_, i) => node.submit(phone(i))));
 const sent = (results) => results.filter(({ fates }) => fates[0].verdict === 'sent').length;
 
-async function withNode(respond, options, body) {
+async function withNode(respond, options, body, settings) {
   const gateway = await Gateway.open(respond, options);
-  const node = new Node(apns(gateway));
+  const node = new Node({ ...apns(gateway), ...settings });
   try {
     await body(node, gateway);
   } finally {
@@ -151,3 +151,28 @@ test('a dropped connection delays notifications but removes no registration', as
     }
   });
 });
+
+// Notifies a production device and then a sandbox device. Returns the IDs of the keys that signed the requests.
+async function signingKeys(node, gateway) {
+  for (const sandbox of [false, true]) assert.equal(sent([await node.submit(phone(1, { sandbox }))]), 1);
+  const keyOf = ({ kid }) => (kid === 'SANDBOX123' ? sandboxKey : apnsKey).publicKey;
+  const tokens = gateway.requests.map(({ headers }) => jwtVerify(headers.authorization.split(' ')[1], keyOf));
+  return (await Promise.all(tokens)).map(({ protectedHeader }) => protectedHeader.kid);
+}
+
+for (const [name, settings, kid, logged] of [
+  ['the sandbox key signs only for the sandbox', apnsSandbox, 'SANDBOX123'],
+  ['without a sandbox key, one key signs for both environments', {}, 'ABC123DEFG'],
+  [
+    'an unusable sandbox key is logged, and stops no notification',
+    { ...apnsSandbox, apns_sandbox_key_file: '/dev/null' },
+    'ABC123DEFG',
+    /push_unusable.*push.apns_sandbox_key_file/,
+  ],
+]) {
+  const check = async (node, gateway) => {
+    assert.deepEqual(await signingKeys(node, gateway), ['ABC123DEFG', kid]);
+    if (logged) await node.logged(logged);
+  };
+  test(name, () => withNode(() => ({ status: 200 }), {}, check, settings));
+}

@@ -5,7 +5,7 @@ import { createECDH, createPrivateKey } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Gateway, apns, dir, environment, fcm, parley, run, web } from './lib.mjs';
+import { Gateway, apns, apnsSandbox, dir, environment, fcm, parley, run, web } from './lib.mjs';
 
 const data = join(dir, 'data');
 execFileSync(parley, ['init', '--data', data, '--port', 20900]);
@@ -84,6 +84,21 @@ test('push check reports an invalid key, account and contact', async () => {
   assert.match(stdout, /^Apple, com.example.chat: 403 InvalidProviderToken$/m);
   assert.match(stdout, /^Firebase: 400 invalid_grant$/m);
   assert.match(stdout, /^web push: push.web_contact must/m);
+});
+
+test('push check tries the sandbox key at the sandbox', async (t) => {
+  const sandbox = await Gateway.open(() => ({ status: 403, body: { reason: 'BadEnvironmentKeyInToken' } }));
+  t.after(() => sandbox.close());
+  const { stdout } = await check(() => badDevice, { ...apnsSandbox, apns_sandbox_url: sandbox.url });
+  assert.match(stdout, /^Apple, com.example.chat: good$/m);
+  assert.match(stdout, /^Apple sandbox, com.example.chat: 403 BadEnvironmentKeyInToken$/m);
+});
+
+test('push check and config check report a sandbox key without an ID', async () => {
+  const settings = { apns_sandbox_key_file: apnsSandbox.apns_sandbox_key_file };
+  assert.match((await check(() => badDevice, settings)).stdout, /^Apple sandbox: push.apns_sandbox_key_id/m);
+  const env = environment({ ...apns({ url: 'https://localhost:1' }), ...settings });
+  assert.match((await run(['config', 'check', join(data, 'cluster.conf')], env)).stderr, /push.apns_sandbox_key_id/);
 });
 
 test('push check reports a public key that does not match the newest key', async () => {

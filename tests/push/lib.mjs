@@ -49,9 +49,11 @@ export const authority = readFileSync(file('ca.pem'));
 
 const pem = { format: 'pem', type: 'pkcs8' };
 export const apnsKey = newKeyPair('ec', { namedCurve: 'P-256' });
+export const sandboxKey = newKeyPair('ec', { namedCurve: 'P-256' });
 export const webKey = newKeyPair('ec', { namedCurve: 'P-256' });
 export const fcmKey = newKeyPair('rsa', { modulusLength: 2048 });
 writeFileSync(file('apns.p8'), apnsKey.privateKey.export(pem));
+writeFileSync(file('sandbox.p8'), sandboxKey.privateKey.export(pem));
 writeFileSync(file('web.pem'), webKey.privateKey.export(pem));
 
 // ---- fake push service ----
@@ -184,6 +186,8 @@ export const apns = (gateway) => ({
   apns_url: gateway.url,
   apns_sandbox_url: gateway.url,
 });
+
+export const apnsSandbox = { apns_sandbox_key_file: file('sandbox.p8'), apns_sandbox_key_id: 'SANDBOX123' };
 
 // Returns the FCM settings. `access` is the gateway that issues access tokens.
 export function fcm(gateway, access = gateway) {
