@@ -338,7 +338,7 @@ add_groups() { # GROUP…: adds their Debian packages to `want`, and installs th
         openapi)
             add_groups kotlin # for the JDK and Maven, which downloads the generator
             want+=(iproute2 python3-venv)
-            command -v go >/dev/null || want+=(golang-go)
+            install_from_conda go=1.26 go doc errors.AsType # oapi-codegen needs Go 1.26, which added this function
             with_schemathesis=1
             ;;
         docs) want+=(mkdocs mkdocs-material python3-pymdownx) ;;

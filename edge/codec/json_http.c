@@ -81,16 +81,20 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
 {
     bool number = field->type == PROTOBUF_C_TYPE_UINT64 || field->type == PROTOBUF_C_TYPE_UINT32;
     bool digits = text[0] != '\0' && text[strspn(text, "0123456789")] == '\0';
-    bool truth = strcmp(text, "true") == 0 || strcmp(text, "false") == 0;
+    /* PHP writes booleans as 1 and 0. */
+    bool is_true = strcmp(text, "true") == 0 || strcmp(text, "1") == 0;
+    bool is_false = strcmp(text, "false") == 0 || strcmp(text, "0") == 0;
     if (field->type == PROTOBUF_C_TYPE_MESSAGE || edge_json_is_object_field(field)) {
         return refuse(error, FAULT_INVALID, "use POST to send an object");
     }
-    if ((number && !digits) || (field->type == PROTOBUF_C_TYPE_BOOL && !truth)) {
+    if ((number && !digits) || (field->type == PROTOBUF_C_TYPE_BOOL && !is_true && !is_false)) {
         snprintf(error->detail, error->size, "%s: must be %s", field->name, number ? "a number" : "true or false");
         error->fault = FAULT_MALFORMED;
         return MESH_MALFORMED;
     }
-    if (number || field->type == PROTOBUF_C_TYPE_BOOL) {
+    if (field->type == PROTOBUF_C_TYPE_BOOL) {
+        mesh_buf_puts(out, is_true ? "true" : "false");
+    } else if (number) {
         mesh_buf_puts(out, text);
     } else {
         edge_json_print_string(text, out);

@@ -181,6 +181,10 @@ bool edge_json_contains(const char *text, const char *part)
 
 static bool read_object_text(reader *r, const json_t *value, const ProtobufCFieldDescriptor *field, char **out)
 {
+    if (json_is_array(value) && json_array_size(value) == 0) { /* PHP encodes an empty map as [] */
+        *out = mesh_arena_strdup(r->arena, "{}");
+        return true;
+    }
     if (!json_is_object(value)) {
         return wrong(r, field, "an object");
     }

@@ -97,7 +97,8 @@ static unsigned route_upgrade(edge_http_head *head)
 
 static bool is_description(mesh_slice path)
 {
-    return is_path(path, "/v1/openapi.json") || is_path(path, "/v1/asyncapi.json");
+    return is_path(path, "/v1/openapi.json") || is_path(path, "/v1/openapi-flat.json") ||
+           is_path(path, "/v1/asyncapi.json");
 }
 
 mesh_slice edge_http_head_api_path(const edge_http_head *head)

@@ -33,13 +33,24 @@ typedef struct web_file {
     char etag[40];    /* includes the quotes */
     mesh_buf bytes;   /* empty for a precompressed file */
     mesh_buf gzipped; /* gzip-compressed bytes; empty if compression saves too little */
+    bool any_origin;  /* pages on any origin may read it, such as viewers of API documentation */
 } web_file;
+
+static const struct {
+    const char *path;
+    void (*generate)(mesh_buf *out);
+} SCHEMAS[] = {
+    { "/v1/openapi.json", edge_openapi },
+    { "/v1/openapi-flat.json", edge_openapi_flat },
+    { "/v1/asyncapi.json", edge_asyncapi },
+};
+#define N_SCHEMAS (sizeof SCHEMAS / sizeof *SCHEMAS)
 
 struct edge_http_static {
     web_file files[EDGE_HTTP_STATIC_FILES_MAX];
     size_t n_files;
     size_t bytes;
-    web_file schemas[2]; /* the OpenAPI and AsyncAPI documents */
+    web_file schemas[N_SCHEMAS]; /* the OpenAPI and AsyncAPI documents */
     /* The S3 bucket's origin, for the Content-Security-Policy header. It has a leading space, as in " https://host".
      * Empty if no bucket is configured. */
     char storage[STORAGE_MAX];
@@ -223,10 +234,11 @@ static mesh_err read_dir(edge_http_static *http, int dir_fd, const char *prefix,
 mesh_err edge_http_static_new(const char *web_dir, edge_http_static **http_p)
 {
     edge_http_static *http = mesh_alloc(sizeof *http);
-    edge_openapi(&http->schemas[0].bytes);
-    edge_asyncapi(&http->schemas[1].bytes);
-    describe_file(&http->schemas[0], "/v1/openapi.json");
-    describe_file(&http->schemas[1], "/v1/asyncapi.json");
+    for (size_t i = 0; i < N_SCHEMAS; i++) {
+        SCHEMAS[i].generate(&http->schemas[i].bytes);
+        describe_file(&http->schemas[i], SCHEMAS[i].path);
+        http->schemas[i].any_origin = true;
+    }
     mesh_err err = MESH_OK;
     if (web_dir[0] != '\0') {
         int fd = open(web_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -258,7 +270,7 @@ void edge_http_static_destroy(edge_http_static **http_p)
             mesh_buf_fini(&http->files[i].bytes);
             mesh_buf_fini(&http->files[i].gzipped);
         }
-        for (size_t i = 0; i < 2; i++) {
+        for (size_t i = 0; i < N_SCHEMAS; i++) {
             free(http->schemas[i].path);
             mesh_buf_fini(&http->schemas[i].bytes);
             mesh_buf_fini(&http->schemas[i].gzipped);
@@ -281,7 +293,7 @@ static const web_file *find_file(const edge_http_static *http, mesh_slice path)
         name = "/index.html";
         size = strlen(name);
     }
-    for (size_t i = 0; i < 2; i++) {
+    for (size_t i = 0; i < N_SCHEMAS; i++) {
         if (edge_http_head_is(path, http->schemas[i].path)) {
             return &http->schemas[i];
         }
@@ -395,8 +407,7 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
         mesh_buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n%s", file->type, body->size,
                         gzipped ? "Content-Encoding: gzip\r\n" : "");
     }
-    /* let API documentation viewers on any origin read these two documents */
-    if (file == &http->schemas[0] || file == &http->schemas[1]) {
+    if (file->any_origin) {
         mesh_buf_puts(out, "Access-Control-Allow-Origin: *\r\n");
     } else if (head->origin.data != NULL && head->origin_allowed) {
         mesh_buf_printf(out, "Access-Control-Allow-Origin: %.*s\r\n", (int)head->origin.size,

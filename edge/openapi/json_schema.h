@@ -46,7 +46,8 @@ uint32_t edge_json_schema_limit(const ProtobufCMessageDescriptor *of, const char
 bool edge_json_schema_is_user(const char *field); /* whether string fields with this name are user IDs */
 bool edge_json_schema_is_id(const char *field);   /* whether string fields with this name are other IDs */
 
-/* Appends the "webhooks" section of the OpenAPI document and a trailing comma (openapi_webhooks.c). */
-void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out);
+/* Appends the "webhooks" section of the OpenAPI document and a trailing comma (openapi_webhooks.c). If `flat`, events
+ * are not a union. */
+void edge_openapi_webhooks(edge_json_schemas *to, bool flat, mesh_buf *out);
 
 #endif

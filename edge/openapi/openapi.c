@@ -1,5 +1,7 @@
 /* Generates the OpenAPI document for /v1 from the protobuf descriptors and the request table, so that it always matches
- * the implementation. */
+ * the implementation.
+ *
+ * oapi-codegen puts schemas, parameters and responses in one Go namespace. `x-go-name` resolves the collisions. */
 #include <stdio.h>
 #include <string.h>
 
@@ -189,7 +191,8 @@ static const char HEAD[] =
     "\"description\":\"The tenant to act in, with the key of a tenant family or without a credential.\""
 /* JSON Schema of the fields `as`, `as_name`, `tenant` and `moderated`, with which an API key acts as another user. */
 static const char AS[] =
-    "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
+    "\"As\":{\"x-go-name\":\"AsFields\","
+    "\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
     "\"as\":{" USER_ID ",\"description\":\"The user to act as. Defaults to the key's own user.\"},"
     "\"as_name\":{\"type\":\"string\",\"minLength\":1,\"description\":\"The sender name to show on the message.\"},"
     "\"tenant\":{\"type\":\"string\"," ABOUT_TENANT "},"
@@ -198,7 +201,8 @@ static const char AS[] =
     "\"description\":\"Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields.\""
 /* JSON Schema of the request and response fields that concern unknown fields (edge/codec/json_ignored.h). */
 static const char UNKNOWN_FIELDS[] =
-    ",\"Strict\":{\"type\":\"object\",\"properties\":{\"strict\":{\"type\":\"boolean\"," ABOUT_STRICT "}}},"
+    ",\"Strict\":{\"x-go-name\":\"StrictFields\","
+    "\"type\":\"object\",\"properties\":{\"strict\":{\"type\":\"boolean\"," ABOUT_STRICT "}}},"
     "\"Ignored\":{\"type\":\"object\",\"properties\":{"
     "\"ignored_fields\":{\"type\":\"array\",\"items\":{\"type\":\"string\"},"
     "\"description\":\"The request's unknown fields and, with a leading `?`, its unused query parameters.\"},"
@@ -228,7 +232,7 @@ static void put_tags(mesh_buf *out)
     mesh_buf_puts(out, "{\"name\":\"Webhooks\"}],");
 }
 
-void edge_openapi(mesh_buf *out)
+static void put_document(bool flat, mesh_buf *out)
 {
     edge_json_schemas to = { .n = 0 };
     const ProtobufCMessageDescriptor *requests = &client__request__descriptor;
@@ -242,14 +246,14 @@ void edge_openapi(mesh_buf *out)
     }
     mesh_buf_puts(out, "},");
     put_tags(out);
-    edge_openapi_webhooks(&to, out);
+    edge_openapi_webhooks(&to, flat, out);
     mesh_buf_puts(out, "\"components\":{");
     mesh_buf_puts(out, PARAMETERS);
     mesh_buf_puts(out, "\"securitySchemes\":{\"token\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"bearerFormat\":\"JWT\"},\"key\":{\"type\":\"http\",\"scheme\":\"bearer\","
                        "\"description\":\"An API key, created with `parley key "
-                       "make`.\"}},\"responses\":{\"Error\":{\"description\":\"The request failed.\"," RETRY_AFTER
-                       ",\"content\":{");
+                       "make`.\"}},\"responses\":{\"Error\":{\"x-go-name\":\"ErrorResponse\","
+                       "\"description\":\"The request failed.\"," RETRY_AFTER ",\"content\":{");
     put_json_content(&to, "error", out);
     mesh_buf_puts(out, "}},\"SessionError\":{\"description\":\"An `error` frame.\"," RETRY_AFTER ",\"content\":{");
     put_json_content(&to, "error", out);
@@ -259,4 +263,14 @@ void edge_openapi(mesh_buf *out)
     mesh_buf_puts(out, ",");
     edge_json_schema_put_all(&to, out);
     mesh_buf_puts(out, "}}}\n");
+}
+
+void edge_openapi(mesh_buf *out)
+{
+    put_document(false, out);
+}
+
+void edge_openapi_flat(mesh_buf *out)
+{
+    put_document(true, out);
 }

@@ -117,7 +117,7 @@ static void begin_call(const char *name, bool has_chat, const char *about, mesh_
                     name, name, about, has_chat ? "\"chat\",\"kind\",\"era\"," : "", name, CALL_FIELDS);
 }
 
-static void put_events(edge_json_schemas *to, mesh_buf *out)
+static void put_events(edge_json_schemas *to, bool flat, mesh_buf *out)
 {
     begin_call("events", true, "Delivers the events of a chat. Respond with 2xx to acknowledge them.", out);
     mesh_buf_printf(out,
@@ -130,8 +130,11 @@ static void put_events(edge_json_schemas *to, mesh_buf *out)
                     "\"type\":\"object\",\"required\":[\"type\",\"seq\"],\"properties\":{%s",
                     EVENT_FIELDS);
     put_message(to, out);
-    mesh_buf_puts(out, "},");
-    put_event_variants(out);
+    mesh_buf_puts(out, "}");
+    if (!flat) { /* OpenAPI Generator drops `properties` that are beside `oneOf` */
+        mesh_buf_puts(out, ",");
+        put_event_variants(out);
+    }
     mesh_buf_puts(out, "}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"The events were received.\"}}}}");
 }
 
@@ -154,10 +157,10 @@ static void put_before(edge_json_schemas *to, mesh_buf *out)
                     VERDICT_FIELDS);
 }
 
-void edge_openapi_webhooks(edge_json_schemas *to, mesh_buf *out)
+void edge_openapi_webhooks(edge_json_schemas *to, bool flat, mesh_buf *out)
 {
     mesh_buf_puts(out, "\"webhooks\":{");
-    put_events(to, out);
+    put_events(to, flat, out);
     mesh_buf_puts(out, ",");
     put_before(to, out);
     mesh_buf_puts(out, "},");

@@ -115,6 +115,41 @@ test('a query holds an array as a repeated parameter', async () => {
   assert.deepEqual(await heads(`chats=${ids[0]}&strict=true&chats=${ids[1]}`), ids.sort());
 });
 
+test("PHP's 1 and 0 are booleans in a query, and its [] is empty metadata", async () => {
+  const status = async (value) => (await call(`chats?unknown=x&strict=${value}`)).status;
+  assert.deepEqual([await status(1), await status(0)], [400, 200]);
+  assert.match((await call('chats?strict=2')).text, /must be true or false/);
+
+  const send = (client_msg_id, metadata) => call('send', { to: 'php', client_msg_id, body: 'hi', metadata });
+  assert.equal((await send('empty', [])).status, 200);
+  assert.match((await send('list', [1])).text, /must be an object/);
+  const { chat, seq } = (await send('full', { a: 1 })).frame;
+  await call('message.edit', { chat, seq, client_msg_id: 'clear', body: 'edited', metadata: [] });
+  const { body, metadata = {} } = (await call(`history?chat=${chat}&messages_only=1`)).frame.messages.at(-1);
+  assert.deepEqual([body, metadata], ['edited', {}]);
+});
+
+test('the flat document differs only in the union of events', async () => {
+  const expected = structuredClone(openapi);
+  const event = expected.webhooks.events.post.requestBody.content['application/json'].schema.properties.events.items;
+  assert.ok(event.oneOf.length > 1);
+  delete event.oneOf;
+  const response = await fetch(`${server.url}/v1/openapi-flat.json`);
+  assert.equal(response.headers.get('Access-Control-Allow-Origin'), '*');
+  assert.deepEqual(await response.json(), expected);
+});
+
+test('no two components have the same name in Go', () => {
+  const { schemas, parameters, responses } = openapi.components;
+  const names = [schemas, parameters, responses]
+    .flatMap(Object.entries)
+    .map(([name, component]) => (component['x-go-name'] ?? name).toLowerCase());
+  assert.deepEqual(
+    names.filter((name, i) => names.indexOf(name) !== i),
+    [],
+  );
+});
+
 test('the query parameters that need POST are deprecated', async () => {
   for (const [path, operations] of Object.entries(openapi.paths)) {
     for (const { name, schema, deprecated = false } of operations.get?.parameters ?? []) {

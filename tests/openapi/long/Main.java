@@ -1,18 +1,24 @@
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.openapitools.client.ApiClient;
 import org.openapitools.client.ApiException;
 import org.openapitools.client.api.ChatsApi;
 import org.openapitools.client.api.MessagesApi;
 import org.openapitools.client.model.ChatCreateRequest;
 import org.openapitools.client.model.HistoryRequest;
+import org.openapitools.client.model.HookEventsRequest;
 import org.openapitools.client.model.MessageEditRequest;
 import org.openapitools.client.model.SendRequest;
 
-/** Creates a chat with the generated Java client, sends the arguments to it, and prints its history page by page. */
+/**
+ * Creates a chat with the generated Java client, sends the arguments to it, and prints its history page by page.
+ * Then prints the events of the webhook requests in $WEBHOOKS.
+ */
 final class Main
 {
-    public static void main(String[] bodies) throws ApiException
+    public static void main(String[] bodies) throws ApiException, IOException
     {
         var client = new ApiClient();
         client.updateBaseUri(System.getenv("URL"));
@@ -48,6 +54,14 @@ final class Main
             messages.history(new HistoryRequest().chat("unknown"));
         } catch (ApiException failure) {
             System.out.println(failure.getCode());
+        }
+
+        for (String webhook : System.getenv("WEBHOOKS").split("\n")) {
+            for (var event : client.getObjectMapper().readValue(webhook, HookEventsRequest.class).getEvents()) {
+                String user = Objects.toString(event.getUser(), "");
+                String body = Objects.toString(event.getBody(), "");
+                System.out.printf("%s %s %s %d%n", event.getType(), user, body, event.getSeq());
+            }
         }
     }
 }

@@ -15,6 +15,7 @@ ID = re.compile(r"[A-Za-z0-9_.:-]{1,64}")
 USER_ID = re.compile(r"[!-~]{1,255}")
 # Replacements for empty values. seq 2 is the message that existing_ids sends.
 USABLE = {"chat": "c", "seq": 2, "body": "hi", "reaction": "+1", "content_type": "text/plain", "size": 1}
+METADATA = ("metadata", "metadata_patch", "if_metadata")
 numbers = itertools.count()
 dice = random.Random(1)
 
@@ -66,11 +67,24 @@ def has_null(value: object) -> bool:
     return any(map(has_null, value.values())) if isinstance(value, dict) else value is None
 
 
+def has_empty_list_as_metadata(value: object) -> bool:
+    if isinstance(value, dict):
+        return any(item == [] if name in METADATA else has_empty_list_as_metadata(item) for name, item in value.items())
+    return isinstance(value, list) and any(map(has_empty_list_as_metadata, value))
+
+
+def has_php_value(case: schemathesis.Case) -> bool:
+    """PHP writes 1 and 0 for a boolean in a query, and [] for an empty object."""
+    parameters = case.operation.definition.raw.get("parameters", ())
+    flags = ["strict", *(one["name"] for one in parameters if one.get("schema", {}).get("type") == "boolean")]
+    return any(str(case.query.get(name)) in ("0", "1") for name in flags) or has_empty_list_as_metadata(case.body)
+
+
 @schemathesis.hook
 def filter_failure(
     _context: schemathesis.HookContext, failure: object, case: schemathesis.Case, _response: object
 ) -> bool:
-    """Allows the four kinds of invalid request that the server accepts on purpose."""
+    """Allows the five kinds of invalid request that the server accepts on purpose."""
     if not isinstance(failure, AcceptedNegativeData):
         return True
     # These requests read no credentials, and so ignore the user to act as.
@@ -81,4 +95,4 @@ def filter_failure(
     # A key for a single tenant ignores this field, as it did before the field had a meaning.
     ignores_tenant = re.search(r"\btenant\b", failure.message)
     # null means that a field is omitted. If the document said so, every generated type would become nullable.
-    return not (ignores_as or ignores_tenant or omits_query or has_null(case.body))
+    return not (ignores_as or ignores_tenant or omits_query or has_null(case.body) or has_php_value(case))

@@ -1,13 +1,16 @@
 // Creates a chat with the generated Go client, sends the arguments to it, and prints its history page by page.
+// Then prints the events of the webhook requests in $WEBHOOKS.
 package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
 	"net/http"
 	"os"
+	"strings"
 
 	"backend/parley"
 )
@@ -52,5 +55,15 @@ func main() {
 	_, response, err := client.MessagesAPI.GetHistory(ctx).Chat("unknown").Execute()
 	if errors.As(err, &failure) {
 		fmt.Println(response.StatusCode)
+	}
+
+	for _, body := range strings.Split(os.Getenv("WEBHOOKS"), "\n") {
+		var webhook parley.HookEventsRequest
+		if err := json.Unmarshal([]byte(body), &webhook); err != nil {
+			log.Panic(err)
+		}
+		for _, event := range webhook.Events {
+			fmt.Println(event.GetType(), event.GetUser(), event.GetBody(), event.GetSeq())
+		}
 	}
 }

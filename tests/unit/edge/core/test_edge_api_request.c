@@ -75,7 +75,7 @@ TEST(query_string_is_converted_to_a_frame)
     expect_frame("members", "chat=true", NULL, "{\"type\":\"members\",\"id\":1,\"chat\":\"true\"}");
     expect_frame("history", "limit=-1", NULL, "malformed limit: must be a number");
     expect_frame("history", "limit=", NULL, "malformed limit: must be a number");
-    expect_frame("history", "from_start=1", NULL, "malformed from_start: must be true or false");
+    expect_frame("history", "from_start=2", NULL, "malformed from_start: must be true or false");
     expect_frame("history", "chat=%0", NULL, "malformed the query has an invalid percent escape");
     expect_frame("history", "chat=%00", NULL, "malformed the query has an invalid percent escape");
     expect_frame("history", "chat=a&chat=b", NULL, "malformed duplicate field near byte 18");
