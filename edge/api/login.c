@@ -379,6 +379,7 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
     Client__Event event = CLIENT__EVENT__INIT;
     about.accounts = has_accounts(ctx->core);
     about.login_only = about.accounts && is_closed(ctx->core);
+    about.login_url = mesh_arena_strdup(ctx->turn->arena, mesh_conf_str(ctx->core->conf, "edge.login_url"));
     /* An HTTP request has no request ID, so its response has none either. */
     event.id = is_http_request(ctx->session) ? 0 : ctx->id;
     event.body_case = CLIENT__EVENT__BODY_ABOUT;

@@ -3,6 +3,7 @@
 
 #include "edge/inbox/acks.h"
 #include "edge/presence/activity.h"
+#include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "mesh/fault.h"
@@ -42,6 +43,8 @@ void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
         pong.n_key_features = sizeof features / sizeof *features;
         pong.key_tenant = mesh_arena_strdup(ctx->turn->arena, key->tenant);
         pong.key_user = mesh_arena_strdup(ctx->turn->arena, key->user);
+    } else if (ctx->session->web != NULL && !ctx->session->web->long_poll) {
+        pong.token_user = edge_client_event_bare(ctx->session->user);
     }
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_PONG;

@@ -87,7 +87,7 @@ const writes = [
 // ---- comparison ----
 
 // Fields that belong to the transport or depend on the time of the request.
-const VARYING = ['id', 'ignored_fields', 'inbox_head', 'server_time_ms', 'url'];
+const VARYING = ['id', 'ignored_fields', 'inbox_head', 'server_time_ms', 'token_user', 'url'];
 // Default values that JSON spells out, and that protobuf cannot encode.
 const DEFAULTS = { kind: 'group', unread: 0, read_seq: 0, role: 'none' };
 

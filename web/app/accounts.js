@@ -14,7 +14,7 @@ const RETRYABLE = new Set(['busy', 'rate_limited', 'unavailable']);
  * @param {string} type
  * @param {Record<string, unknown>} fields
  * @param {string} [token]
- * @returns {Promise<Account & ChatPreview & {accounts?: boolean, login_only?: boolean}>}
+ * @returns {Promise<Account & ChatPreview & {accounts?: boolean, login_only?: boolean, login_url?: string}>}
  */
 export async function post(type, fields, token) {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
@@ -49,9 +49,13 @@ export async function request(type, fields, { token, waits = () => {} } = {}) {
   }
 }
 
-/** Asks the server whether password login and sign-up are enabled. `accounts` is undefined if it does not respond. */
+/** Asks the server which ways to log in are enabled. `accounts` is undefined if it does not respond. */
 export const fetchLoginOptions = () =>
   post('about', {}).then(
-    ({ accounts = false, login_only = false }) => ({ accounts, signUp: accounts && !login_only }),
-    () => ({ accounts: undefined, signUp: false }),
+    ({ accounts = false, login_only = false, login_url = '' }) => ({
+      accounts,
+      signUp: accounts && !login_only,
+      loginUrl: /^https?:/.test(login_url) ? login_url : '',
+    }),
+    () => ({ accounts: undefined, signUp: false, loginUrl: '' }),
   );

@@ -1,9 +1,13 @@
 // The login and sign-up form. It accepts a token, and also a username and password if the server has accounts enabled.
+// With edge.login_url, it has a button for single sign-on.
 import { fetchLoginOptions, request } from './accounts.js';
 import { showBadge } from './alerts/badge.js';
 import { invitePreview } from './channels/invite_preview.js';
 import { html, nothing, render } from './lit.js';
-import { userOf } from './token.js';
+import { url } from './login_storage.js';
+import { signOn } from './sign_on.js';
+import { learnUser, userOf } from './token_user.js';
+import { errorMessage } from '../client/view/format.js';
 import { model } from './model.js';
 import { USER_ID } from '../client/view/names.js';
 import { limitTo } from './text.js';
@@ -23,6 +27,7 @@ let isNew = false; // the form is in sign-up mode
 /** @type {boolean | undefined} The server has passwords. Undefined if it has not responded. */
 let accounts;
 let signUp = false; // the server allows sign-up
+let loginUrl = '';
 /** @type {unknown} */
 let invitation = nothing;
 let start = (/** @type {Login} */ _) => {};
@@ -82,12 +87,15 @@ async function submitPassword(e) {
 }
 
 /** @param {Event} e */
-function submitToken(e) {
+async function submitToken(e) {
   e.preventDefault();
+  if (isBusy) return;
   const token = model.dom.byId('token').value.trim();
-  const user = userOf(token);
+  isBusy = true;
+  const refusal = await learnUser(url, token).then(() => t.notToken, errorMessage);
+  const user = userOf(url, token);
   if (user) start({ user, token });
-  else set({ problem: t.notToken });
+  else set({ isBusy: false, problem: refusal });
 }
 
 // ---- view ----
@@ -99,9 +107,16 @@ const tokenField = () => html`<label for="token">${t.yourToken}</label>
 
 const errorText = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
 
+const tokenDetails = () =>
+  html`<details><summary>${t.withToken}</summary><form id="token-form" @submit=${submitToken}>${tokenField()}<button type="submit">${t.logIn}</button></form></details>`;
+
+const signOnButton = () =>
+  html`<button id="sign-on" type="button" @click=${() => signOn(loginUrl)}>${t.withSignOn}</button>`;
+
 // The `autocomplete` attributes tell password managers what to fill in and what to save.
 const passwordForm = () => html`<form id="login-form" novalidate @submit=${submitPassword}>
     <h1>parley</h1>
+    ${loginUrl ? signOnButton() : nothing}
     <label for="user">${t.userName}</label>
     <input id="user" name="username" autocomplete="username" autocapitalize="none" autocorrect="off" spellcheck="false" maxlength="255" aria-describedby="login-error">
     ${isNew ? html`<label for="name">${t.othersCall}</label><input id="name" name="name" autocomplete="name" @input=${limitTo(64)}>` : nothing}
@@ -111,7 +126,10 @@ const passwordForm = () => html`<form id="login-form" novalidate @submit=${submi
     <button type="submit" aria-disabled=${isBusy}>${isNew ? t.signUp : t.logIn}</button>
     ${signUp ? html`<button id="other-way" class="plain" type="button" @click=${() => set({ isNew: !isNew, problem: '' })}>${isNew ? t.haveAccount : t.createAccount}</button>` : nothing}
   </form>
-  <details><summary>${t.withToken}</summary><form id="token-form" @submit=${submitToken}>${tokenField()}<button type="submit">${t.logIn}</button></form></details>`;
+  ${tokenDetails()}`;
+
+const signOnForm = () =>
+  html`<form id="login-form"><h1>parley</h1>${errorText()}${signOnButton()}</form>${tokenDetails()}`;
 
 const passwordHint = () =>
   html`<div id="passwords-off" class="passwords-off"><p>${t.passwordsOff}</p><pre dir="ltr">${ACCOUNTS_SETTING}</pre></div>`;
@@ -122,7 +140,8 @@ const tokenForm = () =>
 function draw() {
   showBadge(0);
   render(nothing, model.dom.byId('root'));
-  render(html`<div>${invitation}${accounts ? passwordForm() : tokenForm()}</div>`, model.dom.byId('login'));
+  const withoutPassword = loginUrl ? signOnForm : tokenForm;
+  render(html`<div>${invitation}${accounts ? passwordForm() : withoutPassword()}</div>`, model.dom.byId('login'));
   model.dom.byId('login').hidden = false;
 }
 
@@ -145,17 +164,20 @@ export function hideForm() {
 /**
  * Shows the form.
  * @param {(login: Login) => void} then Called after a successful login.
- * @param {{problem?: string, user?: string}} [options] `user` prefills the username.
+ * @param {{problem?: string, user?: string, renews?: boolean}} [options] `user` prefills the username. `renews` starts
+ *   single sign-on, if the server has it.
  */
 export async function showForm(then, options = {}) {
   start = then;
-  ({ accounts, signUp } = await fetchLoginOptions());
+  ({ accounts, signUp, loginUrl } = await fetchLoginOptions());
   set({ problem: options.problem ?? '', isBusy: false, isNew: false });
   showInvitation();
   retryOptions();
   addEventListener('hashchange', showInvitation);
   if (accounts && options.user) model.dom.byId('user').value = options.user;
-  model.dom.byId(!accounts ? 'token' : options.user ? 'password' : 'user').focus();
+  const field = !accounts ? 'token' : options.user ? 'password' : 'user';
+  model.dom.byId(loginUrl ? 'sign-on' : field).focus();
+  if (loginUrl && options.renews) signOn(loginUrl);
 }
 
 /** Until the server responds, the form accepts only a token. It stays that way once the user has entered one. */

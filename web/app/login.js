@@ -21,9 +21,11 @@ import {
 import { countSends } from './media/files.js';
 import { model } from './model.js';
 import { unsubscribe } from './notify.js';
+import { allowRenewal, takeFragment, takeRenewal } from './sign_on.js';
 import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
 import { t } from '../client/view/texts.js';
-import { claimsOf, userOf } from './token.js';
+import { claimsOf } from './token.js';
+import { learnUser, userOf } from './token_user.js';
 import { refusedPrefix } from './unsent.js';
 import { errorMessage, unsentText } from '../client/view/format.js';
 
@@ -155,6 +157,7 @@ function eraseStored(owner) {
   drafts.useStorage(owner, storage);
   drafts.clear();
   eraseFirstMessages(owner);
+  takeRenewal(owner);
   for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
   for (const kind of ['conversions', 'emoji', 'policies', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
 }
@@ -184,7 +187,7 @@ async function exchange(code) {
   return { user, token };
 }
 
-const cleanAddress = () => history.replaceState(history.state, '', location.pathname);
+const cleanAddress = () => history.replaceState(history.state, '', location.pathname + takeFragment());
 
 /**
  * Returns the login from the URL fragment, or else the stored one.
@@ -196,11 +199,12 @@ export async function findLogin() {
   const code = hash.get('code') ?? '';
   const token = hash.get('token') ?? '';
   if (token) cleanAddress();
-  const user = userOf(token || code);
+  const problem = await learnUser(url, token).then(() => '', errorMessage);
+  const user = userOf(url, token || code);
   const known = read(tabStorage) ?? read(browserStorage);
   if (!user || !(await confirmSwitch({ user, token: token || code }))) {
     if (code) cleanAddress();
-    return { login: known, problem: code && !user ? t.linkIncomplete : '' };
+    return { login: known, problem: code && !user ? t.linkIncomplete : problem };
   }
   if (token) {
     replace(user);
@@ -235,7 +239,7 @@ let end = (/** @type {string} */ _) => {}; // shows the login form
 
 /**
  * @param {Login} login It must have a storage; see assignStorage().
- * @param {(problem: string) => void} ended
+ * @param {(problem: string, renews?: boolean) => void} ended `renews` is true if single sign-on should start by itself.
  * @returns {Client}
  */
 export function logIn(login, ended) {
@@ -246,19 +250,28 @@ export function logIn(login, ended) {
   // True once the end of the session has been reported to `ended`. It guards against a second report: client.close()
   // below emits another `connection` event, which lacks the reason.
   let isOver = false;
+  // The app removes a link from the address bar before the server has accepted the token.
+  let unopenedLink = location.hash;
   client.on('connection', ({ state, error, server }) => {
-    if (server && !isOver && !isLeaving) confirmStorage(login, server.tenant);
+    if (server && !isOver && !isLeaving) {
+      confirmStorage(login, server.tenant);
+      unopenedLink = '';
+      if (!login.hasPassword && !isExpired(login)) allowRenewal(ownerOf(login));
+    }
     const needsToken = REAUTH.has(error?.code ?? 0);
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
     if (error?.name === 'wrong_user' && yieldStorage(login, client)) return reloadAs(login);
     removeLogin(login, needsToken ? used || login.token : undefined);
     if (needsToken) client.close(); // unsent messages are kept for the next login
+    if (needsToken && unopenedLink && !location.hash) history.replaceState(null, '', unopenedLink);
     // Reload if another tab logs this user in again. After a password change, it may have done so already.
     const reloadIfLoggedIn = () => loginOf(login) && location.reload();
     addEventListener('storage', reloadIfLoggedIn);
     reloadIfLoggedIn();
-    ended(error ? t.sessionEnded(errorMessage(error)) : '');
+    const renews =
+      error?.name === 'token_expired' && !login.hasPassword && !loginOf(login) && takeRenewal(ownerOf(login));
+    ended(error ? t.sessionEnded(errorMessage(error)) : '', renews);
   });
   return client;
 }

@@ -65,12 +65,12 @@ function followKeyboard() {
 
 // ---- startup ----
 
-/** @param {string} problem */
-function ended(problem) {
+/** @param {string} problem @param {boolean} [renews] */
+function ended(problem, renews) {
   model.stopRendering();
   for (const dialog of model.dom.all('dialog')) dialog.close();
   render(null, model.dom.byId('popup')); // it may contain the recovery key
-  showForm(reloadAs, { problem, user: model.me });
+  showForm(reloadAs, { problem, user: model.me, renews });
 }
 
 /** @param {import('./login.js').Login} login */

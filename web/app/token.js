@@ -1,24 +1,19 @@
 // Reads the claims of a token. Only the server verifies them.
 
+/** Turns integers that a Number would round, such as 64-bit user IDs, into strings. @param {string} json */
+const quoteLongIntegers = (json) =>
+  json.replace(/"(\\.|[^"\\])*"|[\w.+-]+/g, (value) => (/^-?\d{16,}$/.test(value) ? `"${value}"` : value));
+
 /**
  * @param {string} token
- * @returns {{sub?: unknown, exp?: number, tenant?: string, iss?: string}}
+ * @returns {Record<string, unknown> & {exp?: number, tenant?: string, iss?: string}}
  */
 export function claimsOf(token) {
   try {
-    return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/')));
+    return JSON.parse(quoteLongIntegers(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/')))) ?? {};
   } catch {
     return {};
   }
-}
-/**
- * Returns the user ID in a token or one-time login code.
- * @param {string} token
- * @returns {string} '' if the token is malformed.
- */
-export function userOf(token) {
-  const { sub } = claimsOf(token);
-  return typeof sub === 'string' ? sub : '';
 }
 
 export const tenantOf = (/** @type {string} */ token) => claimsOf(token).tenant || 'default';

@@ -1,7 +1,8 @@
 // The clients of elements that are given a URL and a token. Elements with the same login share one client.
 import { addressOf } from '../../client/address.js';
 import { Client } from '../../client/browser.js';
-import { claimsOf, tenantOrIssuerOf, userOf } from '../token.js';
+import { claimsOf, tenantOrIssuerOf } from '../token.js';
+import { userOf } from '../token_user.js';
 import { clientDefaults } from './defaults.js';
 
 /** @typedef {() => Promise<string>} TokenSource */
@@ -15,7 +16,7 @@ export const threads = async (context) => (await import('../../client/threads/in
 
 /** Returns a key that is equal for all logins that can share a client. @param {Server} server @param {string} token */
 export function loginKey({ url, hasThreads }, token) {
-  const user = userOf(token);
+  const user = userOf(url, token);
   if (!user) throw new TypeError('token: expected a JWT with the user ID in its "sub" claim');
   return `${tenantOrIssuerOf(token)} ${user} ${addressOf(url)} ${hasThreads}`;
 }
@@ -30,7 +31,7 @@ function create({ url, hasThreads }, first) {
     ...clientDefaults(),
     url,
     threads: hasThreads ? threads : undefined,
-    user: userOf(first),
+    user: userOf(url, first),
     tenant: claimsOf(first).tenant,
     // The elements take turns, because one may have only a fixed token, which has expired.
     token: () => unused.pop() ?? [...sources][turn++ % sources.size]?.() ?? first,

@@ -6,6 +6,7 @@ import { errorMessage } from '../../client/view/format.js';
 import { html, nothing, render } from '../lit.js';
 import { direction, language, t } from '../../client/view/texts.js';
 import { unreadThreads } from '../threads/start.js';
+import { isAmbiguous, learnUser, userOf } from '../token_user.js';
 import { Model } from '../view_model.js';
 import { borrowClient, loginKey } from './clients.js';
 import { watchColors } from './colors.js';
@@ -25,6 +26,7 @@ const FEATURES =
 const OPTIONAL = ['delete-group', 'mark-read', 'profiles'];
 const RETRY_MS = 1000; // first delay after the token function fails; doubles on each failure
 const RETRY_MAX_MS = 30000;
+const TEMPORARY = ['offline', 'busy', 'rate_limited', 'unavailable']; // errors after which a fixed token is retried
 
 // Server-side rendering imports this module without a DOM.
 const Base = globalThis.HTMLElement ?? Object;
@@ -56,6 +58,7 @@ export class ParleyElement extends Base {
   #token;
   /** @type {Client | string | undefined} The client or the login key that the model was created for. */
   #login;
+  #lastToken = '';
   #attempt = 0; // a login that is no longer the latest attempt is abandoned
   #retry = 0;
   /** @type {Client | undefined} The client that the element has created or shares. */
@@ -156,7 +159,7 @@ export class ParleyElement extends Base {
     } catch (error) {
       if (attempt !== this.#attempt) return;
       this.#stop();
-      if (typeof this.#token === 'function')
+      if (typeof this.#token === 'function' || TEMPORARY.includes(Object(error).name))
         this.#retry = window.setTimeout(() => this.#logIn(Math.min(2 * retryMs, RETRY_MAX_MS)), retryMs);
       this.report(error);
     }
@@ -167,7 +170,20 @@ export class ParleyElement extends Base {
   }
 
   async #fetchToken() {
-    return typeof this.#token === 'function' ? this.#token() : (this.#token ?? '');
+    const token = typeof this.#token === 'function' ? await this.#token() : (this.#token ?? '');
+    if (!userOf(this.url, token)) await learnUser(this.url, token);
+    this.#lastToken = token;
+    return token;
+  }
+
+  /** Logs in again if the user ID came from the wrong claim. @param {Client} client It has refused its token. */
+  async #correctUser(client) {
+    const { url, user, connection } = client;
+    const token = this.#lastToken;
+    await learnUser(url, token).catch(() => {});
+    if (client !== this.#borrowed) return;
+    if (userOf(url, token) === user) this.report(connection.error);
+    else this.#logIn();
   }
 
   /** The page's user may have changed, for example in another tab. @param {unknown} login The client's login key. */
@@ -212,6 +228,7 @@ export class ParleyElement extends Base {
     const stop = client.on('connection', ({ state, error, erased }) => {
       if (!erased) update();
       if (state === 'online') this.#problem = this.#logged = '';
+      else if (isRefused(client) && this.#borrowed && isAmbiguous(this.#lastToken)) this.#correctUser(client);
       else if (error && (error.code || state === 'closed')) this.report(error);
       else if (state === 'offline' && !this.#model) {
         this.#problem = t.noConnection;

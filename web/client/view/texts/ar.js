@@ -787,6 +787,7 @@ export default {
   createAccount: 'إنشاء حساب',
   yourToken: 'رمز الدخول',
   pasteToken: 'ألصق ما طبعه الأمر \u2068parley token\u2069',
+  withSignOn: 'تسجيل الدخول الموحّد',
   withToken: 'تسجيل الدخول برمز',
   passwordsOff: 'كلمات المرور معطّلة. لتفعيلها، أضف هذا السطر إلى قسم cluster في cluster.conf ثم أعد تشغيل الخادم:',
   notToken: 'رمز الدخول غير صالح.',

@@ -794,6 +794,7 @@ export default {
   createAccount: 'Konto erstellen',
   yourToken: 'Zugriffstoken',
   pasteToken: 'Füge die Ausgabe von „parley token“ ein',
+  withSignOn: 'Mit Single Sign-on anmelden',
   withToken: 'Mit Token anmelden',
   passwordsOff:
     'Passwörter sind ausgeschaltet. Um sie einzuschalten, füge diese Zeile im Abschnitt „cluster“ von cluster.conf ein und starte den Server neu:',

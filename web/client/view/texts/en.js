@@ -772,6 +772,7 @@ export default {
   createAccount: 'Create an account',
   yourToken: 'Access token',
   pasteToken: 'Paste the output of “parley token”',
+  withSignOn: 'Log in with single sign-on',
   withToken: 'Log in with a token',
   passwordsOff:
     'Passwords are turned off. To turn them on, add this line to the “cluster” section of cluster.conf, and restart the server:',

@@ -800,6 +800,7 @@ export default {
   createAccount: 'Crear una cuenta',
   yourToken: 'Token de acceso',
   pasteToken: 'Pega el resultado de «parley token»',
+  withSignOn: 'Usar el inicio de sesión único',
   withToken: 'Iniciar sesión con un token',
   passwordsOff:
     'Las contraseñas están desactivadas. Para activarlas, añade esta línea a la sección «cluster» de cluster.conf y reinicia el servidor:',

@@ -798,6 +798,7 @@ export default {
   createAccount: 'Créer un compte',
   yourToken: 'Jeton d’accès',
   pasteToken: 'Collez le résultat de «\u00a0parley token\u00a0»',
+  withSignOn: 'Se connecter par authentification unique',
   withToken: 'Se connecter avec un jeton',
   passwordsOff:
     'Les mots de passe sont désactivés. Pour les activer, ajoutez cette ligne à la section «\u00a0cluster\u00a0» de cluster.conf, puis redémarrez le serveur\u00a0:',

@@ -758,6 +758,7 @@ export default {
   createAccount: 'アカウントを作成',
   yourToken: 'アクセストークン',
   pasteToken: '「parley token」の出力を貼り付け',
+  withSignOn: 'シングルサインオンでログイン',
   withToken: 'トークンでログイン',
   passwordsOff:
     'パスワードは無効になっています。有効にするには、cluster.confの「cluster」セクションに次の行を追加し、サーバーを再起動してください。',

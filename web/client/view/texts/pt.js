@@ -780,6 +780,7 @@ export default {
   createAccount: 'Criar uma conta',
   yourToken: 'Token de acesso',
   pasteToken: 'Cole o resultado de “parley token”',
+  withSignOn: 'Entrar com login único',
   withToken: 'Entrar com um token',
   passwordsOff:
     'As senhas estão desativadas. Para ativá-las, adicione esta linha à seção “cluster” de cluster.conf e reinicie o servidor:',

@@ -735,6 +735,7 @@ export default {
   createAccount: '创建账号',
   yourToken: '访问令牌',
   pasteToken: '粘贴“parley token”的输出',
+  withSignOn: '使用单点登录',
   withToken: '使用令牌登录',
   passwordsOff: '密码登录已关闭。如需开启，请将下面这一行添加到 cluster.conf 的“cluster”部分，然后重启服务器：',
   notToken: '这不是有效的令牌。',
