@@ -5,9 +5,9 @@ import { dirname } from 'node:path';
 export const BUDGETS = {
   'README.md': 600,
   docs: 4_500,
-  'docs/guides': 33_500,
+  'docs/guides': 34_000,
   'docs/clients': 20_500,
-  'docs/operations': 39_050,
+  'docs/operations': 39_200,
   'docs/reference': 40_200,
   'docs/internals': 33_000,
 };

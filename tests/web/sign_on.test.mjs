@@ -1,4 +1,4 @@
-// Single sign-on through examples/sign_on and a real OpenID provider, and tokens whose user ID is not a string in `sub`.
+// Single sign-on through examples/sign_on and an OpenID provider, and tokens whose user ID is not a string in `sub`.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID, sign } from 'node:crypto';
