@@ -31,7 +31,9 @@ typedef enum edge_request_flag {
     EDGE_REQUEST_NO_GUESTS = 1 << 5,
     /* A ban, revocation, suspension or erasure. From an API key's own user, it has limits of its own, which the
      * tenant's other requests cannot use up (edge/limit/rate_tenant.h). */
-    EDGE_REQUEST_CUTS_OFF = 1 << 6
+    EDGE_REQUEST_CUTS_OFF = 1 << 6,
+    /* The request is instant or slow by design, so its duration is not recorded (edge/session/request_log.h). */
+    EDGE_REQUEST_UNTIMED = 1 << 7
 } edge_request_flag;
 
 /* X(TYPE, member, handler, PERMISSION, CLASS, flags, response, required, summary)
@@ -55,7 +57,8 @@ typedef enum edge_request_flag {
       "Acknowledge inbox entries up to `inbox_seq`.")                                                                  \
     X(STATE, state, edge_handle_activity, NONE, CONNECTION, EDGE_REQUEST_ID_OPTIONAL, "done", "",                      \
       "Report whether the user is active on this device.")                                                             \
-    X(PING, ping, edge_handle_ping, NONE, READ, EDGE_REQUEST_ID_OPTIONAL, "pong", "",                                  \
+    X(PING, ping, edge_handle_ping, NONE, READ,                                                                        \
+      EDGE_REQUEST_ID_OPTIONAL | EDGE_REQUEST_UNTIMED, "pong", "",                                                     \
       "Check that the server is reachable and get its current time.")                                                  \
     X(CONNECT, connect, edge_discovery_ask, NONE, READ, EDGE_REQUEST_PUBLIC, "connect", "",                            \
       "List the servers that a client can connect to, best first.")                                                    \
@@ -248,7 +251,8 @@ typedef enum edge_request_flag {
     X(ACCOUNT_CODE, account_code, edge_login_exchange_code, MANAGE, WRITE, EDGE_REQUEST_PUBLIC,                        \
       "account", "code client_msg_id",                                                                                 \
       "Exchange the one-time code of a login link for a token.")                                                       \
-    X(ACCOUNT_PASSWORD, account_password, edge_login_set_password, ACCOUNT, WRITE, 0, "done", "new_password",          \
+    X(ACCOUNT_PASSWORD, account_password, edge_login_set_password, ACCOUNT, WRITE,                                     \
+      EDGE_REQUEST_UNTIMED, "done", "new_password",                                                                    \
       "Change the password.")                                                                                          \
     X(ACCOUNT_LOGOUT, account_logout, edge_login_log_out, ACCOUNT, WRITE, 0, "done", "",                               \
       "Revoke the tokens of one device, or of all devices.")                                                           \
@@ -285,11 +289,13 @@ typedef enum edge_request_flag {
     X(TENANT_SUSPEND, tenant_suspend, edge_api_tenant_suspend, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,             \
       "tenant_state", "",                                                                                              \
       "Suspend the tenant's users and notifications, or lift the suspension.")                                         \
-    X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",        \
+    X(USER_ERASE, user_erase, edge_api_users_erase, ERASE, WRITE,                                                      \
+      EDGE_REQUEST_CUTS_OFF | EDGE_REQUEST_UNTIMED, "user_erased", "user",                                             \
       "Erase everything that a user has written. Repeating the request returns the progress.")                         \
     X(USER_ERASED, user_erased, edge_api_users_erased, ERASE, READ, EDGE_REQUEST_CUTS_OFF, "user_erased", "user",      \
       "Get the progress of erasing a user.")                                                                           \
-    X(USER_EXPORT, user_export, edge_export_take, EXPORT, READ, EDGE_REQUEST_AUDIT_ALWAYS, "user_export", "user",      \
+    X(USER_EXPORT, user_export, edge_export_take, EXPORT, READ,                                                        \
+      EDGE_REQUEST_AUDIT_ALWAYS | EDGE_REQUEST_UNTIMED, "user_export", "user",                                         \
       "Export the data that a user wrote or is named in, paginated: pass `next` of a page as `after`.")                \
     X(CHAT_IMPORT, chat_import, edge_import_take, IMPORT, WRITE, 0, "chat_import", "chat messages",                    \
       "Import message history from another system, in order.")
