@@ -136,7 +136,7 @@ static bool on_fetched(void *arg, mesh_slice text)
     return text.size > 0;
 }
 
-/* Reloads the limits from the configuration file. On failure, keeps the current limits and returns false. */
+/* Reloads the limits and the log level from the configuration file. On failure, keeps both and returns false. */
 static bool read_limits(edge_reload *r)
 {
     char why[512] = "";
@@ -147,6 +147,7 @@ static bool read_limits(edge_reload *r)
         return false;
     }
     edge_core_set_limits(r->core, limits);
+    mesh_log_level(mesh_log_level_of(mesh_conf_str(limits, "log.level")));
     mesh_conf_destroy(&r->limits);
     r->limits = limits;
     return true;

@@ -443,7 +443,7 @@ const mesh_setting mesh_conf_settings[] = {
     INT("backup.interval_s", 0, 0, "10", 1, 60,
         "Interval at which new log entries are written to the archive, in seconds. A lost disk loses about this much."),
     { "log.level", 0, 0, MESH_SETTING_LEVEL, "info", 0, 0,
-      "Minimum level of log messages: debug, info, warn or error." },
+      "Minimum level of log messages: debug, info, warn or error. Nodes reload it on SIGHUP." },
 };
 const size_t mesh_conf_settings_count = sizeof mesh_conf_settings / sizeof *mesh_conf_settings;
 

@@ -1,4 +1,4 @@
-/* Adds nodes to a running node's config and links, after SIGHUP or `parley cluster reload`. */
+/* Adds nodes to a running node's config and links, and sets its log level, after SIGHUP or `parley cluster reload`. */
 #include <string.h>
 
 #include "mesh/file_guard.h"
@@ -36,12 +36,16 @@ bool mesh_link_reload_command(mesh_link *link, const mesh_link_peer *peer, const
     return true;
 }
 
-static void read_nodes(mesh_conf *conf)
+static void read_config(mesh_conf *conf)
 {
     char why[512] = "";
     mesh_conf *next = mesh_conf_new();
-    if (mesh_conf_load(next, mesh_conf_path(conf), why, sizeof why) != MESH_OK ||
-        mesh_conf_grow(conf, next, why, sizeof why) != MESH_OK) {
+    mesh_err err = mesh_conf_load(next, mesh_conf_path(conf), why, sizeof why);
+    if (err == MESH_OK) {
+        mesh_log_level(mesh_log_level_of(mesh_conf_str(next, "log.level")));
+        err = mesh_conf_grow(conf, next, why, sizeof why);
+    }
+    if (err != MESH_OK) {
         mesh_log(MESH_ERROR, "nodes_kept", "reason=%s", why);
     }
     mesh_conf_destroy(&next);
@@ -54,7 +58,7 @@ bool mesh_link_reload(mesh_link *link)
     }
     size_t before = link->n_nodes;
     mesh_file_guard_enter();
-    read_nodes(reloadable);
+    read_config(reloadable);
     mesh_file_guard_leave();
     while (link->n_nodes < mesh_conf_nodes(link->conf)) {
         mesh_link_peer *peer = &link->peers[link->n_nodes];
