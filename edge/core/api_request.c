@@ -22,6 +22,7 @@
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_session.h"
+#include "edge/session/request_log.h"
 #include "edge/session/stall.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -143,6 +144,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
         edge_session_error(turn, core, s, 0, error.fault, detail);
         return NULL;
     }
+    edge_request_log_begin(s, request, turn->now.mono);
     if (as->name != NULL && !s->by_key && !edge_api_key_has_prefix(call->token)) {
         edge_json_ignored_add(&ignored, "", "as_name");
     }
@@ -274,6 +276,9 @@ static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_api
     mesh_stats_add(core->stats, EDGE_METRIC_CALLS, 1);
     if (take_public(turn, core, s, call)) {
         return MESH_OK;
+    }
+    if (is_name(call, "send")) {
+        edge_request_log_begin_unparsed(s, 0, turn->now.mono);
     }
     if (edge_api_key_has_prefix(call->token)) {
         take_by_key(turn, core, s, call);

@@ -29,6 +29,8 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/hint_source.h"
+#include "edge/session/log_limit.h"
+#include "edge/session/request_log.h"
 #include "edge/session/stall.h"
 #include "edge/session/token_cache.h"
 #include "edge/upstream/backpressure.h"
@@ -70,6 +72,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->rand.state = conf->seed;
     core->ring = mesh_ring_new(conf->conf);
     core->stats = edge_metrics_new();
+    core->log_limit = edge_log_limit_new(mesh_conf_hash_key(conf->conf));
     core->arena = mesh_arena_new();
     core->up = mesh_alloc(mesh_conf_capacity(conf->conf) * sizeof *core->up);
     core->sessions = mesh_table_new(mesh_conf_hash_key(conf->conf));
@@ -82,6 +85,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->hint_sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
     core->on_close = edge_session_cleanup_closed;
+    core->on_event = edge_request_log_end;
     edge_login_init(core, now);
     edge_login_share_init(core);
     edge_token_cache_init(core);
@@ -147,6 +151,7 @@ void edge_core_destroy(edge_core **core_p)
     edge_health_fini(core);
     edge_focus_fini(core);
     edge_watch_fini(core);
+    edge_log_limit_destroy(&core->log_limit);
     free(core->hint_sources);
     edge_media_marks_destroy(&core->marks);
     mesh_buf_fini(&core->file_use_results);
@@ -294,6 +299,11 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
             break;
         }
         mesh_stats_add(core->stats, EDGE_METRIC_FRAMES, 1);
+        if (err == MESH_OK) {
+            edge_request_log_begin(s, request, now.mono);
+        } else if (fault != FAULT_UNKNOWN_TYPE) {
+            edge_request_log_begin_unparsed(s, id, now.mono);
+        }
         bool ack = err == MESH_OK && request->body_case == CLIENT__REQUEST__BODY_ACK;
         if (!within_rate(&turn, core, s, id, ack)) {
             continue;
@@ -322,6 +332,7 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
     edge_session *s = edge_session_find(core, session);
     if (s != NULL && s->state != EDGE_CLOSED) {
         bool before_hello = fault == FAULT_TOO_BIG && s->user == NULL;
+        edge_request_log_begin_unparsed(s, 0, now.mono);
         refuse(&turn, core, s, 0, fault,
                before_hello ? "The message exceeds 20480 bytes, which is the limit before hello. A token can be at "
                               "most 16384 bytes long."
@@ -344,6 +355,7 @@ void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, m
     if (s == NULL) {
         return;
     }
+    edge_request_log_abandon(core, s, now.mono);
     log_end(s, now);
     const mesh_turn turn = { now, out, core->arena };
     /* Send the session's pending inbox ack before the detach below, because the router ignores an ack that follows

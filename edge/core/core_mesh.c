@@ -21,6 +21,7 @@
 #include "edge/presence/hints.h"
 #include "edge/presence/presence.h"
 #include "edge/session/core_state.h"
+#include "edge/session/log_limit.h"
 #include "edge/upstream/pending.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -201,6 +202,7 @@ mesh_ms edge_core_turn(edge_core *core, mesh_time now, mesh_out *out)
     next = mesh_earlier(next, edge_health_turn(&turn, core));
     edge_session_timeout_turn(&turn, core);
     edge_attach_turn(&turn, core);
+    edge_log_limit_turn(core->log_limit, now.mono);
     next = mesh_earlier(next, edge_acks_turn(&turn, core));
     next = mesh_earlier(next, edge_hints_turn(&turn, core));
     next = mesh_earlier(next, edge_focus_turn(&turn, core));

@@ -19,6 +19,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_session.h"
+#include "edge/session/request_log.h"
 #include "edge/upstream/pending.h"
 
 /* Cancels the session's requests and subscriptions, and detaches it from its inbox. */
@@ -36,6 +37,7 @@ static void leave_mesh(edge_core *core, edge_session *s)
 
 void edge_session_cleanup_closed(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
+    edge_request_log_abandon(core, s, turn->now.mono);
     edge_acks_flush(turn, core, s);
     edge_activity_end(turn, core, s);
     leave_mesh(core, s);
@@ -44,6 +46,7 @@ void edge_session_cleanup_closed(const mesh_turn *turn, edge_core *core, edge_se
 void edge_session_cleanup(edge_core *core, edge_session *s)
 {
     leave_mesh(core, s);
+    edge_request_log_forget(s);
     edge_rate_user_leave(core, s);
     edge_rate_tenant_leave(core, s);
     edge_session_unready(core, s);

@@ -35,17 +35,20 @@ typedef struct login { /* the result of verifying a token */
 } login;
 
 /* Verifies a token for s. `device` is the session's device. It is NULL for a single HTTP request, which has no
- * device. */
+ * device. For a rejected token, out->user is empty unless the signature is valid. */
 static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
                                     mesh_time now, login *out)
 {
-    edge_jwt_reason reason = EDGE_JWT_ABSENT;
-    if (token == NULL || token[0] == '\0' ||
-        edge_jwt_check(&core->token_rules, token, now.wall, &out->claims, &reason) != MESH_OK) {
+    out->user.s[0] = '\0';
+    if (token == NULL || token[0] == '\0') {
+        return EDGE_JWT_ABSENT;
+    }
+    const edge_jwt_reason reason = edge_jwt_verify(&core->token_rules, token, now.wall, &out->claims);
+    const bool has_user = mesh_qid_make(out->claims.tenant, out->claims.user, &out->user) == MESH_OK;
+    if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
-    if (!mesh_conf_has_tenant(core->conf, out->claims.tenant) ||
-        mesh_qid_make(out->claims.tenant, out->claims.user, &out->user) != MESH_OK) {
+    if (!mesh_conf_has_tenant(core->conf, out->claims.tenant) || !has_user) {
         return EDGE_JWT_TENANT_UNKNOWN;
     }
     /* A provider creates the tenants of a family only if the operator has allowed that. */
@@ -60,6 +63,12 @@ static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s
         return EDGE_JWT_OTHER_DEVICE;
     }
     return s->user != NULL && strcmp(out->user.s, s->user) != 0 ? EDGE_JWT_OTHER_USER : EDGE_JWT_GOOD;
+}
+
+static void log_refusal(const edge_ctx *ctx, const login *in, const char *device, const char *reason)
+{
+    mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " user=%s device=%s reason=%s", ctx->session->id,
+             in->user.s, device, reason);
 }
 
 /* Returns FAULT_NONE, or responds with an error and returns the fault whose close code suits it. */
@@ -93,8 +102,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     ctx->core->key_missing = ctx->core->key_missing || edge_jwt_lacks_key(reason);
     const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
-    mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", ctx->session->id, device,
-             refusal->name);
+    log_refusal(ctx, out, device, refusal->name);
     char too_long[64];
     (void)snprintf(too_long, sizeof too_long, EDGE_JWT_TOO_LONG_FORMAT, token != NULL ? strlen(token) : 0,
                    EDGE_JWT_MAX);
@@ -106,7 +114,11 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
 static uint32_t check_login(const edge_ctx *ctx, const char *device, const char *token, login *out)
 {
     const uint32_t fault = check_token(ctx, device, token, out);
-    return fault == FAULT_NONE && edge_suspension_rejects(ctx, out->claims.tenant) ? FAULT_SUSPENDED : fault;
+    if (fault == FAULT_NONE && edge_suspension_rejects(ctx, out->claims.tenant)) {
+        log_refusal(ctx, out, device, "suspended");
+        return FAULT_SUSPENDED;
+    }
+    return fault;
 }
 
 /* Copies the token's permissions, issue time (iat) and ID (jti) into the session. The store needs iat and jti to check

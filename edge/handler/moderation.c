@@ -12,6 +12,7 @@
 #include "edge/common/unicode.h"
 #include "edge/handler/moderation_priv.h"
 #include "edge/session/core_state.h"
+#include "edge/session/request_log.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -290,6 +291,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
     held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
+    edge_request_log_wait(ctx->session, ctx->id, EDGE_WAIT_MODERATION, ctx->turn->now.mono);
     Mesh__Msg shown = *msg; /* `guest` is only for the webhook; the request to the store gets the token's value */
     shown.guest = ctx->session->guest || (ctx->session->web != NULL && ctx->session->web->as_guest);
     mesh_wire_pack(&shown, &held->msg);

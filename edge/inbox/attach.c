@@ -52,7 +52,7 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
 static void refuse_token(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_jwt_refusal *refusal)
 {
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
-    mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
+    mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " user=%s device=%s reason=%s", s->id, s->user,
              s->device != NULL ? s->device : "none", refusal->name);
     /* The waiting long poll has a token that the store never accepted. Drop the queued events, so that this
      * unauthenticated poll receives only the error. */

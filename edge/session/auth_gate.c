@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "edge/session/core_state.h"
+#include "edge/session/request_log.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
@@ -73,6 +74,7 @@ void edge_auth_gate_hold(const mesh_turn *turn, edge_core *core, edge_session *s
     }
     append(core, s, id, frame);
     if (id != 0) {
+        edge_request_log_wait(s, id, EDGE_WAIT_CLUSTER, turn->now.mono);
         start_timeout(turn, core, s);
     }
 }

@@ -38,6 +38,7 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
     edge_token_bucket_init(&s->flood_budget, EDGE_LIMITED_MAX, now.mono);
     TAILQ_INIT(&s->requests);
     TAILQ_INIT(&s->held);
+    TAILQ_INIT(&s->timed);
     TAILQ_INIT(&s->focuses);
     mesh_table_put(core->sessions, mesh_table_u64(&s->id), s);
     TAILQ_INSERT_TAIL(&core->all, s, all);
@@ -223,6 +224,7 @@ static void encode(edge_session *s, const Client__Event *event)
 void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event)
 {
     if (begin_put(turn, s)) {
+        core->on_event(core, s, event, turn->now.mono);
         Client__Event copy = *event;
         if (s->state == EDGE_SINGLE_REQUEST) { /* a single HTTP request has no request ID */
             copy.id = 0;
@@ -302,7 +304,7 @@ static void put_error(const mesh_turn *turn, edge_core *core, edge_session *s, u
     event.id = id;
     event.body_case = CLIENT__EVENT__BODY_ERROR;
     event.error = &error;
-    mesh_stats_add(core->stats, EDGE_METRIC_ERRORS, 1);
+    edge_metrics_record_error(core->stats, error.code);
     if (s->web != NULL) {
         s->web->status = edge_close_status(error.code);
         s->web->after_ms = error.after_ms;

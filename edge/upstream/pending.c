@@ -11,6 +11,7 @@
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_types.h"
+#include "edge/session/request_log.h"
 #include "edge/session/stall.h"
 #include "edge/upstream/attachments.h"
 #include "mesh/alloc.h"
@@ -126,6 +127,7 @@ static void put(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh__M
     msg->ttl_ms = (uint32_t)ttl_of(core, r);
     stamp_for(turn, core, r->session, msg, key);
     r->trace = msg->trace;
+    edge_request_log_wait(r->session, r->client_id, EDGE_WAIT_CLUSTER, turn->now.mono);
     mesh_log(MESH_DEBUG, "request", "trace=%016" PRIx64 " type=%s session=%016" PRIx64 " user=%s key=%s to=%s",
              r->trace, mesh_msg_kind_name(msg), r->session->id, r->session->user, key,
              mesh_conf_node(core->conf, r->peer)->name);
@@ -290,6 +292,7 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
         }
         if (r->n_unmarked > 0 || is_behind) {
             set_unsent(core, r);
+            edge_request_log_wait(s, client_id, EDGE_WAIT_OTHER, turn->now.mono);
         }
     }
     if (is_read || r->unsent) {

@@ -30,7 +30,7 @@ const SECTIONS = [
   ['### TLS', 'edge_tls_'],
   ['### Files', 'edge/http/http_media|edge_media_'],
   ['### WebSockets', 'edge/ws/'],
-  ['### Rate limits and load shedding', 'edge_(.*limited|busy)'],
+  ['### Rate limits and load shedding', 'edge_(.*limited|busy|rejected)'],
   ['### Delivery', 'edge_(pushed|acks|attach|resyncs|duplicates|strays|gaps|stuck|unheard|registry|starved|state)'],
   ['### Presence and hints', 'edge_(hints|channel|watch|presence)'],
   ['### Moderation webhook', 'edge_before_'],

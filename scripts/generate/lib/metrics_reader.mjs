@@ -42,7 +42,7 @@ export function readMetrics() {
   for (const file of execFileSync('git', search, { encoding: 'utf8' }).trim().split('\n')) {
     const source = expand(file);
     for (const { groups } of [...source.matchAll(ROW), ...source.matchAll(HELP_LINE)]) {
-      const isHistogram = groups.type === 'HISTOGRAM';
+      const isHistogram = ['HISTOGRAM', 'HISTOGRAM_US'].includes(groups.type);
       const family = isHistogram ? groups.name.replace(/_[a-z]+$/, '') : groups.name;
       for (const name of new Set(KINDS.map((kind) => family.replace('%s', kind)))) {
         if (!metrics.has(name)) metrics.set(name, { name, isHistogram, help: groups.help, file, labels: new Map() });
