@@ -305,6 +305,7 @@ store_outbox *store_outbox_new(store_fsm *fsm)
      * log index grows from one leader to the next, so it gives each leader a different starting number. */
     ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();
+    count(ob, (mesh_time){ 0 }); /* a former leader must not keep reporting its last backlog */
     ob->row_arena = mesh_arena_new();
     return ob;
 }
