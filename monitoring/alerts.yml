@@ -186,14 +186,19 @@ groups:
           summary: "{{ $labels.node }} has had undelivered messages in its outbox for {{ $value }} ms"
           next: "See deferred deliveries in docs/operations/troubleshooting.md"
       - alert: ParleyAnswersSlowly
-        expr: histogram_quantile(0.99, sum by (le) (rate(parley_edge_answer_ms_bucket[5m]))) > 200
+        # Edges of release 1.3.0 have only the second histogram, which omits moderation and timeouts.
+        expr: >-
+          1000 * histogram_quantile(0.99, sum by (le) (rate(parley_edge_request_duration_seconds_bucket[5m]))) > 200
+          or histogram_quantile(0.99, sum by (le) (rate(parley_edge_answer_ms_bucket[5m]))) > 200
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: "The p99 request latency is {{ $value }} ms"
-          next: "Find the bottleneck on the Grafana dashboard"
+          next: "Run parley doctor, and look for request_slow in the logs of the edges"
       - alert: ParleyOverloaded
-        expr: sum(rate(parley_edge_busy_total[1m])) > 0.01 * sum(rate(parley_edge_requests_total[1m]))
+        expr: >-
+          sum(rate(parley_edge_busy_total[1m]) or rate(parley_store_shed_total{request!="background"}[1m]))
+          > 0.01 * sum(rate(parley_edge_requests_total[1m]))
         for: 2m
         labels: { severity: page }
         annotations:

@@ -20,6 +20,8 @@ static const struct {
       "% of the time. Check the host's load and the CPU limit." },
     { "parley_store_log_sync_microseconds", 0.001, CMD_SLOWNESS_SYNC_MS, "has a slow disk: a sync takes",
       " ms. Check the volume of store.path." },
+    { "parley_edge_before_answer_ms", 1, CMD_SLOWNESS_MODERATION_MS, "waits",
+      " ms for the moderation webhook, which delays every send. Check your backend." },
     { "parley_log_wait_seconds", 1, CMD_SLOWNESS_IO_S, "has waited",
       " s to write its log, and may drop lines. Check the log's reader or disk." },
     { "parley_config_wait_seconds", 1, CMD_SLOWNESS_IO_S, "has waited",

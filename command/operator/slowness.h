@@ -6,6 +6,7 @@
 #include "mesh/conf/conf.h"
 
 #define CMD_SLOWNESS_LINK_MS 100
+#define CMD_SLOWNESS_MODERATION_MS 500
 #define CMD_SLOWNESS_IO_S 1
 #define CMD_SLOWNESS_SYNC_MS 250
 #define CMD_SLOWNESS_CPU_PERCENT 50

@@ -1,34 +1,28 @@
 // The charts of the last five minutes, each with its current value, a value scale and a time scale.
 import { $, element, update } from './dom.js';
-import { increases, max, quantile, scaleTop, sum } from './figures.js';
+import { LATENCY_MAX_MS, MEASURES, scaleTop } from './figures.js';
 import { formatNumber, formatShort, t } from './texts.js';
 
 /**
  * @typedef {import('./figures.js').Metrics} Metrics
- * @typedef {(now: Metrics, before: Metrics, seconds: number) => number} Measure
+ * @typedef {import('./figures.js').Measure} Measure
  * @typedef {{ at: number, value: number }} Point
  * @typedef {{ title: string, measure: Measure, isMs?: boolean }} Chart
  */
 
 const WINDOW_MS = 300_000;
 const GAP_MS = 10_000; // points that are further apart are not connected
-const LATENCY_MAX_MS = 2000; // the last finite bucket of the latency histogram
-
-/** @type {(name: string) => Measure} */
-const rate = (name) => (now, before, seconds) => sum(increases(now, before, name)) / seconds;
-/** @type {(part: number) => Measure} */
-const latency = (part) => (now, before) => quantile(increases(now, before, 'parley_edge_answer_ms_bucket'), part);
 
 /** @type {Chart[]} */
 const CHARTS = [
-  { title: t.messageRate, measure: rate('parley_store_messages_total') },
-  { title: t.medianLatency, measure: latency(0.5), isMs: true },
-  { title: t.p99Latency, measure: latency(0.99), isMs: true },
-  { title: t.sessions, measure: (now) => sum(now.get('parley_edge_sessions')) },
-  { title: t.loginRate, measure: rate('parley_edge_hellos_total') },
-  { title: t.busyRate, measure: rate('parley_edge_busy_total') },
-  { title: t.oldestDelivery, measure: (now) => max(now.get('parley_store_outbox_age_ms')), isMs: true },
-  { title: t.pendingPush, measure: (now) => sum(now.get('parley_store_push_owed')) },
+  { title: t.messageRate, measure: MEASURES.messageRate },
+  { title: t.medianLatency, measure: MEASURES.medianLatency, isMs: true },
+  { title: t.p99Latency, measure: MEASURES.p99Latency, isMs: true },
+  { title: t.sessions, measure: MEASURES.sessions },
+  { title: t.loginRate, measure: MEASURES.loginRate },
+  { title: t.busyRate, measure: MEASURES.busyRate },
+  { title: t.oldestDelivery, measure: MEASURES.oldestDelivery, isMs: true },
+  { title: t.pendingPush, measure: MEASURES.pendingPush },
 ];
 
 /** @type {Point[][]} */

@@ -8,6 +8,7 @@
  * @typedef {{ nodes: ClusterNode[], shards: Shard[], problems: string[], warnings?: string[] }} Cluster
  * @typedef {{ labels: Record<string, string>, value: number }} Sample
  * @typedef {Map<string, Sample[]>} Metrics The samples of all nodes, by metric name.
+ * @typedef {(now: Metrics, before: Metrics, seconds: number) => number} Measure A figure from two polls.
  */
 
 /**
@@ -136,3 +137,52 @@ export function scaleTop(value) {
   const power = 10 ** Math.floor(Math.log10(value));
   return power * ([1, 2, 4, 6, 8].find((step) => step * power >= value) ?? 10);
 }
+
+export const LATENCY_MAX_MS = 2000; // the last finite bucket that both latency histograms have
+
+/**
+ * Returns a quantile of the request latency in milliseconds, or Infinity above LATENCY_MAX_MS. Edges of release 1.3.0
+ * report only the cluster's part of it.
+ * @type {(part: number) => Measure}
+ */
+const latency = (part) => (now, before) => {
+  const buckets = increases(now, before, 'parley_edge_request_duration_seconds_bucket');
+  if (buckets.length === 0) return quantile(increases(now, before, 'parley_edge_answer_ms_bucket'), part);
+  const ms = 1000 * quantile(buckets, part);
+  return ms > LATENCY_MAX_MS ? Infinity : ms;
+};
+
+/**
+ * Every replica counts each message, so only the leaders are added up.
+ * @type {Measure}
+ */
+function messageRate(now, before, seconds) {
+  const leads = sumByNode(now.get('parley_store_leader'));
+  return sum(increases(now, before, 'parley_store_messages_total').filter(({ labels }) => leads.get(labels.node))) / seconds;
+}
+
+/**
+ * Edges of release 1.3.0 count only the requests that they have shed themselves.
+ * @type {Measure}
+ */
+function busyRate(now, before, seconds) {
+  const rejected = increases(now, before, 'parley_edge_rejected_total').filter(({ labels }) => labels.reason === 'busy');
+  const nodes = sumByNode(rejected);
+  const shed = increases(now, before, 'parley_edge_busy_total').filter(({ labels }) => !nodes.has(labels.node));
+  return sum([...rejected, ...shed]) / seconds;
+}
+
+/**
+ * The value of each chart.
+ * @type {Record<string, Measure>}
+ */
+export const MEASURES = {
+  messageRate,
+  medianLatency: latency(0.5),
+  p99Latency: latency(0.99),
+  sessions: (now) => sum(now.get('parley_edge_sessions')),
+  loginRate: (now, before, seconds) => sum(increases(now, before, 'parley_edge_hellos_total')) / seconds,
+  busyRate,
+  oldestDelivery: (now) => max(now.get('parley_store_outbox_age_ms')),
+  pendingPush: (now) => sum(now.get('parley_store_push_owed')),
+};
