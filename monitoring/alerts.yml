@@ -287,10 +287,11 @@ groups:
           summary: "{{ $labels.node }} waits for media.dir, cold.dir or its key files"
           next: "Run parley cluster status, which names the directory, and check its disk"
       - alert: ParleyLinksFlap
-        # The links that a shrinking edge pool has closed do not count.
+        # The links that a shrinking edge pool has closed do not count. Nodes of release 1.3.0 have only
+        # parley_link_downs_total, which also counts operator commands.
         expr: >-
-          increase(parley_link_downs_total[10m]) > 10
-          unless increase(parley_link_downs_total[10m])
+          (increase(parley_link_node_downs_total[10m]) or increase(parley_link_downs_total[10m])) > 10
+          unless (increase(parley_link_node_downs_total[10m]) or increase(parley_link_downs_total[10m]))
           - (max_over_time(parley_router_edges[10m]) - min_over_time(parley_router_edges[10m])) <= 10
         labels: { severity: ticket }
         annotations:

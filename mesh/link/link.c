@@ -61,7 +61,10 @@ static const mesh_stat_info stat_infos[LINK_STATS] = {
     [LINK_STAT_OVERFLOWS] = { "parley_link_overflows_total", "Peers disconnected because their send queue was full.",
                               MESH_COUNTER, NULL },
     [LINK_STAT_UPS] = { "parley_link_ups_total", "Times a peer came up.", MESH_COUNTER, NULL },
-    [LINK_STAT_DOWNS] = { "parley_link_downs_total", "Times a peer went down.", MESH_COUNTER, NULL },
+    [LINK_STAT_DOWNS] = { "parley_link_downs_total",
+                          "Times a peer went down, including the end of an operator command.", MESH_COUNTER, NULL },
+    [LINK_STAT_NODE_DOWNS] = { "parley_link_node_downs_total", "Times a link to another node was lost.", MESH_COUNTER,
+                               NULL },
     [LINK_STAT_PEERS_UP] = { "parley_link_peers_up", "Peers that are up.", MESH_GAUGE, NULL },
     [LINK_STAT_BACKLOG] = { "parley_link_backlog_bytes",
                             "Bytes received but not yet processed. A value that stays above 0 means that the node is "

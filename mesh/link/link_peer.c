@@ -187,6 +187,9 @@ void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, c
         peer->broken = false;
     }
     mesh_stats_add(link->stats, LINK_STAT_DOWNS, 1);
+    if (peer->node->role != MESH_OPERATOR) {
+        mesh_stats_add(link->stats, LINK_STAT_NODE_DOWNS, 1);
+    }
     mesh_stats_set(link->stats, LINK_STAT_PEERS_UP, mesh_stats_get(link->stats, LINK_STAT_PEERS_UP) - 1);
     mesh_log(log_level_of(link, peer), "peer_down", "peer=%s reason=%s", peer->node->name, reason);
     if (link->handler.down != NULL) {
