@@ -7,25 +7,12 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
+import { addAdmins } from '../lib/monitored.mjs';
 
 const program = '/usr/bin/prometheus';
 const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts/deps.sh test';
 const clients = [];
 let cluster, probe, prometheus, url;
-
-// Configures an admin port for each node and returns the addresses.
-async function addAdmins() {
-  const conf = join(cluster.data, 'cluster.conf');
-  const targets = [];
-  let text = readFileSync(conf, 'utf8');
-  for (const name of cluster.names()) {
-    const port = await freePort(0);
-    targets.push(`127.0.0.1:${port}`);
-    text = text.replace(new RegExp(`^( +)${name}\n( +)role = .*\n`, 'm'), `$&$2admin = ${port}\n`);
-  }
-  writeFileSync(conf, text);
-  return targets;
-}
 
 async function startPrometheus(targets) {
   const dir = join(cluster.data, 'prometheus');
@@ -60,7 +47,7 @@ before(async () => {
   if (skip) return;
   const env = { all: { CLUSTER_EDGE_POOL: 'edge' } };
   cluster = await Cluster.make({ edges: 2, routers: 2, replicas: 3, push: 1, env });
-  const targets = await addAdmins();
+  const targets = await addAdmins(cluster);
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
   await cluster.green();
