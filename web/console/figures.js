@@ -158,7 +158,9 @@ const latency = (part) => (now, before) => {
  */
 function messageRate(now, before, seconds) {
   const leads = sumByNode(now.get('parley_store_leader'));
-  return sum(increases(now, before, 'parley_store_messages_total').filter(({ labels }) => leads.get(labels.node))) / seconds;
+  return (
+    sum(increases(now, before, 'parley_store_messages_total').filter(({ labels }) => leads.get(labels.node))) / seconds
+  );
 }
 
 /**
@@ -166,7 +168,9 @@ function messageRate(now, before, seconds) {
  * @type {Measure}
  */
 function busyRate(now, before, seconds) {
-  const rejected = increases(now, before, 'parley_edge_rejected_total').filter(({ labels }) => labels.reason === 'busy');
+  const rejected = increases(now, before, 'parley_edge_rejected_total').filter(
+    ({ labels }) => labels.reason === 'busy',
+  );
   const nodes = sumByNode(rejected);
   const shed = increases(now, before, 'parley_edge_busy_total').filter(({ labels }) => !nodes.has(labels.node));
   return sum([...rejected, ...shed]) / seconds;
