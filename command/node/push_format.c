@@ -27,7 +27,8 @@ const char *cmd_push_format_reason(const char *why)
     static const char *const sentences[][2] = {
         { "not_registered", "no device of this user is registered for push notifications" },
         { "not_in_inbox", "the message is not in this user's inbox" },
-        { "too_old", "the message is too old: it is no longer in this user's inbox" },
+        { "too_old",
+          "the message is not among the latest entries that this user's inbox keeps, so the result is unknown" },
         { "no_message", "no notification applies: the entry is the user's own, is silent or is not a message" },
         { "thread_only", "the reply stays in its thread, so it notifies only followers who have not seen it" },
         { "deleted", "the message was deleted before the notification was due" },

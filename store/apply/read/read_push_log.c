@@ -73,26 +73,32 @@ static mesh_err read_devices(query *q)
 
 /* ---- one message ---- */
 
-/* Finds the message in the inbox, searching backward from the chat's last entry. *entry_p is NULL if its row no longer
- * exists. */
+/* Finds the message in the inbox, searching backward from the chat's last entry. *entry_p is NULL if the chat's rows
+ * skip the message, as they do during a block. Errors: MESH_NOT_FOUND if the rows do not reach back to it;
+ * MESH_CORRUPT. */
 static mesh_err find_entry(query *q, const Store__UserChatRow *row, const Mesh__Entry **entry_p, uint64_t *inbox_seq_p)
 {
     uint64_t at = row->inbox_seq;
-    mesh_err err = MESH_OK;
     *entry_p = NULL;
-    for (size_t n = 0; at > 0 && err == MESH_OK && n < STORE_PUSH_ENTRIES; n++) {
+    for (size_t n = 0; at > 0 && n < STORE_PUSH_ENTRIES; n++) {
         const Mesh__Entry *entry;
         store_key key;
         store_key_inbox(&key, q->user->slot, q->user->id, at);
-        err = store_rows_read(q->fsm->rows, &key, &mesh__entry__descriptor, q->arena, &entry);
-        if (err == MESH_OK && entry->seq <= q->ask->seq) {
+        mesh_err err = store_rows_read(q->fsm->rows, &key, &mesh__entry__descriptor, q->arena, &entry);
+        if (err != MESH_OK) {
+            return err;
+        }
+        if (entry->seq == 0 && entry->channel_notice == NULL) {
+            return MESH_NOT_FOUND; /* the empty row of store_placeholder_user_wake */
+        }
+        if (entry->seq != 0 && entry->seq <= q->ask->seq) {
             *entry_p = entry->seq == q->ask->seq ? entry : NULL;
             *inbox_seq_p = at;
             return MESH_OK;
         }
-        at = err == MESH_OK ? entry->before : 0;
+        at = entry->before;
     }
-    return err == MESH_NOT_FOUND ? MESH_OK : err;
+    return at == 0 ? MESH_OK : MESH_NOT_FOUND;
 }
 
 static mesh_err read_state(query *q, const Mesh__ChatState **state_p)
@@ -170,8 +176,13 @@ static mesh_err explain_message(query *q)
         return err;
     }
     err = find_entry(q, &row, &entry, &inbox_seq);
+    if (err == MESH_NOT_FOUND) {
+        /* Without a registration, rows are trimmed early, or were never written. */
+        q->told->why = (char *)(uintptr_t)(q->user->n_push_devices == 0 ? "not_registered" : "too_old");
+        return MESH_OK;
+    }
     if (err != MESH_OK || entry == NULL) {
-        q->told->why = (char *)(uintptr_t) "too_old";
+        q->told->why = (char *)(uintptr_t) "not_in_inbox";
         return err;
     }
     err = read_lines(q, inbox_seq);

@@ -1,4 +1,5 @@
 /* Tests which devices get push notifications, what the jobs contain, and how the results of push nodes are stored. */
+#include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
 
@@ -138,6 +139,23 @@ TEST(seen_read_or_answered_message_is_not_pushed)
     assert_int_equal(fixture_push_status(r, "bob", chat, 5)->n_lines, 1);
     assert_string_equal(fixture_push_status(r, "ann", chat, 4)->why, "not_registered");
     assert_string_equal(fixture_push_status(r, "bob", chat, 9)->why, "not_in_inbox");
+    fixture_destroy(r);
+}
+
+TEST(message_that_never_entered_the_inbox_is_not_too_old)
+{
+    harness *r = fixture_with_phone();
+    fixture_send_direct(r, "ann", "newcomer", "one");
+    assert_string_equal(fixture_push_status(r, "newcomer", fixture_direct(r, "ann", "newcomer"), 1)->why,
+                        "not_registered");
+    for (uint64_t seq = 1; seq <= 3; seq += 2) { /* before the chat's first row, and between two rows */
+        ASSERT_KIND(fixture_block(r, "bob", "ann", true), DONE);
+        fixture_send_direct(r, "ann", "bob", "during the block");
+        ASSERT_KIND(fixture_block(r, "bob", "ann", false), DONE);
+        fixture_send_direct(r, "ann", "bob", "after the block");
+        assert_string_equal(fixture_push_status(r, "bob", fixture_direct(r, "ann", "bob"), seq + 1)->why, "owed");
+        assert_string_equal(fixture_push_status(r, "bob", fixture_direct(r, "ann", "bob"), seq)->why, "not_in_inbox");
+    }
     fixture_destroy(r);
 }
 
