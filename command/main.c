@@ -54,6 +54,7 @@
     ROW("revoke", cmd_revoke_run, "revoke a user's tokens and close the sessions that use them")                       \
     ROW("user", cmd_user_run, "export or erase a user's data")                                                         \
     ROW("tenant", cmd_tenant_run, "set a tenant's plan, suspend or erase it")                                          \
+    ROW("message", cmd_message_run, "`message why` explains whether a message has reached each recipient")             \
     ROW("reports", cmd_reports_run, "list and resolve user reports about messages")                                    \
     GROUP("Try and test")                                                                                              \
     ROW("chat", cmd_chat_run, "run the terminal chat client")                                                          \

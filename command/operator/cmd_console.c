@@ -15,6 +15,7 @@
 
 #include "command/node/args.h"
 #include "command/operator/directory.h"
+#include "command/operator/message_why.h"
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
 #include "command/operator/report_names.h"
@@ -54,6 +55,7 @@ EMBED(cmd_console_charts, "web/console/charts.js");
 EMBED(cmd_console_directory, "web/console/directory.js");
 EMBED(cmd_console_dom, "web/console/dom.js");
 EMBED(cmd_console_figures, "web/console/figures.js");
+EMBED(cmd_console_message, "web/console/message.js");
 EMBED(cmd_console_reports, "web/console/reports.js");
 EMBED(cmd_console_review, "web/console/review.js");
 EMBED(cmd_console_server, "web/console/server.js");
@@ -76,6 +78,7 @@ static const page_file page_files[] = {
     { "/directory.js", "text/javascript", cmd_console_directory },
     { "/dom.js", "text/javascript", cmd_console_dom },
     { "/figures.js", "text/javascript", cmd_console_figures },
+    { "/message.js", "text/javascript", cmd_console_message },
     { "/tables.js", "text/javascript", cmd_console_tables },
     { "/texts.js", "text/javascript", cmd_console_texts },
     { "/reports.js", "text/javascript", cmd_console_reports },
@@ -309,6 +312,42 @@ static unsigned put_list(console *c, struct MHD_Connection *connection, const ch
     return reject(out, 503, fault == FAULT_UNSUPPORTED ? "noIndex" : "noList");
 }
 
+/* ---- one message ---- */
+
+/* Responds with the text of `parley message why`, also for an invalid question. */
+static unsigned put_message(console *c, struct MHD_Connection *connection, mesh_buf *out)
+{
+    if (!is_unlocked(c, connection, out)) {
+        return 403;
+    }
+    const cmd_message_options options = {
+        .from = argument(connection, "from"),
+        .at = argument(connection, "at"),
+        .to = argument(connection, "to"),
+        .chat = argument(connection, "chat"),
+        .seq = argument(connection, "seq"),
+    };
+    cmd_message_question question;
+    if (!cmd_message_question_parse(&options, c->tenant != NULL ? c->tenant : "default", &question)) {
+        mesh_buf_puts(out, question.error);
+        return 200;
+    }
+    if (c->tenant != NULL && !mesh_tenant_matches(c->tenant, question.tenant)) {
+        return reject(out, 400, "invalidTenant");
+    }
+    char *text = NULL;
+    size_t size = 0;
+    FILE *to = open_memstream(&text, &size);
+    if (to == NULL) {
+        return 503;
+    }
+    (void)cmd_message_why_print(fresh_requests(c), &question, to);
+    fclose(to);
+    mesh_buf_put(out, text, size);
+    free(text);
+    return 200;
+}
+
 /* ---- HTTP ---- */
 
 /* Handles a request for data and returns the HTTP status code. */
@@ -329,13 +368,15 @@ static unsigned answer(console *c, struct MHD_Connection *connection, const char
         return review(c, connection, path, out);
     } else if (strcmp(path, TENANTS_PATH) == 0 || strcmp(path, USERS_PATH) == 0 || strcmp(path, CHATS_PATH) == 0) {
         return put_list(c, connection, path, out);
+    } else if (strcmp(path, "/message") == 0) {
+        return put_message(c, connection, out);
     } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
         return 404;
     } else if (!find_user(c, connection, &user)) {
         mesh_buf_puts(out, "invalid user ID\n");
         return 400;
     } else if (strcmp(path, "/sessions") == 0) {
-        cmd_sessions(c->op, user.s, out);
+        cmd_sessions(c->op, NULL, user.s, out);
     } else {
         put_push(c, user.s, out);
     }
@@ -436,8 +477,9 @@ int cmd_console_run(int argc, char **argv)
     };
     const cmd_args args = {
         .usage = "parley console [options]",
-        .about = "Serves a local web dashboard with live views of nodes, shards, disks, rates and "
-                 "backlogs, the reported messages, and a lookup of a user's sessions and push notifications.",
+        .about =
+            "Serves a local web dashboard with live views of nodes, shards, disks, rates and "
+            "backlogs, the reported messages, and lookups of a user's sessions, push notifications and deliveries.",
         .options = options
     };
     int status;

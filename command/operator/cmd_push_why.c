@@ -19,6 +19,7 @@
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
 #define POLL_MS 500     /* poll interval for the results of a test notification */
 #define TEST_MS 20000   /* timeout for the results of a test notification */
+#define SUMMARY_LINES 5
 
 typedef struct push_query {
     FILE *to; /* output stream */
@@ -87,6 +88,21 @@ static void print_report(FILE *to, const Mesh__PushTold *report, bool devices)
     }
     if (devices) {
         print_devices(to, report);
+    }
+}
+
+void cmd_push_why_summarize(const Mesh__PushTold *report, const char *prefix, FILE *to)
+{
+    if (report->n_lines == 0) {
+        fputs(prefix, to);
+        print_report(to, report, false);
+    }
+    for (size_t i = 0; i < report->n_lines && i < SUMMARY_LINES; i++) {
+        fputs(prefix, to);
+        print_line(to, report->lines[report->n_lines - 1 - i]);
+    }
+    if (report->n_lines > SUMMARY_LINES) {
+        fprintf(to, "%s`parley push why` shows the later results\n", prefix);
     }
 }
 

@@ -6,6 +6,7 @@
 
 typedef struct sessions_query {
     const mesh_conf *conf;
+    const cmd_view *view;
     const char *user;
     mesh_buf *out;
     mesh_ms until; /* response deadline; 0 until the requests are sent */
@@ -42,7 +43,8 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     msg.corr = q->corr = (uint64_t)now.wall;
     q->until = now.mono + CMD_SESSIONS_MS;
     for (size_t i = 0; i < mesh_conf_nodes(q->conf); i++) {
-        if (mesh_conf_node(q->conf, (mesh_peer)i)->role == MESH_ROUTER) {
+        if (mesh_conf_node(q->conf, (mesh_peer)i)->role == MESH_ROUTER &&
+            (q->view == NULL || cmd_view_node(q->view, (mesh_peer)i)->up)) {
             mesh_out_put(out, (mesh_peer)i, &msg);
             q->open++;
         }
@@ -50,9 +52,9 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     return true;
 }
 
-void cmd_sessions(cmd_operator *op, const char *user, mesh_buf *out)
+void cmd_sessions(cmd_operator *op, const cmd_view *view, const char *user, mesh_buf *out)
 {
-    sessions_query q = { .conf = cmd_operator_conf(op), .user = user, .out = out };
+    sessions_query q = { .conf = cmd_operator_conf(op), .view = view, .user = user, .out = out };
     const cmd_operator_task task = { on_message, turn, &q };
     mesh_buf_puts(out, "[");
     cmd_operator_run(op, &task);

@@ -3,12 +3,13 @@
 #define CMD_SESSIONS_H
 
 #include "command/operator/operator.h"
+#include "command/operator/view.h"
 #include "mesh/buf.h"
 
 #define CMD_SESSIONS_MS 1500 /* Routers that do not respond within this time are omitted. */
 
 /* Appends a JSON array that contains one array of sessions per responding router (see router/inspect.h). user is a
- * qualified ID. */
-void cmd_sessions(cmd_operator *op, const char *user, mesh_buf *out);
+ * qualified ID. Unless `view` is NULL, skips the routers that it shows as down. */
+void cmd_sessions(cmd_operator *op, const cmd_view *view, const char *user, mesh_buf *out);
 
 #endif

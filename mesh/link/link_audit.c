@@ -57,6 +57,15 @@ static audit_action of_tenant_set(const Mesh__TenantSet *set)
     return (audit_action){ suspends ? "tenant-suspend" : other, set->name, 0 };
 }
 
+/* The steps of a search count as repeats, and so do the recipients of one message. */
+static audit_action of_delivery_query(const Mesh__DeliveryQuery *query)
+{
+    if (query->step == MESH__DELIVERY_STEP__DELIVERY_CHATS || query->step == MESH__DELIVERY_STEP__DELIVERY_ENTRIES) {
+        return (audit_action){ "message-why", query->user, 0 };
+    }
+    return (audit_action){ "message-why", query->chat, query->seq };
+}
+
 static audit_action action_of(const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -102,6 +111,8 @@ static audit_action action_of(const Mesh__Msg *msg)
                                msg->history->around };
     case MESH__MSG__BODY_CHANGE:
         return (audit_action){ "delete-message", msg->change->chat, msg->change->seq };
+    case MESH__MSG__BODY_DELIVERY_QUERY:
+        return of_delivery_query(msg->delivery_query);
     case MESH__MSG__BODY_PUSH_ASK:
         return (audit_action){ msg->push_ask->test ? "push-test" : "push-why", msg->push_ask->user, 0 };
     default:
@@ -116,6 +127,8 @@ static bool starts_action(const Mesh__Msg *msg)
     switch (msg->body_case) {
     case MESH__MSG__BODY_REPORTS_READ:
         return msg->reports_read->after.len == 0;
+    case MESH__MSG__BODY_DELIVERY_QUERY:
+        return msg->delivery_query->first;
     case MESH__MSG__BODY_REVOKE:
         return msg->revoke->ban != NULL;
     case MESH__MSG__BODY_OPERATE:

@@ -128,6 +128,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
  * - `reports` reads abuse reports.
  * - `console` also reads names, and deletes reported messages.
  * - `push why` and `push test` query and send notifications.
+ * - `message why` reads the state of deliveries.
  * - `hooks` reads the webhook backlog.
  * - `cold` manages cold storage.
  * - `user` exports or erases a user's data.
@@ -146,6 +147,7 @@ static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
     case MESH__MSG__BODY_USER_CHATS:
     case MESH__MSG__BODY_STATE_READ:
     case MESH__MSG__BODY_PUSH_ASK:
+    case MESH__MSG__BODY_DELIVERY_QUERY:
     case MESH__MSG__BODY_HOOKS_READ:
     case MESH__MSG__BODY_COLD_COMMAND:
     case MESH__MSG__BODY_CARD_ASK:

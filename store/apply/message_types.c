@@ -50,6 +50,7 @@
 #include "store/apply/predict/predict_tenant.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/read_delivery.h"
 #include "store/apply/read/read_preview.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/read/read_tenant.h"
@@ -564,6 +565,9 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_TENANT_NAMES] = {
         .kind = STORE_KIND_READ, .read = store_read_tenant_names, .validate = store_read_tenant_names_validate,
         .from_operator = true, .predict = store_predict_directory_tenants, .priority = STORE_PRIORITY_READ },
+    [MESH__MSG__BODY_DELIVERY_QUERY] = {
+        .kind = STORE_KIND_READ, .read = store_read_delivery, .validate = store_read_delivery_validate,
+        .from_operator = true, .predict = store_predict_read_delivery, .priority = STORE_PRIORITY_READ },
     [MESH__MSG__BODY_PRESENCE_QUERY] = {
         .kind = STORE_KIND_READ, .read = store_read_presence_query, .validate = store_validate_presence_query,
         .predict = store_predict_account_presence, .priority = STORE_PRIORITY_READ },

@@ -432,6 +432,31 @@ static void put_store_thread(const mesh_samples *m, mesh_buf *out)
     seeds_put_buf(out);
 }
 
+static void put_store_delivery(const mesh_samples *m, mesh_buf *out)
+{
+    seeds_empty_stores(out);
+    chunk_from_router(out, &m->lease);
+    chunk_from_router(out, &m->attach);
+    seeds_log_group(chunk_from_router, out);
+    for (Mesh__DeliveryStep step = 1; step <= MESH__DELIVERY_STEP__DELIVERY_DEVICES; step++) {
+        Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
+        const bool is_about_user =
+            step == MESH__DELIVERY_STEP__DELIVERY_CHATS || step == MESH__DELIVERY_STEP__DELIVERY_DEVICES;
+        query.step = step;
+        query.user = is_about_user ? "default/ann" : "";
+        query.chat = "default/g:1";
+        query.seq = 1;
+        query.limit = 10;
+        MESH_MSG(msg, DELIVERY_QUERY, delivery_query, &query);
+        msg.corr = 20 + step;
+        msg.key = is_about_user ? query.user : query.chat;
+        seeds_chunk_msg(out, "\43", &msg); /* from the operator */
+    }
+    seeds_put(out->data, out->size);
+    mesh_buf_put(out, "", 1); /* the parity of the size selects a slow disk */
+    seeds_put_buf(out);
+}
+
 /* The webhook of the tenant overrides that of its family for one kind of event. */
 static void put_family_hooks(const mesh_samples *m, mesh_buf *out)
 {
@@ -491,6 +516,7 @@ static void put_mesh(const char *dir, mesh_buf *out)
     seeds_replicas(out);
     seeds_followers(out);
     put_store_thread(&m, out);
+    put_store_delivery(&m, out);
 
     seeds_begin(dir, "log_entry");
     const Mesh__Msg *logged[] = { &m.genesis, &m.attach, &m.send, &m.append, &m.create, &m.edit, &m.ack, &m.read };

@@ -477,6 +477,26 @@ TEST(push_previews_and_a_tenants_lists_make_no_loop_wait_for_the_disk)
     world_end(w);
 }
 
+TEST(finding_a_message_and_its_recipients_makes_no_loop_wait_for_the_disk)
+{
+    world w = world_new(1, 1);
+    mesh_qid chat;
+    assert_int_equal(mesh_qid_make("default", chat_with_messages(w, 4), &chat), MESH_OK);
+    Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
+    query.step = MESH__DELIVERY_STEP__DELIVERY_CHATS;
+    query.user = (char *)"default/ann";
+    query.limit = 10;
+    MESH_MSG(msg, DELIVERY_QUERY, delivery_query, &query);
+    send_cold(w.s, &msg, query.user);
+    query.chat = chat.s;
+    query.seq = 2;
+    query.step = MESH__DELIVERY_STEP__DELIVERY_ENTRIES;
+    send_cold(w.s, &msg, chat.s);
+    query.step = MESH__DELIVERY_STEP__DELIVERY_RECIPIENTS;
+    send_cold(w.s, &msg, chat.s);
+    world_end(w);
+}
+
 TEST(without_threads_the_loop_reads_the_disk)
 {
     world w = world_new(1, 1);

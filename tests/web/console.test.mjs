@@ -291,6 +291,19 @@ test('the user lookup shows its result, or what is wrong with the ID', async () 
   await shoot(page, 'desktop');
 });
 
+test('the message lookup needs the code, and shows a verdict', async () => {
+  await page.fill('#message-from', 'ann');
+  await page.fill('#message-at', '4 minutes ago');
+  await page.fill('#message-code', 'wrong');
+  await page.press('#message-code', 'Enter');
+  await shows(page, '#message-state', 'This is not the code.');
+  await page.fill('#message-code', server.code);
+  await page.press('#message-code', 'Enter');
+  await shows(page, '#message-result', /default\/bob\s+never logged in/);
+  assert.deepEqual(await findings(page), []);
+  await shoot(page, 'message');
+});
+
 test('the list of tenants leads to their users and chats', async () => {
   const press = (name) => page.getByRole('button', { name, exact: true }).click();
   await page.fill('#directory-code', 'wrong');

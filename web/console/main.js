@@ -1,5 +1,6 @@
 // The web page of `parley console`. It polls the local HTTP server that this command runs, and shows the results.
 import './directory.js';
+import './message.js';
 import { showCharts } from './charts.js';
 import { $, element, setText, update } from './dom.js';
 import { archiveOf, backupOf, buildOf, parseMetrics, verdictOf } from './figures.js';

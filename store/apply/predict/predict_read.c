@@ -7,8 +7,10 @@
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/apply/common/names.h"
+#include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_member.h"
 #include "store/apply/read/read.h"
+#include "store/apply/read/read_delivery.h"
 #include "store/apply/read/search_criteria.h"
 #include "store/apply/read/search_skipper.h"
 
@@ -507,5 +509,39 @@ void store_predict_read_quota(store_prediction *p, const Mesh__Msg *msg)
 {
     for (size_t i = 0; i < msg->room_ask->n_users; i++) {
         store_prediction_user(p, msg->room_ask->users[i]);
+    }
+}
+
+/* ---- the delivery of a message ---- */
+
+static void delivery_in_chat(store_prediction *p, const Mesh__DeliveryQuery *query)
+{
+    const store_chat *chat = store_prediction_chat(p, query->chat);
+    if (chat == NULL || query->seq == 0 || query->seq > chat->head_seq) {
+        return;
+    }
+    const bool is_page = query->step == MESH__DELIVERY_STEP__DELIVERY_ENTRIES;
+    const uint64_t n = is_page ? mesh_min(query->limit, chat->head_seq - query->seq + 1) : 1;
+    store_prediction_entries(p, chat, query->seq, n);
+    if (!is_page && chat->channel) {
+        store_predict_member_subscribers(p, chat, "", query->limit + 3);
+    }
+}
+
+void store_predict_read_delivery(store_prediction *p, const Mesh__Msg *msg)
+{
+    const Mesh__DeliveryQuery *query = msg->delivery_query;
+    mesh_slot slot;
+    if (query->step == MESH__DELIVERY_STEP__DELIVERY_DEVICES) {
+        Mesh__PushAsk ask = store_read_delivery_push_ask(query);
+        MESH_MSG(push, PUSH_ASK, push_ask, &ask);
+        store_predict_account_push_log(p, &push);
+    } else if (query->step != MESH__DELIVERY_STEP__DELIVERY_CHATS) {
+        delivery_in_chat(p, query);
+    } else if (store_prediction_owns(p, query->user, &slot)) {
+        store_key prefix, from;
+        store_key_user_chats(&prefix, slot, query->user);
+        store_key_user_chat(&from, slot, query->user, query->chat);
+        store_prediction_range(p, &prefix, &from, query->limit + 2);
     }
 }

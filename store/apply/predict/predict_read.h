@@ -23,5 +23,6 @@ store_predictor store_predict_read_threads;
 store_predictor store_predict_read_permit;
 store_predictor store_predict_read_cards;
 store_predictor store_predict_read_quota;
+store_predictor store_predict_read_delivery;
 
 #endif

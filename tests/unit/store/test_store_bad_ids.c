@@ -64,6 +64,24 @@ TEST(operator_request_with_an_overlong_chat_is_rejected)
     fixture_destroy(r);
 }
 
+TEST(delivery_query_with_an_overlong_second_id_is_rejected)
+{
+    harness *r = fixture_with_users("ann", NULL);
+    for (Mesh__DeliveryStep step = 0; step <= MESH__DELIVERY_STEP__DELIVERY_DEVICES; step++) {
+        Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
+        query.step = step;
+        query.seq = query.limit = 1;
+        MESH_MSG(msg, DELIVERY_QUERY, delivery_query, &query);
+        msg.key = query.user = fixture_qualify(r, "ann");
+        query.chat = overlong_id(r);
+        ASSERT_FAULT(fixture_call_from(r, FIXTURE_OPERATOR, &msg), FAULT_MALFORMED);
+        msg.key = query.chat = fixture_qualify(r, "room");
+        query.user = overlong_id(r);
+        ASSERT_FAULT(fixture_call_from(r, FIXTURE_OPERATOR, &msg), FAULT_MALFORMED);
+    }
+    fixture_destroy(r);
+}
+
 TEST(sender_of_another_tenant_creates_a_message_request)
 {
     harness *r = fixture_with_users("ann", NULL);
