@@ -9,7 +9,8 @@
  * 4. Query: the edge asks the stores whether those messages exist, and waits until all respond or the timeout expires.
  * 5. Settle: a worker thread keeps or deletes each file.
  * Steps 4 and 5 repeat for files that have more references to check. Steps 3 to 5 repeat while the scan has more files,
- * until the next cycle is due.
+ * until the next cycle is due. If the verdict expires or the stores are overloaded, the next cycle resumes the
+ * unfinished queries in place of its first scan.
  *
  * Below feature level 11 there is no check. A store that no cluster has claimed is then swept, but a missing message
  * deletes no file. A claim is disputed.
@@ -102,6 +103,7 @@ struct edge_media_gc {
     size_t n_uses;
     edge_media_use more[EDGE_MEDIA_CHECKS]; /* references to check in the next round */
     size_t n_more;
+    bool is_suspended; /* `more` waits for the next cycle */
     size_t n_deleted;
     edge_media_s3_gc_inspector *inspector; /* S3 only; NULL while files are not checked for damage */
     edge_media_s3_sweep swept;             /* S3 only */
@@ -143,9 +145,19 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     return *is_known && file.n_uses > 0;
 }
 
+/* Keeps a file's current batch for the next cycle. Starting over would never finish a file with many references. */
+static void suspend(edge_media_gc *gc, const edge_media_use *uses, size_t n)
+{
+    if (gc->n_more + n <= EDGE_MEDIA_CHECKS) {
+        memcpy(gc->more + gc->n_more, uses, n * sizeof *uses);
+        gc->n_more += n;
+    }
+    gc->is_suspended = true;
+}
+
 /* Keeps or deletes each checked file according to the stores' responses. A file is in use if any message that
  * references it still exists. If no such message was found but a query has failed, the file waits for the next scan.
- * If the stores are overloaded or the verdict is outdated, the current scan returns to the remaining files. */
+ * If the stores are overloaded or the verdict is outdated, the remaining files wait for the next cycle. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
@@ -161,10 +173,8 @@ static void settle(uv_work_t *request)
             is_due = is_due || gc->statuses[next] == DUE;
         }
         if (is_due || mesh_clock_now().mono >= gc->verdict_until) {
-            if (gc->bucket != NULL) { /* in a directory, the files simply remain due */
-                edge_media_s3_gc_rewind(gc->bucket, id);
-            }
-            return;
+            suspend(gc, &gc->uses[i], next - i);
+            continue;
         }
         if (!is_used && is_known && queue_more_uses(gc, &gc->uses[next - 1], &is_known)) {
             continue;
@@ -222,17 +232,21 @@ static void sweep_bucket(edge_media_gc *gc)
 
 static void sweep_dir(edge_media_gc *gc)
 {
-    if (gc->starts_cycle) {
-        gc->subdir = (gc->subdir + 1) % EDGE_MEDIA_SUBDIRS;
-        gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->subdir, gc->wall);
-    }
     gc->n_uses = edge_media_usage_due(gc->dir, gc->subdir, gc->wall, gc->uses, max_checks(gc));
     gc->has_more = gc->n_uses + EDGE_MEDIA_USES > max_checks(gc);
+}
+
+static void take_more(edge_media_gc *gc)
+{
+    memcpy(gc->uses, gc->more, gc->n_more * sizeof *gc->uses);
+    gc->n_uses = gc->n_more;
 }
 
 static void sweep(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
+    const bool resumes = gc->is_suspended;
+    gc->is_suspended = false;
     if (!gc->may_sweep) {
         edge_media_owner_write(&gc->owner, &gc->verdict);
         gc->may_sweep = gc->verdict.state == MESH_OWNER(OWNED) && !gc->owner.check.write_failed;
@@ -240,7 +254,14 @@ static void sweep(uv_work_t *request)
     if (!gc->may_sweep) {
         return;
     }
-    if (gc->bucket != NULL) {
+    if (gc->dir != NULL && gc->starts_cycle) {
+        gc->subdir = (gc->subdir + 1) % EDGE_MEDIA_SUBDIRS;
+        gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->subdir, gc->wall);
+    }
+    if (resumes) {
+        take_more(gc);
+        gc->has_more = true;
+    } else if (gc->bucket != NULL) {
         sweep_bucket(gc);
     } else {
         sweep_dir(gc);
@@ -374,9 +395,10 @@ static void on_settled(uv_work_t *request, int status)
     (void)status;
     edge_media_gc *gc = request->data;
     finish_job(gc);
-    if (!gc->stopping) {
-        memcpy(gc->uses, gc->more, gc->n_more * sizeof *gc->uses);
-        gc->n_uses = gc->n_more;
+    if (gc->is_suspended) {
+        gc->continue_at = MESH_NEVER;
+    } else if (!gc->stopping) {
+        take_more(gc);
         query_stores(gc);
     }
 }
@@ -523,7 +545,11 @@ static void take_verdict(edge_media_gc *gc, const edge_media_verdict *verdict)
     }
     mesh_owner_log_change(MESH__OWNER_STORE__OWNER_MEDIA, gc->verdict.state, verdict->state);
     gc->verdict = *verdict;
-    gc->verdict_until = mesh_clock_now().mono + EDGE_MEDIA_VERDICT_MS;
+    const mesh_ms now = mesh_clock_now().mono;
+    if (now >= gc->verdict_until + EDGE_MEDIA_VERDICT_MS) {
+        gc->is_suspended = false; /* during an outage, a restore may have brought the checked messages back */
+    }
+    gc->verdict_until = now + EDGE_MEDIA_VERDICT_MS;
     start_step(gc, sweep, on_swept);
 }
 

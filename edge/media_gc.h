@@ -33,7 +33,7 @@
 #define EDGE_MEDIA_QUERIES 64
 #define EDGE_MEDIA_QUERIES_MS 1000
 #define EDGE_MEDIA_BACKOFF_MS 1000 /* before queries that a store has shed are sent again */
-/* The scan returns later to the files that it has not handled by then. */
+/* After the next check, the queries continue where they stopped. */
 #define EDGE_MEDIA_VERDICT_MS (5 * 60 * 1000) /* the responses delete no file this long after the ownership check */
 
 typedef struct edge_media_gc edge_media_gc;

@@ -41,10 +41,8 @@ struct edge_media_s3_gc {
      * NUL. */
     mesh_buf gone;
     edge_media_s3_schedule schedule;
-    edge_media_s3_scan last_scan;     /* of the last sweep */
-    edge_media_s3_cursor last_cursor; /* where that sweep ended */
-    char sampled[MESH_S3_NAME_SIZE];  /* the last object of the previous sample */
-    bool has_uses;                    /* a sample has found a reference */
+    char sampled[MESH_S3_NAME_SIZE]; /* the last object of the previous sample */
+    bool has_uses;                   /* a sample has found a reference */
 };
 
 /* ---- requests ---- */
@@ -534,21 +532,10 @@ void edge_media_s3_gc_sweep(edge_media_s3_gc *b, edge_media_s3_sweep *job)
         if (job->has_scanned) {
             save_cursor(b, next, s.cursor);
         }
-        b->last_scan = next;
-        b->last_cursor = *s.cursor;
     }
     job->status = b->status;
     for (size_t i = 0; i < EDGE_MEDIA_S3_SCANS; i++) {
         job->round_ms[i] = mesh_job_round_ms(&b->schedule.rounds[i]);
-    }
-}
-
-void edge_media_s3_gc_rewind(edge_media_s3_gc *b, const char *id)
-{
-    edge_media_s3_cursor *cursor = &b->last_cursor;
-    if (cursor->after[0] == '\0' || strcmp(id, cursor->after) <= 0) {
-        snprintf(cursor->after, sizeof cursor->after, "%.*s", EDGE_MEDIA_ID - 1, id); /* sorts just before the file */
-        save_cursor(b, b->last_scan, cursor);
     }
 }
 

@@ -66,8 +66,6 @@ typedef struct edge_media_s3_sweep {
 /* Continues a scan of the bucket. The caller then asks the stores whether the messages in `uses` still exist. If the
  * references read for one file do not all fit, that file is left for the next sweep. */
 void edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, edge_media_s3_sweep *sweep);
-/* Moves the cursor of the last sweep back, so that its scan continues no later than at this file. */
-void edge_media_s3_gc_rewind(edge_media_s3_gc *bucket, const char *id);
 /* Records the result of checking a file from the last sweep. `is_used` is true if any message still references the
  * file. If the file has been unused for trash_ms, deletes it and returns true. */
 bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);

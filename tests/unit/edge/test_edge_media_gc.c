@@ -349,6 +349,61 @@ EDGE_TEST(file_is_kept_if_the_proof_of_ownership_is_outdated)
     assert_true(is_there(p));
 }
 
+/* Starts to check a file with four batches of references. The verdict expires during the second, `late_ms` ago. */
+static place *begin_long_check(world *w, mesh_time now, mesh_ms late_ms)
+{
+    place *p = begin_with_file(w);
+    for (int i = 1; i < 4 * EDGE_MEDIA_USES; i++) {
+        add_reference(p, i);
+    }
+    assert_int_equal(run_scan(w, p, now), EDGE_MEDIA_USES);
+    respond(w, p, -1, now);
+    assert_int_equal(edge_collect(w), EDGE_MEDIA_USES);
+    fake_clock_advance(EDGE_MEDIA_VERDICT_MS + late_ms);
+    respond(w, p, -1, now);
+    assert_int_equal(edge_collect(w), 0);
+    return p;
+}
+
+/* Runs the scan until it sends queries. Returns the message of the first. */
+static int next_queried(world *w, place *p, mesh_time now)
+{
+    assert_int_equal(run_scan(w, p, now), EDGE_MEDIA_USES);
+    return atoi(w->sent[0].msg->file_ask->client_msg_id);
+}
+
+EDGE_TEST(check_of_a_much_forwarded_file_continues_under_the_next_verdict)
+{
+    world *w = *state;
+    const mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
+    place *p = begin_long_check(w, now, 0);
+    assert_int_equal(next_queried(w, p, now), EDGE_MEDIA_USES);
+    for (int batch = 1; batch < 4; batch++) {
+        respond(w, p, -1, now);
+        assert_int_equal(edge_collect(w), batch < 3 ? EDGE_MEDIA_USES : 0);
+    }
+    assert_false(edge_media_usage_is_needed(edge_media_get_dir(p->media), ID, now.wall));
+}
+
+EDGE_TEST(check_of_a_file_starts_over_after_an_outage)
+{
+    world *w = *state;
+    const mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
+    place *p = begin_long_check(w, now, EDGE_MEDIA_VERDICT_MS);
+    assert_int_equal(next_queried(w, p, now), 0);
+}
+
+EDGE_TEST(check_of_a_file_starts_over_after_a_dispute)
+{
+    world *w = *state;
+    const mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
+    place *p = begin_long_check(w, now, 0);
+    p->ownership = MESH_OWNER(DISPUTED);
+    assert_int_equal(run_scan(w, p, now), 0);
+    p->ownership = MESH_OWNER(OWNED);
+    assert_int_equal(next_queried(w, p, (mesh_time){ now.mono + DAY, now.wall + DAY }), 0);
+}
+
 /* The clock jumps ahead by a year and stays there. */
 EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
 {
