@@ -8,6 +8,7 @@
 #include "command/node/audit.h"
 #include "command/node/install.h"
 #include "command/node/roles.h"
+#include "command/restore/restore_access.h"
 #include "command/restore/restore_conf.h"
 #include "command/restore/restore_report.h"
 #include "command/restore/restore_settings.h"
@@ -82,6 +83,7 @@ static bool restore(cmd_restore_job *r, const mesh_conf *conf)
     if (!cmd_restore_files_write(&r->files, conf) || !cmd_restore_conf_save(r)) {
         return false;
     }
+    cmd_restore_access_check(r);
     cmd_install_assign(r->home, began);
     return write_stores(r, conf) && cmd_restore_write_finish(r, conf, false);
 }
