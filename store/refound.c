@@ -15,6 +15,7 @@
 #include "mesh/rand.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
@@ -102,6 +103,8 @@ static mesh_err put_group(const mesh_conf *conf, const char *node, const store_r
     applied.level = fsm->level;
     applied.retention_clock_ms = fsm->retention_clock.ms;
     applied.untrusted_since_ms = fsm->retention_clock.untrusted_since_ms;
+    Store__TrustedTime trusted_time = fsm->trusted_time;
+    store_trusted_time_save(&trusted_time, &applied);
     store_key_applied(&key);
     mesh_wire_pack(&applied, &value);
     store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));

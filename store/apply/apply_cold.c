@@ -180,7 +180,7 @@ static bool must_stay(store_fsm *fsm, const store_chat *chat, const Mesh__ColdOf
     const store_span range = { ask->first_seq, ask->last_seq };
     uint64_t idle_since = 0;
     for (size_t i = 0; i <= range.to - range.from; i++) {
-        idle_since = mesh_max(idle_since, store_cold_select_idle_since(entries[i]));
+        idle_since = mesh_max(idle_since, store_cold_select_idle_since(fsm, entries[i]));
     }
     if (idle_since == UINT64_MAX ||
         store_cold_select_keeps(store_cold_select_kept(fsm, fsm->arena, chat), range.from, range.to)) {
@@ -216,7 +216,7 @@ static bool offload_entries(store_fsm *fsm, store_chat *chat, const Mesh__ColdOf
         }
     }
     store_cold_ids_add(fsm, chat, row, block, entries);
-    row->stored_ms = store_retention_rules_stored_ms(entries[0]);
+    row->stored_ms = store_retention_rules_stored_ms(fsm, entries[0]);
     store_cold_index_summarize(fsm, row, entries, block->n_entries);
     if (row->last_seq > chat->cold_seq) {
         chat->cold_seq = row->last_seq;

@@ -8,6 +8,7 @@
 #include "store/apply/common/copy.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/tenant_index.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
@@ -211,6 +212,7 @@ static void arrive(store_fsm *fsm, const Mesh__SlotRows *part)
     mesh_slot slot = (mesh_slot)part->slot;
     raise_fence(fsm, slot, part->fence);
     fsm->eras[slot] = part->era != fsm->era ? part->era : 0;
+    store_trusted_time_receive(fsm, part);
     fsm->last_id = part->last_id > fsm->last_id ? part->last_id : fsm->last_id;
     store_slot_touch(fsm, slot);
     mesh_stats_add(fsm->stats, STORE_M_SLOTS_CAME, 1);

@@ -25,6 +25,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/search_journal.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/identity.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/admin.h"
@@ -84,6 +85,7 @@ static void write_applied_row(store_fsm *fsm)
     row.level = fsm->level;
     row.retention_clock_ms = fsm->retention_clock.ms;
     row.untrusted_since_ms = fsm->retention_clock.untrusted_since_ms;
+    store_trusted_time_save(&fsm->trusted_time, &row);
     row.purge_index = fsm->purge_index;
     store_key key;
     store_key_applied(&key);

@@ -11,6 +11,7 @@
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/common/tenant_index.h"
 #include "store/apply/common/tenant_rows.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/cache_limits.h"
@@ -33,6 +34,7 @@ static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
         fsm->term = applied->term;
         fsm->last_id = applied->last_id;
         fsm->level = applied->level;
+        fsm->trusted_time = store_trusted_time_load(applied);
         fsm->purge_index = applied->purge_index;
         fsm->retention_clock = (store_retention_clock){ applied->retention_clock_ms, applied->untrusted_since_ms };
     }
@@ -114,6 +116,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->kv = kv;
     fsm->stats = stats;
     fsm->shard = shard;
+    store__trusted_time__init(&fsm->trusted_time);
     fsm->durable = "disk";
     fsm->apply_notice = store_notice_dispatch;
     fsm->rows = store_rows_new(kv, fsm->hash_key, 0);

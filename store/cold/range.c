@@ -64,17 +64,17 @@ static run read_run(store_cold_visit *v, store_cold_finder *finder)
         /* A run that reaches a cold block cannot grow either. */
         r.full = r.n > 0 && (seq != r.first + r.n || seq > store_cold_block_end(r.first) ||
                              r.bytes + scan.value.size > STORE_COLD_BLOCK_BYTES);
-        if (entry == NULL || store_retention_rules_stored_ms(entry) > v->task->idle_before_ms) {
+        if (entry == NULL || store_retention_rules_stored_ms(v->cx->fsm, entry) > v->task->idle_before_ms) {
             break; /* all later entries are younger */
         }
         if (r.full) {
             finder->next = seq;
-        } else if (store_cold_select_idle_since(entry) > v->task->idle_before_ms ||
+        } else if (store_cold_select_idle_since(v->cx->fsm, entry) > v->task->idle_before_ms ||
                    scan.value.size > STORE_COLD_BLOCK_BYTES) {
             finder->next = seq + 1;
         } else {
             r.first = r.n == 0 ? seq : r.first;
-            r.stored_ms = r.n == 0 ? store_retention_rules_stored_ms(entry) : r.stored_ms;
+            r.stored_ms = r.n == 0 ? store_retention_rules_stored_ms(v->cx->fsm, entry) : r.stored_ms;
             r.bytes += scan.value.size;
             r.n++;
         }
@@ -114,7 +114,8 @@ static bool is_behind(store_cold_visit *v, const store_chat *chat, store_key *ke
     store_key_entry(key, chat->slot, chat->id, cursor->seq);
     const Mesh__Entry *entry = store_row_load(v->cx->fsm, key, &mesh__entry__descriptor, v->cx->arena);
     /* An entry that is up to a day younger can refer to an old one without having marked it as used. */
-    return entry == NULL || store_retention_rules_stored_ms(entry) <= v->task->idle_before_ms + STORE_COLD_DAY_MS;
+    return entry == NULL ||
+           store_retention_rules_stored_ms(v->cx->fsm, entry) <= v->task->idle_before_ms + STORE_COLD_DAY_MS;
 }
 
 /* Webhooks read only local entries. */

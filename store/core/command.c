@@ -4,8 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/last_backup.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
@@ -186,9 +188,27 @@ static void print_backup(const store_core *core, mesh_buf *out)
                     records ? mesh_conf_int(core->conf, "backup.max_age_hours") * 3600 : 0);
 }
 
+static void print_ahead(const store_core *core, const char *of, uint64_t ms, mesh_buf *out)
+{
+    mesh_buf_printf(out, "parley_store_time_ahead_seconds{node=\"%s\",shard=\"%" PRIu32 "\",of=\"%s\"} %" PRIu64 "\n",
+                    core->name, core->fsm->shard, of, (ms - mesh_min(ms, (uint64_t)core->now.wall)) / 1000);
+}
+
+static void print_times(const store_core *core, mesh_buf *out)
+{
+    const uint64_t id_ms = store_trusted_time_of_id(core->fsm->last_id), own_ms = store_trusted_time_now(core->fsm);
+    mesh_buf_puts(out,
+                  "# HELP parley_store_time_ahead_seconds How far the shard's message IDs (`ids`), and the time from "
+                  "which its new messages age (`messages`), are ahead of this store's clock.\n"
+                  "# TYPE parley_store_time_ahead_seconds gauge\n");
+    print_ahead(core, "ids", id_ms, out);
+    print_ahead(core, "messages", core->fsm->trusted_time.jumped ? own_ms : mesh_max(own_ms, id_ms), out);
+}
+
 void store_core_print_group(const store_core *core, mesh_buf *out)
 {
     print_backup(core, out);
+    print_times(core, out);
     store_archiving_print(core, out);
     store_jobs_print(core, out);
     print_members(core, out);

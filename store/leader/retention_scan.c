@@ -115,7 +115,7 @@ static bool is_expired(found *f, const store_key *from, uint64_t before)
     if (store_scan_next(&scan)) {
         const Mesh__Entry *entry = unpack(f, &mesh__entry__descriptor, scan.value);
         f->first = store_key_number(scan.key);
-        old = entry != NULL && store_retention_rules_stored_ms(entry) < before;
+        old = entry != NULL && store_retention_rules_stored_ms(f->e->fsm, entry) < before;
         bool has_content = old && store_retention_rules_has_content(entry);
         if (old && !has_content) {
             old = store_scan_next(&scan);
@@ -187,7 +187,7 @@ static bool copy_is_expired(found *f, mesh_slice value)
 {
     const Mesh__Entry *entry = unpack(f, &mesh__entry__descriptor, value);
     f->read = true;
-    return entry != NULL && store_retention_rules_copy_expired(entry, f->now_ms, f->e->keep_days);
+    return entry != NULL && store_retention_rules_copy_expired(f->e->fsm, entry, f->e->keep_days);
 }
 
 /* Returns true if this row of the table has expired data. */

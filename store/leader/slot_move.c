@@ -7,6 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/slot_journal.h"
@@ -251,6 +252,7 @@ static void send_rows(store_slot_move *slot_move, mesh_time now, mesh_out *out)
     part.fence = fsm->fences[slot_move->slot];
     part.last_id = fsm->last_id;
     part.level = fsm->level;
+    store_trusted_time_send(fsm, &part);
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
     send(slot_move, &msg, now, out);
 }

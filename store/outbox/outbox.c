@@ -68,7 +68,7 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->entry.n_pending);
     /* Record when the row's items started waiting. Normally that is the timestamp of this Raft log entry. A delivery
      * that moved here from another shard has been waiting since its message was stored. */
-    row->ts_ms = fsm->entry.adopted_outbox_row ? store_retention_rules_stored_ms(fsm->pending[0].entry) : fsm->stamp;
+    row->ts_ms = fsm->entry.adopted_outbox_row ? store_retention_rules_id_ms(fsm->pending[0].entry) : fsm->stamp;
     for (size_t i = 0; i < fsm->entry.n_pending && fsm->error == MESH_OK; i++) {
         if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {
             dispatch(ob, row, i, &fsm->pending[i], now, out);
@@ -106,11 +106,11 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
     mesh_arena_reset(ob->arena);
     if (item->marks.len > 0) {
         entry = store_outbox_notices(ob, item);
-        return entry != NULL ? store_retention_rules_stored_ms(entry) : 0;
+        return entry != NULL ? store_retention_rules_id_ms(entry) : 0;
     }
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, item->chat);
     return store_entry_read(ob->fsm, ob->arena, slot, item->chat, item->seq, STORE_ON_COLD_SKIP, &entry) == MESH_OK
-               ? store_retention_rules_stored_ms(entry)
+               ? store_retention_rules_id_ms(entry)
                : 0;
 }
 

@@ -4,6 +4,7 @@
 #define STORE_RESTORE_REPAIR_H
 
 #include "mesh/msg/ring.h"
+#include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/recovery/restore.h"
 
@@ -14,6 +15,7 @@ typedef struct restore_shard {
     /* The values for the restored shard's AppliedRow, which records the last applied log entry. Each outbox row that
      * the restore adds increments `index`. */
     uint64_t index, term, last_id;
+    Store__TrustedTime trusted_time;
 } restore_shard;
 
 /* Serializes the protobuf message `row` and adds it to shard->extra. */

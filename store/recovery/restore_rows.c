@@ -9,6 +9,7 @@
 #include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/slot_rows.h"
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
@@ -53,6 +54,7 @@ static mesh_err load_shard(restore *r, size_t i)
         shard->index = applied->index;
         shard->term = applied->term;
         shard->last_id = applied->last_id;
+        shard->trusted_time = store_trusted_time_load(applied);
         shard->level = applied->level;
     }
     if (err == MESH_OK && shard->level > STORE_GROUP_LEVEL) {
@@ -190,6 +192,7 @@ static void put_applied(restore_shard *shard)
     row.term = shard->term;
     row.last_id = shard->last_id;
     row.level = shard->level;
+    store_trusted_time_save(&shard->trusted_time, &row);
     store_key_applied(&key);
     restore_put_row(shard, &key, &row);
 }

@@ -98,7 +98,7 @@ static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, me
     /* An empty row marks the start of an inbox (store/apply/model/placeholder_user.c). Erasing the user changes its
      * kind, so recognize it by its missing chat. */
     bool is_marker = entry->chat[0] == '\0' && entry->ts_ms == 0 && !store_retention_rules_has_content(entry);
-    if (store_retention_rules_stored_ms(entry) >= before || is_marker) {
+    if (store_retention_rules_stored_ms(n->store->fsm, entry) >= before || is_marker) {
         return false;
     }
     mesh_buf_put(&prefix, key.data, key.size - 8);

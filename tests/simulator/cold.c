@@ -213,7 +213,7 @@ static Mesh__Msg ask(sim *s, uint32_t shard, const Mesh__ColdCommand *command)
     const char *leader = sim_leader(s, shard);
     sim_node *n = leader ? sim_node_find(s, leader) : NULL;
     if (n && n->store->ready) {
-        store_cold_command(n->store->cold, sim_time(s), command, s->arena, &answer);
+        store_cold_command(n->store->cold, sim_node_time(n), command, s->arena, &answer);
         sim_node_wake(n, s->now);
     }
     return answer;

@@ -97,6 +97,7 @@ void sim_rebuild(sim *s, const char *store)
     Mesh__Operate operate = MESH__OPERATE__INIT;
     operate.op = MESH__OPERATE_OP__OPERATE_REBUILD;
     MESH_MSG(msg, OPERATE, operate, &operate);
-    store_core_message(n->store, sim_node_find(s, "operator1")->self, &msg, (mesh_slice){ 0 }, sim_time(s), n->out);
+    store_core_message(n->store, sim_node_find(s, "operator1")->self, &msg, (mesh_slice){ 0 }, sim_node_time(n),
+                       n->out);
     sim_node_wake(n, s->now);
 }

@@ -20,8 +20,8 @@ bool sim_erase(sim *s, const char *qid)
     mesh_buf packed = { 0 };
     mesh_wire_pack(&msg, &packed);
     sim_trace(s, "%s: erasing %s", leader, qid);
-    store_core_message(n->store, mesh_conf_find(n->store->conf, router), &msg, mesh_buf_slice(&packed), sim_time(s),
-                       n->out);
+    store_core_message(n->store, mesh_conf_find(n->store->conf, router), &msg, mesh_buf_slice(&packed),
+                       sim_node_time(n), n->out);
     mesh_buf_fini(&packed);
     sim_node_wake(n, s->now);
     return true;

@@ -61,6 +61,7 @@ typedef struct sim_node {
     sim_us wake;       /* time of the next turn, or SIM_NEVER */
     uint64_t wake_tag; /* identifies the latest scheduled turn; turns that were scheduled earlier are ignored */
     unsigned spins;
+    mesh_ms clock_error; /* see sim_clock_set_error */
     bool flushing;
     mesh_peer_levels levels;      /* the feature levels that this node's peers have reported; stores only */
     mesh_generations generations; /* stores only: the file next to the directory */
@@ -229,6 +230,7 @@ struct sim {
 void sim_at(sim *s, sim_us at, sim_fn *fn, void *arg, uint64_t tag);
 sim_us sim_between(sim *s, sim_us low, sim_us high); /* a random duration, bounds included */
 mesh_time sim_time(const sim *s);
+mesh_time sim_node_time(const sim_node *n);
 void sim_mix(sim *s, uint64_t a, uint64_t b); /* mixes a and b into the hash of the run's trace */
 bool sim_tracing(const sim *s);
 void sim_pipe_init(sim_pipe *p);

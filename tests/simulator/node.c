@@ -78,7 +78,7 @@ static mesh_err try_open(sim_node *n, char *why, size_t why_size)
         conf.may_bootstrap = n->may_bootstrap;
         conf.cold = s->conf.bucket ? s->conf.bucket->conf : conf.cold;
         conf.lost = store_kv_is_lost(n->disk_path);
-        err = store_core_new(&conf, n->kv, sim_time(s), &n->store, why, why_size);
+        err = store_core_new(&conf, n->kv, sim_node_time(n), &n->store, why, why_size);
         if (err) {
             store_kv_close(&n->kv);
         }
@@ -169,7 +169,7 @@ static void reopen(sim *s, void *arg, uint64_t boot)
     n->reopening = false;
     for (mesh_peer p = 0; p < s->n_nodes; p++) {
         if (n->peer_boot[p]) {
-            store_core_up(n->store, p, n->peer_boot[p], sim_time(s), n->out);
+            store_core_up(n->store, p, n->peer_boot[p], sim_node_time(n), n->out);
         }
     }
     sim_node_wake(n, s->now);
@@ -277,7 +277,7 @@ static void wait_for_disk(sim_node *n)
 
 static mesh_ms core_turn(sim_node *n)
 {
-    mesh_time now = sim_time(n->s);
+    mesh_time now = sim_node_time(n);
     if (n->edge) {
         return edge_core_turn(n->edge, now, n->out);
     }
@@ -304,7 +304,7 @@ static mesh_ms send_hints(sim_node *n)
 {
     mesh_peer to;
     mesh_buf frame = { 0 };
-    mesh_ms next = router_core_hints(n->router, sim_time(n->s), n->hints);
+    mesh_ms next = router_core_hints(n->router, sim_node_time(n), n->hints);
     while (mesh_out_take(n->hints, &to, &frame)) {
         sim_net_hint(n, to, &frame);
         frame = (mesh_buf){ 0 };
@@ -318,7 +318,7 @@ static void maybe_stop(sim_node *n)
         return;
     }
     if ((n->edge && edge_core_sessions(n->edge) == 0) ||
-        (n->router && router_core_is_drained(n->router, sim_time(n->s)))) {
+        (n->router && router_core_is_drained(n->router, sim_node_time(n)))) {
         sim_trace(n->s, "%s: drained", n->name);
         sim_node_die(n);
     }

@@ -36,7 +36,7 @@ static bool is_lost(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 
 static void take_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
-    mesh_time now = sim_time(n->s);
+    mesh_time now = sim_node_time(n);
     if (n->s->n_losses && is_lost(n, from, msg)) {
         return;
     }
@@ -88,7 +88,7 @@ static void take_frame(sim_node *n, mesh_peer from, mesh_slice frame)
 
 static void peer_up(sim_node *n, mesh_peer peer, uint64_t boot)
 {
-    mesh_time now = sim_time(n->s);
+    mesh_time now = sim_node_time(n);
     n->peer_boot[peer] = boot;
     const char *old = n->s->conf.old_node;
     uint32_t level = STORE_GROUP_LEVEL;
@@ -111,7 +111,7 @@ static void peer_up(sim_node *n, mesh_peer peer, uint64_t boot)
 
 static void peer_down(sim_node *n, mesh_peer peer)
 {
-    mesh_time now = sim_time(n->s);
+    mesh_time now = sim_node_time(n);
     n->peer_boot[peer] = 0;
     sim_noise_down(n, peer);
     if (n->edge) {
@@ -138,11 +138,11 @@ static void take_in(sim_node *n, sim_input *in)
     case IN_DOWN:
         peer_down(n, in->peer);
         if (in->closed && n->store) {
-            store_core_closed(n->store, in->peer, sim_time(n->s));
+            store_core_closed(n->store, in->peer, sim_node_time(n));
         }
         break;
     default:
-        sim_socket_input(n, in, sim_time(n->s));
+        sim_socket_input(n, in, sim_node_time(n));
     }
 }
 

@@ -111,6 +111,19 @@ void sim_clock_jump(sim *s, mesh_ms by)
     s->went_back += by < 0 ? -by : 0;
 }
 
+void sim_clock_set_error(sim *s, const char *store, mesh_ms error)
+{
+    sim_trace(s, "the clock of %s is off by %lld ms", store, (long long)error);
+    sim_node_find(s, store)->clock_error = error;
+}
+
+mesh_time sim_node_time(const sim_node *n)
+{
+    mesh_time now = sim_time(n->s);
+    now.wall += n->clock_error;
+    return now;
+}
+
 void sim_net_slow(sim *s, unsigned times)
 {
     s->net_times = times;

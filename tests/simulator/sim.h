@@ -126,6 +126,8 @@ void sim_lose(sim *s, const char *node, const char *from, int kind, unsigned n);
 void sim_lose_none(sim *s);
 /* Moves the wall clock of all nodes and clients forward or back. Monotonic time is not affected. */
 void sim_clock_jump(sim *s, mesh_ms by);
+/* Sets how far one store's wall clock is ahead of the others'. The error survives restarts. */
+void sim_clock_set_error(sim *s, const char *store, mesh_ms error);
 void sim_net_slow(sim *s, unsigned times); /* multiplies all latencies; 1 is normal */
 /* Multiplies the latency between two nodes in both directions; 1 is normal. */
 void sim_link_slow(sim *s, const char *a, const char *b, unsigned times);

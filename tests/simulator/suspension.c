@@ -17,8 +17,8 @@ bool sim_suspend(sim *s, const char *tenant, bool on)
     MESH_MSG(msg, TENANT_SET, tenant_set, &set);
     mesh_buf packed = { 0 };
     mesh_wire_pack(&msg, &packed);
-    store_core_message(n->store, mesh_conf_find(n->store->conf, "router1"), &msg, mesh_buf_slice(&packed), sim_time(s),
-                       n->out);
+    store_core_message(n->store, mesh_conf_find(n->store->conf, "router1"), &msg, mesh_buf_slice(&packed),
+                       sim_node_time(n), n->out);
     mesh_buf_fini(&packed);
     sim_node_wake(n, s->now);
     return true;

@@ -189,7 +189,7 @@ bool sim_move_slot(sim *s, unsigned slot, uint32_t shard)
     mesh_buf packed = { 0 };
     mesh_wire_pack(&msg, &packed);
     sim_trace(s, "%s: moving slot %u to shard %u", leader, slot, shard);
-    store_core_message(n->store, any_router(s), &msg, mesh_buf_slice(&packed), sim_time(s), n->out);
+    store_core_message(n->store, any_router(s), &msg, mesh_buf_slice(&packed), sim_node_time(n), n->out);
     mesh_buf_fini(&packed);
     sim_node_wake(n, s->now);
     return true;

@@ -1,4 +1,5 @@
-/* The checks of `parley doctor` that concern stored data: damaged attachments, and the age of the last backup. */
+/* The checks of `parley doctor` that concern stored data: damaged attachments, the age of the last backup, and
+ * messages that are dated in the future. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -7,6 +8,8 @@
 #include "command/operator/view.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+
+#define AHEAD_WARN_H 25
 
 void cmd_check_attachments(cmd_diagnosis *d)
 {
@@ -77,6 +80,48 @@ void cmd_check_backup(cmd_diagnosis *d)
         cmd_diagnosis_add(d, CMD_OK, "backups are recorded once the upgrade is finalized");
     } else if (find_oldest(d, view, &oldest)) {
         report_backup(d, oldest, cmd_view_shards(view) > 1);
+    }
+    cmd_view_destroy(&view);
+}
+
+static void check_dates(cmd_diagnosis *d, uint32_t shard, mesh_peer leader)
+{
+    const char *metrics = d->in->metrics[leader], *node = cmd_diagnosis_node(d, leader);
+    const uint64_t ids_h = cmd_metrics_sum(metrics, "parley_store_time_ahead_seconds", "of=\"ids\"") / 3600;
+    const uint64_t messages_h = cmd_metrics_sum(metrics, "parley_store_time_ahead_seconds", "of=\"messages\"") / 3600;
+    const uint64_t jump_h = cmd_metrics_sum(metrics, "parley_store_clock_ahead_ms", NULL) / 3600000;
+    if (messages_h >= AHEAD_WARN_H) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "shard %" PRIu32 " dates new messages %" PRIu64
+                          " h ahead of the clock of %s. If that clock is "
+                          "behind, correct it. Otherwise they expire and move to cold storage that much later.",
+                          shard, messages_h, node);
+    } else if (ids_h >= AHEAD_WARN_H) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "the message IDs of shard %" PRIu32 " are %" PRIu64
+                          " h ahead of the clock of %s after a jump. "
+                          "If that clock is right, retention and cold storage work normally.",
+                          shard, ids_h, node);
+    } else if (jump_h > 0) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "shard %" PRIu32 " ignores a forward clock jump of %" PRIu64
+                          " h. If the clock of %s is wrong, "
+                          "correct it within three days of the jump, or messages expire early.",
+                          shard, jump_h, node);
+    } else {
+        return;
+    }
+    d->advisories++; /* a script that passed with an earlier release still passes */
+}
+
+void cmd_check_retention(cmd_diagnosis *d)
+{
+    cmd_view *view = cmd_view_new(d->in->conf, d->in->metrics);
+    for (uint32_t shard = 0; shard < cmd_view_shards(view); shard++) {
+        const mesh_peer leader = cmd_view_shard(view, shard)->leader;
+        if (leader != MESH_NO_PEER) {
+            check_dates(d, shard, leader);
+        }
     }
     cmd_view_destroy(&view);
 }

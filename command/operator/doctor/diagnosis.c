@@ -200,6 +200,7 @@ static const struct {
     { "disk reads", cmd_check_disk_reads, NULL },
     { "slow nodes", check_slowness, NULL },
     { "clocks", cmd_check_clocks, NULL },
+    { "retention", cmd_check_retention, NULL },
     { "certificates", cmd_check_certificates, NULL },
     { "web app", cmd_check_web_app, NULL },
 };

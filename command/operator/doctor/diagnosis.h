@@ -67,6 +67,7 @@ void cmd_check_archive(cmd_diagnosis *d);
 bool cmd_check_archive_is_current(const cmd_diagnosis *d); /* every shard is archived, within the permitted lag */
 /* check_data.c */
 void cmd_check_attachments(cmd_diagnosis *d);
+void cmd_check_retention(cmd_diagnosis *d);
 void cmd_check_backup(cmd_diagnosis *d);
 /* check_jobs.c */
 void cmd_check_jobs(cmd_diagnosis *d);

@@ -125,12 +125,12 @@ bool store_cold_select_keeps(store_cold_kept kept, uint64_t first, uint64_t last
 
 /* ---- entries in use ---- */
 
-uint64_t store_cold_select_idle_since(const Mesh__Entry *entry)
+uint64_t store_cold_select_idle_since(const store_fsm *fsm, const Mesh__Entry *entry)
 {
     bool disappears = entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && entry->expires_ms != 0 && !entry->deleted;
     return disappears || mesh_stream_entry_is_open(entry)
                ? UINT64_MAX
-               : mesh_max(store_retention_rules_stored_ms(entry), entry->used_ms);
+               : mesh_max(store_retention_rules_stored_ms(fsm, entry), entry->used_ms);
 }
 
 bool store_cold_select_is_recent(const store_fsm *fsm, uint64_t time_ms)
@@ -140,7 +140,8 @@ bool store_cold_select_is_recent(const store_fsm *fsm, uint64_t time_ms)
 
 void store_cold_select_touch(store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
-    if (fsm->level >= STORE_GROUP_LEVEL_V1 && !store_cold_select_is_recent(fsm, store_cold_select_idle_since(entry))) {
+    if (fsm->level >= STORE_GROUP_LEVEL_V1 &&
+        !store_cold_select_is_recent(fsm, store_cold_select_idle_since(fsm, entry))) {
         entry->used_ms = fsm->stamp;
         store_entry_save(fsm, chat, entry);
     }

@@ -24,7 +24,7 @@ store_cold_kept store_cold_select_kept(store_fsm *fsm, mesh_arena *arena, const 
 bool store_cold_select_keeps(store_cold_kept kept, uint64_t first, uint64_t last);
 
 /* Returns the time since which the entry has not been used, or UINT64_MAX if it must never be offloaded. */
-uint64_t store_cold_select_idle_since(const Mesh__Entry *entry);
+uint64_t store_cold_select_idle_since(const store_fsm *fsm, const Mesh__Entry *entry);
 /* Returns true if the time is less than a day before the current log entry. */
 bool store_cold_select_is_recent(const store_fsm *fsm, uint64_t time_ms);
 /* Records a use of the stored entry, unless it was stored or used recently. */

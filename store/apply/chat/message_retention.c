@@ -192,7 +192,8 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         }
         entry->seq = seq;
         bool stays = seq == chat->head_seq;
-        if (store_retention_rules_stored_ms(entry) >= before || (stays && !store_retention_rules_has_content(entry))) {
+        if (store_retention_rules_stored_ms(fsm, entry) >= before ||
+            (stays && !store_retention_rules_has_content(entry))) {
             break;
         }
         changed = true;
@@ -267,7 +268,7 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
     for (size_t n = 0; store_scan_next(&scan) && n < STORE_MESSAGE_RETENTION_ROWS; n++) {
         mesh_arena_reset(fsm->row_arena);
         const Mesh__Entry *copy = store_scan_unpack(&scan, &mesh__entry__descriptor, fsm->row_arena);
-        if (copy == NULL || !store_retention_rules_copy_expired(copy, store_retention_clock_now(fsm), ask->keep_days)) {
+        if (copy == NULL || !store_retention_rules_copy_expired(fsm, copy, ask->keep_days)) {
             break;
         }
         store_key_legacy_copy(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(scan.key));

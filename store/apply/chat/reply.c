@@ -132,7 +132,7 @@ const Mesh__Entry *store_reply_count(store_fsm *fsm, const store_chat *chat, con
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
-    bool recent = err == MESH_OK && store_cold_select_is_recent(fsm, store_retention_rules_stored_ms(first));
+    bool recent = err == MESH_OK && store_cold_select_is_recent(fsm, store_retention_rules_stored_ms(fsm, first));
     if (!recent && entry->quote->seq != entry->thread) {
         touch_quoted(fsm, chat, entry->quote->seq);
     }

@@ -27,5 +27,5 @@ void store_cold_due_offloaded(store_fsm *fsm, store_chat *chat)
     store_key_entry(&key, chat->slot, chat->id, store_cold_block_end(chat->cold_seq + REST_ENTRIES));
     mesh_arena_reset(fsm->row_arena);
     const Mesh__Entry *last = store_row_load(fsm, &key, &mesh__entry__descriptor, fsm->row_arena);
-    chat->filled_ms = last != NULL ? store_retention_rules_stored_ms(last) : 0;
+    chat->filled_ms = last != NULL ? store_retention_rules_stored_ms(fsm, last) : 0;
 }

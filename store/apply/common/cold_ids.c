@@ -135,12 +135,19 @@ static void set_item(store_fsm *fsm, store_chat *chat, uint64_t hash, const Mesh
 
 /* ---- blocks ---- */
 
-/* Returns the time in the entry's ID if the entry is punctual, and otherwise 0. */
+static bool is_close(uint64_t a_ms, uint64_t b_ms)
+{
+    return mesh_max(a_ms, b_ms) - mesh_min(a_ms, b_ms) <= STORE_COLD_IDS_PUNCTUAL_MS;
+}
+
+/* Returns the time in the entry's ID if the entry is punctual, and otherwise 0. Danger: a recall must get the same
+ * result as the offload, so this may depend only on the entry. */
 static uint64_t punctual_ms(const Mesh__Entry *entry)
 {
-    const uint64_t ms = store_id_time_ms(entry->client_msg_id), stored_ms = store_retention_rules_stored_ms(entry);
-    const uint64_t distance = mesh_max(ms, stored_ms) - mesh_min(ms, stored_ms);
-    return entry->n_attachments == 0 && distance <= STORE_COLD_IDS_PUNCTUAL_MS ? ms : 0;
+    const uint64_t ms = store_id_time_ms(entry->client_msg_id);
+    const bool is_on_time =
+        is_close(ms, store_retention_rules_id_ms(entry)) || (entry->stored_ms != 0 && is_close(ms, entry->stored_ms));
+    return entry->n_attachments == 0 && is_on_time ? ms : 0;
 }
 
 /* Like punctual_ms, but also returns 0 in a block whose entries all have their own items. */

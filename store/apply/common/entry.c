@@ -16,6 +16,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/common/search_index.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/fsm_state.h"
@@ -343,6 +344,7 @@ void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry 
 
 uint64_t store_entry_next_id(store_fsm *fsm)
 {
+    store_trusted_time_observe(fsm);
     uint64_t id = fsm->stamp << 22 | (uint64_t)(fsm->shard & 1023) << 12;
     fsm->last_id = id > fsm->last_id ? id : fsm->last_id + 1;
     return fsm->last_id;
@@ -366,6 +368,7 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     entry->seq = ++chat->head_seq;
     entry->id = store_entry_next_id(fsm);
+    entry->stored_ms = store_trusted_time_of_new(fsm, entry->id);
     bool past = entry->ts_ms != 0;
     entry->imported = past && fsm->message.imports;
     entry->ts_ms = past ? entry->ts_ms : fsm->stamp;

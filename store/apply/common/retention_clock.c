@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "mesh/log.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/model/metrics.h"
 
 uint64_t store_retention_clock_now(const store_fsm *fsm)
@@ -12,11 +13,14 @@ uint64_t store_retention_clock_now(const store_fsm *fsm)
     return fsm->retention_clock.ms != 0 ? fsm->retention_clock.ms : fsm->stamp;
 }
 
-/* Returns the time at which the clock for message expiry starts (see retention_clock.h). This is the time of the
- * shard's last message or, if there is none, of the current Raft log entry. */
+/* Returns the time at which the clock for message expiry starts (see retention_clock.h). This is the shard's
+ * trusted time, or else the time of its last message or, if there is none, of the current Raft log entry. */
 static uint64_t first_ms(const store_fsm *fsm)
 {
-    return fsm->last_id != 0 ? fsm->last_id >> 22 : fsm->stamp;
+    if (store_trusted_time_now(fsm) != 0) {
+        return store_trusted_time_now(fsm);
+    }
+    return fsm->last_id != 0 ? store_trusted_time_of_id(fsm->last_id) : fsm->stamp;
 }
 
 static void log_clock_jump(const store_fsm *fsm, uint64_t ahead_ms)
@@ -38,7 +42,8 @@ void store_apply_tick(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         c.untrusted_since_ms = c.ms;
         log_clock_jump(fsm, ahead);
     }
-    bool untrusted = jumped && c.ms - c.untrusted_since_ms < STORE_RETENTION_CLOCK_DISTRUST_MS;
+    bool would_adopt = !jumped || c.ms - c.untrusted_since_ms >= STORE_RETENTION_CLOCK_DISTRUST_MS;
+    bool untrusted = !store_trusted_time_tick(fsm, msg->tick->ran_ms, would_adopt);
     fsm->retention_clock = untrusted ? c : (store_retention_clock){ .ms = fsm->stamp };
     mesh_stats_set(fsm->stats, STORE_M_CLOCK_AHEAD_MS, untrusted ? ahead : 0);
 }

@@ -17,16 +17,6 @@
 
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_RETENTION_CLOCK_HOUR_MS UINT64_C(3600000)
-
-/* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* The largest forward jump of the leader's clock that is trusted immediately. It allows one day, plus one hour because
- * the clock is checked only hourly. */
-#define STORE_RETENTION_CLOCK_JUMP_MS (25 * STORE_RETENTION_CLOCK_HOUR_MS)
-/* How long a forward jump of more than STORE_RETENTION_CLOCK_JUMP_MS is ignored. Three days give an operator time to
- * correct the leader's clock, even over a weekend. */
-#define STORE_RETENTION_CLOCK_DISTRUST_MS (72 * STORE_RETENTION_CLOCK_HOUR_MS)
-
 /* Returns the current time for all retention decisions. */
 uint64_t store_retention_clock_now(const store_fsm *fsm);
 

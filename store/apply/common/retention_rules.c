@@ -4,6 +4,7 @@
 
 #include "mesh/num.h"
 #include "store/apply/common/retention_clock.h"
+#include "store/apply/common/trusted_time.h"
 
 #define DAY_MS (24ull * 3600 * 1000)
 
@@ -38,16 +39,26 @@ uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint3
 
 /* Takes the time from the entry's ID (see store_entry_append), because the ts_ms of an imported message is its original
  * send time. Falls back to ts_ms if the entry has no ID. */
-uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry)
+uint64_t store_retention_rules_id_ms(const Mesh__Entry *entry)
 {
-    return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
+    return entry->id != 0 ? store_trusted_time_of_id(entry->id) : entry->ts_ms;
 }
 
-bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
+uint64_t store_retention_rules_stored_ms(const store_fsm *fsm, const Mesh__Entry *entry)
 {
+    const uint64_t id_ms = store_retention_rules_id_ms(entry);
+    if (entry->stored_ms == 0) {
+        return id_ms;
+    }
+    return mesh_max(entry->stored_ms, mesh_min(fsm->trusted_time.accepted_ms, id_ms));
+}
+
+bool store_retention_rules_copy_expired(const store_fsm *fsm, const Mesh__Entry *entry, uint32_t keep_days)
+{
+    const uint64_t now_ms = store_retention_clock_now(fsm);
     uint64_t before =
         store_retention_rules_cutoff(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
-    return store_retention_rules_stored_ms(entry) + STORE_RETENTION_RULES_COPIES_DAYS * DAY_MS < before;
+    return store_retention_rules_stored_ms(fsm, entry) + STORE_RETENTION_RULES_COPIES_DAYS * DAY_MS < before;
 }
 
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat_id, uint64_t seq)
@@ -61,7 +72,7 @@ bool store_retention_rules_reference_expired(store_fsm *fsm, const Mesh__Entry *
     mesh_slot slot = mesh_id_slot(fsm->hash_key, row->chat);
     bool moved_away = !store_fsm_owns(fsm, slot) && fsm->slots[slot].move > 0;
     if (row->reference && moved_away) {
-        return store_retention_rules_stored_ms(row) + DAY_MS < store_retention_clock_now(fsm);
+        return store_retention_rules_stored_ms(fsm, row) + DAY_MS < store_retention_clock_now(fsm);
     }
     return store_retention_rules_is_expired(fsm, row->chat, row->seq);
 }

@@ -21,10 +21,12 @@ void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat 
 /* Returns the cutoff time: entries stored before it have expired. Returns 0 if nothing expires. The shorter of
  * keep_days and own_days (the chat's own period) applies. A period of 0 means no limit. */
 uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint32_t own_days);
-/* Returns the time at which the entry was stored. */
-uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry);
+/* Returns the time in the entry's ID, which never changes. */
+uint64_t store_retention_rules_id_ms(const Mesh__Entry *entry);
+/* Returns the time from which the entry's age counts. It differs from the ID's after a wrong clock (trusted_time.h). */
+uint64_t store_retention_rules_stored_ms(const store_fsm *fsm, const Mesh__Entry *entry);
 /* Returns true if a local copy of another shard's entry has expired. */
-bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days);
+bool store_retention_rules_copy_expired(const store_fsm *fsm, const Mesh__Entry *entry, uint32_t keep_days);
 
 /* Returns true if the entry was deleted by retention. This is known only for chats on this shard. */
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat, uint64_t seq);

@@ -36,6 +36,11 @@
 
 /* ---- trimming ---- */
 
+static uint64_t row_ms(const store_fsm *fsm, const Mesh__Entry *row)
+{
+    return row->stored_ms != 0 ? store_retention_rules_stored_ms(fsm, row) : row->ts_ms;
+}
+
 /* Returns true if the inbox row is older than `before`. If the row is not found, the current log entry has just written
  * it, so it is not older. */
 static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_seq, uint64_t before)
@@ -43,7 +48,7 @@ static bool row_expired(store_fsm *fsm, const store_user *user, uint64_t inbox_s
     store_key key;
     store_key_inbox(&key, user->slot, user->id, inbox_seq);
     const Mesh__Entry *row = store_row_load(fsm, &key, &mesh__entry__descriptor, fsm->arena);
-    return row != NULL && row->ts_ms < before;
+    return row != NULL && row_ms(fsm, row) < before;
 }
 
 static uint64_t expiry_cutoff(const store_fsm *fsm)
@@ -164,7 +169,7 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
     store_key_inbox(&key, user->slot, user->id, 0);
     store_kv_deleted(fsm->kv, store_key_slice(&key), (user->trimmed - trimmed) * (key.size + ROW_BYTES));
     Mesh__Entry *row = user->head > 0 && user->trimmed == user->head - 1 ? head_row(fsm, user, &key) : NULL;
-    if (row != NULL && row->ts_ms < before && store_retention_rules_has_content(row)) {
+    if (row != NULL && row_ms(fsm, row) < before && store_retention_rules_has_content(row)) {
         fsm->entry.needs_purge = true;
         tombstone_head(fsm, &key, row);
     }

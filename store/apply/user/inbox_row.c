@@ -2,12 +2,14 @@
  * row references. */
 #include "store/apply/user/inbox_row.h"
 
+#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/retention_rules.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/user/erase_names.h"
 
 /* ---- writing ---- */
@@ -19,6 +21,11 @@ static Mesh__Entry reference_to(store_fsm *fsm, const Mesh__Entry *entry)
     row.seq = entry->seq;
     row.id = entry->id;
     row.ts_ms = entry->ts_ms;
+    if (entry->stored_ms != 0) {
+        /* This shard may already trust a later time than the chat's. */
+        const uint64_t now = store_trusted_time_now(fsm);
+        row.stored_ms = mesh_max(entry->stored_ms, now != 0 ? now : fsm->stamp);
+    }
     row.kind = entry->kind;
     row.sender = entry->sender;
     row.count = entry->count;

@@ -2,6 +2,7 @@
 #include "mesh/msg/content_check.h"
 #include "store/apply/chat/cold_select.h"
 #include "store/apply/chat/stream.h"
+#include "store/core/core_state.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/webhooks.h"
 
@@ -34,10 +35,10 @@ TEST(abandoned_stream_is_interrupted_and_only_then_offloaded)
     ASSERT_KIND(change_stream(r, "ann", start, 1, "kept"), DONE);
     skip_ms(r, STORE_STREAM_IDLE_MS - 1000);
     ASSERT_STATE(r, start, OPEN);
-    assert_true(store_cold_select_idle_since(fetch(r, start)) == UINT64_MAX);
+    assert_true(store_cold_select_idle_since(r->core->fsm, fetch(r, start)) == UINT64_MAX);
     skip_ms(r, 2000);
     ASSERT_STATE(r, start, INTERRUPTED);
-    assert_true(store_cold_select_idle_since(fetch(r, start)) < UINT64_MAX);
+    assert_true(store_cold_select_idle_since(r->core->fsm, fetch(r, start)) < UINT64_MAX);
     assert_int_equal(change_count_rows_with(r, "kept"), 1);
     assert_int_equal(fixture_rows(r, "A"), 0);
     fixture_destroy(r);
