@@ -7,7 +7,7 @@ export const BUDGETS = {
   docs: 4_500,
   'docs/guides': 34_000,
   'docs/clients': 20_500,
-  'docs/operations': 39_800,
+  'docs/operations': 40_000,
   'docs/reference': 40_200,
   'docs/internals': 33_000,
 };
