@@ -123,6 +123,23 @@ test('a failing token function is retried, and it and an unknown chat are report
   assert.deepEqual(await run(() => [errors.length, errors[0].message]), [2, 'backend is down']);
 });
 
+test('a chat whose lookup fails temporarily is requested again', async () => {
+  await run(() => void add('a', { token: tokens.abe, peer: 'abe' }));
+  await page.locator('#a #text').waitFor();
+  await run(() => {
+    const element = document.getElementById('a');
+    const { client } = element;
+    client.createDirect = () => {
+      delete client.createDirect;
+      return Promise.reject({ name: 'busy', code: 401 });
+    };
+    element.addEventListener('parley-error', ({ detail }) => (window.failure = detail.error.name));
+    element.peer = 'latecomer';
+  });
+  await see('#a #frame', /latecomer/);
+  assert.equal(await run(() => failure), 'busy');
+});
+
 test('the same user ID in another tenant has its own client, chats and drafts', async () => {
   await run(() => void add('a', { token: tokens.abe, peer: 'abe' }));
   await page.fill('#a #text', 'a private note');

@@ -220,3 +220,13 @@ test('a tab takes the new token that was stored before its old one was refused',
   await online(page, 'Fay');
   await context.close();
 });
+
+test('the password form appears once the server responds', async (t) => {
+  const page = await browser.newPage({ serviceWorkers: 'block' });
+  t.after(() => page.close());
+  await page.route('**/v1/about', (route) => route.abort());
+  await page.goto(base);
+  await page.locator('#token').waitFor();
+  await page.unroute('**/v1/about');
+  await page.locator('#password').waitFor();
+});
