@@ -7,7 +7,6 @@ import { html, nothing, render } from './lit.js';
 import { url } from './login_storage.js';
 import { signOn } from './sign_on.js';
 import { learnUser, userOf } from './token_user.js';
-import { errorMessage } from '../client/view/format.js';
 import { model } from './model.js';
 import { USER_ID } from '../client/view/names.js';
 import { limitTo } from './text.js';
