@@ -185,7 +185,7 @@ async function retryOptions() {
     await new Promise((done) => setTimeout(done, OPTIONS_RETRY_MS));
     const options = await fetchLoginOptions();
     if (model.dom.byId('login').hidden || model.dom.byId('token')?.value !== '') return;
-    ({ accounts, signUp } = options);
+    ({ accounts, signUp, loginUrl } = options);
     draw();
     showInvitation();
   }
