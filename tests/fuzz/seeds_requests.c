@@ -127,6 +127,15 @@ static const request scenarios[] = {
     { USER, "read.all", "" },
     { BACKEND, "chat.leave", "'as':'bob','chat':'g','client_msg_id':'v'" },
     { 0 },
+    { USER, "send", "'chat':'g','client_msg_id':'p','body':'poll','poll':{'options':2,'until_ms':4102444800000}" },
+    { USER, "message.react", "'chat':'g','client_msg_id':'a','seq':4,'reaction':'1\\u20e3'" },
+    { USER, "message.react", "'chat':'g','client_msg_id':'b','seq':4,'reaction':'2\\u20e3'" },
+    { USER, "message.edit", "'chat':'g','client_msg_id':'c','seq':4,'body':'other'" },
+    { USER, "chat.rules", "'chat':'g','client_msg_id':'d','join':'anyone','listed':'on'" },
+    { USER, "chat.browse", "" },
+    { USER, "chat.browse", "'prefix':'g'" },
+    { USER, "chat.rules", "'chat':'g','client_msg_id':'e','join':'members'" },
+    { 0 },
 };
 
 /* ---- encodings ---- */

@@ -1,7 +1,7 @@
 /* The workload for runs that are checked against the reference model (tests/simulator/model.h). Up to 12 users edit,
- * delete, quote, forward and pin messages in a few chats, talk in threads, and leave and rejoin groups. In addition to
- * the faults of faults.c, nodes stall while an edit is in flight. Slots also move, so that a group and its members are
- * sometimes on the same shard and sometimes not. */
+ * delete, quote, forward and pin messages in a few chats, vote in polls, talk in threads, and list, leave and rejoin
+ * groups. In addition to the faults of faults.c, nodes stall while an edit is in flight. Slots also move, so that a
+ * group and its members are sometimes on the same shard and sometimes not. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
@@ -81,11 +81,59 @@ static sim_client *author_of(const plan *p, const Client__Message *message)
 
 /* ---- requests ---- */
 
+static void act_poll(plan *p, sim_client *c, const char *chat)
+{
+    static const uint64_t ends_ms[] = { 0, 0, MODEL_POLL_ENDED_MS, 1000 * MODEL_POLL_ENDED_MS };
+    char id[32];
+    Client__Poll poll = CLIENT__POLL__INIT;
+    Client__Send send = CLIENT__SEND__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    poll.options = 2 + plan_pick(p, 2);
+    poll.choices = plan_pick(p, 3);
+    poll.until_ms = ends_ms[plan_pick(p, 4)];
+    send.chat = (char *)chat;
+    send.body = new_text(p);
+    send.poll = &poll;
+    snprintf(id, sizeof id, "poll%u", p->texts);
+    send.client_msg_id = id;
+    request.body_case = CLIENT__REQUEST__BODY_SEND;
+    request.send = &send;
+    sim_ask(c, &request, true);
+}
+
+/* Sends several votes at once, which compete for the user's choices. */
+static void act_vote(plan *p, sim_client *c, const Client__Message *message)
+{
+    for (int i = 0; i < 4; i++) {
+        sim_change change = plan_pick(p, 4) ? SIM_REACT : SIM_REACT_OFF;
+        sim_change_message(c, change, message->chat, message->seq, sim_model_reactions[plan_pick(p, MODEL_REACTIONS)]);
+    }
+}
+
+/* Opens and lists a group, or sets any combination of these two rules. */
+static void act_listing(const workload *w)
+{
+    plan *p = w->p;
+    char id[32];
+    unsigned group = plan_pick(p, w->groups);
+    bool lists = plan_pick(p, 2);
+    Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    snprintf(id, sizeof id, "rules%u", ++p->texts);
+    rules.chat = (char *)w->group[group];
+    rules.client_msg_id = id;
+    rules.join = lists ? CLIENT__ACCESS__ACCESS_ANYONE : (Client__Access)plan_pick(p, 3);
+    rules.listed = lists ? CLIENT__SWITCH__SWITCH_ON : (Client__Switch)plan_pick(p, 3);
+    request.body_case = CLIENT__REQUEST__BODY_CHAT_RULES;
+    request.chat_rules = &rules;
+    sim_ask(w->owner[group], &request, true);
+}
+
 static void act_send(const workload *w)
 {
     plan *p = w->p;
     sim_client *c = plan_client(p);
-    unsigned group = plan_pick(p, w->groups), n = plan_pick(p, 12);
+    unsigned group = plan_pick(p, w->groups), n = plan_pick(p, 14);
     if (n == 0) {
         sim_send(c, other_client(p, c)->user, new_text(p));
     } else if (n == 1) {
@@ -95,6 +143,8 @@ static void act_send(const workload *w)
         sim_mention(c, w->group[group], user, new_text(p));
     } else if (n < 8) {
         sim_post_silent(c, w->group[group], new_text(p));
+    } else if (n < 10) {
+        act_poll(p, c, w->group[group]);
     } else {
         sim_post(c, w->group[group], new_text(p));
     }
@@ -147,7 +197,9 @@ static void act_on_message(const workload *w, sim_client *c, const Client__Messa
     plan *p = w->p;
     const char *chat = message->chat;
     unsigned n = plan_pick(p, 20);
-    if (n < 5) {
+    if (message->poll && plan_pick(p, 2)) {
+        act_vote(p, c, message);
+    } else if (n < 5) {
         act_edit(p, message);
     } else if (n < 7) {
         sim_change_message(n == 5 ? author_of(p, message) : owner_or(w, chat, c), SIM_DELETE, chat, message->seq, "");
@@ -335,6 +387,8 @@ static void step(const workload *w)
         plan_backend_patch(p, owner_or(w, message->chat, c), message->chat, 0);
     } else if (n >= 91) {
         plan_backend_patch(p, author_of(p, message), message->chat, message->seq);
+    } else if (n >= 86) {
+        act_listing(w);
     } else {
         act_on_message(w, c, message);
     }

@@ -326,6 +326,61 @@ TEST(lists_do_not_read_the_disk_on_the_loop_before_or_after_finalize)
     end(&s);
 }
 
+/* ---- the room directory ---- */
+
+static void list_group(sim *s, unsigned tenant, unsigned number)
+{
+    mesh_qid chat = id_of(tenant, "g:", number), owner = id_of(tenant, "user", number * MEMBERS);
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.join = MESH__ACCESS__ACCESS_ANYONE;
+    rules.listed = MESH__SWITCH__SWITCH_ON;
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
+    msg.key = edit.chat = chat.s;
+    edit.user = owner.s;
+    edit.client_msg_id = (char *)"list";
+    edit.op = MESH__EDIT_OP__EDIT_RULES;
+    edit.rules = &rules;
+    const uint32_t shard = sim_shard(s, chat.s);
+    store_leader_log(leader_of(s, shard), &msg);
+    sim_node_wake(sim_node_find(s, sim_leader(s, shard)), s->now);
+}
+
+/* Returns a finalized cluster in which each tenant has listed the first two of its five groups. */
+static sim *with_listed_groups(unsigned shards, unsigned replicas, uint64_t seed)
+{
+    sim *s = upgraded(shards, replicas, seed);
+    create_groups(s, 0, 5);
+    sim_finalize(s, 0);
+    sim_run(s, 15000);
+    for (unsigned tenant = 0; tenant < TENANTS; tenant++) {
+        list_group(s, tenant, 0);
+        list_group(s, tenant, 1);
+    }
+    sim_run(s, 15000);
+    return s;
+}
+
+TEST(browsing_visits_only_the_listed_chats_of_its_tenant_after_a_slot_move)
+{
+    sim *s = with_listed_groups(SHARDS, 3, 11280);
+    move_with_failover(s, id_of(1, "g:", 0));
+    assert_int_equal(check_index(s, 5 * MEMBERS, 5), 0);
+    const listing rooms = list(s, scan_of("org-1/", MESH__SCAN_TARGET__SCAN_LISTED), AS_STORED);
+    assert_int_equal(rooms.items, 2);
+    assert_non_null(strstr(rooms.ids, "org-1/g:000"));
+    assert_int_equal(rooms.visits, 4); /* each room, and the end of its slot */
+    end(&s);
+}
+
+TEST(browsing_does_not_read_the_disk_on_the_loop)
+{
+    sim *s = with_listed_groups(1, 1, 11281);
+    sim_disk_speed_at(s, NULL, (sim_disk_speed){ .read_us = 1000, .warms_range_end = true });
+    assert_int_equal(list(s, scan_of("org-1/", MESH__SCAN_TARGET__SCAN_LISTED), FROM_DISK).items, 2);
+    end(&s);
+}
+
 /* ---- bans ---- */
 
 static void ban_users(sim *s, unsigned tenant, unsigned count)

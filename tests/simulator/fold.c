@@ -164,6 +164,7 @@ static void drop_text(Client__Message *m)
     m->n_mentions = 0;
     m->mention_all = false;
     m->forwarded = NULL;
+    m->poll = NULL;
     m->edited_ms = 0;
     m->stream = CLIENT__STREAM_STATE__STREAM_STATE_NONE;
     m->deleted = m->hidden = false;

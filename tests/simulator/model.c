@@ -9,7 +9,8 @@
 #include "mesh/num.h"
 #include "tests/simulator/impl.h"
 
-const char *const sim_model_reactions[MODEL_REACTIONS] = { "+1", "ha", "\xf0\x9f\x98\x80" };
+/* These are also the first three options of a poll. */
+const char *const sim_model_reactions[MODEL_REACTIONS] = { "1\ufe0f\u20e3", "2\ufe0f\u20e3", "3\ufe0f\u20e3" };
 
 static size_t user_index(const model *m, const char *name)
 {
@@ -60,6 +61,8 @@ static const char *client_msg_id(const Client__Request *r)
         return r->chat_create->client_msg_id;
     case CLIENT__REQUEST__BODY_CHAT_UPDATE:
         return r->chat_update->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_RULES:
+        return r->chat_rules->client_msg_id;
     case CLIENT__REQUEST__BODY_CHAT_ADD:
         return r->chat_add->client_msg_id;
     case CLIENT__REQUEST__BODY_CHAT_REMOVE:
@@ -182,6 +185,7 @@ static void replay_send(const model *m, model_chat *chat, uint64_t seq, const Cl
     e->mentions = sim_model_users(m, send->mentions, send->n_mentions) & chat->members;
     e->mention_all = send->mention_all;
     e->silent = send->silent;
+    e->poll = sim_model_poll(send->poll);
     e->thread_only = send->thread_only;
     e->reply_to = send->reply_to;
     if (e->reply_to) {
@@ -244,6 +248,9 @@ static void replay(const model *m, model_chat *chat, uint64_t seq)
     case CLIENT__REQUEST__BODY_CHAT_UPDATE:
         sim_model_replay_patch(m, &chat->metadata, r->chat_update->metadata_patch, r->chat_update->if_metadata);
         break;
+    case CLIENT__REQUEST__BODY_CHAT_RULES:
+        sim_model_replay_rules(m, chat, r->chat_rules);
+        break;
     case CLIENT__REQUEST__BODY_CHAT_ADD:
         join(chat, seq, sim_model_users(m, r->chat_add->members, r->chat_add->n_members));
         break;
@@ -260,6 +267,7 @@ static void replay(const model *m, model_chat *chat, uint64_t seq)
         break;
     default:
         replay_change(m, chat, seq, r);
+        sim_model_check_poll_rule(m, chat, seq);
     }
     e->audience = before | chat->members;
     for (size_t user = 0; user < m->n_users; user++) {
@@ -475,6 +483,7 @@ model_view sim_model_view(const model_chat *chat, size_t user, uint64_t seq)
     view.edited = e->edited_seq != 0 && !chat->entries[e->edited_seq].ends;
     view.stream = e->stream;
     view.silent = e->silent;
+    view.poll = e->poll;
     if (has_text(chat, user, e)) {
         view.text = e->text;
         view.metadata = e->metadata;

@@ -8,6 +8,7 @@
  * - Only owners stream, one piece at a time. Streamed messages are not forwarded, and all streams end before the check.
  * - Metadata has the first MODEL_KEYS letters as keys, and digits as values. Only patches set it.
  * - Only chat.create sets a timer, and all timers run out before the check.
+ * - A poll ends at MODEL_POLL_ENDED_MS, or not during the run. chat.rules sets only `join` and `listed`.
  * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
  *   They may unfollow any message.
  * - Owners stay in their groups, and users neither leave direct chats nor block each other.
@@ -40,6 +41,7 @@
 #define MODEL_USERS 16
 #define MODEL_REACTIONS 3
 #define MODEL_KEYS 2
+#define MODEL_POLL_ENDED_MS UINT64_C(100000000000) /* in 1973 */
 #define MODEL_TAG "[text "
 
 extern const char *const sim_model_reactions[MODEL_REACTIONS];
@@ -63,6 +65,11 @@ typedef struct model_metadata {
     char values[MODEL_KEYS]; /* 0 if absent */
 } model_metadata;
 
+typedef struct model_poll { /* all zeros if the message is not a poll */
+    uint32_t options, choices;
+    uint64_t until_ms;
+} model_poll;
+
 typedef struct model_entry {
     const sim_op *op; /* the request that created the entry */
     size_t sender;
@@ -77,6 +84,7 @@ typedef struct model_entry {
     uint64_t deleted_seq;
     Client__StreamState stream;
     model_metadata metadata;
+    model_poll poll;
     bool pinned, mention_all, silent, thread_only;
     model_users mentions, hidden, reacted[MODEL_REACTIONS];
     model_users hidden_outside; /* former members who deleted the message for themselves, which creates no entry */
@@ -90,7 +98,7 @@ typedef struct model_entry {
 
 typedef struct model_chat {
     const char *id;
-    bool from_join;
+    bool from_join, open, listed;
     uint32_t disappear_s;
     model_metadata metadata;
     model_entry *entries; /* indexed by seq; entries[0] is unused */
@@ -114,6 +122,7 @@ typedef struct model_view { /* one message as one user sees it */
     const char *text, *quote;
     Client__StreamState stream;
     model_metadata metadata;
+    model_poll poll;
     bool edited, silent, thread_only, deleted, pinned, mention_all, quote_deleted;
     model_users mentions;
     uint64_t reply_to;
@@ -149,6 +158,15 @@ model_metadata sim_model_patched(model_metadata metadata, const char *patch);
 bool sim_model_same_metadata(model_metadata a, model_metadata b);
 /* Applies a patch that was stored, and reports a violation if its condition did not hold. */
 void sim_model_replay_patch(const model *m, model_metadata *metadata, const char *patch, const char *expected);
+
+/* model_polls.c */
+model_poll sim_model_poll(const Client__Poll *poll); /* `poll` may be NULL */
+/* Reports a violation if the change `seq`, which was just replayed, breaks the rule of a poll. */
+void sim_model_check_poll_rule(const model *m, const model_chat *chat, uint64_t seq);
+
+/* model_directory.c */
+void sim_model_replay_rules(const model *m, model_chat *chat, const Client__ChatRules *rules);
+void sim_model_check_directory(const model *m); /* compares the pages of chat.browse */
 
 /* model_messages.c */
 void sim_model_check_inbox(const model *m, size_t user, const sim_client *c);

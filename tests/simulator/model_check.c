@@ -173,6 +173,7 @@ void sim_model_check(sim *s)
         }
         sim_cold_offload_all(s);
         check_new_devices(&m);
+        sim_model_check_directory(&m);
         sim_cold_recall_all(s); /* lets the offline devices read their whole inboxes */
         check_offline_devices(&m);
         sim_model_check_reading_everything(&m);

@@ -17,6 +17,7 @@ static model_view view_of(const model *m, const Client__Message *message)
                         .quote = message->quote ? message->quote->body : "",
                         .edited = message->edited_ms != 0,
                         .stream = message->stream,
+                        .poll = sim_model_poll(message->poll),
                         .silent = message->silent && !message->deleted,
                         /* The model does not track which version a forward copied. */
                         .metadata = sim_model_metadata(message->forwarded ? "" : message->metadata),
@@ -48,6 +49,7 @@ static void compare(const sim_client *c, const char *chat, uint64_t seq, const m
         { "silent flag", is->silent != due->silent },
         { "metadata", !sim_model_same_metadata(is->metadata, due->metadata) },
         { "stream state", is->stream != due->stream },
+        { "poll", memcmp(&is->poll, &due->poll, sizeof is->poll) != 0 },
         { "mentions", is->mentions != due->mentions || is->mention_all != due->mention_all },
         { "quote", is->reply_to != due->reply_to || is->quote_deleted != due->quote_deleted ||
                        strncmp(is->quote, due->quote, QUOTE_BYTES) != 0 },

@@ -38,6 +38,23 @@ EDGE_TEST(edge_without_a_ring_asks_for_a_retry)
     assert_error(w, id, 7, FAULT_UNAVAILABLE);
 }
 
+EDGE_TEST(polls_and_the_room_directory_are_rejected_before_finalize)
+{
+    static const char *const requests[] = {
+        "{\"type\":\"send\",\"id\":7,\"chat\":\"g\",\"client_msg_id\":\"a\",\"body\":\"?\",\"poll\":{\"options\":2}}",
+        "{\"type\":\"chat.rules\",\"id\":7,\"chat\":\"g\",\"client_msg_id\":\"b\",\"listed\":\"off\"}",
+        "{\"type\":\"chat.browse\",\"id\":7}",
+    };
+    world *w = *state;
+    edge_lower_level(w, STORE_GROUP_LEVEL_V1_3);
+    edge_session_id id = login(w);
+    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
+        send_json(w, id, requests[i]);
+        assert_error(w, id, 7, FAULT_UNSUPPORTED);
+        assert_mesh_idle(w);
+    }
+}
+
 static const char *greet_as_guest(world *w)
 {
     char *token = edge_jwt_issue(world_key, "gil", NULL, NULL, w->now.wall, 60, EDGE_JWT_AS_GUEST);
