@@ -109,11 +109,26 @@ static void apply_requests(const model *m, const model_chat *chat, size_t user, 
     }
 }
 
+/* Clearing a chat reads the replies up to the bound. The position is the last of them or, if a later reply existed by
+ * then, a bound. The acks do not show which, so the model accepts the connected device's position between the two. */
+static void apply_clear(const model *m, const model_chat *chat, size_t user, uint64_t root, Client__ThreadState *due)
+{
+    for (uint64_t seq = root + 1; seq <= chat->cleared[user]; seq++) {
+        if (is_counted(chat, seq, root)) {
+            due->read_seq = mesh_max(due->read_seq, seq);
+        }
+    }
+    const uint64_t shown = sim_thread(m->connected[user], chat->id, root)->read_seq;
+    if (shown <= chat->cleared[user]) {
+        due->read_seq = mesh_max(due->read_seq, shown);
+    }
+}
+
 static Client__ThreadState thread_due(const model *m, const model_chat *chat, size_t user, uint64_t root)
 {
     Client__ThreadState due = follow_by_replies(m, chat, user, root);
     apply_requests(m, chat, user, root, &due);
-    due.read_seq = mesh_max(due.read_seq, chat->cleared[user]);
+    apply_clear(m, chat, user, root, &due);
     if (!due.following || !(chat->members & MODEL_BIT(user)) || due.last_seq <= chat->cleared[user]) {
         return (Client__ThreadState)CLIENT__THREAD_STATE__INIT;
     }
