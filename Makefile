@@ -285,7 +285,7 @@ QUICK_LINT := clang-format shellcheck layout docs biome
 # The goal `all` would build the web app after the binary, which is linked last, and leave the other cores idle.
 check-readme:
 	+$(TEST_MAKE) page $(TEST_B)/parley build-unit
-	SDKS= LINT_STEPS='$(QUICK_LINT)' $(RUN) $(TEST_B) $(CHECK_LINT) readme unit
+	SDKS= LINT_STEPS='$(QUICK_LINT)' BACKGROUND_NICE=5 $(RUN) $(TEST_B) $(CHECK_LINT) readme unit
 
 check: check-build
 	SDKS= $(RUN) $(TEST_B) $(CHECK_LINT) background:simulation all unit random corpus

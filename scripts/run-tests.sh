@@ -25,6 +25,7 @@
 # OPTIONAL_SETUP        a command that builds what only that stage needs
 # LEFT_OUT              text for the summary about what this run omits
 # LINT_STEPS            arguments of lint.sh
+# BACKGROUND_NICE       nice value of the background stages; without it, they run only while a core is idle
 # UNIT_SKIP             names of unit test programs to skip
 # VALGRIND_TESTS        names of the unit test programs for the valgrind stage
 # RANDOM_SECONDS (15)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
@@ -249,8 +250,10 @@ print_costs() {
 # priority alongside later stages. A process's priority counts only within its session, so that of the session is lowered
 # too. Without root, the kernel accepts only ten such changes per second.
 start_in_background() { # HANDLER NAME COMMAND…
-    local lower='for _ in 1 2 3 4 5; do echo 19 2>/dev/null >/proc/self/autogroup && break; sleep 0.11; done; exec "$@"'
-    start_job 1 "$1" "$2" 7200 env IN_BACKGROUND=1 sh -c "$lower" sh chrt --idle 0 "${@:3}"
+    local renice="echo ${BACKGROUND_NICE:-19} 2>/dev/null >/proc/self/autogroup" priority=(chrt --idle 0)
+    local lower="for _ in 1 2 3 4 5; do $renice && break; sleep 0.11; done; exec \"\$@\""
+    [ -z "${BACKGROUND_NICE:-}" ] || priority=(nice -n "$BACKGROUND_NICE")
+    start_job 1 "$1" "$2" 7200 env IN_BACKGROUND=1 sh -c "$lower" sh "${priority[@]}" "${@:3}"
     background=$((background + 1))
     echo "  running in the background"
 }

@@ -130,6 +130,18 @@ test('a job has its own session, and a background stage has one session with the
   if (c[1]) assert.match(c[1], / nice 19$/); // unless the kernel has no autogroups
 });
 
+test('BACKGROUND_NICE gives a background stage a share of a busy machine', (t) => {
+  const tree = new Tree(t);
+  tree.env = { BACKGROUND_NICE: '5' };
+  const describe = (name) => `{ cut -d ' ' -f 41 /proc/$$/stat; cat /proc/$$/autogroup; } >${name}`;
+  tree.program('unit', 'test_a', describe('a'));
+  tree.program('simulation', 'test_b', describe('b'));
+  assert.equal(tree.run('background:simulation', 'unit').summary, '2 passed, 0 failed');
+  const [[normal], [policy, group]] = ['a', 'b'].map((name) => readFileSync(tree.path(name), 'utf8').split('\n'));
+  assert.equal(policy, normal);
+  if (group) assert.match(group, / nice 5$/);
+});
+
 const HANGS = [
   ["test('first', () => {}); test('waits', () => new Promise(() => setInterval(() => {}, 100)));", 'in "waits"'],
   ["test('outer', (t) => t.test('blocks', block));", 'in "outer", "blocks"'],
