@@ -125,6 +125,7 @@ test("above a phone's keyboard, the bars give their room to the messages", async
   const bars = (state) =>
     Promise.all(['#topic', '#pinned', '.thread-bar'].map((bar) => phone.locator(bar).waitFor({ state })));
   await bars('visible');
+  await phone.locator('.listing').waitFor();
   await phone.tap('#text');
   await bars('hidden');
   const { height } = await phone.locator('#messages').boundingBox();

@@ -32,6 +32,7 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
     'Copy link',
     'Forward…',
     'Mark as unread from here',
+    'View profile',
     'Report…',
   ]);
   await bob.keyboard.press('Escape');

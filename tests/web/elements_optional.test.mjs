@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { count, lib, page, run, see } from './host_page.mjs';
+import { shoot } from './shots.mjs';
 
 const turnOn = (id, name) => page.$eval(id, (element, one) => element.setAttribute(one, ''), name);
 const item = (name) => page.getByRole('menuitem', { name, exact: true });
@@ -64,4 +65,56 @@ test("a list marks the draft in another element's thread", async () => {
   await see('#list .draft-sign');
   await page.fill('#thread-text', '');
   await page.locator('#list .draft-sign').waitFor({ state: 'detached' });
+});
+
+test('"Delete chat for me" needs its attribute, and empties a chat that stays open', async () => {
+  await run(async () => {
+    const chat = await group('Past');
+    add('list', { client: own }, 'parley-chat-list');
+    add('chat', { client: own, chat });
+  });
+  await see('.body', 'in Past');
+  const row = page.locator('[part=chat]', { hasText: 'Past' });
+  await pickOptional('#list', 'clear-chat', row, 'Delete chat for me…');
+  await lib.confirm(page);
+  for (const gone of [row, page.locator('.bubble')]) await gone.waitFor({ state: 'detached' });
+});
+
+test('creating a poll needs the attribute, and without it, voting follows the action `react`', async () => {
+  await run(async () => {
+    const chat = await group('Votes', { body: 'Tea?\n1️⃣ Yes\n2️⃣ No', poll: { options: 2 } });
+    add('chat', { client: own, chat, actions: () => [] });
+    add('plain', { client: own, chat }).setAttribute('no-reactions', '');
+  });
+  await see('#chat .poll [aria-disabled=true]', 'Yes');
+  await see('#plain .body', '2️⃣ No');
+  assert.equal(await count('#new-poll, #plain .poll'), 0);
+  await turnOn('#chat', 'polls');
+  await page.getByRole('checkbox', { name: 'Yes' }).click();
+  await see('.poll [aria-checked=true]', '100%');
+  await page.click('#new-poll');
+  await page.getByRole('textbox', { name: 'Option 2' }).waitFor();
+  await shoot(page, 'element-poll');
+});
+
+test('the directory and the switch that lists a room need their attribute', async () => {
+  await run(async () => {
+    const { chat } = await peer.createGroup('Lobby', []);
+    add('list', { client: own }, 'parley-chat-list').setAttribute('for', 'chat');
+    add('owner', { client: peer, chat });
+    add('chat', { client: own });
+  });
+  await page.click('#about-group');
+  await see('#leave');
+  assert.equal(await count('#listed, #browse-rooms'), 0);
+  for (const id of ['#owner', '#list']) await turnOn(id, 'directory');
+  await page.click('#listed');
+  await page.click('#panel-close');
+  await see('.event', 'listed in the directory');
+  await page.click('#browse-rooms');
+  await see('.rooms li', 'Lobby');
+  await shoot(page, 'element-directory');
+  await page.click('.rooms li button');
+  await lib.confirm(page);
+  await see('#chat #chat-title', 'Lobby');
 });

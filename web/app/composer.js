@@ -12,6 +12,7 @@ import { html, live, nothing } from './lit.js';
 import { isRemoved } from './menus.js';
 import { isWide, openPanel } from './open.js';
 import { postingRestriction } from './people.js';
+import { pollButton } from './polls/start.js';
 import { isEditable } from '../client/view/roles.js';
 import { keepScroll } from './scroll.js';
 import { showError, showToast } from './text.js';
@@ -356,7 +357,7 @@ export function composer(model, chat) {
       <textarea id="text" part="input" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId(model) ?? nothing} dir="auto"
         .value=${live(text)} @input=${(/** @type {Event} */ e) => typed(model, chat, e)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(model, chat, e)} @blur=${() => closeSuggestions(model)}
         @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(model, chat.id, e)}></textarea><slot name="composer-actions"></slot>
-      ${model.has('emoji') ? emojiButton(model) : nothing}${voiceButton(model, chat.id)}
+      ${model.has('emoji') ? emojiButton(model) : nothing}${pollButton(model)}${voiceButton(model, chat.id)}
       <button type="submit" part="send" aria-label=${t.send} aria-disabled=${(secondsLeft(model, chat) > 0 && !model.edits.has(chat.id)) || nothing}>${icon('send-horizontal')}</button>
     </form>`;
 }

@@ -38,6 +38,7 @@ const STYLES = `
 .panel .danger { color: var(--bad); }
 .panel .row { display: flex; align-items: center; justify-content: space-between; gap: .6rem; min-height: 44px; }
 .panel select { font: inherit; font-size: .9rem; color: inherit; background: var(--paper); border: 1px solid var(--line); border-radius: 10px; min-height: 40px; max-width: 10rem; padding: 0 .5rem; }
+.panel [role=switch] { flex: none; width: 1.25rem; height: 1.25rem; accent-color: var(--strong); }
 .entries .who { min-width: 0; display: grid; }
 .entries .state { white-space: normal; }
 .entries .row + .row { margin-top: .3rem; }
@@ -105,10 +106,11 @@ function head(model, chat) {
   const canRename = chat.kind === 'group' && isPermitted(chat, 'rename');
   const isMuted = chat.mutedUntilMs > Date.now();
   return html`<section class="face">${avatarOf(model, chat)}<h3 id="group-name" dir="auto">${name}</h3>${model.isEmbedded ? nothing : topicNotes(chat)}
-    <div class="actions">
-      <button class="plain" type="button" ?hidden=${!canRename} @click=${(/** @type {Event} */ e) => rename(model, chat, at(e))}>${t.rename}</button>
+    <div class="actions" ?hidden=${!canRename}>
+      <button class="plain" type="button" @click=${(/** @type {Event} */ e) => rename(model, chat, at(e))}>${t.rename}</button>
       ${model.isEmbedded ? nothing : topicButton(model, chat)}
-      <button class="plain" type="button" aria-haspopup="menu" ?hidden=${!canRename || !uploadsEnabled(model)} @click=${(/** @type {Event} */ e) => openPicture(model, chat, at(e))}>${t.changePicture}</button>
+      <button class="plain" type="button" aria-haspopup="menu" ?hidden=${!uploadsEnabled(model)} @click=${(/** @type {Event} */ e) => openPicture(model, chat, at(e))}>${t.changePicture}</button>
+    </div><div class="actions">
       <button class="plain" type="button" aria-haspopup="menu" ?hidden=${isRemoved(model, 'mute', chat)} @click=${(/** @type {Event} */ e) => openMenu(model, { at: at(e), title: t.notifications }, muteItems(model, chat))}>${isMuted ? t.isMuted : t.mute}</button>
       <button class="plain" type="button" ?hidden=${!model.has('search') || isRemoved(model, 'search', chat)} @click=${() => openSearch(model, true)}>${t.search}</button>
     </div></section>`;

@@ -5,6 +5,7 @@ import { guard, html, nothing, repeat } from './lit.js';
 import { nowPlaying } from './media/players.js';
 import { Memo } from './memo.js';
 import { openChat } from './open.js';
+import { browseRooms, hasDirectory } from './rooms/start.js';
 import { RowWindow } from './row_window.js';
 import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
@@ -197,17 +198,26 @@ function rowList(model) {
 const noChats = (/** @type {Model} */ model) =>
   html`<slot name="empty"><p class="no-chats"><b>${t.noChats}</b><br>${model.isEmbedded || !model.canCreateChats ? '' : t.noChatsHow}</p></slot>`;
 
+/** In the web app, the menu for new chats has this item, if the user has that menu. @param {Model} model */
+const directoryButton = (model) =>
+  hasDirectory(model) && (model.isEmbedded || !model.canCreateChats)
+    ? html`<button id="browse-rooms" class="archived" type="button" aria-haspopup="dialog" @click=${() => browseRooms(model)}>${icon('compass')} ${t.browseRooms}</button>`
+    : nothing;
+
 /** @param {Model} model */
 export function chatList(model) {
   const state = model.state(State);
   const { chats, pending } = model.client;
   const sending = pending.flatMap(({ type, fields, error }) => (type === 'send' ? [fields.chat, !error] : [])).join();
-  const { total, archived, unread } = state.selection.get([chats, sending, model.openId], () => select(model));
+  const replied = unreadThreads(model)
+    .map(({ chat }) => chat)
+    .join();
+  const { total, archived, unread } = state.selection.get([chats, sending, replied, model.openId], () => select(model));
   state.showsThreads &&= model.hasThreads && total > 0;
   const { showsArchived, showsUnread, showsThreads, shown } = state;
   const chatRows =
     () => html`${total > 0 && showsUnread && shown.length === 0 ? html`<p class="no-chats" role="status">${t.noUnread}</p>` : nothing}${rowList(model)}
     <button id="archived" class="archived" type="button" ?hidden=${archived === 0} @click=${() => setView(model, { showsArchived: !showsArchived })}>${icon(showsArchived ? 'arrow-left' : 'archive')} ${showsArchived ? t.allChats : t.archivedChats(archived)}</button>`;
   return html`${model.openId ? nothing : nowPlaying(model)}${total > 0 ? filters(model, unread) : model.isListed ? noChats(model) : nothing}
-    ${showsThreads ? (threadViews(model)?.threadList(model) ?? missingPart(model, threadModule)) : chatRows()}`;
+    ${showsThreads ? (threadViews(model)?.threadList(model) ?? missingPart(model, threadModule)) : chatRows()}${directoryButton(model)}`;
 }

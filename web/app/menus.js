@@ -9,11 +9,12 @@ import { canSetRetention, openRetentionMenu } from './retention.js';
 import { html } from './lit.js';
 import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
-import { openProfile, peopleItems } from './people.js';
-import { closeIfForMessage, openConfirm, openList, openMenu, openPrompt } from './popup.js';
+import { clearItem, openProfile, peopleItems } from './people.js';
+import { pollViews } from './polls/start.js';
+import { closeIfForMessage, openConfirm, openMenu, openPrompt } from './popup.js';
 import { isPermitted } from '../client/view/roles.js';
-import { showError, showToast } from './text.js';
-import { hasReactors, moreReactionsItem, showReactors } from './text/reactions.js';
+import { loadPart, showError, showToast } from './text.js';
+import { hasReactors, moreReactionsItem, userLists } from './text/reactions.js';
 import { t } from '../client/view/texts.js';
 import { errorMessage, formatFullTime, textOf } from '../client/view/format.js';
 import { hasReacted, hasThread, messageActions, muteEndMs, REASON_MAX } from '../client/view/actions.js';
@@ -36,7 +37,7 @@ const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
  * @param {Model} model
  * @param {{code?: number}} error
  */
-const showClientError = (model, error) => error.code || showError(model, error);
+export const showClientError = (model, error) => error.code || showError(model, error);
 /**
  * @param {Model} model
  * @param {Message} message
@@ -100,7 +101,10 @@ function forward(model, message, at) {
     { at, title: t.forwardTo, hasSearch: true },
     client.chats
       .filter(
-        (to) => to.last && (to.kind === 'direct' || to.role !== 'none') && (!to.channel || isPermitted(to, 'post')),
+        (to) =>
+          (to.last || to.cleared) &&
+          (to.kind === 'direct' || to.role !== 'none') &&
+          (!to.channel || isPermitted(to, 'post')),
       )
       .map((to) => ({ label: model.fullTitleOf(to), run: () => ask(to) })),
   );
@@ -142,21 +146,6 @@ function report(model, { chat, seq, encrypted }, at) {
     { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX, note },
     send,
   );
-}
-
-/**
- * @param {Model} model
- * @param {Message} message
- * @param {Element} at
- */
-async function showReaders(model, { chat, seq }, at) {
-  const { users = [], hasMore } = await model.client.who(chat, seq);
-  for (const listed of users) model.names.learnListed(listed);
-  const lines = users.map(
-    ({ user, delivered, read }) =>
-      `${model.names.listLabelOf(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
-  );
-  openList(model, { at, title: t.whoHasRead }, hasMore ? [...lines, '…'] : lines);
 }
 
 /**
@@ -243,14 +232,15 @@ function messageItems(model, chat, message, at) {
       id: 'readers',
       label: t.whoHasRead,
       icon: 'check-check',
-      run: () => showReaders(model, message, at).catch((error) => showError(model, error)),
+      run: async () =>
+        (await loadPart(model, userLists))?.showReaders(model, message, at).catch((error) => showError(model, error)),
     },
     model.has('reactions') &&
       hasReactors(model, message) && {
         id: 'reactors',
-        label: t.whoReacted,
+        label: pollViews(model, message)?.votersLabel() ?? t.whoReacted,
         icon: 'smile',
-        run: () => showReactors(model, message, at),
+        run: async () => (await loadPart(model, userLists))?.showReactors(model, message, at),
       },
     model.has('profiles') &&
       chat.kind === 'group' &&
@@ -366,6 +356,7 @@ function chatItems(model, chat, at) {
       run: () => client.archiveChat(id, !archived).catch((error) => showError(model, error)),
     },
     ...peopleItems(model, chat, at),
+    clearItem(model, chat),
   ];
 }
 
@@ -407,6 +398,13 @@ export const isRemoved = (model, id, chat, message) =>
   model.selectActions !== undefined &&
   builtIn(model, chat, message).some((item) => item && item.id === id) &&
   !actionsOf(model, chat, message).some((item) => item.id === id);
+
+/**
+ * A poll's menu never has the action `react`, so this asks the page about the message as text.
+ * @param {Model} model @param {Chat} chat @param {Message} message
+ */
+export const isReactRemoved = (model, chat, message) =>
+  isRemoved(model, 'react', chat, message.poll ? { ...message, poll: undefined } : message);
 
 // ---- long press, right click and keyboard ----
 
@@ -502,7 +500,8 @@ const rejectionText = (type) =>
 /** @param {Model} model @param {import('../client/index.js').Pending} refused */
 function showRejection(model, { type, fields, error }) {
   if (model.isEmbedded && fields.chat !== model.openId) return;
-  const what = rejectionText(type);
+  const isVote = type === 'message.react' && fields.chat === model.openId && model.find(fields.seq)?.poll;
+  const what = isVote ? t.notVoted : rejectionText(type);
   if (error && what) showToast(model, `${what}: ${errorMessage(error)}`);
 }
 

@@ -18,9 +18,10 @@ import { isEdited } from '../client/view/media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { daysOf, hasVanished, linesOf } from '../client/view/lines.js';
-import { isRemoved } from './menus.js';
+import { isReactRemoved } from './menus.js';
 import { aliasOf } from '../client/view/names.js';
 import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
+import { pollViews } from './polls/start.js';
 import { avatar, showError } from './text.js';
 import { Pacer } from './text/pacer.js';
 import { isLoneEmoji } from '../client/view/text/parser.js';
@@ -150,6 +151,7 @@ const bubble = ({
   origin,
   quote,
   text,
+  poll,
   extra,
   status,
   isBusy,
@@ -163,7 +165,7 @@ const bubble = ({
   mark = '',
   after,
 }) => html`<div
-  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said" data-author=${author}></span>`}${trust}${origin}${quote}${photos}${text}${extra}${status}${attachments}${below}${link}<div
+  class="bubble ${classes.filter(Boolean).join(' ')}" part="message${classes.includes('mine') ? ' own-message' : ''}${classes.includes('gone') ? ' deleted-message' : ''}" data-seq=${seq ?? nothing} id=${seq ? bubbleId(seq, root) : nothing} aria-busy=${isBusy || nothing}>${sender || html`<span class="said" data-author=${author}></span>`}${trust}${origin}${quote}${photos}${text}${poll}${extra}${status}${attachments}${below}${link}<div
   class="meta" title=${date ?? nothing}>${expiresMs ? timerMark(expiresMs) : nothing}${time}${tick(mark)}</div>${after}</div>`;
 
 /**
@@ -198,11 +200,15 @@ function stored(model, chat, message, isNext, root) {
   const card = linkCard(model, message);
   const extra = isPlaceholder ? undefined : model.cards?.render('renderExtra', message, root);
   const custom = isPlaceholder ? undefined : model.cards?.render('renderMessage', message, root);
+  const poll = custom ? undefined : pollViews(model, message)?.pollParts(model, message, message);
   const isPhoto = !(isPlaceholder || custom || extra) && arePhotos(model, message.attachments, message);
   const files = message.attachments && attachments(model, message.attachments, message);
   const hasText = !isPhoto || message.body || isAction;
   const isTextLast =
-    !extra && !card && !status && (isPhoto || !message.attachments?.length) && !message.reactions?.length && !link;
+    !(poll || extra || card || status) &&
+    (isPhoto || !message.attachments?.length) &&
+    !message.reactions?.length &&
+    !link;
   const isEmoji =
     !(custom || extra || status || files || quote || forwarded || isAction) && isLoneEmoji(message.body ?? '');
   const alias = aliasOf(message);
@@ -243,20 +249,21 @@ function stored(model, chat, message, isNext, root) {
     text:
       custom ??
       (hasText
-        ? body(model, idOf(model, message), message.body ?? '', {
+        ? body(model, idOf(model, message), poll?.question ?? message.body ?? '', {
             author: isAction ? `${alias || names.publicOf(sender)} ` : '',
             time: isTextLast && !isEmoji ? withMark : '',
             message,
           })
         : undefined),
+    poll: poll?.view,
     extra,
     status,
     isBusy: message.stream === 'open',
     photos: isPhoto ? files : undefined,
     attachments: [isPhoto ? undefined : files, card],
     reactions:
-      model.has('reactions') && message.reactions?.length
-        ? reactionChips(model, message, isRemoved(model, 'react', chat, message))
+      !poll && model.has('reactions') && message.reactions?.length
+        ? reactionChips(model, message, isReactRemoved(model, chat, message))
         : undefined,
     link,
     after: hoverBar(model, chat, message, root),
@@ -326,7 +333,7 @@ function failureActions(model, item, root) {
     ? button('unencrypted', t.sendUnencrypted, sendUnencrypted)
     : [
         uploadOf(model, item) ? nothing : button('retry', t.retry, retry),
-        item.fields.forward ? nothing : button('again', t.writeAgain, editAndResend),
+        item.fields.forward || item.fields.poll ? nothing : button('again', t.writeAgain, editAndResend),
       ];
   return html`<div class="actions">${resend}${button('discard', t.discard, drop)}</div>`;
 }
@@ -349,7 +356,8 @@ function waiting(model, item, root) {
   const isPhoto = arePhotos(model, files);
   const isEmoji = !problem && !files && !replied && isLoneEmoji(fields.body ?? '');
   const hasText = !isPhoto || fields.body;
-  const isInline = !error && !isEmoji && (!files || (isPhoto && !upload));
+  const poll = pollViews(model, fields)?.pollParts(model, fields);
+  const isInline = !error && !poll && !isEmoji && (!files || (isPhoto && !upload));
   return bubble({
     classes: [
       'mine',
@@ -362,8 +370,12 @@ function waiting(model, item, root) {
     origin: origin && html`<div class="forwarded">${origin}</div>`,
     quote: replied && quoted(model, replied),
     text: hasText
-      ? body(model, id, fields.body ?? '', { time: isInline ? `${time}${MARK_SPACE}` : '', message: fields })
+      ? body(model, id, poll?.question ?? fields.body ?? '', {
+          time: isInline ? `${time}${MARK_SPACE}` : '',
+          message: fields,
+        })
       : undefined,
+    poll: poll?.view,
     [isPhoto ? 'photos' : 'attachments']: files && attachments(model, files),
     time,
     mark: error ? '' : 'sending',
@@ -424,6 +436,7 @@ function rowDeps(model, chat, line) {
       return [
         line.item.id,
         line.item.error,
+        pollViews(model, line.item.fields),
         line.item.delay?.name,
         line.item.fields.replyTo && model.find(line.item.fields.replyTo),
         uploadOf(model, line.item)?.sent,
@@ -437,6 +450,7 @@ function rowDeps(model, chat, line) {
         model.isWaiting(line.message.seq),
         line.message.stream === 'open' && model.state(Pacer).version,
         line.isNext,
+        pollViews(model, line.message)?.hasEnded(model, line.message),
         line.message.replies && model.followed(line.message.seq),
         threadDraft(model, chat.id, line.message.seq),
         names.version,

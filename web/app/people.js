@@ -1,11 +1,12 @@
 // Actions on other users: message requests, contacts, blocking and leaving a chat.
 import { Invitations, join } from './channels/joining.js';
 import { isRemoved } from './menus.js';
+import { canClearChat } from '../client/view/actions.js';
 import { tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { openChat, openPanel } from './open.js';
 import { groupModule } from './panel.js';
 import { openConfirm, openPrompt } from './popup.js';
-import { showError, showToast } from './text.js';
+import { loadPart, showError } from './text.js';
 import { t } from '../client/view/texts.js';
 import { sanitizeName } from '../client/view/names.js';
 import { restrictionOf } from '../client/view/posting.js';
@@ -64,9 +65,7 @@ export function postingRestriction(model, chat) {
 
 /** @param {Model} model @param {Chat} chat @param {string} user @param {Element} at */
 export async function openProfile(model, chat, user, at) {
-  const views = await groupModule.load();
-  if (views) views.openMember(model, chat, user, at);
-  else showToast(model, model.loadProblem);
+  (await loadPart(model, groupModule))?.openMember(model, chat, user, at);
 }
 
 /**
@@ -153,6 +152,27 @@ export function confirmDeleteChat(model, chat) {
     model.client.tagChat(chat.id, tagsAfterDeletion(chat)).catch((error) => showError(model, error));
   });
 }
+
+/** @param {Model} model @param {Chat} chat */
+function confirmClear(model, chat) {
+  const question = { title: t.deleteChatAsk(model.titleOf(chat)), text: t.clearChatEffect };
+  openConfirm(model, { ...question, action: t.deleteNow, isDanger: true }, () => {
+    if (model.openId === chat.id) openChat(model, '');
+    model.client.clearChat(chat.id).catch((error) => showError(model, error));
+  });
+}
+
+/** A page's own client may be of a release without clearChat(). @param {Model} model @param {Chat} chat */
+export const clearItem = (model, chat) =>
+  model.has('clear-chat') &&
+  'clearChat' in model.client &&
+  canClearChat(model, chat) && {
+    id: 'clear-chat',
+    label: t.clearChat,
+    icon: 'trash',
+    run: () => confirmClear(model, chat),
+    isDanger: true,
+  };
 
 /** @param {Model} model @param {Chat} chat */
 export function confirmLeave(model, chat) {

@@ -34,6 +34,18 @@ export function viewsOf(model, part) {
 }
 
 /**
+ * Loads a part that the user's action needs. If that fails, shows the reason and returns undefined.
+ * @template T
+ * @param {Model} model
+ * @param {import('./text/on_demand.js').OnDemand<T>} part
+ */
+export async function loadPart(model, part) {
+  const loaded = await part.load();
+  if (!loaded) showToast(model, model.loadProblem);
+  return loaded;
+}
+
+/**
  * Renders the reason in place of a part whose download has failed.
  * @param {Model} model
  * @param {{failures: number}} part

@@ -68,6 +68,8 @@ export interface BubbleParts {
   isBusy?: boolean;
   classes: (string | false | undefined)[];
   text?: Content;
+  /** The options below a poll's question. */
+  poll?: Content;
   /** What an embedding page adds below the text. */
   extra?: Content;
   expiresMs?: number;

@@ -747,10 +747,14 @@ export class Model {
     );
   }
 
-  /** Returns an ID for send(). A client of release 1.2.0 or earlier does not report the server's time. */
-  newMessageId() {
+  /** The server's time. A client of release 1.2.0 or earlier knows only the device's. */
+  get serverNow() {
     const { clockSkewMs = 0 } = /** @type {{clockSkewMs?: number}} */ (this.client);
-    return newMessageId(Date.now() + clockSkewMs);
+    return Date.now() + clockSkewMs;
+  }
+  /** Returns an ID for send(). */
+  newMessageId() {
+    return newMessageId(this.serverNow);
   }
 
   /**

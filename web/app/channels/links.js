@@ -1,14 +1,12 @@
 // Opens invite links (#invite=SECRET), profile links (#user=ID) and public links (#room=ID), which lead to a chat that
 // any user may join or read.
 import { USER_ID } from '../../client/view/names.js';
-import { openChat } from '../open.js';
 import { openProfileLink } from '../people/profile_link.js';
-import { openConfirm } from '../popup.js';
-import { canRead } from '../../client/view/roles.js';
 import { showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { home } from './addresses.js';
-import { Invitations, join, showLinkError } from './joining.js';
+import { openOrOfferToJoin } from './join_offer.js';
+import { Invitations, showLinkError } from './joining.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').JoinTarget} JoinTarget */
@@ -28,20 +26,12 @@ function targetOf(url) {
 }
 export const isAppLink = (/** @type {string} */ url) => targetOf(url) !== undefined;
 
-/**
- * Opens the chat if the user can read it. Otherwise asks whether to join.
- * @param {Model} model
- * @param {JoinTarget} target
- */
+/** @param {Model} model @param {JoinTarget} target */
 async function openLink(model, target) {
   await model.client.live();
   const chat = await model.client.peek(target);
   if ('invite' in target) model.state(Invitations).byChat.set(chat.id, target);
-  const known = model.client.chat(chat.id);
-  if (known && (known.role !== 'none' || (known.channel && canRead(model, known)))) return openChat(model, chat.id);
-  const size = chat.channel ? t.subscribers(chat.memberCount) : t.members(chat.memberCount);
-  const action = chat.channel ? t.joinChannel : t.joinGroup;
-  openConfirm(model, { title: t.joinAsk(model.titleOf(chat), size), action }, () => join(model, target));
+  openOrOfferToJoin(model, chat, target);
 }
 
 /** @param {Model} model @param {string} url */

@@ -3,6 +3,8 @@ import { formatDuration } from '../../client/view/format.js';
 import { html, live, nothing } from '../lit.js';
 import { openMenu } from '../popup.js';
 import { isAdminOrOwner, isSubscriber } from '../../client/view/roles.js';
+import { canList, setListed } from '../../client/view/rooms.js';
+import { hasDirectory } from '../rooms/start.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { linkTo } from './addresses.js';
@@ -68,6 +70,18 @@ function access(model, chat, rule) {
 }
 
 /** @param {Model} model @param {Chat} chat */
+function listedSwitch(model, chat) {
+  if (!hasDirectory(model) || !canList(model, chat)) return nothing;
+  const { listed, join } = rulesOf(model, chat);
+  const changed = (/** @type {Event} */ e) =>
+    setListed(model.client, chat.id, /** @type {HTMLInputElement} */ (e.target).checked).catch((error) =>
+      showError(model, error),
+    );
+  return html`<label class="row">${t.rooms.list}<input id="listed" type="checkbox" role="switch" aria-describedby="listed-help"
+    .checked=${live(listed === 'on' && join === 'anyone')} @change=${changed}></label><p id="listed-help" class="note">${t.rooms.listHelp}</p>`;
+}
+
+/** @param {Model} model @param {Chat} chat */
 function subscriberList(model, chat) {
   const now = rulesOf(model, chat).listSubscribers ?? 'unset';
   // A channel cannot return to the tenant's policy once it has its own rule.
@@ -93,6 +107,7 @@ export function settingsSection(model, chat) {
   if (!isAdminOrOwner(chat) && !isPublic) return nothing;
   return html`<section aria-labelledby="access-title"><h3 id="access-title">${t.accessTitle}</h3>
     ${isAdminOrOwner(chat) ? slowMode(model, chat) : nothing}${isOwner ? access(model, chat, 'join') : nothing}${isOwner && channel ? [access(model, chat, 'read'), subscriberList(model, chat)] : nothing}
+    ${listedSwitch(model, chat)}
     <button id="public-link" class="plain wide" type="button" ?hidden=${!isPublic || model.isEmbedded} @click=${() => copyLink(model, linkTo(model, { chat: id }))}>${t.copyPublicLink}</button>
     <button id="convert" class="plain wide" type="button" aria-haspopup="menu" ?hidden=${!isOwner || chat.encrypted} @click=${(/** @type {Event} */ e) => confirmConvert(model, chat, e)}>${channel ? t.toGroup : t.toChannel}</button></section>`;
 }

@@ -1,5 +1,6 @@
 // Holds downloaded photos in memory. An <img> with the server's URL would leave them in the browser's HTTP cache, which
 // a logout cannot erase. Does not use the DOM.
+import { isCleared } from '../../client/view/deleted_chats.js';
 
 /** @typedef {{chat: string, seq: number, bytes: number, url: Promise<string>}} Photo */
 
@@ -18,6 +19,7 @@ export class PhotoCache {
     model.listen('changed', ({ chat, seq, deleted }) => {
       if (deleted) this.#drop((photo) => photo.chat === chat && photo.seq === seq);
     });
+    model.listen('gap', () => this.#drop((photo) => isCleared(model.client, photo)));
     model.listen('connection', ({ erased }) => void (erased && this.#drop(() => true)));
   }
 

@@ -1,6 +1,7 @@
 // Plays one audio file at a time. The audio element belongs to no message row, so it keeps playing when the user
 // scrolls away or opens another chat. audio.js renders the controls.
 import { showError, showToast } from '../text.js';
+import { isCleared } from '../../client/view/deleted_chats.js';
 import { t } from '../../client/view/texts.js';
 import { pauseOthers } from './players.js';
 
@@ -25,6 +26,7 @@ export class Playback {
     this.audio.onended = () => this.stop();
     this.audio.onerror = () => this.#load(); // a signed URL can expire during playback
     model.listen('changed', (message) => void (message.deleted && this.isIn(message) && this.stop()));
+    model.listen('gap', () => void (this.track && isCleared(model.client, this.track) && this.stop()));
     model.onClose(() => this.stop());
   }
 

@@ -7,6 +7,7 @@ import { html } from '../lit.js';
 import { QuickSearch } from '../navigation/quick_search.js';
 import { openUnknownUser } from '../open.js';
 import { openConfirm, openMenu, openPopup } from '../popup.js';
+import { browseRooms, hasDirectory } from '../rooms/start.js';
 import { t } from '../../client/view/texts.js';
 import { openSearch } from '../threads/open_search.js';
 import { isKnown, isMissing } from './directory.js';
@@ -119,6 +120,7 @@ const openKinds = (model) =>
         icon: 'lock',
         run: () => openNewChat(model, t.newEncrypted, (user) => startEncryptedChat(model, user)),
       },
+    hasDirectory(model) && { label: t.browseRooms, icon: 'compass', run: () => browseRooms(model) },
     { label: t.copyProfileLink, icon: 'link', run: () => copyProfileLink(model) },
   ]);
 

@@ -1,12 +1,9 @@
-// Reactions: the chips below a message, reacting with any emoji, and the list of who reacted.
-import { senderLabel } from '../../client/view/format.js';
+// Reactions: the chips below a message, and reacting with any emoji.
 import { allowsReaction } from '../../client/view/policies.js';
 import { icon } from '../icons.js';
 import { html } from '../lit.js';
 import { react } from '../menus.js';
-import { openList } from '../popup.js';
-import { avatar, showError } from '../text.js';
-import { locale, t } from '../../client/view/texts.js';
+import { t } from '../../client/view/texts.js';
 import { pickEmoji } from './emoji.js';
 import { importModule, OnDemand } from './on_demand.js';
 
@@ -37,59 +34,11 @@ export const moreReactionsItem = (model, message, at) => ({
 export const hasReactors = (model, { chat, reactions = [] }) =>
   reactions.length > 0 && !model.client.chat(chat)?.channel;
 
-/** @type {OnDemand<typeof import('./reactors.js')>} */
-const finder = new OnDemand((query) => importModule(() => import('./reactors.js'), query));
+/** @type {OnDemand<typeof import('./user_lists.js')>} */
+export const userLists = new OnDemand((query) => importModule(() => import('./user_lists.js'), query));
 
 class State {
-  /**
-   * Caches who reacted to each message. A cached result cannot become stale, because the message object is replaced when
-   * its reactions change.
-   * @type {WeakMap<Message, Promise<import('./reactors.js').Reactors[]>>}
-   */
-  lookups = new WeakMap();
   hoverTimer = 0;
-}
-
-/** @param {Model} model @param {Message} message */
-async function reactorsOf(model, message) {
-  const state = model.state(State);
-  const { findReactors } = (await finder.load()) ?? {};
-  if (!findReactors) throw new Error(model.loadProblem);
-  const readPage = async (/** @type {Record<string, number>} */ where) => {
-    const page = /** @type {{messages?: Message[]}} */ (
-      /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
-    );
-    for (const { kind, sender, senderName, senderAlias } of page.messages ?? [])
-      if (kind === 'reacted' && !senderAlias) model.names.learn(sender, senderName, 0);
-    return page;
-  };
-  const lookup = state.lookups.get(message) ?? findReactors(message, model.me, readPage);
-  state.lookups.set(message, lookup);
-  lookup.catch(() => state.lookups.delete(message));
-  return lookup;
-}
-
-const nameOf = (/** @type {Model} */ model, /** @type {string} */ user) => senderLabel(model.names, model.me, user);
-
-/**
- * Lists the users who reacted, each with their reaction.
- * @param {Model} model
- * @param {Message} message
- * @param {Element} at
- */
-export async function showReactors(model, message, at) {
-  const line = (/** @type {unknown} */ face, /** @type {string} */ name, /** @type {string} */ reaction) =>
-    html`<div class="reactor">${face}<bdi class="name">${name}</bdi><bdi>${reaction}</bdi></div>`;
-  const all = await reactorsOf(model, message).catch((error) => showError(model, error));
-  if (!all) return;
-  openList(
-    model,
-    { at, title: t.whoReacted },
-    all.flatMap(({ reaction, users, unknown }) => [
-      ...users.map((id) => line(avatar(model, { id, name: model.names.of(id) }), nameOf(model, id), reaction)),
-      ...(unknown > 0 ? [line('', t.reactedOthers(unknown), reaction)] : []),
-    ]),
-  );
 }
 
 /**
@@ -105,13 +54,7 @@ function loadTooltip(model, message, index, chip) {
   chip.removeAttribute('title');
   if (!hasReactors(model, message)) return;
   state.hoverTimer = window.setTimeout(async () => {
-    const found = (await reactorsOf(model, message).catch(() => []))[index];
-    if (!found) return; // offline
-    const names = [
-      ...found.users.map((user) => nameOf(model, user)),
-      ...(found.unknown > 0 ? [t.reactedOthers(found.unknown)] : []),
-    ];
-    chip.title = new Intl.ListFormat(locale).format(names);
+    (await userLists.load())?.showTooltip(model, message, index, chip);
   }, HOVER_MS);
 }
 

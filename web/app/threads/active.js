@@ -2,6 +2,7 @@
 //
 // New replies update the list without a request, which every member with the chat open would otherwise send.
 import { isNoAccess } from '../../client/errors.js';
+import { isCleared } from '../../client/view/deleted_chats.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */
@@ -40,7 +41,9 @@ export class ActiveThreads {
     if (this.#isStale && !this.#isLoading && model.client.connection.live && model.supports('active_threads'))
       this.#load();
     const since = Date.now() - ACTIVE_MS;
-    return this.#items.filter(({ lastMs }) => lastMs > since);
+    return this.#items.filter(
+      ({ chat, lastSeq, lastMs }) => lastMs > since && !isCleared(model.client, { chat, seq: lastSeq }),
+    );
   }
 
   /** @param {string} chat */

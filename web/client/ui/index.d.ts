@@ -21,7 +21,7 @@ export type Feature =
   | 'voice';
 
 /** An attribute with one of these names turns that feature on. */
-export type OptionalFeature = 'delete-group' | 'mark-read' | 'profiles';
+export type OptionalFeature = 'clear-chat' | 'delete-group' | 'directory' | 'mark-read' | 'polls' | 'profiles';
 
 /** A JWT, or a function that fetches a new one from your backend. */
 export type Token = string | (() => string | Promise<string>);
@@ -74,7 +74,7 @@ type MemberActionId = 'message-user' | 'contact' | 'role' | 'remove-member' | 'r
 /** The built-in actions. Variants of an action, such as muting and unmuting, share an ID. */
 export type ActionId = MessageActionId | ChatActionId | MemberActionId;
 /** The built-in actions that need an `OptionalFeature`. */
-export type OptionalActionId = 'profile';
+export type OptionalActionId = 'clear-chat' | 'profile';
 
 /** An item of a menu. */
 export interface Action {

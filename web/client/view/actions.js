@@ -25,11 +25,22 @@ export const hasReacted = ({ reactions = [] }, reaction) =>
     (one) => one.mine && one.reaction.replace(/\ufe0e|\ufe0f/g, '') === reaction.replace(/\ufe0e|\ufe0f/g, ''),
   );
 
-/** @param {Viewer} viewer @param {Chat} chat */
+/** @param {Pick<Viewer, 'has' | 'isGuest'>} viewer @param {Chat} chat */
 export const canReact = (viewer, { kind, role, rules, restriction }) =>
   viewer.has('reactions') &&
   !restriction &&
   (kind === 'direct' || role !== 'none' || (rules.read === 'anyone' && rules.join === 'anyone' && !viewer.isGuest));
+
+/**
+ * A group that the user has left has the action `delete-chat` instead. The server's features are unknown while offline.
+ * @param {Pick<Viewer, 'client'>} viewer
+ * @param {Chat} chat
+ */
+export function canClearChat({ client }, chat) {
+  const { server } = client.connection;
+  if (!chat.last || (server && !server.features?.includes('clear'))) return false;
+  return chat.channel ? isAdminOrOwner(chat) : chat.kind === 'direct' || chat.role !== 'none';
+}
 
 /** Returns true for a thread's root or reply. @param {Message} message */
 export const hasThread = ({ thread, replies }) => Boolean(thread || replies);

@@ -24,14 +24,19 @@ export const badgeText = ({ unread }) => (unread > 99 ? '99+' : String(unread ||
 /** Describes that badge for a screen reader. @param {Chat} chat */
 export const badgeLabel = ({ unread }) => (unread > 0 ? t.unread(unread) : t.markedUnread);
 
+/** @param {Viewer['client']} client @param {Chat} chat */
+function hasContent(client, chat) {
+  if (chat.cleared) return client.threadsAvailable && client.threads.some((one) => one.chat === chat.id && one.unread);
+  return ((chat.last && !hasLeft(chat)) || chat.channel || chat.unavailable) && !isDeletedFromList(chat);
+}
+
 /**
  * Returns true for a chat of the main list or of the archive.
  * @param {Pick<Viewer, 'client'>} viewer
  * @param {Chat} chat
  */
 export const belongsInList = ({ client }, chat) =>
-  (((chat.last && !hasLeft(chat)) || chat.channel || chat.unavailable) && !isDeletedFromList(chat)) ||
-  client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
+  hasContent(client, chat) || client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
 /**
  * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. An imported

@@ -18,3 +18,10 @@ export const tagsAfterDeletion = ({ tags, last }) => [
   ...tags.filter((tag) => !tag.startsWith(PREFIX)),
   `${PREFIX}${last?.seq ?? 0}`,
 ];
+
+/**
+ * Returns true for a message that the user has removed with clearChat().
+ * @param {import('../index.js').Client} client
+ * @param {{chat: string, seq: number}} message
+ */
+export const isCleared = (client, { chat, seq }) => seq <= (client.chat(chat)?.clearedSeq ?? -1);

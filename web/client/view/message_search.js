@@ -3,7 +3,7 @@
 import { fold, matchesQuery, termsOf } from '../matching.js';
 import { truncate } from '../text.js';
 import { errorMessage } from './format.js';
-import { isDeletedFromList } from './deleted_chats.js';
+import { isCleared, isDeletedFromList } from './deleted_chats.js';
 
 /** @typedef {import('../index.js').Chat} Chat */
 /** @typedef {import('../index.js').Message} Message */
@@ -89,6 +89,10 @@ export class MessageSearch {
     const { client } = this.#model;
     this.#removers = [
       client.on('changed', (message) => this.#replace(message, message.deleted || message.hidden ? [] : [message])),
+      client.on('gap', () => {
+        this.found = this.found.filter((message) => !isCleared(client, message));
+        this.#model.changed();
+      }),
     ];
     try {
       this.#removers.push(client.on('outdated', (place) => this.#replace(place, [])));

@@ -643,7 +643,6 @@ export default {
     gone: 'Dieser Raum ist nicht mehr offen.',
     list: 'Im Raumverzeichnis anzeigen',
     listHelp: 'Dann können alle den Raum finden und beitreten.',
-    needsOpen: 'Erlaube zuerst allen den Beitritt.',
   },
   listedRule: {
     on: 'der Raum steht im Verzeichnis',

@@ -625,7 +625,6 @@ export default {
     gone: 'This room is no longer open.',
     list: 'List in the room directory',
     listHelp: 'Every user can then find it and join.',
-    needsOpen: 'First allow anyone to join.',
   },
   listedRule: {
     on: 'the room is listed in the directory',

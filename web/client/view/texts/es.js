@@ -652,7 +652,6 @@ export default {
     gone: 'Esta sala ya no está abierta.',
     list: 'Mostrar en el directorio de salas',
     listHelp: 'Cualquier usuario podrá encontrarla y unirse.',
-    needsOpen: 'Primero permite que cualquiera se una.',
   },
   listedRule: {
     on: 'la sala aparece en el directorio',

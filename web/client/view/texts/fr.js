@@ -650,7 +650,6 @@ export default {
     gone: 'Ce salon n’est plus ouvert.',
     list: 'Afficher dans l’annuaire des salons',
     listHelp: 'Tout le monde pourra le trouver et le rejoindre.',
-    needsOpen: 'Autorisez d’abord tout le monde à le rejoindre.',
   },
   listedRule: {
     on: 'le salon figure dans l’annuaire',

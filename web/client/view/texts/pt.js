@@ -634,7 +634,6 @@ export default {
     gone: 'Esta sala não está mais aberta.',
     list: 'Mostrar no diretório de salas',
     listHelp: 'Qualquer usuário poderá encontrá-la e entrar.',
-    needsOpen: 'Primeiro permita que qualquer pessoa entre.',
   },
   listedRule: {
     on: 'a sala aparece no diretório',

@@ -589,7 +589,6 @@ export default {
     gone: '此聊天室已不再开放。',
     list: '在聊天室目录中显示',
     listHelp: '所有用户都能找到并加入。',
-    needsOpen: '请先允许任何人加入。',
   },
   listedRule: {
     on: '聊天室已列入目录',

@@ -1,0 +1,99 @@
+// Shows who has reacted to a message, and who has read it. Both need a connection, so this module loads on demand.
+import { senderLabel } from '../../client/view/format.js';
+import { locale, t } from '../../client/view/texts.js';
+import { html } from '../lit.js';
+import { openList } from '../popup.js';
+import { avatar, showError } from '../text.js';
+import { findReactors } from './reactors.js';
+
+/** @typedef {import('../view_model.js').Model} Model */
+/** @typedef {import('../../client/index.js').Message} Message */
+
+class State {
+  /**
+   * Caches who reacted to each message. A cached result cannot become stale, because the message object is replaced when
+   * its reactions change.
+   * @type {WeakMap<Message, Promise<import('./reactors.js').Reactors[]>>}
+   */
+  lookups = new WeakMap();
+}
+
+/** @param {Model} model @param {Message} message */
+function reactorsOf(model, message) {
+  const state = model.state(State);
+  const readPage = async (/** @type {Record<string, number>} */ where) => {
+    const page = /** @type {{messages?: Message[]}} */ (
+      /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
+    );
+    for (const { kind, sender, senderName, senderAlias } of page.messages ?? [])
+      if (kind === 'reacted' && !senderAlias) model.names.learn(sender, senderName, 0);
+    return page;
+  };
+  const lookup = state.lookups.get(message) ?? findReactors(message, model.me, readPage);
+  state.lookups.set(message, lookup);
+  lookup.catch(() => state.lookups.delete(message));
+  return lookup;
+}
+
+const nameOf = (/** @type {Model} */ model, /** @type {string} */ user) => senderLabel(model.names, model.me, user);
+
+/** Returns the option's text for a vote, and otherwise the reaction. @param {Message} message @param {string} reaction */
+const labelOf = ({ poll, body = '' }, reaction) =>
+  (poll &&
+    body
+      .split('\n')
+      .findLast((line) => line.startsWith(reaction))
+      ?.slice(reaction.length)) ||
+  reaction;
+
+/**
+ * Lists the users who reacted, each with their reaction.
+ * @param {Model} model
+ * @param {Message} message
+ * @param {Element} at
+ */
+export async function showReactors(model, message, at) {
+  const line = (/** @type {unknown} */ face, /** @type {string} */ name, /** @type {string} */ reaction) =>
+    html`<div class="reactor">${face}<bdi class="name">${name}</bdi><bdi>${labelOf(message, reaction)}</bdi></div>`;
+  const all = await reactorsOf(model, message).catch((error) => showError(model, error));
+  if (!all) return;
+  openList(
+    model,
+    { at, title: message.poll ? t.poll.voters : t.whoReacted },
+    all.flatMap(({ reaction, users, unknown }) => [
+      ...users.map((id) => line(avatar(model, { id, name: model.names.of(id) }), nameOf(model, id), reaction)),
+      ...(unknown > 0 ? [line('', t.reactedOthers(unknown), reaction)] : []),
+    ]),
+  );
+}
+
+/**
+ * @param {Model} model
+ * @param {Message} message
+ * @param {number} index The position of the chip's reaction.
+ * @param {HTMLElement} chip
+ */
+export async function showTooltip(model, message, index, chip) {
+  const found = (await reactorsOf(model, message).catch(() => []))[index];
+  if (!found) return; // offline
+  const names = [
+    ...found.users.map((user) => nameOf(model, user)),
+    ...(found.unknown > 0 ? [t.reactedOthers(found.unknown)] : []),
+  ];
+  chip.title = new Intl.ListFormat(locale).format(names);
+}
+
+/**
+ * @param {Model} model
+ * @param {Message} message
+ * @param {Element} at
+ */
+export async function showReaders(model, { chat, seq }, at) {
+  const { users = [], hasMore } = await model.client.who(chat, seq);
+  for (const listed of users) model.names.learnListed(listed);
+  const lines = users.map(
+    ({ user, delivered, read }) =>
+      `${model.names.listLabelOf(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
+  );
+  openList(model, { at, title: t.whoHasRead }, hasMore ? [...lines, '…'] : lines);
+}
