@@ -16,12 +16,15 @@ export function raiseCleared(chat, seq = 0) {
 
 /**
  * Returns the seq of a chat's newest entry that this device knows of.
- * @param {ChatRecord | undefined} chat @param {import('./index.js').Thread[]} threads
+ * @param {ChatRecord | undefined} chat
+ * @param {import('./internal.js').OutboxItem[]} outbox It has the acknowledged messages whose entries are still to come.
+ * @param {import('./index.js').Thread[]} threads
  */
-export function newestSeq(chat, threads = []) {
+export function newestSeq(chat, outbox, threads = []) {
   if (!chat) return 0;
   const replies = threads.filter((item) => item.chat === chat.id).map(({ lastSeq }) => lastSeq);
-  return Math.max(chat.last?.seq ?? 1, chat.noted, chat.head, ...replies);
+  const own = outbox.flatMap(({ sent }) => (sent?.chat === chat.id ? sent.seq : []));
+  return Math.max(chat.last?.seq ?? 1, chat.noted, chat.head, ...replies, ...own);
 }
 
 /**

@@ -230,7 +230,7 @@ export class Mutations {
     if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
     if (item.type === 'chat.clear' && !item.fields.seq) {
       const { cache, threads } = this.#context;
-      item.fields = { ...item.fields, seq: newestSeq(cache.get(item.fields.chat), threads?.list) };
+      item.fields = { ...item.fields, seq: newestSeq(cache.get(item.fields.chat), this.items, threads?.list) };
     }
     const identifying = this.#identify(item);
     if (identifying) await identifying;

@@ -291,8 +291,15 @@ export class RequestMethods extends ChannelMethods {
     const searchDevice = () => this.#searchDevice(words, options).finally(() => checkAborted(signal));
     if (this.#client.chat(options.chat ?? '')?.encrypted) return searchDevice();
     const { since, until, ...fields } = options;
+    // The server may not have applied a queued clearChat() yet.
+    const isUncleared = (/** @type {import('./index.js').Message} */ { chat, seq }) =>
+      seq > (this.#client.chat(chat)?.clearedSeq ?? 0);
     return this.#client.ask('search', { ...fields, sinceMs: since, untilMs: until, query: words }, signal).then(
-      ({ messages = [], next, incomplete }) => ({ messages, next, ...(incomplete && { incomplete }) }),
+      ({ messages = [], next, incomplete }) => ({
+        messages: messages.filter(isUncleared),
+        next,
+        ...(incomplete && { incomplete }),
+      }),
       (error) => (error.name === 'encryption_required' ? searchDevice() : Promise.reject(error)),
     );
   }
