@@ -10,7 +10,7 @@ LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases 
     long-fuzz long-arm64 long-image long-image-tests long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
     long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
-    long-crypto long-crypto-native long-crypto-mixed long-phone long-openapi \
+    long-crypto long-crypto-native long-crypto-mixed long-crypto-groups long-phone long-openapi \
     long-debian12-server long-debian12-clients long-debian13-server long-debian13-clients
 LONG_PARTS := $(LONG_RELEASE) $(LONG_OTHER)
 
@@ -119,6 +119,10 @@ long-crypto:
 long-crypto-native long-crypto-mixed: long-crypto-%:
 	+$(TEST_MAKE) build-sdk build-crypto
 	FULL_SIZE=1 FILE_SECONDS=3600 NODE_JOBS=2 CRYPTO_DEVICES=$* $(RUN) $(TEST_B) crypto
+
+long-crypto-groups:
+	+$(TEST_MAKE) build-sdk build-crypto
+	FILE_SECONDS=3600 CRYPTO_FILES=tests/client/long/encrypted_500.test.mjs $(RUN) $(TEST_B) crypto
 
 # 25 seeds of the agreement test from this one on, with native and with mixed devices.
 long-agreement: $(LONG_AGREEMENT)

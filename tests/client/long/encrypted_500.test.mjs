@@ -1,5 +1,5 @@
 // Sends to an encrypted group of 500 at the default rate limits, and prints what each session's first message costs.
-// Each member has one device. With DEVICES=native, this version's clients use sdk/crypto.
+// With DEVICES=native, this version's clients use sdk/crypto.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startServer } from '../../lib/server.mjs';
@@ -9,17 +9,21 @@ import { OlmPeer } from '../lib/encryption/olm_peer.mjs';
 import { deliver, Site } from '../lib/encryption/site.mjs';
 
 const MEMBERS = 500;
+const DEVICES_EACH = 3;
 const kilobytes = (frames) => Math.round(JSON.stringify(frames).length / 1000);
+
+async function addMember(site, user) {
+  const wires = await Promise.all(Array.from({ length: DEVICES_EACH }, () => site.wire(user)));
+  const peer = await OlmPeer.register(wires[0]);
+  for (const wire of wires.slice(1)) await peer.addDevice(wire);
+  for (const wire of wires) wire.stop();
+}
 
 test('the 500th member decrypts what this version and 1.3.0 send', needs(RELEASES['1.3.0']), async (t) => {
   const server = await startServer({ settings: { EDGE_ENCRYPT_CHATS: 'anyone', STORE_ENCRYPTED_MEMBERS: MEMBERS } });
   const site = new Site(t, server);
   const others = Array.from({ length: MEMBERS - 3 }, (_, i) => `member${i}`);
-  for (const user of others) {
-    const wire = await site.wire(user);
-    await OlmPeer.register(wire);
-    wire.stop();
-  }
+  for (const user of others) await addMember(site, user);
   const [ann, zoe] = await site.logins(['ann', 'zoe']); // the server lists members by ID
   const old = await indexedClient(oldClient(RELEASES['1.3.0']), server, 'bob');
   t.after(() => old.close());
@@ -36,11 +40,8 @@ test('the 500th member decrypts what this version and 1.3.0 send', needs(RELEASE
     t.diagnostic(
       `${site.responses.filter((frame) => frame.name === 'rate_limited').length} requests were rate limited`,
     );
-    const recipients = new Set(site.toDeviceMessages().map(({ user }) => user));
-    assert.deepEqual(
-      others.filter((user) => !recipients.has(user)),
-      [],
-    );
+    const keys = site.toDeviceMessages().filter(({ user }) => others.includes(user));
+    assert.equal(new Set(keys.map(({ device }) => device)).size, others.length * DEVICES_EACH);
   }
   await measure('first session', ann);
   await measure('first session of 1.3.0', old);

@@ -37,6 +37,7 @@ export class OlmPeer {
   #counter = 0;
   #ack;
   #last;
+  #selfSigning; // the public key and the signer, if this device has created the identity
 
   // Adds a device for the user of `wire`, a client of tests/lib/client.mjs. If the user already has an identity, the
   // device remains unsigned, like one that a server has invented. `change` replaces fields of the upload.
@@ -59,6 +60,14 @@ export class OlmPeer {
       algorithms: [OLM, MEGOLM],
       keys: { [`curve25519:${this.id}`]: this.keys.curve25519, [`ed25519:${this.id}`]: this.keys.ed25519 },
     });
+  }
+
+  // Registers a further device, which the identity signs. It needs its own login, or it would replace this one.
+  async addDevice(wire) {
+    const peer = new OlmPeer(wire);
+    peer.deviceKeys = this.#sign(peer.deviceKeys, ...this.#selfSigning);
+    const [own] = (await wire.request('keys.query')).members;
+    await wire.request('keys.set', { previous: own.version, put: [peer.#upload()] });
   }
 
   // Signs this unregistered device with a new identity. Returns the fields of a directory that presents both.
@@ -174,8 +183,9 @@ export class OlmPeer {
       master ??= [key, signer];
       const described = { user_id: userIdOf(this.user), usage: [usage], keys: { [`ed25519:${key}`]: key } };
       identity[`${usage}_key`] = this.#sign(described, ...master);
-      if (usage === 'self_signing') this.deviceKeys = this.#sign(this.deviceKeys, key, signer);
+      if (usage === 'self_signing') this.#selfSigning = [key, signer];
     }
+    this.deviceKeys = this.#sign(this.deviceKeys, ...this.#selfSigning);
     return stringify(identity);
   }
 
