@@ -21,10 +21,10 @@
 #include "store/apply/chat/active_threads.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
+#include "store/apply/chat/apply_clear.h"
 #include "store/apply/chat/apply_create.h"
 #include "store/apply/chat/apply_due.h"
 #include "store/apply/chat/apply_send.h"
-#include "store/apply/chat/clear.h"
 #include "store/apply/chat/convert.h"
 #include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/followers.h"
@@ -372,7 +372,7 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
         .body_level = read_level, .uses_outbox = always, .predict = store_predict_chat_read },
     [MESH__MSG__BODY_CHAT_CLEAR] = {
-        .kind = STORE_KIND_WRITE, .apply = store_clear_apply, .keyed = true, .validate = store_validate_chat_clear,
+        .kind = STORE_KIND_WRITE, .apply = store_apply_clear, .keyed = true, .validate = store_validate_chat_clear,
         .level = STORE_GROUP_LEVEL_V1_4, .uses_outbox = always, .predict = store_predict_chat_clear },
     [MESH__MSG__BODY_CHAT_NOTIFY] = {
         .kind = STORE_KIND_WRITE, .apply = store_notices_apply_chat_notify, .keyed = true,

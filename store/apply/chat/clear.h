@@ -1,4 +1,4 @@
-/* Clears a chat for one member (`chat.clear`). Needs STORE_GROUP_LEVEL_V1_4.
+/* The part of a chat that one member has cleared (`chat.clear`). Needs STORE_GROUP_LEVEL_V1_4.
  *
  * `cleared_seq` in the member row is a lower bound for that user's reads. It only rises, and outlasts the membership.
  * No entry is written or deleted, and no other member is notified. The member's spans and read marker stay as they are,
@@ -8,9 +8,6 @@
 #define STORE_CLEAR_H
 
 #include "store/apply/model/fsm_state.h"
-
-/* Handles chat_clear. */
-store_fsm_handler store_clear_apply;
 
 /* Returns the seq up to which the reader has cleared the chat, or 0. `reader` may be a temporary record, such as that
  * of a member who has become a subscriber. Admin access has no bound. */
