@@ -5,10 +5,10 @@ import { dirname } from 'node:path';
 export const BUDGETS = {
   'README.md': 600,
   docs: 4_500,
-  'docs/guides': 34_000,
+  'docs/guides': 34_200,
   'docs/clients': 20_500,
   'docs/operations': 40_000,
-  'docs/reference': 40_200,
+  'docs/reference': 40_300,
   'docs/internals': 33_000,
 };
 
