@@ -44,7 +44,7 @@ test('the bound applies to the reads of one user, and not to exports or admin ac
   assert.equal((await call('bob', 'unread')).mentions ?? 0, 0);
   await call('ann', 'message.edit', { chat, seq, body: 'secret again' });
   assert.deepEqual(textsOf(await call('bob', 'search', { query: 'secret' })), []);
-  assert.deepEqual(textsOf(await call('bob', 'history', { chat, around: seq })), []);
+  assert.doesNotMatch(JSON.stringify(await call('bob', 'history', { chat, around: seq })), /secret/);
 
   for (const reader of ['ann', key])
     assert.deepEqual(textsOf(await call(reader, 'history', { chat })), ['secret again']);

@@ -126,6 +126,13 @@ test('the sample for moderation rejects a phone number', async (t) => {
   await assert.rejects(client.send({ to: 'dan', body: 'Call 0171 555123' }), { name: 'refused' });
 });
 
+test('the sample for clearing takes the chat off the list', async (t) => {
+  const client = await enter(t, 'tidy');
+  const { chat } = await client.send({ to: 'dan', body: 'hello' });
+  await until('the message has arrived', () => client.chat(chat)?.last);
+  assert.deepEqual(await runSample('clearing', { client, chat }, 'listed'), []);
+});
+
 test('the samples for polls and the room directory vote and find the room', async (t) => {
   const client = await enter(t, 'gardener');
   const { chat } = await client.createGroup('Garden', []);

@@ -3,7 +3,7 @@
  * - `all`: a current member sees everything, and a former member sees everything up to their last removal.
  * - `from_join`, and direct chats: members see the entries from their periods of membership (spans; see
  *   store/apply/model/chat.h).
- * Only an export includes the entries that the user has cleared (store/apply/chat/clear.h).
+ * Only an export and `with_hidden` include the entries that the user has cleared (store/apply/chat/clear.h).
  *
  * A limit of UINT32_MAX marks an export (edge/api/export_walk.h). An export page has as many entries as fit. In an
  * export, another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only
@@ -63,6 +63,7 @@ typedef struct view { /* the part of a chat that one user may see */
     uint64_t thread; /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
+    uint64_t cleared_seq;
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
     unsigned n_ranges;
     size_t bytes, elements; /* size of the page so far */
@@ -108,6 +109,7 @@ static void view_clear(view *v, uint64_t seq)
         }
     }
     v->n_ranges = kept;
+    v->cleared_seq = seq;
 }
 
 /* Returns the first visible seq >= seq, or 0 if there is none. */
@@ -251,9 +253,14 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Like store_entry_resolve_fill, but consecutive replies to one message share one read of it. */
+/* Like store_entry_resolve_fill, but consecutive replies to one message share one read of it, and an edit of a
+ * cleared message has no text. */
 static mesh_err resolve(view *v, Mesh__Entry *entry)
 {
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED && entry->ref_seq <= v->cleared_seq) {
+        store_entry_resolve_target(entry, NULL);
+        return MESH_OK;
+    }
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED || entry->quote == NULL || entry->quote->closed) {
         return store_entry_resolve_fill(v->fsm, v->arena, v->on_cold, entry);
     }

@@ -312,8 +312,8 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
     apply_missed(fsm, marks, item);
-    if (marks
-            ->clears_history) { /* only sent after finalize, so it also applies if this shard's level has yet to rise */
+    /* This is only sent after finalize, so it also applies if this shard's level has yet to rise. */
+    if (marks->clears_history) {
         raise_to(&item->row.chat->cleared_seq, marks->cleared_seq, &item->changed);
     }
     if (marks->read_seq > 0 || marks->read_count > 0 || marks->clears_history) {
