@@ -56,13 +56,12 @@ test("a user finds and joins only the tenant's listed rooms, and sees no private
   assert.equal((await bob.join({ chat: 'cafe' })).rules.listed, 'on');
 });
 
-test('a listed room can be joined after its last member has left', async (t) => {
+test('a room is not shown after its last member has left', async (t) => {
   const { backend, enter, create } = site(t, 'org-empty');
   await create('empty', LISTED);
   await backend.call('chat.leave', { as: 'ann', chat: 'empty' });
   const bob = await enter('bob');
-  assert.deepEqual(await found(bob), ['empty']);
-  assert.equal((await bob.join({ chat: 'empty' })).memberCount, 1);
+  assert.deepEqual(await found(bob), []);
 });
 
 test('closing, encrypting and deleting unlist a room for good, whereas converting does not', async (t) => {

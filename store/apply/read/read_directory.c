@@ -206,6 +206,9 @@ static mesh_err add_listed(scanner *s, const char *id)
     if (err != MESH_OK || row->rules == NULL || !row->rules->listed) {
         return err;
     }
+    if (row->member_count + row->subscribers == 0) {
+        return MESH_OK; /* no user could moderate or unlist an abandoned room */
+    }
     if (s->scan->prefix[0] == '\0' || is_match(&s->step.search, row->name)) {
         (void)add_public_fields(s, id, row);
     }
