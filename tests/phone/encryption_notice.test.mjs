@@ -5,7 +5,7 @@ import { ENCRYPTED_TYPE } from '../../web/client/encrypted.js';
 import { startWorld } from './lib/screens.mjs';
 import { checkTargets } from './lib/targets.mjs';
 
-const { server, enter, open } = await startWorld();
+const { server, enter, open } = await startWorld({ STORE_ENCRYPTED_MEMBERS: 500 });
 const bob = await enter('bob', 'Bob Miller');
 
 const button = (label) => ({ role: 'button', label });
@@ -120,6 +120,17 @@ test('a changed identity is offered for comparison until it is verified', async 
 
   await emit(phone, 'identity', { user: 'bob', identity: 'third', verified: false, changed: false });
   await phone.see('Bob Miller has a new identity.');
+});
+
+test('a changed identity is reported for the last member of a group of 500', async (t) => {
+  const members = ['zoe', ...Array.from({ length: 498 }, (_, i) => `member${i}`)];
+  const fields = { client_msg_id: 'large', members, encrypted: true };
+  const { chat } = (await server.call(server.token('lea'), 'chat.create', fields)).frame;
+  const keys = { state: 'ready', recovery: false };
+  const { phone } = await openWithKeys(t, 'lea', keys, { screen: 'ChatNotice', params: { chat } });
+  await phone.until('the lookups have begun', async () => (await callsOf(phone, 'identity')).length > 0);
+  await emit(phone, 'identity', { user: 'zoe', identity: 'newidentity', verified: false, changed: true });
+  await phone.see('zoe has a new identity.');
 });
 
 test('a device without a recovery key is approved by comparing emoji', async (t) => {

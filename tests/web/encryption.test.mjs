@@ -27,6 +27,7 @@ import {
 
 process.env.PARLEY_EDGE_USER_SEARCH = '1';
 process.env.PARLEY_EDGE_RATE = '10000';
+process.env.PARLEY_STORE_ENCRYPTED_MEMBERS = '500';
 
 const PHOTO = readFileSync(new URL('../../web/app/settings/icon-192.png', import.meta.url));
 const SVG = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>');
@@ -351,4 +352,16 @@ test('encrypted chats', async (t) => {
     [],
   );
   assert.deepEqual(problems, []);
+});
+
+test('a changed identity is reported beyond the first page of members', async () => {
+  const { page } = await login('lea', 'Lea');
+  await page.evaluate(async () => {
+    const { client } = (await import('/app/model.js')).model;
+    client.encryption.identity = async (user) => ({ user, identity: user, changed: user === 'zoe' });
+  });
+  const members = ['zoe', ...Array.from({ length: 200 }, (_, i) => `member${i}`)];
+  await call(token('lea'), 'chat.create', { client_msg_id: 'large', name: 'Large', members, encrypted: true });
+  await openChat(page, 'Large');
+  await notice(page, 'zoe has a new identity.').waitFor();
 });

@@ -48,13 +48,14 @@ export class Identities {
 
   // Looks up the open chat's members, one at a time so that messages are not held up.
   async #check() {
-    const { chat, client, isActive } = this.#model;
+    const { chat, client, isActive, members } = this.#model;
     if (this.#isChecking || !chat?.encrypted || chat.role === 'none') return;
     if (!isActive || !client.connection.live || this.#keys.state !== 'ready') return;
     const others = this.#othersIn(chat);
     const users = [...others.filter((user) => !this.#known.has(user)), ...this.#withoutKeys(others)];
-    if (users.length === 0) return;
+    if (users.length === 0 && !members.ends.get(chat.id)) return;
     this.#isChecking = true;
+    await members.loadMore(chat.id); // a large group has further pages, which the next rounds look up
     for (const user of users) if (this.#model.openId === chat.id) await this.#fetch(user, chat.id).catch(() => {});
     setTimeout(() => {
       this.#isChecking = false;

@@ -17,7 +17,11 @@ function useIdentities({ id, kind, peer }) {
   const client = useClient();
   const { live } = useConnection();
   const { store, status, identities } = useKeys();
-  const { members } = useMembers(kind === 'group' ? id : undefined);
+  const { members, hasMore, loading, error, loadMore } = useMembers(kind === 'group' ? id : undefined);
+  const needsMore = hasMore && !loading && !error;
+  useEffect(() => {
+    if (needsMore) loadMore();
+  }, [needsMore, loadMore]);
   const all = kind === 'group' ? members.map(({ user }) => user) : [peer];
   const users = useStable(all.filter((user) => user !== client.user));
   const canAsk = live && status.state === 'ready';
