@@ -196,8 +196,9 @@ groups:
           summary: "The p99 request latency is {{ $value }} ms"
           next: "Run parley doctor, and look for request_slow in the logs of the edges"
       - alert: ParleyOverloaded
+        # Shed logins do not count: they are not requests, and the edge repeats them without an error to the client.
         expr: >-
-          sum(rate(parley_edge_busy_total[1m]) or rate(parley_store_shed_total{request!="background"}[1m]))
+          sum(rate(parley_edge_busy_total[1m]) or rate(parley_store_shed_total{request=~"list|read"}[1m]))
           > 0.01 * sum(rate(parley_edge_requests_total[1m]))
         for: 2m
         labels: { severity: page }

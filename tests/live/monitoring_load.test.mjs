@@ -231,6 +231,7 @@ const FAULTS = {
   ],
   Overloaded: [
     [`store_shed_total{${STORE}.*read`, '0+1', '0+3'],
+    ['store_shed_total{.*(login|background)', '0+100'],
     ['edge_requests_total{', '0+100'],
   ],
   PhonesNotRung: [[`store_push_age_ms{${STORE}`, 60000, 60001]],
