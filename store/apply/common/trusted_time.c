@@ -77,6 +77,15 @@ uint64_t store_trusted_time_of_new(const store_fsm *fsm, uint64_t id)
     return ms != id_ms ? ms : 0;
 }
 
+uint64_t store_trusted_time_of_notice(const store_fsm *fsm)
+{
+    const uint64_t now = store_trusted_time_now(fsm);
+    if (now != 0 && is_ahead(fsm)) {
+        return latest_ms(fsm);
+    }
+    return is_behind(fsm) ? now + UNCOUNTED_MS : 0;
+}
+
 /* The retention clock's own wait may have begun earlier, at the correction of a slow clock. */
 static bool has_waited(const Store__TrustedTime *t)
 {

@@ -36,6 +36,8 @@ uint64_t store_trusted_time_now(const store_fsm *fsm); /* the shard's time, or 0
 void store_trusted_time_observe(store_fsm *fsm);
 /* Returns Entry.stored_ms for the entry that has just received this ID. */
 uint64_t store_trusted_time_of_new(const store_fsm *fsm, uint64_t id);
+/* Returns Entry.stored_ms for a new inbox notice, which has the current stamp and no ID. */
+uint64_t store_trusted_time_of_notice(const store_fsm *fsm);
 /* Applies a tick, before the retention clock changes. `would_adopt` is true if that clock's own rules adopt the stamp.
  * Returns true if it may. */
 bool store_trusted_time_tick(store_fsm *fsm, uint64_t ran_ms, bool would_adopt);

@@ -6,6 +6,7 @@
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/read/read_push.h"
 
 #define VERDICT(name) MESH__DELIVERY_VERDICT__VERDICT_##name
@@ -188,7 +189,8 @@ static mesh_err read_chat(const reader *r)
     }
     r->report->first_seq = mesh_max(chat->expired_seq, chat->deleted_seq) + 1;
     r->report->last_seq = chat->head_seq;
-    r->report->last_ms = chat->head_ts;
+    /* The last entry's own time is in the past if it was stored under a slow clock. */
+    r->report->last_ms = mesh_max(chat->head_ts, store_trusted_time_of_id(chat->head_id));
     if (r->query->seq < r->report->first_seq) {
         return MESH_OK;
     }

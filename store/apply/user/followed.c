@@ -7,6 +7,7 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/push.h"
 
@@ -164,6 +165,7 @@ static Mesh__Entry *announce(store_fsm *fsm, store_user *user, Mesh__ThreadState
     mesh__entry__init(row);
     row->chat = state.chat;
     row->ts_ms = fsm->stamp;
+    row->stored_ms = store_trusted_time_of_notice(fsm);
     if (state.cleared) {
         Mesh__ThreadState unlisted = MESH__THREAD_STATE__INIT;
         unlisted.thread = state.thread;

@@ -7,6 +7,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
+#include "store/apply/common/trusted_time.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/import_order.h"
 #include "store/apply/user/mentions.h"
@@ -92,6 +93,7 @@ Mesh__Entry store_inbox_notice_row(const store_fsm *fsm, const Mesh__Marks *mark
     Mesh__Entry row = MESH__ENTRY__INIT;
     row.chat = marks->chat;
     row.ts_ms = fsm->stamp;
+    row.stored_ms = store_trusted_time_of_notice(fsm);
     row.before = position->inbox_seq;
     row.channel_notice = marks->channel_notice;
     return row;

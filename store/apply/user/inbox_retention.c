@@ -79,7 +79,7 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;
-    uint64_t until = ((fsm->stamp + HOUR_MS) / DAY_MS + 1) * DAY_MS;
+    uint64_t until = ((mesh_max(fsm->stamp, entry->stored_ms) + HOUR_MS) / DAY_MS + 1) * DAY_MS;
     if (days == 0) {
         return false;
     }

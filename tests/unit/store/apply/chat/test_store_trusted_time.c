@@ -1,9 +1,11 @@
 /* Tests the age of messages that are stored under a wrong clock, or after one. */
 #include "store/apply/common/trusted_time.h"
 #include "store/core/core_state.h"
+#include "tests/fixtures/store/audience.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"
+#include "tests/fixtures/store/subscribers.h"
 
 #define YEAR_MS (365 * DAY_MS)
 #define KEEP_H (5 * 24)
@@ -53,6 +55,62 @@ TEST(chat_and_inboxes_expire_on_time_after_a_corrected_jump_and_a_restart)
     say(r, "afterwards");
     assert_expires(r, "afterwards", 0, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);
+    assert_int_equal(fixture_rows(r, "i"), 2);
+    fixture_destroy(r);
+}
+
+TEST(notice_under_a_fast_clock_does_not_stop_the_expiry_of_its_inbox)
+{
+    audience c = audience_new();
+    assert_int_equal(mesh_conf_set(c.bobs->conf, "store.keep_days", "5"), MESH_OK);
+    const unsigned shard = c.bobs == c.p->shards[0] ? 0 : 1;
+    pair_restart(c.p, shard);
+    const char *group = pair_name_on_shard(c.p, "g", shard); /* its first entry starts the shard's own time */
+    ASSERT_KIND(fixture_create(c.bobs, c.bob, group, "g", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    c.bobs->now.wall += YEAR_MS;
+    audience_post(c.chats);
+    audience_run_pass(&c);
+    c.bobs->now.wall -= YEAR_MS;
+    ASSERT_KIND(subscribers_leave(c.chats, c.bob, NEWS), SENT);
+    pair_settle(c.p);
+    assert_non_null(strstr(audience_notices(c.bobs, c.bob), "news:2 "));
+    fixture_pass_hours(c.bobs, KEEP_H + LATE_H);
+    assert_int_equal(fixture_rows(c.bobs, "i"), 1);
+    pair_destroy(c.p);
+}
+
+/* `parley message why` skips a chat that ends before the time in question. */
+TEST(last_message_under_a_slow_clock_does_not_hide_its_chat_from_a_lookup)
+{
+    harness *r = start();
+    const uint64_t sent_ms = fixture_send_direct(r, "ann", "bob", "on time")->ts_ms;
+    r->now.wall -= DAY_MS;
+    say(r, "a day behind");
+    Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
+    query.step = MESH__DELIVERY_STEP__DELIVERY_ENTRIES;
+    query.chat = fixture_direct(r, "ann", "bob");
+    query.limit = 1;
+    MESH_MSG(msg, DELIVERY_QUERY, delivery_query, &query);
+    msg.key = query.chat;
+    const Mesh__Msg *response = fixture_call(r, &msg);
+    ASSERT_KIND(response, DELIVERY_REPORT);
+    assert_true(response->delivery_report->last_ms >= sent_ms);
+    fixture_destroy(r);
+}
+
+TEST(period_of_a_chat_covers_inbox_rows_that_were_stored_under_a_slow_clock)
+{
+    harness *r = fixture_with_users("ann bob", NULL);
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.keep_days = KEEP_H / 24;
+    ASSERT_KIND(fixture_create(r, "ann", "g", "g", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
+    fixture_pass_hours(r, 48);
+    r->now.wall -= YEAR_MS;
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "one"), SENT);
+    ASSERT_KIND(fixture_post_text(r, "ann", "g", "two"), SENT);
+    r->now.wall += YEAR_MS;
+    fixture_pass_hours(r, KEEP_H + LATE_H);
     assert_int_equal(fixture_rows(r, "i"), 2);
     fixture_destroy(r);
 }
