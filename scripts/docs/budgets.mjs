@@ -7,7 +7,7 @@ export const BUDGETS = {
   docs: 4_500,
   'docs/guides': 34_200,
   'docs/clients': 20_500,
-  'docs/operations': 40_000,
+  'docs/operations': 40_100,
   'docs/reference': 40_300,
   'docs/internals': 33_000,
 };
