@@ -10,6 +10,7 @@ import {
   confirmed,
   login,
   openChat,
+  pick,
   restart,
   say,
   stopServer,
@@ -80,4 +81,17 @@ test('a group is deleted offline, and can still be found to write in it', async 
   await say(page, 'Back again');
   await bubble(page, 'Back again').locator('.mark:not(.sending)').waitFor();
   assert.deepEqual(await bodies(page), ['Back again']);
+});
+
+test('a new device deletes the latest thread replies of a chat that it has never opened', async () => {
+  const { chat } = await bob('chat.create', { name: 'Unopened', members: ['cat'] });
+  const root = await bob('send', { chat, body: 'Topic' });
+  const reply = await bob('send', { chat, body: 'Detail', reply_to: root.seq, thread_only: true });
+  ({ page } = await login('cat', 'Cat'));
+  await page.locator('#chats button', { hasText: 'Unopened' }).click({ button: 'right' });
+  await pick(page, 'Delete chat for me…');
+  const isStored = async () => (await (await import('/app/model.js')).model.client.search('Topic')).length > 0;
+  await until('the device has a page', () => page.evaluate(isStored));
+  await confirm(page);
+  await until('it is cleared', async () => (await caller('cat')('chat.get', { chat })).cleared_seq === reply.seq);
 });

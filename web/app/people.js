@@ -2,7 +2,7 @@
 import { Invitations, join } from './channels/joining.js';
 import { isRemoved } from './menus.js';
 import { canClearChat } from '../client/view/actions.js';
-import { tagsAfterDeletion } from '../client/view/deleted_chats.js';
+import { prepareClear, tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { openChat, openPanel } from './open.js';
 import { groupModule } from './panel.js';
 import { openConfirm, openPrompt } from './popup.js';
@@ -155,6 +155,7 @@ export function confirmDeleteChat(model, chat) {
 
 /** @param {Model} model @param {Chat} chat */
 function confirmClear(model, chat) {
+  prepareClear(model.client, chat.id);
   const question = { title: t.deleteChatAsk(model.titleOf(chat)), text: t.clearChatEffect };
   openConfirm(model, { ...question, action: t.deleteNow, isDanger: true }, () => {
     if (model.openId === chat.id) openChat(model, '');

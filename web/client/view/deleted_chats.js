@@ -25,3 +25,13 @@ export const tagsAfterDeletion = ({ tags, last }) => [
  * @param {{chat: string, seq: number}} message
  */
 export const isCleared = (client, { chat, seq }) => seq <= (client.chat(chat)?.clearedSeq ?? -1);
+
+/**
+ * Call it when asking the user to confirm clearChat(), which covers only what the device knows. The chat list omits the
+ * thread-only replies after the last message, but a page of history reports where they end.
+ * @param {import('../index.js').Client} client
+ * @param {string} chat
+ */
+export function prepareClear(client, chat) {
+  client.history(chat, { limit: 1 }).catch(() => {}); // clearing also works offline
+}
