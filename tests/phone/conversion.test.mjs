@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { say, tapSettled } from './lib/app.mjs';
 import { button, INPUT, message } from './lib/conversations.mjs';
+import { writePoll } from './lib/polls.mjs';
 import { startWorld } from './lib/screens.mjs';
 import { checkTargets } from './lib/targets.mjs';
 
@@ -85,6 +86,18 @@ test('an edit is kept across a restart, until the user agrees', async (t) => {
   await assertWithheld(phone, 'Secret edit');
   await answer(phone, 'Send unencrypted', 'Send unencrypted');
   await phone.until('bob has it', () => bob.chat(chat).last.body === 'Secret edit');
+});
+
+test('a poll stays in its form, until the user agrees', async (t) => {
+  const { phone } = await startConverting(t, 'pat');
+  await phone.setProps({ features: ['polls'] });
+  await phone.setOnline(true);
+  await phone.see(FAILED);
+  await writePoll(phone, 'Secret poll', ['Yes', 'No']);
+  await answer(phone, 'Send', 'Cancel');
+  await assertWithheld(phone, 'Secret poll');
+  await answer(phone, 'Send', 'Send unencrypted');
+  await phone.until('the server has it', () => serverHas('Secret poll'));
 });
 
 test('a draft stays on the phone, and the composer asks once', async (t) => {

@@ -328,6 +328,7 @@ test('services with only read() and dataUrl work with a file store', async (t) =
   });
   await phone.gone(RECORD);
   await phone.tap(button('Attach files'));
+  await phone.tap(button('Files'));
   await phone.see(button('Remove a.txt'));
   await phone.tap(button('Send'));
   await tapSettled(phone, button(/^a\.txt/));

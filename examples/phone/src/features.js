@@ -12,4 +12,4 @@ export const services = {
 };
 
 /** @type {import('@parley/client/react-native/ui').OptionalFeature[]} */
-export const features = ['albums', 'forward', 'pins', 'swipe'];
+export const features = ['albums', 'clear-chat', 'directory', 'forward', 'pins', 'polls', 'swipe'];

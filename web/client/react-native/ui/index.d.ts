@@ -70,11 +70,14 @@ export type Feature =
 
 /**
  * - `albums`: shows the photos and videos of a message as a grid.
+ * - `clear-chat`: the action `clear-chat`, which deletes a chat's messages for this user only.
+ * - `directory`: the listed rooms in `NewChat`, and an owner's switch in `ChatInfo` that lists a room.
  * - `forward`: the action `forward`.
  * - `pins`: the action `pin`, and a bar with the pinned messages in `Chat`.
+ * - `polls`: creating polls. Without it, voting needs the feature `reactions` and the action `react`.
  * - `swipe`: a sideways swipe on a message runs its action `reply`.
  */
-export type OptionalFeature = 'albums' | 'forward' | 'pins' | 'swipe';
+export type OptionalFeature = 'albums' | 'clear-chat' | 'directory' | 'forward' | 'pins' | 'polls' | 'swipe';
 
 // ---- theme and texts ----
 
@@ -259,10 +262,12 @@ type ChatActionId = 'mark-unread' | 'pin-chat' | 'mute' | 'archive' | 'block' | 
 type MemberActionId = 'message-user' | 'role' | 'remove-member' | 'block';
 /** The built-in actions, with the IDs of the elements. Later releases may add more of those. */
 export type ActionId = MessageActionId | ChatActionId | MemberActionId;
+/** Further built-in actions, which need the `OptionalFeature` of the same name. */
+export type OptionalActionId = 'clear-chat';
 
 /** An item of a menu. */
 export interface Action {
-  id: ActionId | (string & {});
+  id: ActionId | OptionalActionId | (string & {});
   label: string;
   /** Runs after the menu has closed. If it throws or rejects, the screen shows the error. */
   run: () => unknown;
@@ -388,7 +393,7 @@ export interface ThreadListProps extends ScreenProps {
 export declare function ThreadList(props: ThreadListProps): ReactElement;
 
 export interface NewChatProps extends ScreenProps {
-  /** The user has selected a person, or the server has created the new group. Replace this screen with the chat. */
+  /** The user has selected a person or a room, or the server has created the new group. Replace this screen with the chat. */
   onOpenChat: (params: ChatParams) => void;
 }
 /** Finds people, and starts a direct chat or creates a group. */

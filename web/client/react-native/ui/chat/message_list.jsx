@@ -1,6 +1,7 @@
 // The messages of a chat or thread. types.d.ts has an overview of this folder.
 import { useMemo, useState } from 'react';
 import { StyleSheet, View } from 'react-native';
+import { canReact } from '../../../view/actions.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { common } from '../base/metrics.js';
 import { Frame } from '../base/screen.jsx';
@@ -8,7 +9,7 @@ import { useParts, useTheme } from '../contexts.js';
 import { useOpeners } from '../openers.jsx';
 import { useSignals } from '../signals.js';
 import { useStable } from '../stable.js';
-import { useChatOf } from '../viewer.js';
+import { useChatOf, useViewer } from '../viewer.js';
 import { useSilenceWhenHidden } from '../voice/silence.js';
 import { useHistory } from './history.js';
 import { useJumps } from './jumps.js';
@@ -55,7 +56,9 @@ function useListContext(surroundings, streams) {
   const { chat, thread, openers } = surroundings;
   const actions = useListActions(surroundings);
   const { id, kind, channel, role, encrypted } = chat ?? {};
-  const traits = useStable({ id, kind, channel, role, encrypted });
+  const { isGuest } = useViewer();
+  const canVote = chat && canReact({ isGuest, has: () => true }, chat); // `useIsPoll` checks the features
+  const traits = useStable({ id, kind, channel, role, encrypted, canVote });
   const [expanded] = useState(() => new Set());
   return useMemo(
     () => ({ ...actions, ...openers, traits, thread, expanded, streams }),

@@ -2,10 +2,12 @@
 import { useMemo } from 'react';
 import { hasReacted, messageActions } from '../../../view/actions.js';
 import { allowsReaction } from '../../../view/policies.js';
+import { readPoll, toggleVote } from '../../../view/polls.js';
 import { useSelectActions } from '../actions.js';
 import { useOptionalFeature, useServices, useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { serverNow, withOptions } from '../polls/shown.js';
 import { useLatest } from '../stable.js';
 import { useViewer } from '../viewer.js';
 import { useEmojiPicker } from './emoji_picker.jsx';
@@ -31,6 +33,7 @@ const useTools = (surroundings) => ({
   moderation: useModeration(),
   select: useSelectActions(),
   hasPins: useOptionalFeature('pins'),
+  hasPolls: useOptionalFeature('polls'),
   forward: useForwarding(),
   pickEmoji: useEmojiPicker(),
 });
@@ -137,6 +140,22 @@ function actionsOf(tools, message) {
 const isReact = ({ id }) => id === 'react';
 
 /**
+ * A vote is a reaction, so without the feature `polls`, it needs that action.
+ * @param {Tools} tools
+ * @param {Message} message
+ * @param {number} index
+ */
+function vote({ t, viewer: { client }, overlay, chat, select, hasPolls }, message, index) {
+  const poll = readPoll(message, serverNow(client));
+  if (!chat || !poll) return;
+  const run = () => withoutRejection(toggleVote(client, message, index));
+  const action = { id: 'react', label: t.react, run };
+  if (!hasPolls && !select([action], { menu: 'message', chat, message }).some(isReact)) return;
+  if (poll.options[index].canToggle) overlay.attempt(run);
+  else overlay.notify(poll.hasEnded ? t.poll.ended : t.poll.full);
+}
+
+/**
  * The result never changes. Its functions read the chat and the app's hooks when they are called.
  * @param {Surroundings} surroundings
  * @returns {import('./types.js').ListActions}
@@ -147,7 +166,7 @@ export function useListActions(surroundings) {
     () => ({
       openMenu(message) {
         const tools = latest.current;
-        const actions = actionsOf(tools, message);
+        const actions = actionsOf(tools, withOptions(message));
         tools.overlay.menu({
           actions: actions.map((action) => (isReact(action) ? moreReactions(tools, message) : action)),
           reactions: actions.some(isReact) ? quickReactions(tools, message) : undefined,
@@ -158,6 +177,7 @@ export function useListActions(surroundings) {
         if (!hasReacted(message, reaction) && !allowsReaction(tools.viewer.policies, reaction)) return;
         if (actionsOf(tools, message).some(isReact)) tools.overlay.attempt(() => react(tools, message, reaction));
       },
+      vote: (message, index) => vote(latest.current, message, index),
       replyActionOf(message) {
         const tools = latest.current;
         const action = actionsOf(tools, message).find(({ id }) => id === 'reply');

@@ -1,6 +1,7 @@
 // What happens only while the user is looking at the list: read marks, announcements and reports of rejected changes.
 import { useEffect, useRef, useState, useSyncExternalStore } from 'react';
 import { AccessibilityInfo, AppState } from 'react-native';
+import { loadedMessages } from '../../../react/conversation.js';
 import { directoryOf } from '../../../react/directory.js';
 import { useClient, useConnection } from '../../../react/index.js';
 import { authorLabel, describe, errorMessage } from '../../../view/format.js';
@@ -148,7 +149,9 @@ export function useRejections(chat, isWatched) {
     const report = ({ id, type, fields, error }) => {
       if (!error || fields.chat !== chat || !texts[type]) return;
       if (type === 'message.edit' && isWithheld(error)) return; // `WithheldEdit` asks the user
-      notify(`${texts[type]}: ${errorMessage(error)}`);
+      const target = loadedMessages(client, chat).find(({ seq }) => seq === fields.seq);
+      const isVote = type === 'message.react' && target?.poll;
+      notify(`${isVote ? t.notVoted : texts[type]}: ${errorMessage(error)}`);
       client.cancel(id).catch(() => {}); // it is then reported again
     };
     client.pending.forEach(report);

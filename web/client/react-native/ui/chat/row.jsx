@@ -21,10 +21,10 @@ import { SwipeToReply } from './swipe.jsx';
  * @returns {Message}
  */
 function messageOf({ id, atMs, fields }, sender, replied) {
-  const { chat = '', contentType, attachments, mentions, mentionAll, metadata, threadOnly, replyTo } = fields;
+  const { chat = '', contentType, attachments, mentions, mentionAll, metadata, threadOnly, replyTo, poll } = fields;
   const body = fields.forward ? t.aForwarded : fields.body;
   const quote = replyTo ? { ...replied, seq: replyTo } : undefined;
-  const content = { body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, quote };
+  const content = { body, contentType, attachments, mentions, mentionAll, metadata, threadOnly, quote, poll };
   return { chat, seq: 0, messageId: '', clientMsgId: id, tsMs: atMs, kind: 'text', sender, ...content };
 }
 

@@ -38,7 +38,7 @@ export interface History extends ThreadMessages, ChatPosition {
 }
 
 /** The fields of a chat that rows depend on. Unlike a `Chat`, they do not change with each message. */
-export type Traits = Partial<Pick<Chat, 'id' | 'kind' | 'channel' | 'role' | 'encrypted'>>;
+export type Traits = Partial<Pick<Chat, 'id' | 'kind' | 'channel' | 'role' | 'encrypted'>> & { canVote?: boolean };
 
 export interface MessageRowData {
   type: 'message';
@@ -78,6 +78,8 @@ export interface Range {
 export interface ListActions {
   openMenu(message: Message): void;
   toggleReaction(message: Message, reaction: string): void;
+  /** Adds or removes the user's vote for the option with this index. */
+  vote(message: Message, index: number): void;
   /** Returns the menu's action `reply`, if the message has it. */
   replyActionOf(message: Message): (() => void) | undefined;
   jump(seq: number): void;

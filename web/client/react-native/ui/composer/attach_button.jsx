@@ -9,22 +9,24 @@ import { FILES_MAX, useFileLimits } from './limits.js';
 import { prepareFile, preparePhoto, prepareVideo } from './prepare.js';
 
 /**
- * Offers the pickers that the app has. With only one, it opens that at once.
- * @param {{extras: import('./files.js').ExtrasStore, isEncrypted: boolean}} props
+ * Offers the pickers that the app has, and a new poll. With only one of those, it opens that at once.
+ * @param {{extras: import('./files.js').ExtrasStore, isEncrypted: boolean, onPoll?: () => void}} props
  */
-function Attach({ extras, isEncrypted }) {
+function Attach({ extras, isEncrypted, onPoll }) {
   const t = useTexts();
   const overlay = useOverlay();
   const services = useServices();
   const limits = useFileLimits(isEncrypted);
   const hasFiles = useFeature('files');
   const acceptsUri = hasFileStore(usePhoneClient());
+  const isFull = () => extras.state.files.length >= FILES_MAX;
 
   /**
    * @param {(options: {limit: number}) => Promise<import('../index.js').LocalFile[]> | undefined} picker
    * @param {typeof prepareVideo} prepare
    */
   async function pick(picker, prepare, denied = t.pickerDenied) {
+    if (isFull()) return overlay.notify(t.filesMax(FILES_MAX));
     const picked = await picker({ limit: FILES_MAX - extras.state.files.length })?.catch((error) => {
       throw error?.name === 'NotAllowedError' ? new Error(denied) : error;
     });
@@ -50,10 +52,12 @@ function Attach({ extras, isEncrypted }) {
     services.video?.pick && accepts('video/') && { id: 'videos', icon: 'video', label: t.videos, run: pickVideos },
     services.pickFiles && { id: 'files', icon: 'file', label: t.gallery.files, run: pickFiles },
   ]);
-  if (!hasFiles || limits.bytes === 0 || actions.length === 0) return null;
+  if (!hasFiles || limits.bytes === 0 || actions.length === 0)
+    return onPoll ? <IconButton icon="poll" label={t.newPoll} color="strong" onPress={onPoll} /> : null;
 
   function open() {
-    if (extras.state.files.length >= FILES_MAX) overlay.notify(t.filesMax(FILES_MAX));
+    if (onPoll) overlay.menu({ actions: [...actions, { id: 'poll', icon: 'poll', label: t.newPoll, run: onPoll }] });
+    else if (isFull()) overlay.notify(t.filesMax(FILES_MAX));
     else if (actions.length === 1) overlay.attempt(actions[0].run);
     else overlay.menu({ actions });
   }

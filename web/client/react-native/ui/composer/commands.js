@@ -188,6 +188,20 @@ async function submitNow(context) {
   else if (revision.rejected) await sendCorrection(context, { ...revision, text }, revision.rejected);
 }
 
+/**
+ * Sends a poll, and leaves the draft as it is. Returns false if the user has declined to send it unencrypted.
+ * @param {Context} context
+ * @param {{body: string, poll: NewMessage['poll']}} content
+ */
+export async function submitPoll(context, { body, poll }) {
+  await arrivalOfMembers(context, body);
+  if (mustAsk(context) && !(await agreesToPlaintext(context))) return false;
+  await sendMessage(context, { text: body, replyTo: 0, poll }, newExtras().state);
+  context.composition.set({ poll: undefined });
+  context.onSent();
+  return true;
+}
+
 /** Returns true if the revised message has files that are not in the tray. @param {Revision} [revision] */
 export function hasStoredFiles(revision) {
   /** @type {Pick<NewMessage, 'attachments'> | undefined} */

@@ -1,13 +1,16 @@
 // The text field with everything around it. It renders on each key press, so its larger children are memoized.
 import { useEffect, useMemo, useRef } from 'react';
 import { StyleSheet, View } from 'react-native';
+import { supportsPolls } from '../../../view/polls.js';
 import { isTooLong } from '../../../view/posting.js';
 import { AT_SIGN } from '../../../view/text/mention_syntax.js';
 import { IconButton } from '../base/button.jsx';
 import { LARGE_SCALE } from '../base/metrics.js';
-import { useParts, useTexts, useTheme } from '../contexts.js';
+import { useOptionalFeature, useParts, useTexts, useTheme } from '../contexts.js';
 import { useConversion, whereOf } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { useSubscreen } from '../people/subscreen.jsx';
+import { PollForm } from '../polls/poll_form.jsx';
 import { useSignals } from '../signals.js';
 import { useLatest } from '../stable.js';
 import { useClientValue, useViewer } from '../viewer.js';
@@ -62,6 +65,7 @@ function useEditor({ chat, thread }, moveCursor) {
   const place = { viewer, chat, thread };
   /** @type {{current: import('./commands.js').Context}} */
   const context = useLatest({ ...place, composition, draft, overlay, t, moveCursor, setTyping, onSent });
+  const showScreen = useLatest(useSubscreen('Chat'));
 
   const handlers = useMemo(
     () => ({
@@ -70,10 +74,14 @@ function useEditor({ chat, thread }, moveCursor) {
       endReply: () => endReply(context.current),
       endRevision: () => endRevision(context.current),
       show: (/** @type {number} */ seq) => signals.emit('jump', seq),
+      createPoll: () =>
+        showScreen.current(context.current.t.newPoll, (dismiss) => (
+          <PollForm editor={context} onSent={() => dismiss()} />
+        )),
       hold: () => context.current.draft.hold(),
       release: () => context.current.draft.release(),
     }),
-    [context, overlay, signals],
+    [context, overlay, signals, showScreen],
   );
   return { text, replyTo, revision, extras: revision?.extras ?? extras, members, conversion, handlers };
 }
@@ -89,6 +97,8 @@ export function Editor({ chat, thread }) {
   const { text, replyTo, revision, extras, members, conversion, handlers } = editor;
   const chosen = useStore(extras);
   const hasThreads = useClientValue('threads', ({ threadsAvailable }) => threadsAvailable);
+  const serverHasPolls = useClientValue('connection', supportsPolls);
+  const onPoll = useOptionalFeature('polls') && serverHasPolls && !thread ? handlers.createPoll : undefined;
   const secondsLeft = useSlowSecondsLeft(chat, thread);
   const isEncrypted = conversion === 'done' || conversion === 'pending';
   const voice = useRecorder({ chat, thread, extras, isEncrypted });
@@ -129,7 +139,7 @@ export function Editor({ chat, thread }) {
         <RecordingBar recorder={voice.recorder} canSend={secondsLeft === 0 && !revision} onSend={handlers.submit} />
       )}
       <View style={[styles.row, voice.isRecording && styles.hidden]}>
-        {!edited && <AttachButton extras={extras} isEncrypted={isEncrypted} />}
+        {!edited && <AttachButton extras={extras} isEncrypted={isEncrypted} onPoll={onPoll} />}
         <View style={styles.input}>
           <Input
             ref={input}

@@ -62,11 +62,11 @@ export const isThreadOnly = (client, thread, { alsoToChat }) =>
 /**
  * Queues a new message.
  * @param {Place} place
- * @param {Words} words
+ * @param {Words & Pick<NewMessage, 'poll'>} words
  * @param {Extras} extras
  * @param {Pending} [rejected] The message that this one corrects.
  */
-export function sendMessage(place, { text, replyTo }, extras, rejected) {
+export function sendMessage(place, { text, replyTo, poll }, extras, rejected) {
   const { viewer, chat, thread } = place;
   const { client } = viewer;
   /** @type {NewMessage} */
@@ -80,6 +80,7 @@ export function sendMessage(place, { text, replyTo }, extras, rejected) {
     // A file has a `uri` only if the client accepts one.
     files: /** @type {import('../../../offline/index.js').OutgoingFile[]} */ (outgoingFiles(extras.files)),
     ...(voice && { metadata: { ...old.metadata, voice } }),
+    ...(poll && { poll }),
     ...(target && { replyTo: target }),
     ...(mentions.length > 0 && { mentions }),
     ...(mentionAll && { mentionAll }),

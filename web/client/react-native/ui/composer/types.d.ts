@@ -53,10 +53,20 @@ export interface Revision extends Words {
 
 /** The unsent work in one chat or thread, apart from the words of its draft. */
 export interface Composition {
+  /** The content of the poll form, until it is sent. */
+  poll?: PollFields;
   extras: Store<Extras>;
   revision?: Revision;
   /** When the user last submitted a revision, on the clock of `performance.now()`. */
   revisedMs?: number;
   /** The composer has shown a pending conversion. One that the app cancels leaves no trace in the outbox. */
   expectsEncryption?: boolean;
+}
+
+export interface PollFields {
+  question: string;
+  options: string[];
+  choices: number;
+  /** The duration, or 0 for no limit. */
+  seconds: number;
 }

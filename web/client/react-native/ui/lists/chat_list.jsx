@@ -11,6 +11,7 @@ import { useOverlay } from '../overlay/contexts.js';
 import { useBlocked } from '../people/blocking.js';
 import { useChatActions } from '../people/chat_actions.js';
 import { canEncrypt } from '../people/direct_chat.js';
+import { useHasDirectory } from '../rooms/search.js';
 import { useLatest, useStable } from '../stable.js';
 import { titleOf } from '../../../view/titles.js';
 import { useViewer } from '../viewer.js';
@@ -101,11 +102,12 @@ function NewChatButton({ onPress }) {
   );
 }
 
-/** Where the policy forbids new chats, `NewChat` still encrypts existing ones and lists the blocked users. */
+/** Where the policy forbids new chats, `NewChat` still encrypts existing ones, and lists rooms and blocked users. */
 function useOffersNewChat() {
   const viewer = useViewer();
   const hasBlocked = useBlocked().length > 0;
-  return allows(viewer.policies, 'createChats') || canEncrypt(viewer) || hasBlocked;
+  const hasDirectory = useHasDirectory();
+  return allows(viewer.policies, 'createChats') || canEncrypt(viewer) || hasBlocked || hasDirectory;
 }
 
 /** @param {ChatListProps} props */

@@ -8,7 +8,7 @@ import { Chip, Chips } from '../base/chips.jsx';
 import { SearchField } from '../base/search_field.jsx';
 import { useFeature, useTexts } from '../contexts.js';
 import { titleOf } from '../../../view/titles.js';
-import { useViewer } from '../viewer.js';
+import { useClientValue, useViewer } from '../viewer.js';
 
 /** @typedef {import('../../../index.js').Chat} Chat */
 /** @typedef {'all' | 'unread' | 'archived'} Folder */
@@ -26,7 +26,10 @@ export function useFilter() {
   const [text, setText] = useState('');
   const [folder, setFolder] = useState(/** @type {Folder} */ ('all'));
 
-  const listed = useChats().filter((chat) => chat.pendingMessage || belongsInList(viewer, chat));
+  const all = useChats();
+  // An unread thread returns a cleared chat to the list.
+  useClientValue('threads', () => all.filter((chat) => chat.cleared && belongsInList(viewer, chat)).length);
+  const listed = all.filter((chat) => chat.pendingMessage || belongsInList(viewer, chat));
   const archivedCount = listed.filter(FOLDERS.archived).length;
   if (folder === 'archived' && archivedCount === 0) setFolder('all');
 

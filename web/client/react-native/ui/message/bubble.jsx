@@ -1,3 +1,4 @@
+import { useMemo } from 'react';
 import { StyleSheet, View } from 'react-native';
 import { useClient } from '../../../react/index.js';
 import { hue } from '../../../view/avatars.js';
@@ -7,6 +8,8 @@ import { aliasOf } from '../../../view/names.js';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
 import { useParts, useRenderMessage, useServices, useTexts, useTheme } from '../contexts.js';
+import { Poll } from '../polls/poll.jsx';
+import { useIsPoll, withoutOptions } from '../polls/shown.js';
 import { PHOTO_SIDE } from './attachment.jsx';
 import { Attachments } from './attachments.jsx';
 import { isContent, isPlaceholder, trustNoteOf, useAuthor } from './content.js';
@@ -79,13 +82,22 @@ function Preamble({ message, isOwn, isNext, isInGroup, onLongPress }) {
   );
 }
 
-/** The text and the footer, which share a line if they fit. @param {MessageProps} props */
+/**
+ * The text and the footer, which share a line if they fit. A poll's options come between them.
+ * @param {MessageProps & {isPoll: boolean}} props
+ */
 function Body(props) {
-  const { message, isOwn, mark } = props;
+  const { message, isOwn, mark, isPoll, onLongPress } = props;
   const { MessageText, MessageFooter } = useParts();
   const renderMessage = useRenderMessage();
   const custom = isPlaceholder(message) ? undefined : renderMessage?.(message);
-  const speech = useSpeech(props, !isContent(custom));
+  const shown = useMemo(() => (isPoll ? withoutOptions(message) : message), [isPoll, message]);
+  const speech = useSpeech({ ...props, message: shown }, !isContent(custom));
+  const footer = (
+    <View style={styles.footer}>
+      <MessageFooter message={message} isOwn={isOwn} mark={mark} />
+    </View>
+  );
   return (
     <>
       {isContent(custom) && (
@@ -94,13 +106,17 @@ function Body(props) {
       <View {...speech} style={styles.body}>
         {!isContent(custom) && (
           <View style={styles.text}>
-            <MessageText message={message} isOwn={isOwn} />
+            <MessageText message={shown} isOwn={isOwn} />
           </View>
         )}
-        <View style={styles.footer}>
-          <MessageFooter message={message} isOwn={isOwn} mark={mark} />
-        </View>
+        {!isPoll && footer}
       </View>
+      {isPoll && <Poll message={message} onLongPress={onLongPress} />}
+      {isPoll && (
+        <View aria-hidden style={styles.body}>
+          {footer}
+        </View>
+      )}
     </>
   );
 }
@@ -119,12 +135,13 @@ export function Bubble(props) {
   const services = useServices();
   const { fill, radius, strong } = useTheme();
   const me = useClient().user;
+  const isPoll = useIsPoll(message);
   const files = filesOf(props);
   const preview = isPlaceholder(message) ? undefined : linkPreviewOf(message);
   const isForMe = !isOwn && !message.deleted && (message.mentionAll || message.mentions?.includes(me));
   const tail = isNext ? radius : Math.min(radius, TAIL_RADIUS);
   return (
-    <View style={styles.limit}>
+    <View style={[styles.limit, isPoll && styles.withPoll]}>
       <View
         style={[
           styles.bubble,
@@ -137,7 +154,7 @@ export function Bubble(props) {
         <Preamble {...props} />
         {files.length > 0 && <Attachments {...{ files, message, isOwn, onLongPress }} />}
         {preview && <LinkCard preview={preview} onLongPress={onLongPress} />}
-        <Body {...props} />
+        <Body {...props} isPoll={isPoll} />
         {message.stream && !message.deleted ? <StreamStatus message={message} /> : null}
         {pending?.files && !pending.error && !pending.sent && <Upload pending={pending} />}
       </View>
@@ -148,6 +165,7 @@ export function Bubble(props) {
 const styles = StyleSheet.create({
   limit: { maxWidth: '100%' },
   bubble: { padding: PADDING, gap: 2 },
+  withPoll: { width: '100%' },
   withPhoto: { maxWidth: PHOTO_SIDE + 2 * PADDING },
   note: { paddingHorizontal: TEXT_INSET, paddingTop: 2 },
   italic: { fontStyle: 'italic' },

@@ -7,6 +7,7 @@ import { common, LARGE_SCALE, TARGET } from '../base/metrics.js';
 import { useList } from '../chat/list_context.js';
 import { replyCountOf } from '../chat/rows.js';
 import { useFeature, useTheme } from '../contexts.js';
+import { useIsPoll } from '../polls/shown.js';
 import { Bubble } from './bubble.jsx';
 import { useAuthor } from './content.js';
 import { Reactions } from './reactions.jsx';
@@ -41,7 +42,8 @@ export function Message(props) {
   const { accent, scale } = useTheme();
   const { thread } = useList();
   const { threadsEnabled } = useClient();
-  const hasReactions = useFeature('reactions') && !message.deleted && Boolean(message.reactions?.length);
+  const isPoll = useIsPoll(message);
+  const hasReactions = useFeature('reactions') && !isPoll && !message.deleted && Boolean(message.reactions?.length);
   const hasReplies = threadsEnabled && !thread && replyCountOf(message) > 0;
   const isLarge = scale >= LARGE_SCALE;
   const hasAvatarColumn = isInGroup && !isOwn && !isLarge;

@@ -54,7 +54,7 @@ function Rejection({ pending, error }) {
   const hasComposer = useSyncExternalStore(observeParties, canRewrite, canRewrite);
   const reason = isWithheld(error) && !traits.encrypted ? t.encryptionNotOn : errorMessage(error);
   const problem = `${t.notSent}: ${reason}`;
-  const onRewrite = hasComposer && !pending.fields.forward ? () => rewrite(pending) : undefined;
+  const onRewrite = hasComposer && !pending.fields.forward && !pending.fields.poll ? () => rewrite(pending) : undefined;
   return (
     <>
       <Label kind="small" color="danger" style={styles.problem}>

@@ -1,10 +1,10 @@
 // The actions of a chat, which ChatList shows as a menu and ChatInfo as buttons.
-import { muteEndMs } from '../../../view/actions.js';
+import { canClearChat, muteEndMs } from '../../../view/actions.js';
 import { isMuted, isUnread } from '../../../view/chat_list.js';
-import { tagsAfterDeletion } from '../../../view/deleted_chats.js';
+import { prepareClear, tagsAfterDeletion } from '../../../view/deleted_chats.js';
 import { authorLabel } from '../../../view/format.js';
 import { useSelectActions } from '../actions.js';
-import { useTexts } from '../contexts.js';
+import { useOptionalFeature, useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useOverlay } from '../overlay/contexts.js';
 import { titleOf } from '../../../view/titles.js';
@@ -64,13 +64,14 @@ function useReport() {
 }
 
 /**
- * Returns a function that builds the item which leaves a chat, or deletes one that the user has left.
+ * Returns the functions that build the items which clear a chat, leave it, or delete one that the user has left.
  * @param {() => void} [onLeave]
  */
-function useLeaveAction(onLeave) {
+function useExitActions(onLeave) {
   const t = useTexts();
   const { client } = useViewer();
   const { confirm } = useOverlay();
+  const hasClear = useOptionalFeature('clear-chat');
 
   /** @param {import('../internal.js').Question} question @param {() => Promise<unknown>} request */
   async function ask(question, request) {
@@ -82,7 +83,18 @@ function useLeaveAction(onLeave) {
   }
 
   /** @type {(chat: Chat, name: string) => MaybeAction} */
-  return (chat, name) => {
+  function clearAction(chat, name) {
+    const question = { title: t.deleteChatAsk(name), text: t.clearChatEffect, action: t.deleteNow };
+    function run() {
+      prepareClear(client, chat.id);
+      return ask(question, () => client.clearChat(chat.id));
+    }
+    const isOffered = hasClear && canClearChat({ client }, chat);
+    return isOffered && { id: 'clear-chat', icon: 'trash', label: t.clearChat, isDanger: true, run };
+  }
+
+  /** @type {(chat: Chat, name: string) => MaybeAction} */
+  function leaveAction(chat, name) {
     if (chat.role !== 'none') {
       const title = chat.kind === 'direct' ? t.leaveDirect(name) : t.leaveGroup(name);
       const run = () => ask({ title, action: t.leave }, () => client.leave(chat.id));
@@ -92,7 +104,9 @@ function useLeaveAction(onLeave) {
     const run = () => ask(question, () => client.tagChat(chat.id, tagsAfterDeletion(chat)));
     const isListed = chat.kind === 'group' && !chat.channel;
     return isListed && { id: 'delete-chat', icon: 'trash', label: t.deleteChat, isDanger: true, run };
-  };
+  }
+
+  return { clearAction, leaveAction };
 }
 
 /**
@@ -105,7 +119,7 @@ export function useChatActions(onLeave) {
   const viewer = useViewer();
   const select = useSelectActions();
   const blockAction = useBlockAction();
-  const leaveAction = useLeaveAction(onLeave);
+  const { clearAction, leaveAction } = useExitActions(onLeave);
   const report = useReport();
   return (chat) => {
     const name = titleOf(viewer, chat);
@@ -117,6 +131,7 @@ export function useChatActions(onLeave) {
       ...(exists && !isOnlyWatching ? listActions(viewer.client, t, chat) : []),
       chat.kind === 'direct' && !isNotes && blockAction(chat.peer, name),
       exists && !isNotes && { id: 'report', icon: 'flag', label: t.report, isDanger: true, run: () => report(chat) },
+      exists && clearAction(chat, name),
       exists && !isNotes && leaveAction(chat, name),
     ];
     return select(actions, { menu: 'chat', chat });

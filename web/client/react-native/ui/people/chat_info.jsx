@@ -10,6 +10,7 @@ import { Spinner } from '../base/spinner.jsx';
 import { keyOfTarget } from '../chat/place.js';
 import { useParts, useTexts } from '../contexts.js';
 import { Placeholder } from '../lists/placeholder.jsx';
+import { ListedSwitch } from '../rooms/listed_switch.jsx';
 import { useChatOf, useViewer } from '../viewer.js';
 import { ActionRow, SectionTitle } from './action_row.jsx';
 import { ChatButtons, ChatProfile } from './chat_profile.jsx';
@@ -76,6 +77,7 @@ function WithMembers({ chat, onLeave, onOpenChat }) {
     <>
       <ChatProfile chat={chat} memberCount={pages.count} />
       <ChatButtons chat={chat} onLeave={onLeave} />
+      <ListedSwitch chat={chat} />
       <SectionTitle text={(chat.channel ? t.subscribers : t.members)(pages.count)} />
       {canAdd && <ActionRow icon="plus" label={t.addPeople} run={add} />}
     </>

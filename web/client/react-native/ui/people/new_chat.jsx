@@ -2,6 +2,8 @@ import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { useParts, useTexts } from '../contexts.js';
 import { noFallback } from '../encryption/conversion.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { RoomDirectory } from '../rooms/room_directory.jsx';
+import { useHasDirectory } from '../rooms/search.js';
 import { useLatest } from '../stable.js';
 import { useViewer } from '../viewer.js';
 import { ActionRow } from './action_row.jsx';
@@ -65,6 +67,7 @@ function Shortcuts({ onOpenChat }) {
   const t = useTexts();
   const viewer = useViewer();
   const hasBlocked = useBlocked().length > 0;
+  const hasDirectory = useHasDirectory();
   const show = useSubscreen('NewChat');
   const open = useLatest(onOpenChat);
 
@@ -74,6 +77,7 @@ function Shortcuts({ onOpenChat }) {
   const showGroup = (title, isEncrypted) =>
     show(title, (dismiss) => <NewGroup isEncrypted={isEncrypted} onCreated={opening(dismiss)} />);
   const showEncrypted = () => show(t.newEncrypted, (dismiss) => <NewEncryptedChat onCreated={opening(dismiss)} />);
+  const showRooms = () => show(t.browseRooms, (dismiss) => <RoomDirectory onOpen={opening(dismiss)} />);
   const showBlocked = () => show(t.blockedPeople, () => <BlockedUsers />);
   return (
     <>
@@ -82,6 +86,7 @@ function Shortcuts({ onOpenChat }) {
       {canCreate(viewer) && canEncrypt(viewer) && (
         <ActionRow icon="lock" label={t.newEncryptedGroup} run={() => showGroup(t.newEncryptedGroup, true)} />
       )}
+      {hasDirectory && <ActionRow icon="search" label={t.browseRooms} run={showRooms} />}
       {hasBlocked && <ActionRow icon="block" label={t.blockedPeople} run={showBlocked} />}
     </>
   );

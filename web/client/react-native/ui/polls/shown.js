@@ -1,0 +1,29 @@
+// Decides whether a message is drawn as a poll, and separates its question from its options.
+import { readPoll } from '../../../view/polls.js';
+import { useFeature, useOptionalFeature } from '../contexts.js';
+import { isPlaceholder } from '../message/content.js';
+
+/** @typedef {import('../../../index.js').Message} Message */
+
+/** A poll ends by the server's clock. @param {import('../../../index.js').Client & {clockSkewMs?: number}} client */
+export const serverNow = ({ clockSkewMs = 0 }) => Date.now() + clockSkewMs;
+
+/** Returns false if the message appears as plain text. @param {Message} message */
+export function useIsPoll(message) {
+  const hasPolls = useOptionalFeature('polls');
+  const hasReactions = useFeature('reactions');
+  return (hasPolls || hasReactions) && !isPlaceholder(message) && readPoll(message) !== undefined;
+}
+
+/** @type {WeakMap<Message, Message>} */
+const originals = new WeakMap();
+
+/** Returns a copy of a poll whose text is only the question. @param {Message} message */
+export function withoutOptions(message) {
+  const copy = { ...message, body: readPoll(message)?.question };
+  originals.set(copy, message);
+  return copy;
+}
+
+/** Reverses withoutOptions(), and returns any other message unchanged. @param {Message} message */
+export const withOptions = (message) => originals.get(message) ?? message;
