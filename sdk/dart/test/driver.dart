@@ -182,6 +182,9 @@ class App {
       'active_threads',
       'thread_roots',
       'unread_seq',
+      'clear',
+      'polls',
+      'browse',
     ],
   };
   late final ParleyBackground handler;
@@ -212,6 +215,7 @@ class App {
           replyTo: given('reply_to'),
           mentions: mentions,
           clientMsgId: given('client_msg_id'),
+          poll: SendRequest.fromJson(args).poll,
           files: [...?given<List<Object?>>('files')?.cast<Json>().map(outgoingFile)],
         );
       case 'history':
@@ -255,6 +259,12 @@ class App {
         }
       case 'active_threads':
         return {'threads': await client.activeThreads(chat, limit: given('limit'))};
+      case 'clear_chat':
+        await client.clearChat(chat, seq: given('seq'));
+      case 'browse':
+        return client.browse(prefix: given('prefix'), after: given('after'), limit: given('limit'));
+      case 'set_listed':
+        await client.enqueue(ChatRulesRequest(chat: chat, listed: off ? Toggle.off : Toggle.on));
       case 'mark_unread':
         await client.markUnread(chat, seq: given('seq'), off: off);
       case 'pin':
@@ -449,6 +459,8 @@ Json describeChat(Chat chat) => {
   'pinned': chat.state.pinned,
   'marked_unread': chat.state.markedUnread,
   'unread_seq': chat.state.unreadSeq,
+  'cleared_seq': chat.clearedSeq,
+  'cleared': chat.cleared,
   'draft': chat.state.draft,
   'draft_reply_to': chat.state.draftReplyTo,
   'last': ?chat.last,

@@ -6,19 +6,21 @@ import parley.engine.*
 /** Everything that a chat's screen shows. */
 class ConversationView internal constructor(engine: Engine, screen: Screen) {
     private val id = screen.chat
-    private val cached = engine.shown(screen.timeline)?.all.orEmpty().map(engine.outbox.overlay(id)::message)
+    private val cached = engine.outbox.overlay(id).messages(engine.shown(screen.timeline)?.all)
+    private val loaded = engine.shown(screen.messages()).orEmpty()
+    private val isAtBound = engine.outbox.overlay(id).clearsBefore(loaded.firstOrNull()?.seq ?: screen.end)
 
     /** Null until the chat's summary is known. */
     val chat: Chat? = engine.shown(engine.chats[id])
 
     /** The loaded messages, oldest first and without gaps. Offline, a chat without any shows its last message. */
-    val messages: List<Message> = engine.shown(screen.messages()).orEmpty().map(engine.outbox.overlay(id)::message)
+    val messages: List<Message> = engine.outbox.overlay(id).messages(loaded)
 
     /** The first message of an open thread, which is not in [messages]. Null if it is gone, or unavailable offline. */
-    val root: Message? = engine.shown(screen.root)?.let(engine.outbox.overlay(id)::message)
+    val root: Message? = engine.shown(screen.root)?.let(engine.outbox.overlay(id)::shown)
 
     /** Older messages may exist. */
-    val hasMore: Boolean = screen.hasOlder
+    val hasMore: Boolean = screen.hasOlder && !isAtBound
 
     /** [messages] ends before the newest message, because the chat was opened around an older one. */
     val hasNewer: Boolean = screen.newer != null

@@ -36,7 +36,7 @@ internal suspend fun ParleyClient.searchCache(search: SearchRequest, limit: Int)
 private fun Engine.messagesIn(chat: String): List<Message> {
     val record = shown(cache[chat]) ?: return emptyList()
     val last = record.last?.takeIf { !it.stale && record.timeline[it.seq] == null }
-    return (record.timeline.all + listOfNotNull(last)).map(outbox.overlay(chat)::message)
+    return outbox.overlay(chat).messages(record.timeline.all + listOfNotNull(last))
 }
 
 private val Message.hasContent

@@ -182,7 +182,7 @@ class ParleyClient private constructor(
 
     internal suspend fun page(request: HistoryRequest): History = shell.call { reply ->
         fun done(page: History) =
-            reply.done(page.copy(messages = page.messages.map(outbox.overlay(request.chat)::message)))
+            reply.done(outbox.overlay(request.chat).page(page, request, cache[request.chat]?.last))
         history.page(request, Reply(reply.fail, ::done))
     }
 
@@ -230,6 +230,13 @@ class ParleyClient private constructor(
             shell.update { session.requests.forget(call) }
         }
     }
+
+    /**
+     * Requests a page of the listed rooms, in no particular order. Pass its `next` as [after], even if the page is
+     * empty. It needs the server's feature `browse`.
+     */
+    suspend fun browse(prefix: String? = null, after: String? = null, limit: Int? = null): ChatPage =
+        request(ChatBrowseRequest(prefix = prefix, after = after, limit = limit?.toLong()))
 
     /** Subscribes to the [presence] of at most 200 users, and replaces the previous list. */
     fun watch(users: Iterable<String>) = shell.update { hints.watch(users.toSet()) }
@@ -279,6 +286,21 @@ class ParleyClient private constructor(
         clientMsgId: String? = null,
         files: List<OutgoingFile> = emptyList(),
         threadOnly: Boolean,
+    ): Sent = send(chat, body, to, replyTo, mentions, attachments, metadata, clientMsgId, files, threadOnly, null)
+
+    /** Like the other `send`. With [poll], [body] has the question and the options, and [react] votes. */
+    suspend fun send(
+        chat: String? = null,
+        body: String? = null,
+        to: String? = null,
+        replyTo: Long? = null,
+        mentions: List<String>? = null,
+        attachments: List<Attachment>? = null,
+        metadata: Json? = null,
+        clientMsgId: String? = null,
+        files: List<OutgoingFile> = emptyList(),
+        threadOnly: Boolean = false,
+        poll: Poll?,
     ): Sent {
         require((chat == null) != (to == null)) { "pass exactly one of chat and to" }
         val message = SendRequest(
@@ -291,6 +313,7 @@ class ParleyClient private constructor(
             metadata = metadata,
             clientMsgId = clientMsgId,
             threadOnly = true.takeIf { threadOnly },
+            poll = poll,
         )
         return post(message, files)
     }
@@ -349,6 +372,7 @@ class ParleyClient private constructor(
         val upTo = seq ?: last
         // Skipping a request without effect lets a collector call this for each update without causing another one.
         if (upTo <= (known?.readSeq ?: 0) && known?.state?.markedUnread != true) return
+        if (upTo == 0L && known?.cleared == true) return markUnread(chat, off = true)
         enqueue(ReadRequest(chat = chat, seq = upTo, known = if (known?.channel == true) maxOf(upTo, last) else null))
     }
 
@@ -358,6 +382,17 @@ class ParleyClient private constructor(
      */
     suspend fun markUnread(chat: String, seq: Long? = null, off: Boolean = false) {
         enqueue(ChatUnreadRequest(chat = chat, off = off, seq = seq.takeUnless { off }))
+    }
+
+    /**
+     * Deletes a chat's messages on all of the user's devices, up to [seq] or else the newest known one. The server
+     * keeps them for the other members. It needs the server's feature `clear`.
+     */
+    suspend fun clearChat(chat: String, seq: Long? = null) {
+        shell.ensureUsable()
+        val upTo = seq ?: shell.read { newestSeq(chat) }
+        if (upTo == null) throw ClientException(ErrorKind.NOT_FOUND, "the chat $chat is not loaded; check the ID")
+        enqueue(ChatClearRequest(chat = chat, seq = upTo))
     }
 
     /**

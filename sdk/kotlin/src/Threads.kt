@@ -26,7 +26,7 @@ fun ParleyClient.openThread(chat: String, thread: Long, around: Long? = null): T
 
 /** Returns a thread's first message from the cache or the server. Returns null if it is gone or inaccessible. */
 suspend fun ParleyClient.threadRoot(chat: String, thread: Long): Message? = shell.call<Message?> { reply ->
-    fun done(root: Message?) = reply.done(root?.let(outbox.overlay(chat)::message))
+    fun done(root: Message?) = reply.done(root?.let(outbox.overlay(chat)::shown))
     fun fail(error: ParleyException) =
         if (error.kind == ErrorKind.NOT_FOUND || error.kind == ErrorKind.DENIED) done(null) else reply.fail(error)
     history.findCurrent(chat, thread, Reply(::fail, ::done))
@@ -40,7 +40,7 @@ fun ParleyClient.watchThreadRoot(chat: String, thread: Long): Flow<Message?> {
     require(thread > 0) { "thread is $thread; it must be the seq of a message" }
     return flow {
         val watch = RootWatch(chat, thread)
-        val observer = shell.Observer({ chat in it }) { shown(roots[watch])?.let(outbox.overlay(chat)::message) }
+        val observer = shell.Observer({ chat in it }) { shown(roots[watch])?.let(outbox.overlay(chat)::shown) }
         try {
             shell.update { roots.add(watch) }
             emitAll(observer.flow)
@@ -59,7 +59,7 @@ suspend fun ParleyClient.activeThreads(chat: String, limit: Int? = null): List<T
     request(ChatThreadsRequest(chat = chat, limit = limit?.toLong())).threads.map { active ->
         val known = thread(chat, active.thread) ?: ThreadState(chat = chat, readSeq = active.lastSeq)
         ThreadState(known.json + active.json)
-    }
+    }.filter { it.lastSeq > (chat(chat)?.clearedSeq ?: 0L) }
 
 suspend fun ParleyClient.followThread(chat: String, thread: Long, off: Boolean = false) {
     enqueue(ThreadFollowRequest(chat = chat, thread = rootOf(chat, thread), off = off))

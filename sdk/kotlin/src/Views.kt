@@ -83,6 +83,12 @@ data class Chat(
     /** The user's current mute or ban in this chat. */
     val restriction get() = summary.restriction
 
+    /** The user has cleared the entries up to this seq. */
+    val clearedSeq get() = state.clearedSeq
+
+    /** The user has cleared the chat, and it has no later message. Hide its row. */
+    val cleared get() = clearedSeq > 0 && last == null
+
     /** The chat is a message request that the user has not answered. */
     val request get() = summary.request
 

@@ -19,6 +19,7 @@ private val CAPABILITIES = listOf(
     "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search",
     "push_actions", "push_secret", "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos",
     "encryption", "threads", "search_filters", "active_threads", "thread_roots", "unread_seq", "phone_encryption",
+    "clear", "polls", "browse",
 )
 
 fun main(arguments: Array<String>) {
@@ -135,6 +136,9 @@ private class App(
             "watch_root" -> watchRoot(chat, thread)
             "hold_roots" -> args.list<String>("chats").forEach { client.watchThreadRoot(it, 1).launchIn(scope) }
             "active_threads" -> return jsonOf("threads" to client.activeThreads(chat, args.limit))
+            "clear_chat" -> client.clearChat(chat, args["seq"] as Long?)
+            "browse" -> return client.browse(args["prefix"] as String?, args["after"] as String?, args.limit).json
+            "set_listed" -> client.enqueue(ChatRulesRequest(chat = chat, listed = if (off) Toggle.OFF else Toggle.ON))
             "mark_unread" -> client.markUnread(chat, args["seq"] as Long?, off)
             "pin" -> client.pin(chat, seq, off)
             "pin_chat" -> client.enqueue(ChatPinRequest(args))
@@ -195,6 +199,7 @@ private class App(
     }
 
     private suspend fun send(args: SendRequest) = with(args) {
+        if (poll != null) return@with client.send(chat, body, poll = poll)
         val files = json.list<Json>("files").map(::outgoing)
         client.send(chat.ifEmpty { null }, body, to.ifEmpty { null }, replyTo, mentions, null, null, clientMsgId, files)
     }
@@ -308,5 +313,6 @@ private fun Chat.describe() = jsonOf(
     "pinned_messages" to pinnedMessages, "metadata" to metadata, "last" to last,
     "pinned" to state.pinned, "draft" to state.draft, "draft_reply_to" to state.draftReplyTo,
     "marked_unread" to state.markedUnread, "unread_seq" to state.unreadSeq,
+    "cleared_seq" to clearedSeq, "cleared" to cleared,
     "peer" to peer, "pending" to pending?.describe(), "failed" to failed, "rules" to rules,
 )

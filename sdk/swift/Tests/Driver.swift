@@ -5,7 +5,7 @@ import Parley
 private let capabilities = [
   "changes", "files", "pending", "prefetch", "around", "direct", "phone", "search", "push_actions", "push_secret",
   "suspension", "pending_list", "offline_threads", "resume", "file_cache", "photos", "encryption", "threads",
-  "search_filters", "active_threads", "thread_roots", "unread_seq", "phone_encryption",
+  "search_filters", "active_threads", "thread_roots", "unread_seq", "phone_encryption", "clear", "polls", "browse",
 ]
 
 @MainActor
@@ -182,6 +182,7 @@ private final class App {
     let recipient = args.get("to").map(Recipient.user) ?? .chat(chat)
     switch method {
     case "send":
+      if let poll = given.poll { return try await client.send(body, to: recipient, poll: poll).json }
       let files = args.get("files", or: [JSONObject]()).map(outgoingFile)
       return try await client.send(
         body, to: recipient, replyTo: args.get("reply_to"), mentions: given.mentions, files: files, clientMsgId: id
@@ -213,6 +214,11 @@ private final class App {
     case "hold_roots": heldRoots += args.get("chats", or: [String]()).map { client.watchThreadRoot(1, in: $0) }
     case "active_threads":
       return JSONObject(fields: ["threads": try await client.activeThreads(in: chat, limit: args.get("limit"))])
+    case "clear_chat": try await client.clearChat(chat, upTo: args.get("seq"))
+    case "browse":
+      return try await client.browse(prefix: args.get("prefix"), after: args.get("after"), limit: args.get("limit"))
+        .json
+    case "set_listed": try await client.enqueue(ChatRulesRequest(chat: chat, listed: given.off ? .off : .on))
     case "mark_unread": try await client.markUnread(chat, from: args.get("seq"), off: given.off)
     case "follow_thread": try await client.followThread(given.thread, in: chat, off: given.off)
     case "read_thread": try await client.readThread(given.thread, in: chat, upTo: args.get("seq"))
@@ -359,6 +365,6 @@ private func describe(_ chat: Chat) -> JSONObject {
     "chat": chat.id, "title": chat.title, "role": chat.role, "channel": chat.channel, "encrypted": chat.encrypted,
     "member_count": chat.memberCount, "unread": chat.unread, "mentions": chat.mentions, "read_seq": chat.readSeq,
     "pinned_messages": chat.pinnedMessages, "last": chat.last, "peer": chat.peer, "metadata": chat.metadata,
-    "pending": chat.pending.map(describe), "failed": chat.failed, "rules": chat.rules,
+    "pending": chat.pending.map(describe), "failed": chat.failed, "rules": chat.rules, "cleared": chat.cleared,
   ])
 }

@@ -343,11 +343,8 @@ final class ParleyClient {
       fromStart: after == 0 ? true : null,
     );
     return _shell.call((reply) {
-      void done(History page) {
-        final messages = page.messages.map(_engine.outbox.overlay(chat).message).toList();
-        reply.done((messages: messages, hasMore: page.hasMore, cached: page.cached));
-      }
-
+      void done(History page) =>
+          reply.done(_engine.outbox.overlay(chat).page(page, request, _engine.cache[chat]?.last));
       _engine.history.page(request, (done: done, fail: reply.fail));
     });
   }
@@ -364,6 +361,11 @@ final class ParleyClient {
   List<Message> searchLocal(String query, {String? chat, int limit = pageSize, SearchFilters? filters}) =>
       _shown(searchCache(_engine.cache, _engine.outbox, _searchRequest(query, filters, chat, null, null), limit));
 
+  /// Requests a page of the listed rooms, in no particular order. Pass its `next` as [after], even if the page is
+  /// empty. It needs the server's feature `browse`.
+  Future<ChatPage> browse({String? prefix, String? after, int? limit}) =>
+      request(ChatBrowseRequest(prefix: prefix, after: after, limit: limit));
+
   /// Subscribes to the [presence] of at most 200 users, and replaces the previous list.
   void watch(Iterable<String> users) => _shell.run(() => _engine.hints.watch(users.toSet()));
 
@@ -377,6 +379,7 @@ final class ParleyClient {
   /// The outbox copies [files], uploads them, and appends them to [attachments]. If the copy fails, only the future
   /// reports it. A storage other than [SqliteStorage] needs the `directory` of [start] for the copies.
   /// With [threadOnly], a reply stays in the thread of [replyTo].
+  /// With [poll], [body] has the question and the options, and [react] votes (docs/guides/polls.md).
   Future<Sent> send({
     String? chat,
     String? to,
@@ -388,6 +391,7 @@ final class ParleyClient {
     Json? metadata,
     String? clientMsgId,
     List<OutgoingFile> files = const [],
+    Poll? poll,
   }) {
     if ((chat == null) == (to == null)) throw ArgumentError('pass exactly one of chat and to');
     _engine.hints.messageSent(chat ?? _engine.cache.target({'to': to})?.id);
@@ -401,6 +405,7 @@ final class ParleyClient {
       attachments: attachments,
       metadata: metadata,
       clientMsgId: clientMsgId,
+      poll: poll,
     );
     return _enqueue(message, files: [...files])..ignore();
   }
@@ -461,6 +466,7 @@ final class ParleyClient {
     if (upTo <= (known?.readSeq ?? 0) && known?.state.markedUnread != true) {
       return Future.value();
     }
+    if (upTo == 0 && known?.cleared == true) return markUnread(chat, off: true);
     return enqueue(ReadRequest(chat: chat, seq: upTo, known: known?.channel == true ? max(upTo, last) : null))
       ..ignore();
   }
@@ -469,6 +475,15 @@ final class ParleyClient {
   /// `state.unreadSeq`, and needs the server's feature `unread_seq`. No count changes. The future may be ignored.
   Future<void> markUnread(String chat, {int? seq, bool off = false}) =>
       enqueue(ChatUnreadRequest(chat: chat, off: off, seq: off ? null : seq))..ignore();
+
+  /// Deletes a chat's messages on all of the user's devices, up to [seq] or else the newest known one. The server keeps
+  /// them for the other members. It needs the server's feature `clear`.
+  Future<void> clearChat(String chat, {int? seq}) async {
+    if (_shell.obstacle case final error?) throw error;
+    final upTo = seq ?? _engine.newestSeq(chat);
+    if (upTo == null) throw ClientException(ErrorKind.notFound, 'the chat $chat is not loaded; check the ID');
+    await enqueue(ChatClearRequest(chat: chat, seq: upTo));
+  }
 
   /// Sends a message whose text grows while its readers watch. Returns how the stream ended.
   ///

@@ -4,10 +4,10 @@ part of 'client.dart';
 final class ConversationView {
   ConversationView._(Conversation of, Engine engine, String id)
     : chat = of._client.chat(id),
-      _cached = of._client._shown([...?of._timeline?.all.map(engine.outbox.overlay(id).message)]),
-      messages = of._client._shown(of._messages.map(engine.outbox.overlay(id).message).toList()),
-      hasMore = of._hasOlder,
-      root = of._root == null || of._client._refusal != null ? null : engine.outbox.overlay(id).message(of._root!),
+      _cached = of._client._shown(engine.outbox.overlay(id).messages(of._timeline?.all ?? const [])),
+      messages = of._client._shown(engine.outbox.overlay(id).messages(of._messages)),
+      hasMore = of._hasOlder && !engine.outbox.overlay(id).clearsBefore(of._start),
+      root = of._client._refusal != null ? null : engine.outbox.overlay(id).shown(of._root),
       hasNewer = of._hasNewer,
       loading = of._isLoading,
       pending = of._hasNewer ? [] : of._client.pending.value.where(of._owns).toList(),
@@ -105,6 +105,12 @@ final class Conversation {
   ParleyException? get _error => _engine.history.errors[chat];
   Message? get _root => null;
   bool get _hasOlder => _shownWindow == null ? _timeline?.hasOlder ?? !_awaitsChat : _window!.from > 1;
+
+  /// The seq before which older messages may be missing.
+  int? get _start {
+    final last = _engine.cache[chat]?.last;
+    return _messages.firstOrNull?.seq ?? (last == null ? null : last.seq + 1);
+  }
 
   Iterable<Message> get _messages {
     if (_shownWindow case Window(:final from, :final to)) {

@@ -25,7 +25,7 @@ extension Threads on ParleyClient {
 
   /// Returns a thread's first message from the cache or the server. Returns null if it is gone or inaccessible.
   Future<Message?> threadRoot(String chat, int thread) => _shell.call((reply) {
-    void done(Message? root) => reply.done(root == null ? null : _engine.outbox.overlay(chat).message(root));
+    void done(Message? root) => reply.done(_engine.outbox.overlay(chat).shown(root));
     void fail(ParleyException error) =>
         error.kind == ErrorKind.notFound || error.kind == ErrorKind.denied ? done(null) : reply.fail(error);
     _engine.history.findCurrent(chat, thread, (done: done, fail: fail));
@@ -39,7 +39,7 @@ extension Threads on ParleyClient {
       final watch = RootWatch(chat, thread);
       final root = Computed(() {
         final cached = _engine.roots[watch];
-        return cached == null || _refusal != null ? null : _engine.outbox.overlay(chat).message(cached);
+        return _refusal != null ? null : _engine.outbox.overlay(chat).shown(cached);
       });
       if (_shell.stopReason != null) root.close();
       _roots.add(root);
@@ -57,8 +57,9 @@ extension Threads on ParleyClient {
   /// that are not in [threads]. A server without the feature `active_threads` causes `unsupported`.
   Future<List<ThreadState>> activeThreads(String chat, {int? limit}) async {
     final response = await request(ChatThreadsRequest(chat: chat, limit: limit));
+    final clearedSeq = this.chat(chat)?.clearedSeq ?? 0;
     return [
-      for (final active in response.threads)
+      for (final active in response.threads.where((active) => active.lastSeq > clearedSeq))
         ThreadState.fromJson({
           ...(thread(chat, active.thread) ?? ThreadState(chat: chat, readSeq: active.lastSeq)).json,
           ...active.json,
@@ -150,6 +151,8 @@ final class ThreadConversation extends Conversation {
   bool get _hasOlder => !_isComplete && (!_hasPage || _loaded.from > thread);
   @override
   bool get _hasNewer => _isPartial && _loaded.to != never;
+  @override
+  int? get _start => _messages.firstOrNull?.seq;
   @override
   ParleyException? get _error => _loaded.error;
   @override

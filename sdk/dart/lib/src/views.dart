@@ -88,6 +88,12 @@ final class Chat {
   int get memberCount => _hasLeft ? 0 : _summary.memberCount;
   List<int> get pinnedMessages => _hasLeft ? const [] : _summary.pinned;
 
+  /// The user has cleared the entries up to this seq.
+  int get clearedSeq => state.clearedSeq;
+
+  /// The user has cleared the chat, and it has no later message. Hide its row.
+  bool get cleared => clearedSeq > 0 && last == null;
+
   /// The chat is a message request that the user has not answered.
   bool get request => _summary.request;
 

@@ -34,6 +34,7 @@ internal class Cache(private val context: Context, private val limits: CacheLimi
         }
         context.unindexed += records.keys
         all.forEach(::restoreEncryption)
+        all.forEach { it.applyReportedClear() }
         if (isFromEarlierRelease(rows)) all.forEach { it.distrustEndToEnd() }
         index()
     }

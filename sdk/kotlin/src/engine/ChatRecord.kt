@@ -27,7 +27,7 @@ internal class ChatRecord(
 
     var state = row.childOrNull("state")?.let { ChatState(it) }
         private set
-    val timeline = Timeline(context, id, ::redact, range)
+    val timeline = Timeline(context, id, ::redact, row.long("cleared_seq"), range)
     var summary = row.childOrNull("summary")?.let { ChatSummary(it) }
         ?: ChatSummary(chat = id, kind = if (id.startsWith("d:")) ChatKind.DIRECT else ChatKind.GROUP)
     var last: Message? = row.childOrNull("last")?.let { Message(it) }
@@ -61,6 +61,7 @@ internal class ChatRecord(
     /** The cache evicts the messages of the chat with the lowest rank first. */
     val rank get() = knownRank ?: ((last?.tsMs ?: 0) + if (state?.pinned == true) NEVER else 0).also { knownRank = it }
     val lastSeq get() = last?.seq ?: 0
+    val clearedSeq: Long get() = timeline.clearedSeq
     val isDirect get() = summary.kind == ChatKind.DIRECT
     val role get() = if (state?.left == true) Role.NONE else summary.role
 
@@ -81,18 +82,22 @@ internal class ChatRecord(
     /** [draft] has the state's fields for a draft that stays on the device. */
     fun view(overlay: Overlay, contactName: String, draft: Json?): Chat {
         val pending = overlay.read
-        val unread = if (role == Role.NONE) 0 else maxOf(0, count - maxOf(seen, pending?.count ?: 0))
+        val bound = overlay.clearedSeq
+        val cleared = if (bound > clearedSeq) maxOf(overlay.clearedCount, countAt(bound) ?: 0L) else 0L
+        val unread = if (role == Role.NONE) 0 else maxOf(0, count - maxOf(seen, cleared, pending?.count ?: 0L))
         val name = if (isDirect) contactName.ifEmpty { summary.peerName }.ifEmpty { summary.peer } else summary.name
         val read = maxOf(readSeq, pending?.seq ?: 0)
         val known = state ?: ChatState(chat = id)
         val own = overlay.state(if (draft == null) known else ChatState(known.json - "draft_reply_to" + draft))
-        return Chat(overlay.summary(summary), own, last?.let(overlay::message), role, unread, read, name.ifEmpty { id })
+        return Chat(overlay.summary(summary), own, overlay.shown(last), role, unread, read, name.ifEmpty { id })
     }
 
     /** Removes what the device must not keep. Every message passes through here before it is stored or shown. */
     fun redact(message: Message): Message {
         if (message.seq in state?.hidden.orEmpty()) return message.asHidden()
-        val result = message.withoutExpired(context.serverMs).withoutCiphertext(summary.encrypted)
+        val result = message.withoutCleared(clearedSeq)
+            .withoutExpired(context.serverMs)
+            .withoutCiphertext(summary.encrypted)
         onDeadline(result.deadline)
         return result
     }
@@ -156,12 +161,24 @@ internal class ChatRecord(
         save()
     }
 
+    /** Deletes the entries up to [seq], and counts them as read. A late response or state cannot lower the bound. */
+    fun applyClear(seq: Long) {
+        if (seq <= clearedSeq) return
+        applyRead(ReadMark(0, countAt(seq) ?: 0L))
+        timeline.clearUpTo(seq)
+        last = last?.let(::redact)
+    }
+
+    /** Applies the bound of the state and the summary. Release 1.3.0 stores them without doing so. */
+    fun applyReportedClear() = applyClear(maxOf(state?.clearedSeq ?: 0L, summary.clearedSeq))
+
     fun applyState(next: ChatState) {
         if (next.left != (state?.left ?: false)) outdate()
         if (next.restriction != state?.restriction) applyRestriction(next.restriction)
         state = next
         patch("mentions" to next.mentions, "request" to next.request)
         applyRead(ReadMark(next.readSeq, next.readCount))
+        applyReportedClear()
         if (next.hidden.isEmpty()) return
         timeline.updateAll(::redact)
         last = last?.let(::redact)
@@ -182,9 +199,9 @@ internal class ChatRecord(
         count = maxOf(count, entry.count)
         val joins = entry.adds(me) || entry.kind == EntryKind.CREATED
         val reads = entry.kind == EntryKind.TEXT && entry.sender == me && !entry.threadOnly
-        if (joins || reads) seen = maxOf(seen, entry.count)
+        if (joins || reads || entry.seq <= clearedSeq) seen = maxOf(seen, entry.count)
         val isLast = entry.canBeLast && entry.seq >= lastSeq
-        last = if (isLast) timeline[entry.seq] else last?.after(entry, me, context.hasThreads)
+        last = if (isLast) timeline[entry.seq] ?: entry else last?.after(entry, me, context.hasThreads)
         if (entry.thread == last?.seq) refreshLast() // a summary may have counted this reply already
         if (isRare(entry) || (last?.stale == true && !outdated)) outdate()
         save()
@@ -281,6 +298,7 @@ internal class ChatRecord(
         if (isDirect && next.peer.isEmpty()) patch("peer" to me)
         if (state != null) patch("mentions" to old.mentions, "request" to old.request) // `state` is more current
         expireRestriction()
+        applyReportedClear()
         applyLast(next, isBehind)
         if (rechecks > 0 || last?.stale == true) outdated = true
     }
@@ -305,7 +323,7 @@ internal class ChatRecord(
             jsonOf(
                 "summary" to summary, "state" to state, "last" to last, "listed" to listed, "outdated" to outdated,
                 "applied" to applied, "count" to count, "seen" to seen, "read_seq" to readSeq,
-                "unfamiliar" to isUnfamiliar,
+                "unfamiliar" to isUnfamiliar, "cleared_seq" to clearedSeq.takeIf { it > 0 },
             )
         }
     }

@@ -120,6 +120,14 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     override fun overtakesConversion(frame: Json): Boolean =
         hasContent(frame) && outbox.conversions.run { cover(frame) || mayCover(frame) }
 
+    /** The seq of a chat's newest entry that the device knows of, or null for an unknown chat. */
+    fun newestSeq(id: String): Long? {
+        val chat = cache[id] ?: return null
+        if (!chat.listed || (chat.last == null && chat.summary.unavailable)) return null
+        val reply = followed.view.list.filter { it.chat == id }.maxOfOrNull { it.lastSeq } ?: 0L
+        return maxOf(chat.last?.seq ?: 1L, chat.applied, chat.timeline.head, reply)
+    }
+
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */
     fun confirmed(request: Json, response: Json, calledMs: Long) {
         followed.confirmed(request, calledMs)
@@ -131,6 +139,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         if (encrypts && cache.lacksPeer(request.string("chat"))) cache.record(request.string("chat")).outdate()
         val id = (response["chat"] ?: request["chat"]) as? String ?: return
         val type = request["type"]
+        if (type == "chat.clear") cache.target(request)?.applyClear(request.long("seq"))
         if (type == "draft") cache.encrypted.setDraft(id, null)
         if ("client_msg_id" !in request && type != "chat.notify") return
         val chat = cache.record(id)
@@ -185,7 +194,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
     private fun applyEntry(entry: Message) {
         val chat = cache.record(entry.chat)
         entry.notice?.let { return chat.applyNotice(it) }
-        if (chat.applyEntry(entry) && entry.isDisplayed) context.act(Action.Emit(chat.redact(entry)))
+        val isShown = entry.isDisplayed && entry.seq > outbox.overlay(chat.id).clearedSeq
+        if (chat.applyEntry(entry) && isShown) context.act(Action.Emit(chat.redact(entry)))
         if (entry.kind == EntryKind.RULES || entry.kind == EntryKind.ROLE) session.requests.endSlowMode(chat.id)
         if (entry.erased) cache.erase(entry.sender)
         outbox.arrived(entry)

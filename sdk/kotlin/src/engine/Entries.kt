@@ -16,7 +16,8 @@ internal val END_TO_END = setOf("end_to_end", "undecryptable", "unverified_sende
 /** What an edit replaces in an encrypted message, because its ciphertext has all of the content. */
 internal val SEALED = CONTENT + "content_type" + "stream" + END_TO_END
 private val DETAILS =
-    setOf("content_type", "mentions", "mention_all", "quote", "edited_ms", "reactions", "stream", "pieces")
+    setOf("content_type", "mentions", "mention_all", "quote", "edited_ms", "reactions", "stream", "pieces", "poll")
+private val POSITION = setOf("chat", "seq", "message_id", "sender", "ts_ms", "count", "silent", "chat_deleted")
 private val EDITED = setOf("body", "edited_ms", "mentions", "mention_all", "metadata")
 private val STREAMED = setOf("body", "stream", "pieces", "expires_ms", "metadata")
 private val CHANGES = setOf(EntryKind.UNKNOWN, EntryKind.EDITED, EntryKind.DELETED, EntryKind.REACTED, EntryKind.PINNED)
@@ -48,6 +49,14 @@ internal fun Message.asDeleted(): Message {
 
 /** Deletes the message for this user only. */
 internal fun Message.asHidden() = if (hidden) this else asDeleted().patch("hidden" to true)
+
+/** Removes the content of the messages up to [clearedSeq]. A plaintext quote stays, because the server sends it. */
+internal fun Message.withoutCleared(clearedSeq: Long): Message = when {
+    clearedSeq == 0L || hidden -> this
+    seq <= clearedSeq -> Message(json.filterKeys { it in POSITION }).patch("kind" to EntryKind.TEXT).asHidden()
+    endToEnd && (quote?.seq ?: NEVER) <= clearedSeq -> withQuote("body" to null, "undecryptable" to null)
+    else -> this
+}
 
 /** An edit can encrypt an older plaintext message. Edits and quotes have no content type, so their form decides. */
 internal fun Message.withoutCiphertext(isChatEncrypted: Boolean): Message {

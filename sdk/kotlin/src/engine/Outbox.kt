@@ -63,7 +63,7 @@ internal class Outbox(
     fun overlay(chat: String): Overlay {
         val byChat = overlaid ?: items.filter { it.isOverlaid && it.error == null }.groupBy { it.frame["chat"] }
         overlaid = byChat
-        return Overlay(byChat[chat].orEmpty(), context.user)
+        return Overlay(byChat[chat].orEmpty(), context.user, cache[chat]?.clearedSeq ?: 0L)
     }
 
     /** Returns a deep copy of the frame that survives storage unchanged, with an idempotency key and target IDs. */
@@ -81,7 +81,8 @@ internal class Outbox(
         files: List<StoredFile> = emptyList(),
         createdMs: Long? = null,
     ) {
-        val count = if (request is ReadRequest) cache[request.chat]?.countAt(request.seq) else null
+        val reads = request.type == "read" || request.type == "chat.clear"
+        val count = if (reads) cache.target(request.json)?.countAt(request.json.long("seq")) else null
         val item = newItem(
             frameOf(request),
             "keeps_mentions" to keepsMentions,
@@ -428,6 +429,7 @@ internal class Outbox(
 
     private fun confirm(item: Item, response: Json) {
         if (item.type == "read") cache.target(item.frame)?.applyRead(item.mark)
+        if (item.type == "chat.clear") cache.target(item.frame)?.applyRead(ReadMark(0, item.mark.count))
         if (item.type == "send" || item.isOverlaid) {
             item.sent = Sent(response)
             stop(item)

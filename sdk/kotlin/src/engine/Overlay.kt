@@ -21,7 +21,7 @@ internal val Item.stateFields: List<Field>
         "chat.archive" -> listOf("archived" to isOn)
         "chat.mute" -> listOf("muted_until_ms" to frame["until_ms"])
         "chat.unread" -> listOf("marked_unread" to isOn, "unread_seq" to frame["seq"].takeIf { isOn })
-        "read" -> listOf("marked_unread" to false, "unread_seq" to null)
+        "read", "chat.clear" -> listOf("marked_unread" to false, "unread_seq" to null)
         else -> emptyList()
     }.map { (key, value) -> key to value.takeIf { it !in DEFAULTS } }
 
@@ -40,14 +40,39 @@ private fun Item.isUnreportedIn(chat: ChatRecord) = frame.bool("thread_only") &&
  * Applies the outbox's changes to the views of one chat. The result is never stored, so a rejected change is rolled
  * back by leaving it out.
  */
-internal class Overlay(private val items: List<Item>, private val me: String) {
+internal class Overlay(private val items: List<Item>, private val me: String, confirmedSeq: Long = 0) {
+    private val clears: List<Item> = items.filter { it.type == "chat.clear" }
+
+    /** The entries up to this seq are hidden. A queued request deletes nothing, because it can fail. */
+    val clearedSeq: Long = clears.fold(confirmedSeq) { seq, item -> maxOf(seq, item.seq) }
+
+    /** The number of messages up to the bound of the queued requests. */
+    val clearedCount: Long get() = clears.maxOfOrNull { it.mark.count } ?: 0L
+
     /** The highest read position. */
     val read get() = items.asReversed().filter { it.type == "read" }.maxByOrNull { it.seq }?.mark
 
     fun message(cached: Message) = items.fold(cached, ::changed)
+    fun shown(cached: Message?): Message? = cached?.takeIf { it.seq > clearedSeq }?.let(::message)
+    fun messages(cached: Collection<Message>?): List<Message> = cached.orEmpty().mapNotNull(::shown)
 
-    fun state(cached: ChatState) =
-        if (items.isEmpty()) cached else ChatState(cached.json.patch(*items.flatMap { it.stateFields }.toTypedArray()))
+    /** Whether all entries before [seq] are cleared. */
+    fun clearsBefore(seq: Long?): Boolean = clearedSeq > 0 && seq != null && seq <= clearedSeq + 1
+
+    /** [last] is the chat's last message. */
+    fun page(page: History, request: HistoryRequest, last: Message?): History {
+        val start = page.messages.find { it.seq != request.thread }?.seq
+            ?: request.before.takeIf { it > 0 }
+            ?: last?.takeIf { request.thread == 0L }?.let { it.seq + 1 }
+        val isAtStart = !request.isForward && clearsBefore(start)
+        return History(messages(page.messages), page.hasMore && !isAtStart, page.cached)
+    }
+
+    fun state(cached: ChatState): ChatState {
+        if (items.isEmpty() && clearedSeq == 0L) return cached
+        val changed = cached.json.patch(*items.flatMap { it.stateFields }.toTypedArray())
+        return ChatState(changed.patch("cleared_seq" to clearedSeq.takeIf { it > 0 }))
+    }
 
     fun summary(cached: ChatSummary): ChatSummary {
         val pinned = items.fold(cached.pinned) { seqs, item ->
@@ -56,7 +81,7 @@ internal class Overlay(private val items: List<Item>, private val me: String) {
                 "message.delete" if !item.frame.bool("for_me") -> seqs - item.seq
                 else -> seqs
             }
-        }
+        }.filter { it > clearedSeq }
         return if (pinned == cached.pinned) cached else ChatSummary(cached.json.patch("pinned" to pinned))
     }
 

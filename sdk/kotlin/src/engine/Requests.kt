@@ -70,6 +70,10 @@ internal class Call(val id: Long, val frame: Json, val reply: Reply<Json>, val d
      */
     val feature = when (val type = frame.string("type")) {
         "search" -> "search_filters".takeIf { SearchRequest(frame).run { isNarrowed || exclude.isNotEmpty() } }
+        "send" if frame["poll"] != null -> "polls"
+        "chat.browse" -> "browse"
+        "chat.rules" -> "browse".takeIf { frame["listed"] == "on" || frame["listed"] == "off" }
+        "chat.clear" -> "clear"
         "chat.threads" -> "active_threads"
         "chat.unread" -> "unread_seq".takeIf { frame.long("seq") > 0 }
         else -> "threads".takeIf { frame.bool("thread_only") || type.startsWith("thread") }

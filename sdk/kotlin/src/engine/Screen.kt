@@ -11,6 +11,9 @@ internal interface Screen {
     val error: ParleyException?
     val hasOlder: Boolean
 
+    /** The seq before which messages may be missing while the screen has none. */
+    val end: Long? get() = null
+
     /** The request for the page before the messages. */
     val older: HistoryRequest?
 
@@ -39,6 +42,7 @@ internal class ChatScreen(
     override var loading = false
     override val timeline: Timeline? get() = engine.cache[chat]?.timeline
     override val error: ParleyException? get() = engine.history.errors[chat]
+    override val end: Long? get() = engine.cache[chat]?.last?.let { it.seq + 1 }
     override val hasOlder: Boolean get() = shownWindow?.let { it.from > 1 } ?: timeline?.hasOlder ?: !awaitsChat
 
     override val older: HistoryRequest?

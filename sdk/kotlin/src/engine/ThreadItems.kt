@@ -8,7 +8,7 @@ internal typealias ThreadKey = Pair<String, Long>
 internal typealias ThreadItems = Map<ThreadKey, ThreadState>
 
 /** The types of the requests that change the items. */
-internal val THREAD_CHANGES = setOf("thread.read", "thread.follow", "read.all")
+internal val THREAD_CHANGES = setOf("thread.read", "thread.follow", "read.all", "chat.clear")
 
 /** The server's order. */
 internal val LATEST_FIRST =
@@ -30,6 +30,7 @@ internal fun ThreadItems.after(request: Json, calledMs: Long): ThreadItems {
     return when {
         request["type"] == "read.all" -> mapValues { (_, it) -> if (it.lastMs <= calledMs) it.readUpTo(NEVER) else it }
         request["type"] == "thread.read" -> if (old == null) this else this + (key to old.readUpTo(request.long("seq")))
+        request["type"] == "chat.clear" -> filterValues { it.chat != chat || it.lastSeq > request.long("seq") }
         request.bool("off") -> this - key
         else -> this + (key to (old ?: newlyFollowed(chat, thread, calledMs)))
     }

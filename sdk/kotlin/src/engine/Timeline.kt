@@ -14,6 +14,8 @@ internal class Timeline(
     private val context: Context,
     private val chat: String,
     private val redact: (Message) -> Message,
+    /** The server has confirmed that the user cleared the entries up to this seq. None of them is stored. */
+    var clearedSeq: Long,
     row: Json,
 ) {
     private val decoded = TreeMap<Long, Message>()
@@ -78,6 +80,7 @@ internal class Timeline(
     }
 
     fun put(message: Message) {
+        if (message.seq <= clearedSeq) return
         val redacted = redact(message)
         show(redacted)
         save(message.seq)
@@ -134,6 +137,13 @@ internal class Timeline(
         undecoded.clear()
         dropBefore(NEVER)
         startRange(after + 1, after)
+    }
+
+    fun clearUpTo(seq: Long) {
+        clearedSeq = seq
+        dropBefore(seq + 1)
+        updateAll(redact)
+        saveRange()
     }
 
     /** Keeps only [count] messages: the newest ones, and the first of [roots], which may take a quarter of the room. */
@@ -210,7 +220,10 @@ internal class Timeline(
         saveRange()
     }
 
+    /** Nothing precedes a range that reaches the cleared entries. */
     private fun saveRange() {
+        if (from <= clearedSeq + 1) from = 1
+        if (shownFrom <= clearedSeq + 1) shownFrom = 1
         context.save("range/$chat") {
             val row = jsonOf("from" to from, "head" to head, "deadline" to deadline)
             if (head > 0) row.patch("main_from" to shownFrom.takeIf { it < from }) else null

@@ -16,6 +16,19 @@ extension ParleyClient {
     return try await post(message, files: files)
   }
 
+  /// Sends a poll. `body` has the question and the options, and `react` votes (docs/guides/polls.md).
+  @discardableResult
+  public func send(
+    _ body: String, to recipient: Recipient, poll: Poll, replyTo: Int? = nil, threadOnly: Bool = false,
+    mentions: [String]? = nil, attachments: [Attachment]? = nil, files: [OutgoingFile] = [],
+    metadata: JSONObject? = nil, clientMsgId: String? = nil
+  ) async throws -> Sent {
+    let message = SendRequest(
+      chat: recipient.chat, to: recipient.user, clientMsgId: clientMsgId, body: body, attachments: attachments,
+      replyTo: replyTo, mentions: mentions, metadata: metadata, threadOnly: threadOnly ? true : nil, poll: poll)
+    return try await post(message, files: files)
+  }
+
   /// Replaces the text of a message. Without `mentions`, the message keeps its mentions.
   @discardableResult
   public func edit(_ seq: Int, in chat: String, body: String, mentions: [String]? = nil) async throws -> Sent {
@@ -64,6 +77,7 @@ extension ParleyClient {
     let seq = seq ?? last
     // Skipping a request without effect lets an observer call this for each update without causing another one.
     guard seq > known?.readSeq ?? 0 || known?.state.markedUnread == true else { return }
+    if seq == 0, known?.cleared == true { return try await markUnread(chat, off: true) }
     try await enqueue(ReadRequest(chat: chat, seq: seq, known: known?.channel == true ? max(seq, last) : nil))
   }
 
@@ -71,6 +85,16 @@ extension ParleyClient {
   /// `state.unreadSeq`, and needs the server's feature `unread_seq`. No count changes.
   public func markUnread(_ chat: String, from seq: Int? = nil, off: Bool = false) async throws {
     try await enqueue(ChatUnreadRequest(chat: chat, off: off, seq: off ? nil : seq))
+  }
+
+  /// Deletes a chat's messages on all of the user's devices, up to `seq` or else the newest known one. The server keeps
+  /// them for the other members. It needs the server's feature `clear`.
+  public func clearChat(_ chat: String, upTo seq: Int? = nil) async throws {
+    if let error = shell.obstacle { throw error }
+    guard let seq = seq ?? shell.engine.newestSeq(in: chat) else {
+      throw ParleyError(.notFound, "the chat \(chat) is not loaded; check the ID")
+    }
+    try await enqueue(ChatClearRequest(chat: chat, seq: seq))
   }
 
   /// Stores any change in the outbox, and retries it until the server accepts or rejects it, also after a restart.

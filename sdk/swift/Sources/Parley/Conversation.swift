@@ -133,11 +133,12 @@ final class Screen {
     let id = chat ?? ""
     let (overlay, focus) = (engine.outbox.overlay(id), engine.hints.focused[id])
     let (messages, hasOlder, hasNewer) = page
+    let isAtBound = overlay.clearsAll(before: messages.first?.seq, last: thread == nil ? record?.last : nil)
     return ConversationState(
       chat: engine.isRefused ? nil : engine.chats[id],
       messages: overlay.messages(messages),
-      root: root.map(overlay.message),
-      hasMore: hasOlder,
+      root: overlay.shown(root),
+      hasMore: hasOlder && !isAtBound,
       hasNewer: hasNewer,
       loading: shown.isLoading,
       pending: hasNewer || engine.isRefused ? [] : engine.outbox.pending.filter { owns($0) },

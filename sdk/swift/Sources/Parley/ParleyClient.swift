@@ -205,12 +205,18 @@ public final class ParleyClient {
       chat: chat, before: before, after: after, around: around, limit: limit, fromStart: after == 0 ? true : nil,
       thread: thread)
     let page: Promise<History> = shell.call { engine, reply in
-      engine.history.page(request) { [outbox = engine.outbox] result in
+      engine.history.page(request) { [outbox = engine.outbox, cache = engine.cache] result in
         let overlay = outbox.overlay(chat)
-        reply(result.map { History(messages: overlay.messages($0.messages), hasMore: $0.hasMore, cached: $0.cached) })
+        reply(result.map { overlay.page($0, for: request, last: cache[chat]?.last) })
       }
     }
     return try await page.value()
+  }
+
+  /// Requests a page of the listed rooms, in no particular order. Pass its `next` as `after`, even if the page is
+  /// empty. It needs the server's feature `browse`.
+  public func browse(prefix: String? = nil, after: String? = nil, limit: Int? = nil) async throws -> ChatPage {
+    try await request(ChatBrowseRequest(prefix: prefix, after: after, limit: limit))
   }
 
   /// Searches one chat, or all chats, on the server. Yields each page as it arrives, including empty ones, until the

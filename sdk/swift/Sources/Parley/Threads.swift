@@ -28,7 +28,7 @@ extension ParleyClient {
     let found: Promise<Message?> = shell.call { $0.history.findCurrent(MessageAt(chat: chat, seq: root), reply: $1) }
     do {
       guard let message = try await found.value() else { return nil }
-      return shell.engine.outbox.overlay(chat).message(message)
+      return shell.engine.outbox.overlay(chat).shown(message)
     } catch let error as ParleyError where error.kind == .notFound || error.kind == .denied {
       return nil
     }
@@ -44,7 +44,8 @@ extension ParleyClient {
   /// that are not in ``threads``. A server without the feature `active_threads` causes `unsupported`.
   public func activeThreads(in chat: String, limit: Int? = nil) async throws -> [ThreadState] {
     let response = try await request(ChatThreadsRequest(chat: chat, limit: limit))
-    return response.threads.map { active in
+    let clearedSeq = self.chat(chat)?.clearedSeq ?? 0
+    return response.threads.filter { $0.lastSeq > clearedSeq }.map { active in
       let known = thread(active.thread, in: chat) ?? ThreadState(chat: chat, readSeq: active.lastSeq)
       return known.patched(["thread": active.thread, "last_seq": active.lastSeq, "last_ms": active.lastMs])
     }
@@ -94,7 +95,7 @@ final class RootObserver {
   }
 
   var root: Message? {
-    shell.engine.isRefused ? nil : shell.engine.roots[watch].map(shell.engine.outbox.overlay(watch.chat).message)
+    shell.engine.isRefused ? nil : shell.engine.outbox.overlay(watch.chat).shown(shell.engine.roots[watch])
   }
 
   func open(for value: LiveValue<Message?>) {

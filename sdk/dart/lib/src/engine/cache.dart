@@ -36,6 +36,9 @@ final class Cache {
     }
     _context.unindexed.addAll(_records.keys);
     all.forEach(_restoreEncryption);
+    for (final chat in all) {
+      chat.applyReportedClear();
+    }
     if (isFromEarlierRelease(rows)) {
       for (final chat in all) {
         chat.distrustEndToEnd();

@@ -29,7 +29,7 @@ final class ChatRecord {
       _count = row['count'] as int? ?? 0,
       _seen = row['seen'] as int? ?? 0,
       _readSeq = row['read_seq'] as int? ?? 0 {
-    timeline = Timeline(_context, id, redact, range);
+    timeline = Timeline(_context, id, redact, row['cleared_seq'] as int? ?? 0, range);
   }
 
   final Context _context;
@@ -65,6 +65,7 @@ final class ChatRecord {
     'count': _count,
     'seen': _seen,
     'read_seq': _readSeq,
+    if (clearedSeq > 0) 'cleared_seq': clearedSeq,
   };
 
   /// The seq of the last entry that is known to exist.
@@ -77,6 +78,7 @@ final class ChatRecord {
   /// The cache evicts the messages of the chat with the lowest rank first.
   int get rank => _rank ??= (state?.pinned == true ? never : 0) + (last?.tsMs ?? 0);
 
+  int get clearedSeq => timeline.clearedSeq;
   Role get role => state?.left == true ? Role.none : summary.role;
 
   /// The entries come from `posts` and `history`. Only a channel's staff gets them through the inbox.
@@ -103,14 +105,16 @@ final class ChatRecord {
   Chat view(Overlay overlay, String? contactName, Json? draft) {
     final known = state ?? ChatState(chat: id);
     final pending = overlay.read;
-    final unread = role == Role.none ? 0 : max(0, _count - max<int>(_seen, pending?.count ?? 0));
+    var seen = max<int>(_seen, pending?.count ?? 0);
+    if (overlay.clearedSeq > clearedSeq) seen = max(seen, max(overlay.clearedCount, markAt(overlay.clearedSeq).count));
+    final unread = role == Role.none ? 0 : max(0, _count - seen);
     final names = summary.kind == ChatKind.direct
         ? [contactName ?? '', summary.peerName, summary.peer]
         : [summary.name];
     return Chat(
       overlay.summary(summary),
       state: overlay.state(draft == null ? known : ChatState.fromJson(writeFields({...known.json, ...draft}))),
-      last: last == null ? null : overlay.message(last!),
+      last: overlay.shown(last),
       role: role,
       unread: unread,
       mentions: min(unread, summary.mentions),
@@ -124,7 +128,7 @@ final class ChatRecord {
     final isHidden = state?.hidden.contains(message.seq) ?? false;
     final result = isHidden
         ? message.asHidden()
-        : message.withoutExpired(_context.serverMs).withoutCiphertext(summary.encrypted);
+        : message.withoutCleared(clearedSeq).withoutExpired(_context.serverMs).withoutCiphertext(summary.encrypted);
     _onDeadline(result.deadline);
     return result;
   }
@@ -193,12 +197,24 @@ final class ChatRecord {
     _save();
   }
 
+  /// Deletes the entries up to [seq], and counts them as read. A late response or state cannot lower the bound.
+  void applyClear(int seq) {
+    if (seq <= clearedSeq) return;
+    applyRead((seq: 0, count: markAt(seq).count));
+    timeline.clearUpTo(seq);
+    _setLast(last);
+  }
+
+  /// Applies the bound of the state and the summary. Release 1.3.0 stores them without doing so.
+  void applyReportedClear() => applyClear(max(state?.clearedSeq ?? 0, summary.clearedSeq));
+
   void applyState(ChatState next) {
     if (next.left != (state?.left ?? false)) outdate();
     if ('${next.restriction}' != '${state?.restriction}') applyRestriction(next.restriction);
     state = next;
     patch({'mentions': next.mentions, 'request': next.request});
     applyRead((seq: next.readSeq, count: next.readCount));
+    applyReportedClear();
     if (next.hidden.isEmpty) return;
     timeline.updateAll(redact);
     _setLast(last);
@@ -220,9 +236,9 @@ final class ChatRecord {
     _count = max(_count, entry.count);
     final joins = entry.adds(me) || entry.kind == EntryKind.created;
     final reads = entry.kind == EntryKind.text && entry.sender == me && !entry.threadOnly;
-    if (joins || reads) _seen = max(_seen, entry.count);
+    if (joins || reads || entry.seq <= clearedSeq) _seen = max(_seen, entry.count);
     final isLast = entry.canBeLast && entry.seq >= (last?.seq ?? 0);
-    _setLast(isLast ? timeline[entry.seq] : last?.apply(entry, me, hasThreads: _context.hasThreads));
+    _setLast(isLast ? timeline[entry.seq] ?? entry : last?.apply(entry, me, hasThreads: _context.hasThreads));
     if (entry.thread == last?.seq) refreshLast(); // a summary may have counted this reply already
     if (_isRare(entry) || (last?.stale == true && !outdated)) outdate();
     _save();
@@ -322,6 +338,7 @@ final class ChatRecord {
       if (state != null) ...{'mentions': old.mentions, 'request': old.request}, // `state` frames are more current
     });
     _expireRestriction();
+    applyReportedClear();
     _applyLast(next, isBehind);
     if (_rechecks > 0 || last?.stale == true) outdated = true;
   }

@@ -158,6 +158,14 @@ final class Engine implements Gate {
   bool overtakesConversion(Json frame) =>
       _hasContent(frame) && (outbox.conversions.cover(frame) || outbox.conversions.mayCover(frame));
 
+  /// The seq of a chat's newest entry that the device knows of, or null for an unknown chat.
+  int? newestSeq(String id) {
+    final chat = cache[id];
+    if (chat == null || !chat.listed || (chat.last == null && chat.summary.unavailable)) return null;
+    final replies = threads.list.where((item) => item.chat == id).map((item) => item.lastSeq);
+    return [chat.last?.seq ?? 1, chat.applied, chat.timeline.head, ...replies].reduce(max);
+  }
+
   /// The app has returned from a suspension, which has stopped the library's timer.
   void wakeLibrary() => _tellLibrary('wake');
 
@@ -169,6 +177,7 @@ final class Engine implements Gate {
     threads.confirmed(request, calledMs);
     final id = response['chat'] ?? request['chat'];
     final type = request['type'];
+    if (type == 'chat.clear') cache.target(request)?.applyClear(ChatClearRequest.fromJson(request).seq);
     if (type == 'draft') cache.encrypted.setDraft('$id', null);
     final encrypts = request['encrypted'] == true || request['encrypted'] == 'on';
     final peer = switch (request) {
@@ -232,7 +241,8 @@ final class Engine implements Gate {
   void _applyEntry(Message entry) {
     final chat = cache.record(entry.chat);
     if (entry.notice case final notice?) return chat.applyNotice(notice);
-    if (chat.applyEntry(entry) && entry.isDisplayed) context.act(Emit(chat.redact(entry)));
+    final isShown = entry.isDisplayed && entry.seq > outbox.overlay(chat.id).clearedSeq;
+    if (chat.applyEntry(entry) && isShown) context.act(Emit(chat.redact(entry)));
     if (entry.kind == EntryKind.rules || entry.kind == EntryKind.role) session.requests.endSlowMode(chat.id);
     if (entry.erased) cache.erase(entry.sender);
     outbox.arrived(entry);

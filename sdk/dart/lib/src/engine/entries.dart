@@ -19,6 +19,7 @@ const endToEndFields = ['end_to_end', 'undecryptable', 'unverified_sender'];
 /// What an edit replaces in an encrypted message, because its ciphertext has all of the content.
 const sealedFields = [..._content, 'content_type', 'stream', ...endToEndFields];
 const _details = ['content_type', 'mentions', 'mention_all', 'quote', 'edited_ms', 'reactions', 'stream', 'pieces'];
+const _position = ['chat', 'seq', 'message_id', 'sender', 'ts_ms', 'count', 'silent', 'chat_deleted'];
 const _changes = {EntryKind.unknown, EntryKind.edited, EntryKind.deleted, EntryKind.reacted, EntryKind.pinned};
 final _ciphertext = RegExp(r'^[\w+/]{43}\.[\w+/]+$');
 final _variationSelector = RegExp('[\ufe0e\ufe0f]');
@@ -46,7 +47,7 @@ extension Entries on Message {
   Message asDeleted() {
     if (deleted) return this;
     return patch({
-      ..._removing([..._content, ..._details, ...endToEndFields]),
+      ..._removing([..._content, ..._details, ...endToEndFields, 'poll']),
       if (kind == EntryKind.renamed) 'off': true,
       'deleted': true,
     });
@@ -54,6 +55,15 @@ extension Entries on Message {
 
   /// Deletes the message for this user only.
   Message asHidden() => hidden ? this : asDeleted().patch({'hidden': true});
+
+  /// Removes the content of the messages up to [clearedSeq]. A plaintext quote stays, because the server sends it.
+  Message withoutCleared(int clearedSeq) {
+    if (clearedSeq == 0 || hidden) return this;
+    if (seq <= clearedSeq) {
+      return Message(kind: EntryKind.text).patch({for (final key in _position) key: json[key]}).asHidden();
+    }
+    return endToEnd && (quote?.seq ?? never) <= clearedSeq ? _withQuote({'body': null, 'undecryptable': null}) : this;
+  }
 
   /// An edit can encrypt an older plaintext message. Edits and quotes have no content type, so only their form tells.
   Message withoutCiphertext(bool isChatEncrypted) {

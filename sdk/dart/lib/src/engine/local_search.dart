@@ -22,7 +22,7 @@ List<Message> searchCache(Cache cache, Outbox outbox, SearchRequest search, int 
       ...[
         ...record.timeline.all,
         if (record.last case final last? when record.timeline[last.seq] == null) last,
-      ].map(outbox.overlay(record.id).message).where(matches),
+      ].map(outbox.overlay(record.id).shown).nonNulls.where(matches),
   ]..sort((a, b) => a.tsMs == b.tsMs ? b.seq - a.seq : b.tsMs - a.tsMs);
   return found.take(limit).toList();
 }

@@ -101,7 +101,7 @@ final class Outbox {
         (byChat[item.frame['chat']] ??= []).add(item);
       }
     }
-    return Overlay(_overlaid![chat] ?? const [], _context.user);
+    return Overlay(_overlaid![chat] ?? const [], _context.user, _cache[chat]?.clearedSeq ?? 0);
   }
 
   /// A deep copy of the request's frame, which is known to be storable, with an idempotency key and its targets' IDs.
@@ -127,7 +127,8 @@ final class Outbox {
       'keeps_mentions': keepsMentions,
       'shared': shared,
       'secret': _followsConversion(frame),
-      if (request is ReadRequest) 'read_count': _cache[request.chat]?.markAt(request.seq).count,
+      if (frame case {'type': 'read' || 'chat.clear', 'seq': final int seq})
+        'read_count': _cache[frame['chat']]?.markAt(seq).count,
     }, createdMs ?? _context.serverMs);
     item.files.addAll(files);
     bool hasSameTarget(Item item) => item.frame['chat'] == frame['chat'] && item.frame['to'] == frame['to'];
@@ -513,6 +514,7 @@ final class Outbox {
   void _confirm(Item item, Json response) {
     if (item.type == 'device.push') _registration.confirmed(item.frame);
     if (item.type == 'read') _cache.target(item.frame)?.applyRead(item.mark);
+    if (item.type == 'chat.clear') _cache.target(item.frame)?.applyRead((seq: 0, count: item.readCount));
     if (item.type == 'send' || item.isOverlaid) {
       final sent = item.sent = Sent.fromJson(response);
       for (final file in item.files) {

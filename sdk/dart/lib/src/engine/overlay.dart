@@ -1,3 +1,5 @@
+import 'dart:math';
+
 import '../encryption/types.dart';
 import '../model.dart';
 import '../models.g.dart';
@@ -24,7 +26,7 @@ extension Effects on Item {
     'chat.archive' => {'archived': _isOn},
     'chat.mute' => {'muted_until_ms': frame['until_ms']},
     'chat.unread' => {'marked_unread': _isOn, 'unread_seq': _isOn ? frame['seq'] : null},
-    'read' => {'marked_unread': false, 'unread_seq': null},
+    'read' || 'chat.clear' => {'marked_unread': false, 'unread_seq': null},
     _ => const {},
   };
 
@@ -45,29 +47,53 @@ Object? _unlessDefault(Object? value) => value == false || value == 0 || value =
 /// Applies the outbox's changes to the views of one chat. The result is never stored, so a rejected change is rolled
 /// back by leaving it out.
 final class Overlay {
-  const Overlay(this._items, this._me);
+  Overlay(this._items, this._me, [this._confirmedSeq = 0]);
 
   final List<Item> _items;
   final String _me;
+  final int _confirmedSeq;
+
+  /// The entries up to this seq are hidden. A queued request deletes nothing, because it can fail.
+  late final int clearedSeq = _clears.fold(_confirmedSeq, (seq, item) => max(seq, item.seq));
+
+  /// The number of messages up to the bound of the queued requests.
+  int get clearedCount => _clears.fold(0, (count, item) => max(count, item.readCount));
+  Iterable<Item> get _clears => _items.where((item) => item.type == 'chat.clear');
 
   /// The highest read position.
   ReadMark? get read =>
       _items.fold(null, (mark, item) => item.type == 'read' && item.seq >= (mark?.seq ?? 0) ? item.mark : mark);
 
   Message message(Message cached) => _items.fold(cached, _apply);
+  Message? shown(Message? cached) => cached == null || cached.seq <= clearedSeq ? null : message(cached);
+  List<Message> messages(Iterable<Message> cached) => cached.map(shown).nonNulls.toList();
 
-  ChatState state(ChatState cached) => _items.isEmpty
-      ? cached
-      : ChatState.fromJson(writeFields({...cached.json, for (final item in _items) ...item.stateFields}));
+  /// Whether all entries before [seq] are cleared.
+  bool clearsBefore(int? seq) => clearedSeq > 0 && seq != null && seq <= clearedSeq + 1;
+
+  /// [last] is the chat's last message.
+  History page(History page, HistoryRequest request, Message? last) {
+    var start = page.messages.where((one) => one.seq != request.thread).firstOrNull?.seq;
+    if (request.before > 0) start ??= request.before;
+    if (request.thread == 0 && last != null) start ??= last.seq + 1;
+    final isAtStart = request.after == 0 && !request.fromStart && clearsBefore(start);
+    return (messages: messages(page.messages), hasMore: page.hasMore && !isAtStart, cached: page.cached);
+  }
+
+  ChatState state(ChatState cached) {
+    if (_items.isEmpty && clearedSeq == 0) return cached;
+    final changes = {for (final item in _items) ...item.stateFields, if (clearedSeq > 0) 'cleared_seq': clearedSeq};
+    return ChatState.fromJson(writeFields({...cached.json, ...changes}));
+  }
 
   ChatSummary summary(ChatSummary cached) {
-    if (_items.isEmpty) return cached;
+    if (_items.isEmpty && clearedSeq == 0) return cached;
     final pinned = cached.pinned.toSet();
     for (final item in _items) {
       if (item.type == 'message.pin') item._isOn ? pinned.add(item.seq) : pinned.remove(item.seq);
       if (item.type == 'message.delete' && item.frame['for_me'] != true) pinned.remove(item.seq);
     }
-    return ChatSummary.fromJson({...cached.json, 'pinned': pinned.toList()});
+    return ChatSummary.fromJson({...cached.json, 'pinned': pinned.where((seq) => seq > clearedSeq).toList()});
   }
 
   /// Applies the entry that the server will create.

@@ -79,6 +79,10 @@ final class Call {
   /// to the whole chat.
   late final String? _feature = switch (_frame['type']) {
     'search' => _hasFilter(SearchRequest.fromJson(_frame)) ? 'search_filters' : null,
+    'send' when _frame['poll'] != null => 'polls',
+    'chat.browse' => 'browse',
+    'chat.rules' when _frame['listed'] == 'on' || _frame['listed'] == 'off' => 'browse',
+    'chat.clear' => 'clear',
     'chat.threads' => 'active_threads',
     'chat.unread' => ChatUnreadRequest.fromJson(_frame).seq > 0 ? 'unread_seq' : null,
     final type => _frame['thread_only'] == true || '$type'.startsWith('thread') ? 'threads' : null,

@@ -58,7 +58,7 @@ Object? _fields(List<String> key, Object? row) => switch (key) {
   ),
   ['message', _, _] => _read(row, Message.fromJson, (it) => [it.json['seq'] as int, _message(it)]),
   ['chat', _] => [
-    _numbers(row as Json, const ['applied', 'count', 'seen', 'read_seq']),
+    _numbers(row as Json, const ['applied', 'count', 'seen', 'read_seq', 'cleared_seq']),
     _read(row['summary'], ChatSummary.fromJson, _summary),
     _read(row['state'], ChatState.fromJson, _state),
     _read(row['last'], Message.fromJson, _message),
@@ -87,6 +87,7 @@ Object _attachment(Attachment it) => [it.ref, it.name, it.contentType, it.size, 
 
 Object _content(Message it) => [
   [it.body, it.contentType, it.mentions, it.mentionAll, it.metadata, it.metadataOnly, it.reaction, it.off],
+  [it.poll?.options, it.poll?.choices, it.poll?.untilMs],
   ...it.attachments.map(_attachment),
 ];
 
@@ -101,10 +102,10 @@ Object _message(Message it) => [
 Object _summary(ChatSummary it) => [
   [it.chat, it.name, it.peer, it.peerName, it.peerAvatar, it.memberCount, it.inboxSeq, it.importedMs, it.mentions],
   [it.unavailable, it.request, it.pinned, it.channel, it.encrypted, it.metadata, it.rules, it.peerAlias],
-  [it.picture?.seq, it.restriction?.untilMs],
+  [it.picture?.seq, it.restriction?.untilMs, it.clearedSeq],
 ];
 
 Object _state(ChatState it) => [
   [it.readSeq, it.othersDeliveredSeq, it.othersReadSeq, it.mutedUntilMs, it.pinned, it.archived, it.markedUnread],
-  [it.tags, it.draft, it.draftReplyTo, it.left, it.hidden, it.restriction?.untilMs, it.unreadSeq],
+  [it.tags, it.draft, it.draftReplyTo, it.left, it.hidden, it.restriction?.untilMs, it.unreadSeq, it.clearedSeq],
 ];

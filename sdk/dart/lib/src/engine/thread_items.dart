@@ -29,7 +29,8 @@ int latestFirst(ThreadState a, ThreadState b) {
   return a.chat == b.chat ? b.thread - a.thread : a.chat.compareTo(b.chat);
 }
 
-bool changesThreads(Json request) => const {'thread.read', 'thread.follow', 'read.all'}.contains(request['type']);
+bool changesThreads(Json request) =>
+    const {'thread.read', 'thread.follow', 'read.all', 'chat.clear'}.contains(request['type']);
 
 /// Returns the items with the effect that one of the user's requests has on the server. [calledMs] is the time of the
 /// call on the server's clock.
@@ -38,6 +39,9 @@ ThreadItems afterRequest(ThreadItems items, Json request, int calledMs) {
     return items.map((key, item) => MapEntry(key, item.lastMs <= calledMs ? item.readUpTo(item.lastSeq) : item));
   }
   final Message(:chat, :thread, :seq, :off) = Message.fromJson(request);
+  if (request['type'] == 'chat.clear') {
+    return {...items}..removeWhere((_, item) => item.chat == chat && item.lastSeq <= seq);
+  }
   final key = (chat, thread);
   if (request['type'] == 'thread.read') return {...items, key: ?items[key]?.readUpTo(seq)};
   if (off) return {...items}..remove(key);

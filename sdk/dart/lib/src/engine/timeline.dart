@@ -14,7 +14,7 @@ import 'row_shapes.dart';
 /// With the option `threads`, pages omit thread-only replies, so they extend only a second range, from [shownFrom]. A
 /// client without the option ignores that range, and therefore fetches the replies that it lacks.
 final class Timeline {
-  Timeline(this._context, this._chat, this._redact, Json row)
+  Timeline(this._context, this._chat, this._redact, this.clearedSeq, Json row)
     : from = row['from'] as int? ?? 1,
       shownFrom = (_context.hasThreads ? row['main_from'] as int? : null) ?? row['from'] as int? ?? 1,
       head = row['head'] as int? ?? 0,
@@ -39,6 +39,9 @@ final class Timeline {
 
   /// 0 if nothing is cached.
   int head;
+
+  /// The server has confirmed that the user cleared the entries up to this seq. None of them is stored.
+  int clearedSeq;
 
   /// Counts the restarts. A page that was requested before a restart may lack changes.
   int generation = 0;
@@ -82,6 +85,7 @@ final class Timeline {
   }
 
   void put(Message message) {
+    if (message.seq <= clearedSeq) return;
     final redacted = _redact(message);
     show(redacted);
     _context.save('message/$_chat/${message.seq}', redacted);
@@ -147,6 +151,13 @@ final class Timeline {
     undecoded.clear();
     _dropBefore(never);
     _startRange(after + 1, after);
+  }
+
+  void clearUpTo(int seq) {
+    clearedSeq = seq;
+    _dropBefore(seq + 1);
+    updateAll(_redact);
+    _saveRange();
   }
 
   /// Keeps only [count] messages: the newest ones, and the first of [roots], which may take a quarter of the room.
@@ -219,7 +230,10 @@ final class Timeline {
     _saveRange();
   }
 
+  /// Nothing precedes a range that reaches the cleared entries.
   void _saveRange() {
+    if (from <= clearedSeq + 1) from = 1;
+    if (shownFrom <= clearedSeq + 1) shownFrom = 1;
     _context.save('range/$_chat', head == 0 ? null : this);
     _context.changed(_chat);
   }

@@ -46,6 +46,7 @@ final class Cache {
       context.changed(id, row: true)
     }
     for id in encrypted.chats { markEncrypted(id) }
+    for chat in all { chat.applyReportedClear() }
     if stored.isFromEarlierRelease {
       for chat in all { chat.distrustEndToEnd(rows: stored.messages[chat.id] ?? [:]) }
     }

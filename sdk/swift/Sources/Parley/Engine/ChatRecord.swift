@@ -25,6 +25,9 @@ final class ChatRecord: Unique {
   /// The seq of the last entry that was applied.
   private(set) var applied: Int
 
+  /// The server has confirmed that the user cleared the entries up to this seq. None of them is stored.
+  private(set) var clearedSeq: Int
+
   /// The seq of the last entry that is known to exist.
   var newest = 0 {
     didSet { context.unindexed.insert(id) }
@@ -46,6 +49,7 @@ final class ChatRecord: Unique {
     outdated = row.get("outdated", or: false)
     lacksRules = row.get("lacks_rules", or: false)
     applied = row.get("applied", or: 0)
+    clearedSeq = row.get("cleared_seq", or: 0)
     count = row.get("count", or: 0)
     seen = row.get("seen", or: 0)
     readSeq = row.get("read_seq", or: 0)
@@ -87,10 +91,13 @@ final class ChatRecord: Unique {
     var state = state ?? ChatState(chat: id)
     if let draft { state = state.patched(["draft": draft["draft"], "draft_reply_to": draft["draft_reply_to"]]) }
     let read = overlay.read ?? (0, 0)
+    let bound = overlay.clearedSeq
+    let cleared = bound > clearedSeq ? max(overlay.clearedCount, mark(at: bound).count) : 0
+    let unread = max(0, count - max(seen, cleared, read.count))
     let names = summary.kind == .direct ? [contactName ?? "", summary.peerName, summary.peer] : [summary.name]
     return Chat(
       id: id, key: key, summary: overlay.summary(summary), state: overlay.state(state),
-      last: last.map(overlay.message), role: role, unread: role == .none ? 0 : max(0, count - max(seen, read.count)),
+      last: overlay.shown(last), role: role, unread: role == .none ? 0 : unread,
       readSeq: max(readSeq, read.seq), title: names.first { !$0.isEmpty } ?? id, unsent: unsent)
   }
 
@@ -98,6 +105,7 @@ final class ChatRecord: Unique {
   func redact(_ message: Message) -> Message {
     if state?.hidden.contains(message.seq) == true { return message.asHidden() }
     var result = message.withoutExpired(at: context.serverMs).withoutCiphertext(isChatEncrypted: summary.encrypted)
+    result = result.withoutCleared(upTo: clearedSeq)
     if quotesHidden(result) { result = result.withoutQuotedText() }
     if !context.hasThreads { result = result.patched(["last_reply_ms": nil]) }  // the server's pages lack it too
     context.noteExpiry(result.deadline)
@@ -160,12 +168,25 @@ final class ChatRecord: Unique {
     save()
   }
 
+  /// Deletes the entries up to `seq`, and counts them as read. A late response or state cannot lower the bound.
+  func applyClear(upTo seq: Int) {
+    guard seq > clearedSeq, seq < never else { return }
+    clearedSeq = seq
+    apply(read: (0, mark(at: seq).count))
+    timeline.dropCleared()
+    setLast(last)
+  }
+
+  /// Applies the bound of the state and the summary. Release 1.3.0 stores them without doing so.
+  func applyReportedClear() { applyClear(upTo: max(state?.clearedSeq ?? 0, summary.clearedSeq)) }
+
   func apply(state next: ChatState) {
     if next.left != state?.left ?? false { outdate() }
     if next.restriction != state?.restriction { apply(restriction: next.restriction) }
     state = next
     patch(["mentions": next.mentions, "request": next.request])
     apply(read: (next.readSeq, next.readCount))
+    applyReportedClear()
     for seq in next.hidden {
       if let message = timeline[seq], !message.hidden { timeline.put(message) }
     }
@@ -187,8 +208,9 @@ final class ChatRecord: Unique {
     applied = max(applied, seq)
     count = max(count, entry.count)
     let joins = entry.adds(me) || entry.kind == .created
-    if joins || (entry.kind == .text && entry.sender == me && !entry.threadOnly) { seen = max(seen, entry.count) }
-    setLast(entry.canBeLast && seq >= lastSeq ? timeline[seq] : last?.applying(entry, me: me) ?? last)
+    let reads = entry.kind == .text && entry.sender == me && !entry.threadOnly
+    if joins || reads || seq <= clearedSeq { seen = max(seen, entry.count) }
+    setLast(entry.canBeLast && seq >= lastSeq ? timeline[seq] ?? entry : last?.applying(entry, me: me) ?? last)
     if entry.thread == last?.seq { refreshLast() }  // a summary may have counted this reply already
     if isRare(entry) || (last?.isStale == true && !outdated) { outdate() }
     save()
@@ -241,6 +263,7 @@ final class ChatRecord: Unique {
     if next.kind == .direct, next.peer.isEmpty { patch(["peer": context.user]) }
     if state != nil { patch(["mentions": old.mentions, "request": old.request]) }  // `state` frames are more current
     expireRestriction()
+    applyReportedClear()
     applyLast(of: next, isBehind: isBehind)
     if rechecks > 0 || last?.isStale == true { outdated = true }
   }
@@ -319,6 +342,7 @@ final class ChatRecord: Unique {
       JSONObject(fields: [
         "summary": summary, "state": state, "last": last, "listed": listed, "outdated": outdated, "applied": applied,
         "count": count, "seen": seen, "read_seq": readSeq, "lacks_rules": lacksRules ? true : nil,
+        "cleared_seq": clearedSeq > 0 ? clearedSeq : nil,
       ])
     }
   }

@@ -236,6 +236,13 @@ final class Engine: SessionDelegate {
     cipher?.disconnected()
   }
 
+  /// The seq of a chat's newest entry that the device knows of, or nil for an unknown chat.
+  func newestSeq(in id: String) -> Int? {
+    guard let chat = cache[id], chat.listed, chat.last != nil || !chat.summary.unavailable else { return nil }
+    let replies: [Int] = threads.shown.list.filter { $0.chat == id }.map { $0.lastSeq }
+    return max(1, chat.lastSeq, chat.applied, chat.timeline.head, replies.max() ?? 0)
+  }
+
   private func rememberEncrypted() {
     if cipher != nil { cache.rememberEncrypted(among: context.changedChats) }
   }
@@ -243,7 +250,8 @@ final class Engine: SessionDelegate {
   private func apply(_ entry: Message) {
     let chat = cache.record(entry.chat)
     if let notice = entry.notice { return chat.apply(notice: notice) }
-    if chat.apply(entry: entry), entry.isDisplayed { context.act(.emitMessage(chat.redact(entry))) }
+    let isShown = entry.isDisplayed && entry.seq > outbox.overlay(chat.id).clearedSeq
+    if chat.apply(entry: entry), isShown { context.act(.emitMessage(chat.redact(entry))) }
     if entry.kind == .rules || entry.kind == .role { session.requests.endSlowMode(chat.id) }
     if entry.erased { cache.erase(entry.sender) }
     outbox.arrived(entry)
@@ -253,6 +261,7 @@ final class Engine: SessionDelegate {
   private func confirmed(_ request: JSONObject, _ response: JSONObject, calledMs: Int) {
     threads.confirmed(request, calledMs: calledMs)
     let (type, creation) = (request.type, ChatCreateRequest(json: request))
+    if type == "chat.clear" { cache[request.chat]?.applyClear(upTo: request.get("seq", or: 0)) }
     let peer = creation.kind == .direct && creation.members.count == 1 ? creation.members[0] : nil
     let encrypts = creation.encrypted || ChatRulesRequest(json: request).encrypted == .on
     // The request decides, because a lying server could name another chat, or none.

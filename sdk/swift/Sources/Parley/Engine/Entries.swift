@@ -11,8 +11,9 @@ private let endToEndFlags: Fields = ["end_to_end": nil, "undecryptable": nil, "u
 let endToEndKeys = ["content_type", "attachments", "forwarded", "stream"] + endToEndFlags.map { $0.key }
 private let details: Fields = [
   "content_type": nil, "mentions": nil, "mention_all": nil, "quote": nil, "edited_ms": nil, "reactions": nil,
-  "stream": nil, "pieces": nil,
+  "stream": nil, "pieces": nil, "poll": nil,
 ]
+private let positionKeys = ["chat", "seq", "message_id", "sender", "ts_ms", "count", "silent", "chat_deleted"]
 private let ciphertextAlphabet = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+/".utf8)
 
 extension Message {
@@ -43,6 +44,18 @@ extension Message {
 
   /// Deletes the message for this user only.
   func asHidden() -> Message { asDeleted().patched(["hidden": true]) }
+
+  /// Removes the content of the messages up to `clearedSeq`. A plaintext quote stays, because the server sends it.
+  func withoutCleared(upTo clearedSeq: Int) -> Message {
+    if clearedSeq == 0 || hidden { return self }
+    if seq <= clearedSeq {
+      var position: JSONObject = ["kind": "text"]
+      for key in positionKeys { position[key] = json[key] }
+      return Message(json: position).asHidden()
+    }
+    guard endToEnd, let quote, quote.seq <= clearedSeq else { return self }
+    return withQuote(["body": nil, "undecryptable": nil])
+  }
 
   /// An edit can encrypt an older plaintext message. Edits and quotes have no content type, so only their form tells.
   func withoutCiphertext(isChatEncrypted: Bool) -> Message {

@@ -88,7 +88,7 @@ final class Outbox {
     if overlaid == nil {
       overlaid = Dictionary(grouping: items.filter { $0.isOverlaid && $0.error == nil }) { $0.chat }
     }
-    return Overlay(items: overlaid?[chat] ?? [], me: context.user)
+    return Overlay(items: overlaid?[chat] ?? [], me: context.user, confirmedSeq: cache[chat]?.clearedSeq ?? 0)
   }
 
   // MARK: Calls from the application
@@ -102,7 +102,9 @@ final class Outbox {
       "frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files,
       "created_ms": createdMs ?? context.serverMs,
     ])
-    if item.type == "read" { item.readCount = cache[item.chat]?.mark(at: item.seq).count ?? 0 }
+    if item.type == "read" || item.type == "chat.clear" {
+      item.readCount = cache[item.chat]?.mark(at: item.seq).count ?? 0
+    }
     if let known = items(withId: item.id).first(where: { $0.chat == item.chat && $0.to == item.to }) {
       guard known.error != nil else {
         deleteFiles(of: item)
@@ -445,6 +447,7 @@ final class Outbox {
 
   private func confirm(_ item: OutboxItem, _ response: JSONObject) {
     if item.type == "read" { cache[item.chat]?.apply(read: item.mark) }
+    if item.type == "chat.clear" { cache[item.chat]?.apply(read: (0, item.readCount)) }
     if item.isMessage || item.isOverlaid {
       item.sent = Sent(json: response)
       stop(item)

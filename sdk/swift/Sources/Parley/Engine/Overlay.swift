@@ -15,7 +15,7 @@ extension OutboxItem {
     case "chat.archive": ["archived": isOn]
     case "chat.mute": ["muted_until_ms": frame["until_ms"]]
     case "chat.unread" where isOn: ["marked_unread": true, "unread_seq": frame["seq"]]
-    case "chat.unread", "read": ["marked_unread": false, "unread_seq": nil]
+    case "chat.unread", "read", "chat.clear": ["marked_unread": false, "unread_seq": nil]
     default: [:]
     }
   }
@@ -36,16 +36,48 @@ extension OutboxItem {
 struct Overlay {
   let items: [OutboxItem]
   let me: String
+  var confirmedSeq = 0
+
+  /// The entries up to this seq are hidden. A queued request deletes nothing, because it can fail.
+  var clearedSeq: Int { clears.reduce(confirmedSeq) { max($0, $1.seq) } }
+
+  /// The number of messages up to the bound of the queued requests.
+  var clearedCount: Int { clears.reduce(0) { max($0, $1.readCount) } }
+  private var clears: [OutboxItem] { items.filter { $0.type == "chat.clear" } }
+  private var isEmpty: Bool { items.isEmpty && confirmedSeq == 0 }
 
   /// The highest read position.
   var read: ReadMark? { items.filter { $0.type == "read" }.map { $0.mark }.max(by: <) }
 
   func message(_ cached: Message) -> Message { items.reduce(cached) { applying($1, to: $0) ?? $0 } }
-  func messages(_ cached: [Message]) -> [Message] { items.isEmpty ? cached : cached.map(message) }
-  func state(_ cached: ChatState) -> ChatState { items.reduce(cached) { $0.patched($1.stateFields) } }
+  func messages(_ cached: [Message]) -> [Message] { isEmpty ? cached : cached.compactMap { shown($0) } }
+
+  func shown(_ cached: Message?) -> Message? {
+    guard let cached, cached.seq > clearedSeq else { return nil }
+    return message(cached)
+  }
+
+  /// Whether all entries before `first` are cleared, or without it all up to the chat's `last` message.
+  func clearsAll(before first: Int?, last: Message?) -> Bool {
+    guard clearedSeq > 0 else { return false }
+    if let first { return max(first, 1) - 1 <= clearedSeq }
+    return (last?.seq ?? never) <= clearedSeq
+  }
+
+  func page(_ page: History, for request: HistoryRequest, last: Message?) -> History {
+    var first = page.messages.first(where: { $0.seq != request.thread })?.seq
+    if first == nil, request.before > 0 { first = request.before }
+    let isAtStart = !request.isForward && clearsAll(before: first, last: request.thread == 0 ? last : nil)
+    return History(messages: messages(page.messages), hasMore: page.hasMore && !isAtStart, cached: page.cached)
+  }
+
+  func state(_ cached: ChatState) -> ChatState {
+    let changed = items.reduce(cached) { $0.patched($1.stateFields) }
+    return clearedSeq > 0 ? changed.patched(["cleared_seq": clearedSeq]) : changed
+  }
 
   func summary(_ cached: ChatSummary) -> ChatSummary {
-    guard !items.isEmpty else { return cached }
+    guard !isEmpty else { return cached }
     var pinned = cached.pinned
     for item in items {
       if item.type == "message.pin", item.isOn {
@@ -54,6 +86,7 @@ struct Overlay {
         pinned.removeAll { $0 == item.seq }
       }
     }
+    pinned.removeAll { $0 <= clearedSeq }
     return cached.patched(["pinned": pinned])
   }
 

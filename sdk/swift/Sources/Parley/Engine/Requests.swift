@@ -67,6 +67,10 @@ final class Call {
     case "search":
       let search = SearchRequest(json: frame)
       return search.isNarrowed || !search.exclude.isEmpty ? "search_filters" : nil
+    case "send" where frame["poll"] != nil: return "polls"
+    case "chat.browse": return "browse"
+    case "chat.rules": return ["on", "off"].contains(frame.get("listed", or: "")) ? "browse" : nil
+    case "chat.clear": return "clear"
     case "chat.threads": return "active_threads"
     case "chat.unread": return frame.get("seq", or: 0) > 0 ? "unread_seq" : nil
     default: return frame["thread_only"] == true || frame.type.hasPrefix("thread") ? "threads" : nil

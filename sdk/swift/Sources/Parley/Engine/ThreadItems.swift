@@ -3,7 +3,9 @@ struct ThreadItems {
   var byId: [String: ThreadState] = [:]
 
   static func id(_ chat: String, _ thread: Int) -> String { "\(chat)/\(thread)" }
-  static func isChanged(by type: String) -> Bool { ["thread.read", "thread.follow", "read.all"].contains(type) }
+  static func isChanged(by type: String) -> Bool {
+    ["thread.read", "thread.follow", "read.all", "chat.clear"].contains(type)
+  }
 
   /// In the server's order.
   var sorted: [ThreadState] {
@@ -23,6 +25,9 @@ struct ThreadItems {
     let item = byId[id]
     switch request.type {
     case "read.all": byId = byId.mapValues { $0.lastMs <= calledMs ? $0.read(upTo: $0.lastSeq) : $0 }
+    case "chat.clear":
+      let seq = request.get("seq", or: 0)
+      byId = byId.filter { $0.value.chat != chat || $0.value.lastSeq > seq }
     case "thread.read": byId[id] = item?.read(upTo: request.get("seq", or: 0))
     case "thread.follow" where request["off"] == true: byId[id] = nil
     case "thread.follow" where item == nil:

@@ -90,6 +90,7 @@ final class Timeline: Unique {
   }
 
   func put(_ message: Message) {
+    guard message.seq > chat.clearedSeq else { return }
     let redacted = chat.redact(message)
     show(redacted)
     context.save(key(of: message.seq), redacted)
@@ -148,6 +149,12 @@ final class Timeline: Unique {
     undecoded = [:]
     drop(before: .max)
     startRange(after: seq)
+  }
+
+  func dropCleared() {
+    drop(before: chat.clearedSeq + 1)
+    updateAll { $0.withoutCleared(upTo: chat.clearedSeq) == $0 ? nil : $0 }
+    saveRange()
   }
 
   /// Keeps only the newest messages, and the first of `roots`, which may take a quarter of the room.
@@ -238,7 +245,10 @@ final class Timeline: Unique {
     saveRange()
   }
 
+  /// Nothing precedes a range that reaches the cleared entries.
   private func saveRange() {
+    if from - 1 <= chat.clearedSeq { from = 1 }
+    if shownFrom - 1 <= chat.clearedSeq { shownFrom = 1 }
     var row: JSONObject = ["from": .int(from), "head": .int(head), "deadline": .int(deadline)]
     if shownFrom < from { row["main_from"] = .int(shownFrom) }
     context.save("range/\(chat.id)", head == 0 ? nil : row)

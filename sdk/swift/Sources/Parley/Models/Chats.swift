@@ -70,6 +70,12 @@ public final class Chat: Sendable, Identifiable {
   /// The user's current mute or ban in this chat.
   public var restriction: Restriction? { summary.restriction }
 
+  /// The user has cleared the entries up to this seq.
+  public var clearedSeq: Int { state.clearedSeq }
+
+  /// The user has cleared the chat, and it has no later message. Hide its row.
+  public var cleared: Bool { clearedSeq > 0 && last == nil }
+
   /// The chat is a message request that the user has not answered.
   public var request: Bool { summary.request }
 
