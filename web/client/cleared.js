@@ -51,7 +51,7 @@ export function withoutCleared(entry, clearedSeq = 0) {
  * @param {number} [end] The seq before which the page was read. Omit it for a page that was read forward.
  */
 export function pageAbove(page, clearedSeq, end) {
-  const messages = page.messages.filter(({ seq }) => seq > clearedSeq);
+  const messages = page.messages.filter(({ seq }) => seq > clearedSeq).map((one) => withoutCleared(one, clearedSeq));
   const isAtStart = end !== undefined && (page.messages[0]?.seq ?? end) <= clearedSeq + 1;
   return { ...page, messages, hasMore: page.hasMore && !isAtStart };
 }
