@@ -209,7 +209,9 @@ class ParleyClient private constructor(
         var next = after
         do {
             val page = searchPage(filters.request(query, chat, next, limit))
-            emit(page)
+            // A search can overtake a queued request to clear a chat.
+            val kept = page.messages.filter { it.seq > (chat(it.chat)?.clearedSeq ?: 0L) }
+            emit(if (kept.size == page.messages.size) page else SearchResults(page.json.patch("messages" to kept)))
             next = page.next
         } while (page.next.isNotEmpty())
     }

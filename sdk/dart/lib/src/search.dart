@@ -39,7 +39,7 @@ final class _Search {
       while (pages.hasListener && !pages.isPaused && !pages.isClosed) {
         final page = await _fetch().whenComplete(() => _withdraw = null);
         _request = SearchRequest.fromJson({..._request.json, 'after': page.next});
-        pages.add(page);
+        pages.add(_withoutCleared(page));
         if (page.next.isEmpty) unawaited(pages.close());
       }
     } on ParleyException catch (error, trace) {
@@ -47,6 +47,12 @@ final class _Search {
       unawaited(pages.close());
     }
     _isRunning = false;
+  }
+
+  /// A search can overtake a queued request to clear a chat.
+  SearchResults _withoutCleared(SearchResults page) {
+    final kept = page.messages.where((one) => one.seq > (_client.chat(one.chat)?.clearedSeq ?? 0)).toList();
+    return SearchResults.fromJson(writeFields({...page.json, if (page.messages.isNotEmpty) 'messages': kept}));
   }
 
   SearchResults get _localPage {

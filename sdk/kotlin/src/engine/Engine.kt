@@ -125,7 +125,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         val chat = cache[id] ?: return null
         if (!chat.listed || (chat.last == null && chat.summary.unavailable)) return null
         val reply = followed.view.list.filter { it.chat == id }.maxOfOrNull { it.lastSeq } ?: 0L
-        return maxOf(chat.last?.seq ?: 1L, chat.applied, chat.timeline.head, reply)
+        return maxOf(chat.last?.seq ?: 1L, chat.applied, chat.timeline.head, outbox.sentSeq(id), reply)
     }
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */

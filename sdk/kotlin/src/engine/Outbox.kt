@@ -60,6 +60,10 @@ internal class Outbox(
     /** The items of these types that the server has neither confirmed nor rejected. */
     fun openOf(types: Set<String>): List<Item> = items.filter { it.isOpen && it.type in types }
 
+    /** The highest seq of a chat's confirmed items, whose entries may still be on their way. */
+    fun sentSeq(chat: String): Long =
+        items.mapNotNull { it.sent }.filter { it.chat == chat }.maxOfOrNull { it.seq } ?: 0
+
     fun overlay(chat: String): Overlay {
         val byChat = overlaid ?: items.filter { it.isOverlaid && it.error == null }.groupBy { it.frame["chat"] }
         overlaid = byChat

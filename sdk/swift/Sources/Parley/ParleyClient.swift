@@ -237,7 +237,7 @@ public final class ParleyClient {
       guard let search = next.withLock({ $0 }) else { return nil }
       let page = try await results(of: search)
       next.withLock { $0 = page.next.isEmpty ? nil : search.patched(["after": page.next]) }
-      return page
+      return await withoutCleared(page)
     })
   }
 
@@ -251,6 +251,12 @@ public final class ParleyClient {
   public func searchLocal(_ query: String, in chat: String? = nil, filters: SearchFilters, limit: Int = 50) -> [Message]
   {
     searchCache(filters.request(query, in: chat), limit: limit)
+  }
+
+  /// A search can overtake a queued request to clear a chat.
+  private func withoutCleared(_ page: SearchResults) async -> SearchResults {
+    let kept = page.messages.filter { $0.seq > shell.engine.outbox.overlay($0.chat).clearedSeq }
+    return kept.count == page.messages.count ? page : page.patched(["messages": kept])
   }
 
   private func searchCache(_ request: SearchRequest, limit: Int) -> [Message] {

@@ -163,7 +163,7 @@ final class Engine implements Gate {
     final chat = cache[id];
     if (chat == null || !chat.listed || (chat.last == null && chat.summary.unavailable)) return null;
     final replies = threads.list.where((item) => item.chat == id).map((item) => item.lastSeq);
-    return [chat.last?.seq ?? 1, chat.applied, chat.timeline.head, ...replies].reduce(max);
+    return [chat.last?.seq ?? 1, chat.applied, chat.timeline.head, outbox.sentSeq(id), ...replies].reduce(max);
   }
 
   /// The app has returned from a suspension, which has stopped the library's timer.

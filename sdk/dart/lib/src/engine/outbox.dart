@@ -1,4 +1,5 @@
 import 'dart:convert';
+import 'dart:math';
 
 import '../errors.dart';
 import '../model.dart';
@@ -93,6 +94,9 @@ final class Outbox {
     for (final item in _items.where((item) => item.isChange && item.sent == null))
       PendingChange(item.handle, item.frame, createdMs: item.createdMs, error: item.error),
   ];
+
+  /// The highest seq of a chat's confirmed items, whose entries may still be on their way.
+  int sentSeq(String chat) => _items.fold(0, (seq, item) => item.sent?.chat == chat ? max(seq, item.sent!.seq) : seq);
 
   Overlay overlay(String chat) {
     if (_overlaid == null) {

@@ -240,7 +240,7 @@ final class Engine: SessionDelegate {
   func newestSeq(in id: String) -> Int? {
     guard let chat = cache[id], chat.listed, chat.last != nil || !chat.summary.unavailable else { return nil }
     let replies: [Int] = threads.shown.list.filter { $0.chat == id }.map { $0.lastSeq }
-    return max(1, chat.lastSeq, chat.applied, chat.timeline.head, replies.max() ?? 0)
+    return max(1, chat.lastSeq, chat.applied, chat.timeline.head, outbox.sentSeq(in: id), replies.max() ?? 0)
   }
 
   private func rememberEncrypted() {

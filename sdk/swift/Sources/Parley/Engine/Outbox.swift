@@ -84,6 +84,12 @@ final class Outbox {
     }
   }
 
+  /// The highest seq of a chat's confirmed items, whose entries may still be on their way.
+  func sentSeq(in chat: String) -> Int {
+    let confirmed: [Sent] = items.compactMap { $0.sent }
+    return confirmed.filter { $0.chat == chat }.map { $0.seq }.max() ?? 0
+  }
+
   func overlay(_ chat: String) -> Overlay {
     if overlaid == nil {
       overlaid = Dictionary(grouping: items.filter { $0.isOverlaid && $0.error == nil }) { $0.chat }
