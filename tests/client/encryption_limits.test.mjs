@@ -1,6 +1,7 @@
 // Checks that one member's bad or exhausted keys, a full mailbox and a wrong clock stop no send.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Directory } from '../../web/client/encryption/device/directory.js';
 import { setImmediate } from 'node:timers/promises';
 import { recoveryKeySource } from '../../web/client/encryption/deadline.js';
 import { until } from '../lib/cluster.mjs';
@@ -164,4 +165,16 @@ test('a recovery key that arrives between two attempts is not asked for again', 
   const next = fetchKey();
   answers[1]('new');
   assert.equal(await next, 'new');
+});
+
+test('the keys of more than 200 senders are loaded in several requests', async () => {
+  const senders = Array.from({ length: 256 }, (_, i) => `member${i}`);
+  const asked = [];
+  async function ask(_type, { users }) {
+    asked.push(users);
+    return {};
+  }
+  const directory = new Directory(undefined, { host: { ask }, state: {} });
+  await directory.querySenders(senders.map((sender) => ({ chat: 'g:large', sender })));
+  assert.deepEqual(asked, [senders.slice(0, 200), senders.slice(200)]);
 });

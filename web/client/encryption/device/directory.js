@@ -14,7 +14,7 @@ import { resultOf, transact } from './library_store.js';
  */
 
 const UPDATE_ATTEMPTS = 10;
-const KNOWN_MAX = 200; // versions per `keys.query`
+const KNOWN_MAX = 200; // users or versions per `keys.query`
 // The life of a stored version. It limits the effect of a server that once sent wrong keys under the right version.
 const STORED_MS = 7 * 24 * 3600 * 1000;
 const ROWS = 'parley.directory/';
@@ -125,9 +125,11 @@ export class Directory {
   async querySenders(messages) {
     for (const chat of new Set(messages.flatMap((one) => one.chat ?? []))) {
       const senders = new Set(messages.filter((one) => one.chat === chat).map(({ sender }) => sender));
-      await this.query(chat, [...senders].slice(0, KNOWN_MAX)).catch((error) => {
-        if (!isNoAccess(error) && error.name !== 'invalid') throw error;
-      });
+      for (let i = 0; i < senders.size; i += KNOWN_MAX) {
+        await this.query(chat, [...senders].slice(i, i + KNOWN_MAX)).catch((error) => {
+          if (!isNoAccess(error) && error.name !== 'invalid') throw error;
+        });
+      }
     }
   }
 
