@@ -2,7 +2,21 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { findings } from './axe.mjs';
-import { bubble, caller, choose, closeChat, confirm, confirmed, hang, login, openChat, pick, until } from './lib.mjs';
+import {
+  base,
+  bubble,
+  caller,
+  choose,
+  closeChat,
+  confirm,
+  confirmed,
+  hang,
+  login,
+  openChat,
+  pick,
+  token,
+  until,
+} from './lib.mjs';
 import { shoot } from './shots.mjs';
 
 let page, chat, root;
@@ -175,4 +189,18 @@ test("a member has neither button, and still sees a deleted group's name after a
   await page.getByRole('button', { name: 'Delete chat…' }).click();
   await confirm(page);
   await until('the name is erased', () => page.evaluate(() => !JSON.stringify(localStorage).includes('Book club')));
+});
+
+test("another user's login in the tab erases the names of deleted groups", async () => {
+  const hasName = () => page.evaluate(() => JSON.stringify(localStorage).includes('Chess club'));
+  const { chat: club } = await bob('chat.create', { name: 'Chess club', members: ['dan'] });
+  ({ page } = await login('dan', 'Dan'));
+  await row('Chess club').waitFor();
+  await bob('chat.delete', { chat: club });
+  await until('the name is kept', hasName);
+  page.on('dialog', (dialog) => dialog.accept());
+  await page.goto('about:blank');
+  await page.goto(`${base}/#token=${token('eve', 'Eve')}`);
+  await see('#welcome', 'Eve');
+  assert.equal(await hasName(), false);
 });

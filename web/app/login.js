@@ -159,7 +159,8 @@ function eraseStored(owner) {
   eraseFirstMessages(owner);
   takeRenewal(owner);
   for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
-  for (const kind of ['conversions', 'emoji', 'policies', 'recovery']) browserStorage.removeItem(`${kind} ${owner}`);
+  for (const kind of ['conversions', 'deleted groups', 'emoji', 'policies', 'recovery'])
+    browserStorage.removeItem(`${kind} ${owner}`);
 }
 
 /** Logs out this tab's user if a new login has another user ID, and erases their local data. @param {string} user */
