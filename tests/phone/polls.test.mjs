@@ -121,3 +121,13 @@ test("a subscriber votes in a channel's older poll, and gets its new counts", as
   await phone.setOnline(true);
   await phone.see(option('Pizza, 1 vote'));
 });
+
+test('the question can mention a member, but the options are plain text', async (t) => {
+  const { chat } = await world.bob.createGroup('Team', ['fay', 'gil']);
+  const props = { params: { chat }, services: {} };
+  const phone = await world.phoneOf(t, 'fay', { scene: 'complete', props });
+  await writePoll(phone, '@bob who leads?', ['@gil', 'I do']);
+  await phone.tap(button('Send'));
+  await bobCounts(phone, chat, [0, 0]);
+  assert.deepEqual((await world.bob.history(chat)).messages.at(-1).mentions, ['bob']);
+});

@@ -1,5 +1,6 @@
 // Hands the composer's content to the client.
 import { BaseClient } from '../../../client.js';
+import { readPoll } from '../../../view/polls.js';
 import { noFallback, whereOf } from '../encryption/conversion.js';
 import { outgoingFiles } from './files.js';
 import { mentionsAfterChange } from './mentions.js';
@@ -72,7 +73,8 @@ export function sendMessage(place, { text, replyTo, poll }, extras, rejected) {
   /** @type {NewMessage} */
   const old = rejected?.fields ?? {};
   const target = replyTo || thread || 0;
-  const { mentions, mentionAll } = mentionsAfterChange(place, old, text, isThreadOnly(client, thread, extras));
+  const markup = readPoll({ body: text, poll })?.question ?? text; // a poll's options are plain text
+  const { mentions, mentionAll } = mentionsAfterChange(place, old, markup, isThreadOnly(client, thread, extras));
   const voice = extras.files.length === 1 && extras.files[0].voice;
   const message = {
     ...keptFields(old, target),
