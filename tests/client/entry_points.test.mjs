@@ -21,5 +21,5 @@ test('no client imports the code of the option `threads`', async () => {
 
 test('the React hooks import no table of strings', async () => {
   const parts = await optionalPartsOf('react/index.js', 'view');
-  assert.deepEqual(parts.map((path) => basename(path)).sort(), ['avatars.js', 'members.js', 'names.js']);
+  assert.deepEqual(parts.map((path) => basename(path)).sort(), ['avatars.js', 'members.js', 'names.js', 'retry.js']);
 });
