@@ -305,7 +305,7 @@ export interface ChatRules {
   disappearS?: number;
   /**
    * `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-   * group that has the history rule from_join and at most 200 members.
+   * group that has the history rule from_join and, by default, at most 200 members.
    */
   encrypted?: Switch;
   /**

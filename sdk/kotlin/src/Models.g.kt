@@ -980,7 +980,7 @@ class ChatRules(json: Json) : Model(json) {
     val noDisappear: Boolean get() = json.bool("no_disappear")
     /**
      * `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-     * group that has the history rule from_join and at most 200 members.
+     * group that has the history rule from_join and, by default, at most 200 members.
      */
     val encrypted: Toggle get() = json.choice("encrypted", Toggle.entries)
     /**
@@ -4910,8 +4910,8 @@ class ChatCreateRequest(json: Json) : Request<Sent>("chat.create", json) {
      */
     val chat: String get() = json.string("chat")
     /**
-     * Creates an end-to-end encrypted chat of at most 200 members. A group gets the history rule from_join. If
-     * the chat already exists without encryption, the request fails with `conflict`.
+     * Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule
+     * from_join. If the chat already exists without encryption, the request fails with `conflict`.
      */
     val encrypted: Boolean get() = json.bool("encrypted")
     /** the timer of disappearing messages, from 5 to 2,419,200 seconds; 0 for none */
@@ -5857,7 +5857,7 @@ class ChatRulesRequest(json: Json) : Request<Sent>("chat.rules", json) {
     val noDisappear: Boolean get() = json.bool("no_disappear")
     /**
      * `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-     * group that has the history rule from_join and at most 200 members.
+     * group that has the history rule from_join and, by default, at most 200 members.
      */
     val encrypted: Toggle get() = json.choice("encrypted", Toggle.entries)
     /**

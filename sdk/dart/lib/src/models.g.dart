@@ -733,7 +733,7 @@ final class ChatRules extends Model {
   /// turns the timer off for later messages
   bool get noDisappear => json['no_disappear'] as bool? ?? false;
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-  /// group that has the history rule from_join and at most 200 members.
+  /// group that has the history rule from_join and, by default, at most 200 members.
   Toggle get encrypted => readEnum(json['encrypted'], Toggle.values);
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
@@ -3158,8 +3158,8 @@ final class ChatCreateRequest extends Request<Sent> {
   /// Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this
   /// ID already exists, the request succeeds and changes nothing.
   String get chat => json['chat'] as String? ?? '';
-  /// Creates an end-to-end encrypted chat of at most 200 members. A group gets the history rule from_join. If the
-  /// chat already exists without encryption, the request fails with `conflict`.
+  /// Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule
+  /// from_join. If the chat already exists without encryption, the request fails with `conflict`.
   bool get encrypted => json['encrypted'] as bool? ?? false;
   /// the timer of disappearing messages, from 5 to 2,419,200 seconds; 0 for none
   int get disappearS => json['disappear_s'] as int? ?? 0;
@@ -3754,7 +3754,7 @@ final class ChatRulesRequest extends Request<Sent> {
   /// turns the timer off for later messages
   bool get noDisappear => json['no_disappear'] as bool? ?? false;
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-  /// group that has the history rule from_join and at most 200 members.
+  /// group that has the history rule from_join and, by default, at most 200 members.
   Toggle get encrypted => readEnum(json['encrypted'], Toggle.values);
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.

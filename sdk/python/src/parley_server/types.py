@@ -579,7 +579,7 @@ class ChatCreateArguments(TypedDict, total=False):
     chat: str | None
     """Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this ID already exists, the request succeeds and changes nothing."""
     encrypted: bool | None
-    """Creates an end-to-end encrypted chat of at most 200 members. A group gets the history rule from_join. If the chat already exists without encryption, the request fails with `conflict`."""
+    """Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule from_join. If the chat already exists without encryption, the request fails with `conflict`."""
     locks: ChatLocks | None
     """Backend only: the actions that users may not perform in this chat."""
     disappear_s: int | None
@@ -740,7 +740,7 @@ class ChatRules(TypedDict, total=False):
     no_disappear: bool
     """Turns the timer off for later messages."""
     encrypted: Literal["none", "on", "off"]
-    """`on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a group that has the history rule from_join and at most 200 members."""
+    """`on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a group that has the history rule from_join and, by default, at most 200 members."""
     locks: ChatLocks
     """Backend only: replaces the chat's locks; {} removes all of them."""
     mention_all: Literal["none", "owner", "admin", "member"]
@@ -1332,7 +1332,7 @@ class ChatRulesArguments(TypedDict, total=False):
     no_disappear: bool | None
     """Turns the timer off for later messages."""
     encrypted: Literal["none", "on", "off"] | None
-    """`on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a group that has the history rule from_join and at most 200 members."""
+    """`on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a group that has the history rule from_join and, by default, at most 200 members."""
     locks: ChatLocks | None
     """Backend only: replaces the chat's locks; {} removes all of them."""
     mention_all: Literal["none", "owner", "admin", "member"] | None

@@ -975,7 +975,7 @@ public struct ChatRules: ParleyModel {
   /// turns the timer off for later messages
   public var noDisappear: Bool { json.get("no_disappear", or: false) }
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-  /// group that has the history rule from_join and at most 200 members.
+  /// group that has the history rule from_join and, by default, at most 200 members.
   public var encrypted: RuleSwitch { json.get("encrypted", or: .fallback) }
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
@@ -4827,8 +4827,8 @@ public struct ChatCreateRequest: ParleyRequest {
   /// Backend only: the ID to give the new group or channel. It must not start with `d:` or `g:`. If a chat with this
   /// ID already exists, the request succeeds and changes nothing.
   public var chat: String { json.get("chat", or: "") }
-  /// Creates an end-to-end encrypted chat of at most 200 members. A group gets the history rule from_join. If the
-  /// chat already exists without encryption, the request fails with `conflict`.
+  /// Creates an end-to-end encrypted chat, by default of at most 200 members. A group gets the history rule
+  /// from_join. If the chat already exists without encryption, the request fails with `conflict`.
   public var encrypted: Bool { json.get("encrypted", or: false) }
   /// the timer of disappearing messages, from 5 to 2,419,200 seconds; 0 for none
   public var disappearS: Int { json.get("disappear_s", or: 0) }
@@ -5765,7 +5765,7 @@ public struct ChatRulesRequest: ParleyRequest {
   /// turns the timer off for later messages
   public var noDisappear: Bool { json.get("no_disappear", or: false) }
   /// `on` permanently turns on end-to-end encryption. Either user of a direct chat may do so, or the owner of a
-  /// group that has the history rule from_join and at most 200 members.
+  /// group that has the history rule from_join and, by default, at most 200 members.
   public var encrypted: RuleSwitch { json.get("encrypted", or: .fallback) }
   /// The role needed to send a message with mention_all. Until this rule is set, admins may, and such a post in a
   /// channel mentions only the staff. Once it is set, the post also mentions the subscribers.
