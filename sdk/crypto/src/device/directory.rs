@@ -158,8 +158,9 @@ impl Directory {
             by_chat.entry(chat).or_default().insert(sender);
         }
         for (chat, senders) in by_chat {
-            let senders: Vec<_> = senders.into_iter().take(KNOWN_MAX).collect();
-            unless_no_access(self.query(chat, Some(&senders)).await.map(drop))?;
+            for batch in Vec::from_iter(senders).chunks(KNOWN_MAX) {
+                unless_no_access(self.query(chat, Some(batch)).await.map(drop))?;
+            }
         }
         Ok(())
     }
