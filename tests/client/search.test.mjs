@@ -124,7 +124,7 @@ test('listed results follow edits and deletions, also with the events of release
     chat() {},
     search: async () => [message],
     on(event, listener) {
-      if (event !== 'changed') throw new TypeError(`unknown event "${event}"`);
+      if (!['changed', 'gap'].includes(event)) throw new TypeError(`unknown event "${event}"`);
       listeners.add(listener);
       return () => listeners.delete(listener);
     },

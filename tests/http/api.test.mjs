@@ -370,6 +370,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   await call('search', { query: 'hi' });
   await call('user.search', { prefix: 'Do' });
   await call('chat.browse', {});
+  await call('chat.clear', { chat: listed.chat, seq: listed.seq });
   await call('user.list', {}, 200, moderator);
   await call('chat.list', {}, 200, moderator);
   await call('tenant.usage', {}, 200, moderator);
