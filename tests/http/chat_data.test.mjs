@@ -114,7 +114,7 @@ test('metadata must be a small object', async () => {
   await send({ a: 'x'.repeat(8184) }, 200);
   assert.match((await send({ a: 'x'.repeat(8185) }, 400)).message, /metadata.*8193.*8192/);
   assert.match((await call('ann', 'chat.create', { metadata: { a: 'x'.repeat(2041) } }, 400)).message, /2049.*2048/);
-  for (const wrong of ['{}', [], 1, JSON.parse(`${'{"a":'.repeat(17)}1${'}'.repeat(17)}`)]) await send(wrong, 400);
+  for (const wrong of ['{}', [1], 1, JSON.parse(`${'{"a":'.repeat(17)}1${'}'.repeat(17)}`)]) await send(wrong, 400);
 });
 
 test('chat metadata follows the rule `rename` and is hidden from former members', async () => {
