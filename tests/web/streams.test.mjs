@@ -56,11 +56,12 @@ test('Markdown loads on demand, renders while it streams, and loses its markup i
   const bot = await connectBot(t, context);
   await bot.send({ to: 'bea', body: '# **Plain**' });
   await openChat(page, '# Plain');
-  assert.doesNotMatch(requests.join(), /app\/document-/);
+  assert.doesNotMatch(requests.join(), /app\/document_view-/);
 
   const pieces = startStream(bot, { to: 'bea', contentType: 'text/markdown; charset=utf-8' });
   pieces.write(`### Plans\n[Prices](${base}/prices) ![Chart](${base}/chart.png) **so f`);
   await page.locator('.document strong', { hasText: 'so f' }).waitFor();
+  assert.match(requests.join(), /app\/document_view-/);
   const heading = await page.getByRole('heading', { name: 'Plans' }).elementHandle();
   const code = `if (a < b)\n\t${'long();'.repeat(30)}`;
   pieces.end(`ar**\n\n${'|Column'.repeat(9)}\n${'|-:'.repeat(9)}\n|1|2\n\n\`\`\`js\n${code}\n\`\`\``);
