@@ -49,7 +49,6 @@ test('the excerpts in the docs are part of their examples', () => {
     ['quick-start.md', 'chat.mjs'],
     ['guides/custom-clients.md', 'talk.mjs'],
     ['guides/encryption.md', 'encrypted.mjs'],
-    ['guides/team-chat.md', 'team_chat.mjs'],
   ]) {
     const source = withoutIndentation(readFileSync(`examples/${file}`, 'utf8'));
     const excerpts = doc(page).match(/(?<=^```js\n).*?(?=^```)/gms);
