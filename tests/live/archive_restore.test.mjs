@@ -20,6 +20,7 @@ import { cli, Site } from '../lib/archive_site.mjs';
 import { parley, run, tempDir, until } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
 import { startProvider } from '../lib/credentials.mjs';
+import { readRows } from '../lib/rows.mjs';
 import { refuse, standIn } from '../lib/storage.mjs';
 
 const SEED = process.env.SEED ?? '1';
@@ -66,10 +67,11 @@ async function historiesOf(site) {
 
 /** Counts the rows of a stopped site's store, and checks that they reference no missing row. @param {Site} site */
 async function rowsOf(site) {
-  const { text } = await cli('store', 'salvage', join(site.data, 'store1'), join(tempDir('rows'), 'store1'));
-  const last = /^next steps.*\n(?: .*\n)+salvaged: (\d+) rows, 0 missing\n/m.exec(text);
-  assert.ok(last, text);
-  return Number(last[1]);
+  const store = join(site.data, 'store1');
+  const { text } = await cli('store', 'salvage', store, join(tempDir('rows'), 'store1'));
+  assert.match(text, /^next steps.*\n(?: .*\n)+salvaged: \d+ rows, 0 missing\n/m);
+  // The count in that output depends on timing: salvage runs a leader, whose indexers add rows to the copy.
+  return readRows(store).size;
 }
 
 test('a restore from a bucket', async (t) => {
