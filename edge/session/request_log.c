@@ -58,13 +58,13 @@ static void add(edge_session *s, edge_timed_request *r, uint64_t id, mesh_ms now
     }
 }
 
-/* The fields are not validated yet, so each is cut off at the length of the longest valid ID. */
+/* The fields are not validated yet, so each is cut off once it is too long for an ID. */
 static edge_timed_request *new_send(const Client__Send *send)
 {
     const char *fields[FIELDS] = { [CHAT] = send->chat, [TO] = send->to, [CLIENT_MSG_ID] = send->client_msg_id };
     size_t sizes[FIELDS], total = 0;
     for (size_t i = 0; i < FIELDS; i++) {
-        sizes[i] = strnlen(fields[i], MESH_USER_ID_MAX);
+        sizes[i] = strnlen(fields[i], MESH_USER_ID_MAX + 1);
         total += sizes[i] + 1;
     }
     edge_timed_request *r = mesh_alloc(sizeof *r + total);
@@ -125,6 +125,13 @@ void edge_request_log_wait(edge_session *s, uint64_t id, edge_wait wait, mesh_ms
 
 /* ---- response ---- */
 
+/* An invalid ID is omitted, because it may be text that a client has put in the wrong field. */
+static const char *id_of(const edge_timed_request *r, size_t field)
+{
+    const char *id = r->fields[field];
+    return id == NULL || mesh_id_user_valid(id) ? id : "";
+}
+
 static void log_rejected(edge_core *core, const edge_session *s, const edge_timed_request *r,
                          const Client__Error *error, mesh_ms now)
 {
@@ -135,7 +142,7 @@ static void log_rejected(edge_core *core, const edge_session *s, const edge_time
     const char *reason = error->code == FAULT_REFUSED ? mesh_fault_get(FAULT_REFUSED)->message : error->message;
     mesh_log(MESH_INFO, "send_rejected",
              "user=%s device=%s chat=%s to=%s client_msg_id=%s error=%s reason=%s session=%016" PRIx64, s->user,
-             s->device, r->fields[CHAT], r->fields[TO], r->fields[CLIENT_MSG_ID], error->name, reason, s->id);
+             s->device, id_of(r, CHAT), id_of(r, TO), id_of(r, CLIENT_MSG_ID), error->name, reason, s->id);
 }
 
 static void log_slow(edge_core *core, const edge_session *s, edge_timed_request *r, const char *result, mesh_ms now)
@@ -148,7 +155,7 @@ static void log_slow(edge_core *core, const edge_session *s, edge_timed_request 
     mesh_log(MESH_INFO, "request_slow",
              "user=%s device=%s chat=%s to=%s client_msg_id=%s type=%s result=%s ms=%" PRId64 " moderation_ms=%" PRId64
              " cluster_ms=%" PRId64 " session=%016" PRIx64,
-             s->user, s->device, r->fields[CHAT], r->fields[TO], r->fields[CLIENT_MSG_ID], r->type, result,
+             s->user, s->device, id_of(r, CHAT), id_of(r, TO), id_of(r, CLIENT_MSG_ID), r->type, result,
              now - r->arrived_at, r->waited[EDGE_WAIT_MODERATION], r->waited[EDGE_WAIT_CLUSTER], s->id);
 }
 

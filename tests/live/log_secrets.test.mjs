@@ -255,10 +255,11 @@ test('requests with canaries are rejected', async () => {
   await until('the connection is rejected', () => wrong.seen.closes.includes(4300));
   wrong.stop();
   const bodies = [
+    // Only a user's first rejection of a kind is logged.
+    { to: `${word('ID with a space')} `, client_msg_id: 'x', body: word('text to an invalid user') },
     `{"body":"${word('broken JSON')}`,
     `{"body":["${word('wrong type')}"]}`,
     { to: 'bob', client_msg_id: 'x', [word('unknown field')]: 1 },
-    { to: `${word('ID with a space')} `, client_msg_id: 'x', body: word('text to an invalid user') },
     { to: 'bob', client_msg_id: 'long', body: word('long text').repeat(10000) },
   ];
   for (const body of bodies) await post('/v1/send', body, ann.token);
