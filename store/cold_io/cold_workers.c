@@ -189,6 +189,18 @@ mesh_err store_cold_workers_new(const mesh_conf *conf, mesh_loop *loop, store_co
     return MESH_OK;
 }
 
+/* Unlike pthread_timedjoin_np, this does not depend on the wall clock. */
+static bool join_before(pthread_t thread, mesh_ms deadline)
+{
+    while (pthread_tryjoin_np(thread, NULL) != 0) {
+        if (mesh_clock_now().mono >= deadline) {
+            return false;
+        }
+        (void)nanosleep(&(struct timespec){ .tv_nsec = 1000000 }, NULL);
+    }
+    return true;
+}
+
 /* Returns false if a thread is still running. */
 static bool stop_threads(store_cold_workers *w)
 {
@@ -196,10 +208,10 @@ static bool stop_threads(store_cold_workers *w)
     atomic_store(&w->stopping, true);
     pthread_cond_broadcast(&w->wake);
     pthread_mutex_unlock(&w->lock);
-    const struct timespec deadline = { .tv_sec = mesh_clock_now().wall / 1000 + STOP_S };
+    const mesh_ms deadline = mesh_clock_now().mono + STOP_S * 1000;
     bool stopped = true;
     for (size_t i = 0; i < w->n_threads; i++) {
-        if (pthread_timedjoin_np(w->threads[i], NULL, &deadline) != 0) {
+        if (!join_before(w->threads[i], deadline)) {
             pthread_detach(w->threads[i]);
             stopped = false;
         }
