@@ -17,6 +17,7 @@ ASSIGNED = (
 # An import cannot set these. The values describe the loss.
 LOST = {
     "forwarded": "the origin of forwarded messages",
+    "poll": "the rules of polls, whose votes become reactions",
     "silent": "the mark of silent messages",
     "stream": "the state of streamed messages",
     "pieces": "the state of streamed messages",
