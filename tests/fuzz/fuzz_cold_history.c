@@ -345,14 +345,14 @@ static void step_edit(step s)
 
 typedef struct logged_filters {
     mesh_buf frame;
-    size_t n;
+    size_t n; /* filters in the frame, which may also have a checkpoint */
 } logged_filters;
 
 static void log_filter(void *arg, const Mesh__Msg *msg)
 {
     logged_filters *logged = arg;
     mesh_frame_put(&logged->frame, msg);
-    logged->n++;
+    logged->n += msg->body_case == MESH__MSG__BODY_SEARCH_FILTER ? 1 : 0;
 }
 
 static void step_index(step s)
@@ -365,7 +365,7 @@ static void step_index(step s)
     store_search_indexer *indexer = store_search_indexer_new(w.fsm, NULL, log_filter, &logged);
     for (mesh_ms mono = 1; store_search_indexer_backlog(indexer) > 0; mono += 1000) {
         (void)store_search_indexer_turn(indexer, (mesh_time){ mono, (mesh_ms)w.now_ms });
-        if (logged.n > 0) {
+        if (logged.frame.size > 0) {
             apply_frame(&logged.frame);
         }
         for (; logged.n > 0; logged.n--) {
