@@ -49,7 +49,7 @@ EDGE_TEST(polls_and_the_room_directory_are_rejected_before_finalize)
     edge_lower_level(w, STORE_GROUP_LEVEL_V1_3);
     edge_session_id id = login(w);
     for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
-        send_json(w, id, requests[i]);
+        send_json(w, id, "%s", requests[i]);
         assert_error(w, id, 7, FAULT_UNSUPPORTED);
         assert_mesh_idle(w);
     }
