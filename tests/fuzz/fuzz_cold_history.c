@@ -363,6 +363,7 @@ static void step_index(step s)
     }
     logged_filters logged = { .n = 0 };
     store_search_indexer *indexer = store_search_indexer_new(w.fsm, NULL, log_filter, &logged);
+    store_search_indexer_after_entry(indexer, (mesh_time){ 0, (mesh_ms)w.now_ms });
     for (mesh_ms mono = 1; store_search_indexer_backlog(indexer) > 0; mono += 1000) {
         (void)store_search_indexer_turn(indexer, (mesh_time){ mono, (mesh_ms)w.now_ms });
         if (logged.frame.size > 0) {
