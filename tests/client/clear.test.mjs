@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { Client as WireClient } from '../lib/client.mjs';
 import { until } from '../lib/cluster.mjs';
 import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
 import { CLIENTS } from './lib/clients.mjs';
@@ -52,6 +53,17 @@ test('the bound applies to the reads of one user, and not to exports or admin ac
   const file = `${server.data}/export`;
   server.command('user', 'export', '--user', 'bob', '--to', file);
   assert.match(readFileSync(file, 'utf8'), /my own words/);
+});
+
+test('a client that previews metadata changes sees no cleared one', async (t) => {
+  const { chat } = await call('meta', 'chat.create', { name: 'Desk' });
+  const { seq } = await call('meta', 'chat.update', { chat, client_msg_id: 'update', metadata: { state: 'new' } });
+  await call('meta', 'chat.clear', { chat, seq });
+  const old = new WireClient(server, 'meta', { features: ['edits'] });
+  t.after(() => old.stop());
+  await old.start();
+  const [{ last }] = (await old.request('chats', {})).chats;
+  assert.deepEqual([last.seq, last.hidden], [seq, true]);
 });
 
 test('the bound outlasts rejoining and a conversion to a channel', async () => {

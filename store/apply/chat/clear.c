@@ -31,6 +31,7 @@ void store_clear_summary(const store_chat *chat, const store_member *reader, Mes
     summary->cleared_seq = store_clear_seq(chat, reader);
     hide_preview(summary->last, summary->cleared_seq);
     hide_preview(summary->last_reply, summary->cleared_seq);
+    hide_preview(summary->metadata_entry, summary->cleared_seq);
     size_t kept = 0;
     for (size_t i = 0; i < summary->n_pinned; i++) {
         if (summary->pinned[i] > summary->cleared_seq) {

@@ -212,8 +212,11 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->request = ask->request;
     /* ask->mentions comes from the user's shard, which may not know yet that the chat was read. */
     summary->mentions = summary->unread > 0 ? ask->mentions : 0;
-    store_clear_summary(chat, member, summary);
-    return store_member_present(member) ? put_metadata_entry(fsm, arena, chat, summary) : MESH_OK;
+    err = store_member_present(member) ? put_metadata_entry(fsm, arena, chat, summary) : MESH_OK;
+    if (err == MESH_OK) {
+        store_clear_summary(chat, member, summary);
+    }
+    return err;
 }
 
 /* Returns the user's member record, or NULL if the response must omit the chat. Normally the response includes every
