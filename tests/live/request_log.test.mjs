@@ -192,15 +192,21 @@ test('every node reloads log.level on SIGHUP', async () => {
   }
 });
 
-test('the log explains a stopped shard, too many open requests and a full disk', async () => {
-  const places = [await createChat(0), await createChat(1)];
-  const floods = [await createChat(0), await createChat(1)];
-  for (const name of cluster.names('store')) await cluster.term(name);
-  for (const { chat, client } of floods) {
-    for (let i = 0; i < 129; i++) client.send({ chat }, 'private-text').catch(() => {});
-    await logged({ event: 'send_rejected', chat, error: 'busy' });
+// Moderation completes about 50 of these messages a second, so they pass the limit of 128 even if the edge reads slowly.
+test('the log explains too many open requests', async () => {
+  for (const shard of SHARDS) {
+    const { chat, client } = await createChat(shard);
+    client.expected = 'busy';
+    for (let i = 0; i < 400; i++) client.send({ chat }, 'slow-text').catch(() => {});
+    const line = await logged({ event: 'send_rejected', chat, error: 'busy' });
+    assert.match(line.reason, /Too many requests/);
     client.stop();
   }
+});
+
+test('the log explains a stopped shard and a full disk', async () => {
+  const places = [await createChat(0), await createChat(1)];
+  for (const name of cluster.names('store')) await cluster.term(name);
   await Promise.all(places.map((place) => assertRejected(place, 'unavailable', /unavailable/)));
   for (const name of cluster.names('store')) cluster.start(name, { env: { STORE_FREE_MIN_MIB: 1_000_000 } });
   await Promise.all(places.map((place) => assertRejected(place, 'disk_full', /disk space/, { client_msg_id: 'm2' })));
