@@ -121,9 +121,8 @@ static void query_nodes(mesh_admin *admin)
             mesh_loop_wake(m->node.loop);
         }
     }
-    struct timespec until;
-    mesh_ms end = mesh_clock_now().wall + ADMIN_ANSWER_MS;
-    until = (struct timespec){ .tv_sec = end / 1000, .tv_nsec = end % 1000 * 1000000 };
+    const mesh_ms end = mesh_clock_now().mono + ADMIN_ANSWER_MS;
+    const struct timespec until = { .tv_sec = end / 1000, .tv_nsec = end % 1000 * 1000000 };
     while (!all_answered(admin) && pthread_cond_timedwait(&admin->answered, &admin->lock, &until) == 0) {
     }
 }
@@ -312,7 +311,11 @@ mesh_err mesh_admin_new(const char *at, size_t nodes, mesh_admin **admin_p)
     mesh_admin *admin = mesh_alloc(sizeof *admin + nodes * sizeof *admin->members);
     admin->expected = nodes;
     pthread_mutex_init(&admin->lock, NULL);
-    pthread_cond_init(&admin->answered, NULL);
+    pthread_condattr_t monotonic;
+    pthread_condattr_init(&monotonic);
+    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+    pthread_cond_init(&admin->answered, &monotonic);
+    pthread_condattr_destroy(&monotonic);
     describe(admin, fd);
     admin->daemon =
         MHD_start_daemon(MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_AUTO, 0, NULL, NULL, on_request, admin,

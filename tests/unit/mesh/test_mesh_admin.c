@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "mesh/admin/admin.h"
+#include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/test.h"
 
 static _Atomic(const char *) lack;
@@ -97,9 +98,9 @@ static const char *ask(const mesh_admin *admin, const char *path)
 static const char *ask_for(const mesh_admin *admin, const char *path, const char *wanted)
 {
     for (int tries = 1;; tries++) {
-        mesh_ms began = mesh_clock_now().wall;
+        mesh_ms began = mesh_clock_now().mono;
         const char *answer = ask(admin, path);
-        if (strstr(answer, wanted) != NULL || mesh_clock_now().wall - began < ADMIN_ANSWER_MS || tries == 3) {
+        if (strstr(answer, wanted) != NULL || mesh_clock_now().mono - began < ADMIN_ANSWER_MS || tries == 3) {
             return answer;
         }
     }
@@ -152,6 +153,24 @@ TEST(health_and_metrics_are_collected_in_each_node_loop)
     mesh_admin_destroy(&admin);
     mesh_loop_destroy(&a.loop);
     mesh_loop_destroy(&b.loop);
+}
+
+TEST(a_step_of_the_wall_clock_does_not_shorten_the_wait_for_a_node)
+{
+    static role stalled;
+    mesh_admin *admin;
+    assert_int_equal(mesh_admin_new("0", 1, &admin), MESH_OK);
+    make(&stalled, admin, false);
+    join(&stalled, "a");
+
+    const mesh_time began = mesh_clock_now();
+    fake_clock_stop((mesh_time){ began.mono, began.wall - 60000 }); /* the system's clock is a minute ahead of this */
+    expect(admin, "/health/live", "HTTP/1.1 503 ", "a: not responding\n");
+    assert_true(fake_clock_real(CLOCK_MONOTONIC) - began.mono >= ADMIN_ANSWER_MS);
+
+    mesh_admin_leave(admin, stalled.loop);
+    mesh_admin_destroy(&admin);
+    mesh_loop_destroy(&stalled.loop);
 }
 
 TEST(metrics_pages_are_merged)
