@@ -32,6 +32,12 @@ export const FIGURES = {
   main_paced_cpu: ['CPU of all nodes at 1,000 messages/s', 'cores'],
   main_paced_p50: ['Delivery latency at 1,000 messages/s, p50', 'ms'],
   main_paced_p99: ['Delivery latency at 1,000 messages/s, p99', 'ms'],
+  main_local_disks_p50: ['Delivery latency with 3 replicas at 300 messages/s, p50', 'ms'],
+  main_local_disks_p99: ['The same, p99', 'ms'],
+  main_cloud_disks_p50: ['With simulated cloud disks, p50', 'ms'],
+  main_cloud_disks_p99: ['With simulated cloud disks, p99', 'ms'],
+  main_cloud_zones_p50: ['With simulated cloud disks and zones, p50', 'ms'],
+  main_cloud_zones_p99: ['With simulated cloud disks and zones, p99', 'ms'],
   main_idle: ['Memory of all nodes per idle connection', 'bytes'],
   main_disk: ['Visits with a tenth of the tables cached, and reads of 1 ms', 'visits/s'],
 };

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { environment, freePort, run, sleep, until } from '../../tests/lib/cluster.mjs';
+import { SickHost } from '../../tests/lib/sick.mjs';
 import {
   connectedBy,
   cpuSeconds,
@@ -39,12 +40,25 @@ const BUSY = 'direct --rate 100000 --in-flight 400';
 const throughput = (m) => ({ '': m.rate, _cpu: (1e6 * m.cores) / m.rate });
 /** @type {(m: Measured) => Record<string, number>} */
 const withStores = (m) => ({ ...throughput(m), _store_cpu: (1e6 * m.storeCores) / m.rate });
+/** @type {(m: Measured) => Record<string, number>} */
+const latencies = (m) => ({ _p50: m.latency.p50_ms, _p99: m.latency.p99_ms });
+
+/** @type {(delays: Delays) => Workload} */
+const inCloud = (delays) => ({
+  load: 'direct --receipts --rate 300',
+  users: 10000,
+  shape: PRODUCTION,
+  long: true,
+  delays,
+  results: latencies,
+});
 
 /**
  * A workload without `shape` runs `parley serve`. A `long` one must include the stores' periodic writes. One with a
  * `control` also runs without TLS, at the same time. `results` returns the values by the suffix of their names.
  * @typedef {{ load: string, users: number, shape?: import('../size/cluster.mjs').Shape, long?: boolean, tls?: boolean,
- *   control?: boolean, results: (m: Measured, control?: Measured) => Record<string, number> }} Workload
+ *   control?: boolean, delays?: Delays, results: (m: Measured, control?: Measured) => Record<string, number> }} Workload
+ * @typedef {{ syncMs: number, hopMs: number }} Delays They are added to each sync, and to each frame between nodes.
  * @typedef {{ server: string, generator: string, seconds: number, quick: boolean, dir: string }} Options
  */
 
@@ -75,22 +89,28 @@ const WORKLOADS = {
     load: 'direct --rate 1000',
     users: 200,
     shape: ONE_SHARD,
-    results: (m) => ({ _cpu: m.cores, _p50: m.latency.p50_ms, _p99: m.latency.p99_ms }),
+    results: (m) => ({ _cpu: m.cores, ...latencies(m) }),
   },
+  local_disks: inCloud({ syncMs: 0, hopMs: 0 }),
+  cloud_disks: inCloud({ syncMs: 2, hopMs: 0 }),
+  cloud_zones: inCloud({ syncMs: 2, hopMs: 1 }),
   idle: { load: 'idle', users: 10000, shape: ONE_SHARD, results: (m) => ({ '': m.bytes }) },
 };
 
 export const NAMES = [...Object.keys(WORKLOADS), 'disk'];
 
-/**
- * @param {string} server
- * @param {string} dir
- * @param {object} settings
- * @param {import('../size/cluster.mjs').Shape} shape
- */
-async function startCluster(server, dir, settings, shape) {
+/** Returns the command that runs a node with these delays. @param {Delays} delays */
+function withDelays({ syncMs, hopMs }) {
+  const host = new SickHost();
+  host.delayDisk('*', syncMs, ['sync']);
+  host.delayNetwork(hopMs);
+  return host.wrap;
+}
+
+/** @param {string} server @param {string} dir @param {object} settings @param {Workload} workload */
+async function startCluster(server, dir, settings, { shape, delays }) {
   const cluster = await create(shape, server, dir);
-  start(cluster.data, cluster.nodes, { ...NO_RATE_LIMIT, ...settings }, server);
+  start(cluster.data, cluster.nodes, { ...NO_RATE_LIMIT, ...settings }, server, delays && withDelays(delays));
   return cluster;
 }
 
@@ -137,7 +157,7 @@ async function runWorkload(workload, { server, generator, seconds, dir }, startA
   const end = WARM_UP_S + Math.ceil(workload.long ? LONG_FACTOR * seconds : seconds);
   const parent = mkdtempSync(join(dir, 'parley-bench-'));
   const { settings, scheme, env } = transport(workload.tls);
-  const { data, port, nodes } = await (shape ? startCluster : startServe)(server, parent, settings, shape);
+  const { data, port, nodes } = await (shape ? startCluster : startServe)(server, parent, settings, workload);
   try {
     execFileSync(server, ['wait', '--data', data]);
     const url = `${scheme}://localhost:${port}`;

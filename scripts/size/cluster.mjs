@@ -118,12 +118,14 @@ export async function create(shape, binary = parley, dir = tempDir('size')) {
  * @param {ClusterNode[]} nodes
  * @param {object} [settings]
  * @param {string} [binary]
+ * @param {string[]} [wrap] a command that runs the binary
  */
-export function start(data, nodes, settings, binary = parley) {
+export function start(data, nodes, settings, binary = parley, wrap = []) {
+  const [program, ...args] = [...wrap, binary];
   for (const node of nodes) {
     const words = flags({ conf: join(data, 'cluster.conf'), keys: join(data, 'keys'), node: node.name, data });
     const env = environment({ ...SETTINGS, ...settings });
-    node.child = run(binary, [node.role, ...words], { env, stdio: 'ignore' });
+    node.child = run(program, [...args, node.role, ...words], { env, stdio: 'ignore' });
   }
 }
 

@@ -21,11 +21,11 @@ void *sick_real(sick_symbol *cache, const char *name)
     return *cache;
 }
 
-int64_t sick_now_ms(void)
+int64_t sick_now_us(void)
 {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+    return now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
 void sick_start_thread(void *(*run)(void *))

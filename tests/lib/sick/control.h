@@ -26,7 +26,7 @@ typedef void *_Atomic sick_symbol;
 extern sick_control *sick;
 
 void *sick_real(sick_symbol *cache, const char *name);
-int64_t sick_now_ms(void);
+int64_t sick_now_us(void);
 void sick_start_thread(void *(*run)(void *));
 
 /* The library's thread calls this every SICK_POLL_US. */

@@ -25,10 +25,11 @@ static bool matches(const char *path)
 
 static void stall(void)
 {
-    const int64_t start = sick_now_ms();
+    const int64_t start = sick_now_us();
+    int64_t left_us;
     sick->hits++;
-    while (sick_now_ms() - start < sick->disk_ms) {
-        usleep(sick->disk_ms < 100 ? 1000 : SICK_POLL_US);
+    while ((left_us = start + (int64_t)sick->disk_ms * 1000 - sick_now_us()) > 0) {
+        usleep(left_us < SICK_POLL_US ? (useconds_t)left_us : SICK_POLL_US);
     }
 }
 

@@ -15,7 +15,7 @@
 typedef struct packet {
     STAILQ_ENTRY(packet) link;
     int fd; /* a duplicate, so that a close arrives after the data */
-    int64_t due_ms;
+    int64_t due_us;
     size_t size;
     char bytes[];
 } packet;
@@ -40,9 +40,9 @@ static packet *await_packet(void)
 
 static void deliver(const packet *p)
 {
-    const int64_t early_ms = p->due_ms - sick_now_ms();
-    if (early_ms > 0) {
-        usleep((useconds_t)early_ms * 1000);
+    const int64_t early_us = p->due_us - sick_now_us();
+    if (early_us > 0) {
+        usleep((useconds_t)early_us);
     }
     for (size_t sent = 0; sent < p->size;) {
         ssize_t n = SICK_REAL(send)(p->fd, p->bytes + sent, p->size - sent, MSG_NOSIGNAL);
@@ -89,7 +89,7 @@ ssize_t send(int fd, const void *bytes, size_t size, int flags)
     pthread_once(&once, start);
     packet *p = malloc(sizeof *p + size);
     assert(p != NULL);
-    *p = (packet){ .fd = dup(fd), .due_ms = sick_now_ms() + sick->network_ms, .size = size };
+    *p = (packet){ .fd = dup(fd), .due_us = sick_now_us() + (int64_t)sick->network_ms * 1000, .size = size };
     memcpy(p->bytes, bytes, size);
     in_flight++;
     pthread_mutex_lock(&lock);
