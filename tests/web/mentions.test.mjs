@@ -68,7 +68,9 @@ test('mentions without a complete member list', async (t) => {
       model.timeline.lines = [];
       model.members.get(id).delete('u2');
       model.members.ends.set(id, 'owner');
-      model.client.members = () => new Promise((done) => addEventListener('keyup', () => done(rest)));
+      // This timer follows the composer's handler, and precedes the end of its wait even on a slow host.
+      const arrival = new Promise((done) => addEventListener('keydown', () => setTimeout(done, 0, rest), true));
+      model.client.members = () => arrival;
     }, chat);
     await say(page, '@u2 hello');
     assert.deepEqual(await mentionsOf(chat, '@u2 hello'), ['u2']);
