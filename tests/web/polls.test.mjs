@@ -94,7 +94,7 @@ test("a subscriber who cannot post can vote, and a channel's older poll reloads 
   for (let i = 1; i <= 25; i++) last = await bob('send', { chat, body: `Post ${i}` });
   await page.locator('#chats button:has(.badge)', { hasText: 'News' }).waitFor();
   await caller('ann', 'Ann')('read', { chat, seq: last.seq });
-  await page.locator('#chats .badge').waitFor({ state: 'detached' });
+  await page.locator('#chats .badge').first().waitFor({ state: 'detached' }); // the open chat may still have one
   await openChat(page, 'News');
   await option('Raft, 0 votes').waitFor();
   await bob('message.react', { chat, seq, reaction: '1️⃣' });
