@@ -126,6 +126,7 @@ test('the question can mention a member, but the options are plain text', async 
   const { chat } = await world.bob.createGroup('Team', ['fay', 'gil']);
   const props = { params: { chat }, services: {} };
   const phone = await world.phoneOf(t, 'fay', { scene: 'complete', props });
+  await phone.see(/created “Team”/); // it shows that bob is a member, even if the member list is late
   await writePoll(phone, '@bob who leads?', ['@gil', 'I do']);
   await phone.tap(button('Send'));
   await bobCounts(phone, chat, [0, 0]);
