@@ -71,12 +71,21 @@ function scrape(isReady) {
   });
 }
 
-// Whether both shards have a leader, every message is delivered, and all replicas have applied it.
+// Whether each shard has one leader that the router knows, and every node is ready. A busy machine causes elections.
+function isStable(text) {
+  const metrics = parseMetrics(text);
+  const leaders = metrics.get('parley_store_leader').filter(({ value }) => value === 1);
+  const shards = leaders.map(({ labels }) => cluster.nodes[labels.node].shard).sort();
+  const areReady = metrics.get('parley_ready').every(({ value }) => value === 1);
+  return shards.join() === '0,1' && total(text, 'router_leader_known') === 2 && areReady;
+}
+
+// Whether the cluster is stable, every message is delivered, and all replicas have applied it.
 function isSettled(text) {
   const stored = parseMetrics(text).get('parley_store_messages_total');
   const counts = (shard) => storesOf(shard).map((name) => stored.find(({ labels }) => labels.node === name)?.value);
   const agree = [0, 1].every((shard) => new Set(counts(shard)).size === 1);
-  return agree && total(text, 'store_leader') === 2 && total(text, 'store_outbox_items') === 0;
+  return agree && isStable(text) && total(text, 'store_outbox_items') === 0;
 }
 
 const alertCheck = (name, series, count) => ({
@@ -333,12 +342,17 @@ test('a lost shard shows in the links, the probe and the alerts', { skip }, asyn
   const first = await scrape(isSettled);
   await expectFigures(first, first, { NodeDown: 0, ShardWithoutLeader: 0, EdgeVanished: 0 });
   await Promise.all(storesOf(1).map((name) => cluster.kill(name)));
-  const second = await scrape((text) => total(text, 'probe_up') === 2 && total(text, 'router_leader_known') === 1);
-  const increase = (name) => sum(increases(parseMetrics(second), parseMetrics(first), `parley_${name}`));
-  assert.ok(increase('link_node_downs_total') >= 3 && increase('probe_failures_total') >= 2);
+  const increase = (text, name) => sum(increases(parseMetrics(text), parseMetrics(first), `parley_${name}`));
+  const second = await scrape(
+    (text) =>
+      total(text, 'probe_up') === 2 &&
+      total(text, 'router_leader_known') === 1 &&
+      increase(text, 'link_node_downs_total') >= 3 &&
+      increase(text, 'probe_failures_total') >= 2,
+  );
   await expectFigures(first, second, {
-    'Links lost per minute: {{node}}': increase('link_node_downs_total'),
-    'Failed echoes per minute: {{edge}}, shard {{shard}}': increase('probe_failures_total'),
+    'Links lost per minute: {{node}}': increase(second, 'link_node_downs_total'),
+    'Failed echoes per minute: {{edge}}, shard {{shard}}': increase(second, 'probe_failures_total'),
     NodeDown: 3,
     ShardWithoutLeader: 1,
     ProbeFails: 2,
@@ -353,7 +367,11 @@ test('the rejections are those that the clients received', { skip }, async () =>
   const first = await scrape((text) => isIdle(text) && total(text, 'edge_sessions') === 1);
   ann.expected = 'unavailable';
   const earlier = { busy: errors('busy'), unavailable: errors('unavailable') };
-  await Promise.allSettled(Array.from({ length: 130 }, () => ann.request('chat.get', { chat: chats[1] })));
+  // The router rejects these messages at once, so moderation must keep them in flight.
+  await until('more than 128 requests are in flight', async () => {
+    await Promise.allSettled(Array.from({ length: 130 }, () => ann.send({ chat: chats[1] }, 'slow-text')));
+    return errors('busy') > earlier.busy;
+  });
   const [busy, unavailable] = Object.entries(earlier).map(([name, count]) => (errors(name) - count) / 60);
   assert.ok(busy > 0 && unavailable > 0);
   const second = await scrape(isIdle);
@@ -374,11 +392,12 @@ test('a former leader reports no pending deliveries', { skip }, async () => {
   ann.expected = '';
   await ann.send({ chat: chats[0] }, 'for the lost shard');
   const [{ labels: former }] = reporting(await scrape((text) => reporting(text).length > 0));
-  await until('another leader', () => {
-    spawnSync(parley, ['cluster', 'transfer-leader', '0', '--data', cluster.data]);
-    return !cluster.leads(former.node);
+  // An election can return the leadership before the next scrape.
+  await until('only another leader reports them', async () => {
+    if (cluster.leads(former.node)) spawnSync(parley, ['cluster', 'transfer-leader', '0', '--data', cluster.data]);
+    const stores = reporting(await scrape(() => true));
+    return stores.length === 1 && stores[0].labels.node !== former.node;
   });
-  await scrape((text) => reporting(text).length === 1 && reporting(text)[0].labels.node !== former.node);
 });
 
 test('a killed edge raises one alert', { skip }, async () => {
