@@ -316,6 +316,12 @@ export class Cluster {
     return existsSync(this.logFile(name)) ? readFileSync(this.logFile(name), 'utf8') : '';
   }
 
+  // Waits until a node's log matches `pattern`. On a busy machine, a line can arrive after the response that follows it.
+  logged(name, pattern) {
+    const matches = () => pattern.test(this.log(name));
+    return until(`${name} logs ${pattern}`, matches, undefined, () => this.tail(name));
+  }
+
   tail(name, lines = 12) {
     return `--- ${name}\n${this.log(name).trimEnd().split('\n').slice(-lines).join('\n')}\n`;
   }

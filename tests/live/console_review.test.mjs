@@ -49,7 +49,21 @@ async function reported(sender, message) {
 const group = async (owner, fields) => (await call(owner, 'chat.create', { members: ['bob'], ...fields })).chat;
 const isOpen = async ({ id }) => (await moderator.reports()).some((report) => report.id === id);
 const banned = async () => ((await shop.call('user.bans')).bans ?? []).map(({ user }) => user);
-function audited(action, on) {
+const get = async (path) => (await fetch(moderator.origin + path, { headers: moderator.headers })).text();
+
+/** Waits until the stores and routers have written their queued records, by causing a later one in each log. */
+async function flushLogs() {
+  const marker = `t${randomBytes(8).toString('hex')}`;
+  const nodes = [...cluster.names('store'), ...cluster.names('router')];
+  await until('each log has the marker', async () => {
+    await get(`/list/users?tenant=${marker}`);
+    await get(`/sessions?user=shop/${marker}`);
+    return nodes.every((name) => cluster.log(name).includes(marker));
+  });
+}
+
+async function audited(action, on) {
+  await flushLogs();
   const logs = cluster.names().map((name) => cluster.log(name));
   return logs.join('').split(` action=${action} on=${on} result=done`).length - 1;
 }
@@ -70,7 +84,7 @@ test('a report has current names, and five messages on each side in their curren
   const messages = await moderator.context(report);
   assert.equal(messages.map((message) => message.body).join(), 'm1,m2,m3,m4,,new,m7,m8,m9,m10,m11');
   assert.deepEqual([messages[0].sender_name, messages[4].deleted, messages[5].edited], ['Bob', true, true]);
-  assert.equal(audited('report-context', `${report.chat}#${report.seq}`), 1);
+  assert.equal(await audited('report-context', `${report.chat}#${report.seq}`), 1);
 
   assert.equal(await moderator.close(report), '200');
   assert.deepEqual([await moderator.reports(), await banned()], [[], []]);
@@ -154,7 +168,7 @@ test('deletions and bans reach every shard, stay in their tenant, and are audite
     await call(user, 'send', { to: 'bob', body: 'from another tenant' }, 'default');
     const on = `${report.chat}#${report.seq}`;
     assert.deepEqual(
-      [audited('delete-message', on), audited('report-done', on), audited('ban', `shop/${user}`)],
+      [await audited('delete-message', on), await audited('report-done', on), await audited('ban', `shop/${user}`)],
       [1, 1, 1],
     );
   }
@@ -166,23 +180,22 @@ test('a second ban of one user is audited too', async () => {
     assert.equal(await moderator.close(report, { ban: 'on' }), '200');
     await shop.call('user.ban', { user: 'eve', off: true });
   }
-  assert.equal(audited('ban', 'shop/eve'), 2);
+  assert.equal(await audited('ban', 'shop/eve'), 2);
 });
 
 test('each load of the list and each lookup of sessions is audited', async () => {
-  const get = async (path) => (await fetch(moderator.origin + path, { headers: moderator.headers })).text();
   const report = await reported('kim', { chat: await group('kim', { name: 'Chess' }) });
-  const names = audited('names', '""');
+  const names = await audited('names', '""');
   await get('/reports');
-  assert.ok(audited('names', '""') > names);
+  assert.ok((await audited('names', '""')) > names);
   await moderator.close(report);
   for (const [path, action, on] of [
     ['/reports', 'reports', '""'],
     ['/sessions?user=shop/bob', 'sessions', 'shop/bob'],
   ]) {
-    const before = audited(action, on);
+    const before = await audited(action, on);
     for (let i = 0; i < 3; i++) await get(path);
-    assert.equal(audited(action, on) - before, 3 * 2, path); // two stores, or two routers
+    assert.equal((await audited(action, on)) - before, 3 * 2, path); // two stores, or two routers
   }
 });
 

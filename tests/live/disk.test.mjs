@@ -187,7 +187,7 @@ describe('with a free-space watermark', { skip: noMounts }, () => {
     assert.equal(rejection.code, 403);
     assert.equal(rejection.retry, 'later');
     assert.ok(rejection.after_ms >= 1000, JSON.stringify(rejection));
-    assert.match(cluster.log('store1'), /event=space_low .*store.free_min_mib=24 writes=refused/);
+    await cluster.logged('store1', /event=space_low .*store.free_min_mib=24 writes=refused/);
     await assert.rejects(talk.send(), (error) => error.event.name === 'disk_full', 'the next send is also rejected');
     const { messages } = await talk.bob.history(talk.chat);
     assert.equal(messages.length, talk.recorder.acks);
@@ -200,7 +200,7 @@ describe('with a free-space watermark', { skip: noMounts }, () => {
     await talk.expectRecovery();
     await late.ready();
     late.stop();
-    assert.match(cluster.log('store1'), /event=space_back .*writes=taken/);
+    await cluster.logged('store1', /event=space_back .*writes=taken/);
     assert.ok(freeMib(disk) > 24);
     talk.stop();
     await cluster.stop();

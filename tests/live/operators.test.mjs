@@ -102,6 +102,8 @@ test('the audit log records the operator, the action and the result', async () =
     [...cluster.log(name).matchAll(/ event=audit by=\S+@\S+ action=(\S+) on=(\S+) result=(\S+)$/gm)].map(
       ([, ...what]) => what.join(' '),
     );
+  await cluster.logged('store1', / action=transfer-leader on="" result=(denied|not_found)$/m);
+  await cluster.logged('router1', / action=revoke on=default\/eve result=done$/m);
   const [store, router] = [audit('store1'), audit('router1')];
   for (const line of [
     /^backup \S+ done$/,

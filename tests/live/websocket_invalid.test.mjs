@@ -201,6 +201,7 @@ test('metrics are served only to loopback clients, and not through a proxy', asy
   assert.equal(proxied.status, 404);
   // The edge logs a request from an untrusted proxy, because it cannot apply per-address limits to that proxy's
   // clients.
+  await cluster.logged('edge1', /event=proxy_not_trusted/);
   assert.equal([...cluster.log('edge1').matchAll(/event=proxy_not_trusted/g)].length, 1);
 });
 
@@ -371,9 +372,9 @@ test('an invalid token is rejected and the socket is closed', async () => {
 });
 
 test('the log has the reason for each rejection and no secrets', async () => {
-  const log = cluster.log('edge1');
   for (const reason of ['absent', 'malformed', 'signature'])
-    assert.match(log, new RegExp(` event=token_refused .* reason=${reason}\\n`));
+    await cluster.logged('edge1', new RegExp(` event=token_refused .* reason=${reason}\\n`));
+  const log = cluster.log('edge1');
   assert.match(
     log,
     / event=websocket_refused status=403 origin=https:\/\/evil.example host=127.0.0.1:\d+ .* reason=origin\n/,
