@@ -12,7 +12,8 @@ const DAY_S = 86400;
 test('doctor warns of a jump, of message IDs in the future, and of a clock that is behind', async (t) => {
   const file = join(tempDir('clock'), 'offset');
   const { wrap, setOffset } = liveFakeTime(file);
-  const site = await Site.make(t, { wrap });
+  // The self-test must end before the jump, which would expire its token or give its message an ID in the future.
+  const site = await Site.make(t, { wrap, ready: ({ output }) => output.includes('cluster status') });
   await site.start();
   await site.say('before the jump');
 
