@@ -43,8 +43,12 @@ after(async () => {
   await cluster.stop({ quiet: true });
 });
 
+// The console responds with 503 until the index is complete, and if a store answers its poll late.
 const get = (kind, query = {}, { origin, headers } = page) =>
-  fetch(`${origin}/list/${kind}?${new URLSearchParams(query)}`, { headers });
+  until(`the console can list ${kind}`, async () => {
+    const response = await fetch(`${origin}/list/${kind}?${new URLSearchParams(query)}`, { headers });
+    return response.status !== 503 && response;
+  });
 
 async function errorOf(...request) {
   const response = await get(...request);

@@ -13,8 +13,11 @@ import { startServer } from '../lib/server.mjs';
 const GROUPS = 100;
 const MESSAGES = 12; // per group; enough to keep the groups' newest pages far apart
 
-function metric(server, pattern) {
-  return Number(new RegExp(`^parley_store_${pattern}\\S* (\\d+)$`, 'm').exec(server.command('status', '--metrics'))[1]);
+// The command omits a store that responds late.
+async function metric(server, pattern) {
+  const line = new RegExp(`^parley_store_${pattern}\\S* (\\d+)$`, 'm');
+  const [, value] = await server.until(`the metric ${pattern}`, () => line.exec(server.command('status', '--metrics')));
+  return Number(value);
 }
 
 async function connect(t, server, cursor) {
@@ -42,22 +45,22 @@ test('a new installation derives its limit on open tables', async (t) => {
   const server = await startServer();
   t.after(() => server.stop());
   assert.match(readFileSync(join(server.data, 'cluster.conf'), 'utf8'), /^store\n +max_open_files = 0$/m);
-  assert.ok(metric(server, 'table_files_limit') >= 256);
+  assert.ok((await metric(server, 'table_files_limit')) >= 256);
   await server.restart({ STORE_MAX_OPEN_FILES: 100 });
-  assert.equal(metric(server, 'table_files_limit'), 100);
+  assert.equal(await metric(server, 'table_files_limit'), 100);
 });
 
 test('only a new config derives the sizes of the caches', async (t) => {
   const server = await startServer();
   t.after(() => server.stop());
-  const limits = () => [metric(server, 'cached_users_limit'), metric(server, 'cached_chats_limit')];
-  const [users, chats] = limits();
+  const limits = async () => [await metric(server, 'cached_users_limit'), await metric(server, 'cached_chats_limit')];
+  const [users, chats] = await limits();
   assert.equal(users, chats);
   assert.ok(users > 100 && users * 1408 <= totalmem() / 16, `${users} users`);
   const file = join(server.data, 'cluster.conf');
   writeFileSync(file, readFileSync(file, 'utf8').replace(/^ +cache_(chats|users) = 0\n/gm, ''));
   await server.restart();
-  assert.deepEqual(limits(), [100000, 50000]);
+  assert.deepEqual(await limits(), [100000, 50000]);
 });
 
 test('threads read the disk for a store whose data is not in memory', async (t) => {
@@ -82,7 +85,10 @@ test('threads read the disk for a store whose data is not in memory', async (t) 
   const check = async ([chat, body]) =>
     assert.equal((await ann.request('history', { chat, limit: 2 })).messages.at(-1).body, body);
   await Promise.all([...newest].slice(0, GROUPS / 2).map(check));
-  await server.until('the store is disk-bound', () => metric(server, 'disk_bound') === 1);
+  await server.until('the store is disk-bound', async () => (await metric(server, 'disk_bound')) === 1);
   await Promise.all([...newest].slice(GROUPS / 2).map(check));
-  await server.until('threads have read the disk', () => metric(server, 'disk_reads_total\\S*"warming"') > 0);
+  await server.until(
+    'threads have read the disk',
+    async () => (await metric(server, 'disk_reads_total\\S*"warming"')) > 0,
+  );
 });

@@ -119,7 +119,10 @@ test('the operator can tell a block from a request and from leaving, and the sen
   await call(blocker, 'block', { user: 'eve' });
   const request = await send('eve', { to: stranger });
   await hasVerdict(request, stranger, 'pending request');
-  const blocked = await sendUntil('eve', blocker, 'blocked');
+  // The first message with this verdict may have reached the chat before the block, and is then not withheld.
+  await sendUntil('eve', blocker, 'blocked');
+  const blocked = await send('eve', { to: blocker });
+  await hasVerdict(blocked, blocker, 'blocked');
   const left = await sendUntil('eve', leaver, 'left');
   const unseen = await sendUntil('eve', absent, 'never logged in');
 
@@ -238,17 +241,24 @@ test('the console gives the same explanation only with its code, and each call i
   t.after(() => server.stop());
   const get = (query, headers = server.headers) =>
     fetch(`${server.origin}/message?${new URLSearchParams(query)}`, { headers });
-  const { chat, seq } = await send('ida', { to: 'jon' });
-  const expected = await command(cluster, 'message', 'why', ...about({ chat, seq }));
-  for (let i = 0; i < 2; i++) {
-    assert.equal(await (await get({ chat, seq })).text(), expected);
-  }
-  for (let i = 0; i < 2; i++) {
-    assert.match(await (await get({ from: 'silent', at: 'now' })).text(), /^Found 0 /);
-  }
+  const getTwice = async (query) => [await (await get(query)).text(), await (await get(query)).text()];
+
+  // A call skips a store that answers its poll late. Each attempt has new IDs, so that its audit records can be counted.
+  let chat, seq, silent, expected, explanations, searches;
+  await until('five complete results', async () => {
+    ({ chat, seq } = await send('ida', { to: 'jon' }));
+    silent = randomUUID();
+    expected = await attempt(cluster, 'message', 'why', ...about({ chat, seq }));
+    explanations = await getTwice({ chat, seq });
+    searches = await getTwice({ from: silent, at: 'now' });
+    return [expected.text, ...explanations, ...searches].every((text) => !text.includes('incomplete'));
+  });
+  assert.equal(expected.code, 0, expected.text);
+  for (const text of explanations) assert.equal(text, expected.text);
+  for (const text of searches) assert.match(text, /^Found 0 /);
   const audited = (id, on) =>
     cluster.log(`store${shardOf(id) + 1}`).split(` action=message-why on=default/${on} result=asked`).length - 1;
-  await until('each call is audited', () => audited(chat, `${chat}#${seq}`) === 3 && audited('silent', 'silent') === 2);
+  await until('each call is audited', () => audited(chat, `${chat}#${seq}`) === 3 && audited(silent, silent) === 2);
 
   assert.equal((await get({ chat, seq }, { 'X-Console-Key': server.key })).status, 403);
   assert.equal((await get({ chat: `shop/${chat}`, seq })).status, 400);
@@ -274,7 +284,10 @@ test("while the recipient's shard is down, the verdict is given and marked as in
   const [sender, user] = [idOn(0), idOn(1)];
   const message = await send(sender, { chat: await create(sender, { chat: idOn(0), members: [user] }) });
   await cluster.term('store2');
-  const { code, text } = await attempt(cluster, 'message', 'why', ...about(message));
+  const { code, text } = await until("the chat's shard responds", async () => {
+    const result = await attempt(cluster, 'message', 'why', ...about(message));
+    return !result.text.includes('the chat could not be read') && result;
+  });
   assert.equal(code, 1);
   assert.match(text, / waiting: .*shard could not be read.*incomplete: .* has no leader/s);
 });
