@@ -21,7 +21,7 @@ options (defaults in parentheses):
          --data DIR (./data)  --port P (8080)  --no-build
 --replicas is the number of stores per shard: 1, 3 or 5. Stores are numbered store1, store2 ... in shard order.
 A new cluster stores uploaded files in DIR/media, unless PARLEY_MEDIA_S3_URL is set.
-If the config has an archive, `parley archive` runs too. As a NODE, its name is archiver.
+If the config has an archive, `parley archive` runs too, and roll restarts it last. As a NODE, its name is archiver.
 EOT
 }
 
@@ -384,6 +384,11 @@ roll)
     need_conf
     again="env PARLEY=$(quoted "$parley") $(quoted "$root/scripts/cluster.sh") restart --data $(quoted "$data")"
     "$parley" cluster roll --data "$data" --exec "$again {node}"
+    if [ -n "$(pid_of "$archiver")" ]; then
+        stop_nodes "$archiver"
+        start_node "$archiver"
+        echo "$archiver restarted"
+    fi
     ;;
 load)
     need_conf

@@ -170,6 +170,9 @@ static int roll_all(const roll *r)
         if (cmd_view_upgrade(c->view, upgrade) != NULL) {
             puts(upgrade);
         }
+        if (!r->update && mesh_conf_has_archive(c->conf)) {
+            puts("The archiver is not a node. After an upgrade or a downgrade, it needs a restart too.");
+        }
         printf("rolling restart complete: %zu nodes\n", n);
     }
     free(done);

@@ -56,6 +56,8 @@ test('cluster.sh runs the archiver if the config has an archive', async (t) => {
     return result.stdout;
   };
   const pid = () => readFileSync(join(site.data, 'run/archiver.pid'), 'utf8').trim();
+  const log = () => readFileSync(join(site.data, 'log/archiver.log'), 'utf8');
+  const started = (n) => until(`start ${n} of the archiver`, () => log().split('event=archive_started').length > n);
   t.after(() => script(0, 'down'));
   script(0, 'up', '--edges', '1', '--routers', '1', '--shards', '2', '--port', String(await freePort(5)));
   assert.doesNotMatch(script(0, 'status'), /archiver/);
@@ -71,5 +73,13 @@ test('cluster.sh runs the archiver if the config has an archive', async (t) => {
 
   script(0, 'down');
   assert.ok(!existsSync(`/proc/${first}`));
-  assert.match(readFileSync(join(site.data, 'log/archiver.log'), 'utf8'), /event=archive_finished shards=2/);
+  assert.match(log(), /event=archive_finished shards=2/);
+
+  // Otherwise an upgrade would leave the archiver on the old release.
+  script(0, 'up');
+  await started(2);
+  const beforeRoll = pid();
+  assert.match(script(0, 'roll'), /^The archiver is not a node/m);
+  assert.notEqual(pid(), beforeRoll);
+  await started(3);
 });
