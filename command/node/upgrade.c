@@ -23,7 +23,7 @@ static const struct texts {
     { STORE_GROUP_LEVEL_V1_1,
       TEXTS("1.1.0, 1.2.0 or 1.3.0", "thread-only replies, the search index, resumable uploads, and the other") },
     { STORE_GROUP_LEVEL_V1_2, TEXTS("1.2.0 or 1.3.0", "families of tenants, guests, search filters, and the other") },
-    { STORE_GROUP_LEVEL_V1_3, TEXTS("1.3.0", "the new") },
+    { STORE_GROUP_LEVEL_V1_3, TEXTS("1.3.0", "polls, the room directory, tenant plans, and the other") },
 };
 
 static const struct texts *texts_at(uint64_t level)
