@@ -127,7 +127,7 @@ export interface Connection {
   erased?: boolean;
 }
 
-/** README.md describes each error. Servers after release 1.3.0 add more, such as `suspended`. */
+/** README.md describes each error. Servers since release 1.4.0 add more, such as `suspended`. */
 export type ErrorName =
   | 'offline'
   | 'closed'

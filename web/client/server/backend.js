@@ -119,7 +119,7 @@ export class Backend {
   /** Throws if the server would ignore the field `moderated`. @param {Fields} request @param {AbortSignal} [signal] */
   async #requireModeration(request, signal) {
     if (canModerate(this.#known.pong) || canModerate(await this.#ping(this.#tenant || request.tenant, signal))) return;
-    const message = 'moderated: needs an API key, and a server later than release 1.3.0';
+    const message = 'moderated: needs an API key, and a server of release 1.4.0 or later';
     throw new ParleyError({ name: 'unsupported', message });
   }
 

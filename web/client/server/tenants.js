@@ -22,7 +22,7 @@ export function checkTenantName(name) {
 export function withTenant(type, { tenant: given, ...request }, tenant, keyTenant) {
   if ((given ?? tenant) !== tenant) throw invalid(`${type}.tenant: is ${given}, but this backend is for ${tenant}`);
   if (!keyTenant) {
-    const message = 'choosing a tenant needs an API key, and a server later than release 1.2.0';
+    const message = 'choosing a tenant needs an API key, and a server of release 1.3.0 or later';
     throw new ParleyError({ name: 'unsupported', message });
   }
   const isFamily = keyTenant.endsWith('*');

@@ -91,7 +91,7 @@ class Transport:
         if "moderated" not in self._known.get("key_features", ()):
             await self._ping(request.get("tenant"))
         if "moderated" not in self._known.get("key_features", ()):
-            raise ParleyError("unsupported", "moderated: needs an API key, and a server later than release 1.3.0")
+            raise ParleyError("unsupported", "moderated: needs an API key, and a server of release 1.4.0 or later")
 
     async def _ping(self, tenant: str | None) -> None:
         """Asks the server about the key."""
