@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 /** The most words in a page, or in all pages directly in a folder. @type {Record<string, number>} */
 export const BUDGETS = {
   'README.md': 600,
+  'CHANGELOG.md': 1_200, // only its newest release
   docs: 4_500,
   'docs/guides': 34_200,
   'docs/clients': 20_500,
@@ -24,7 +25,8 @@ export function budgetProblems(pages) {
     const isManual = path.startsWith('docs/');
     if (!isManual && !(path in BUDGETS)) continue;
     const section = isManual ? dirname(path) : path;
-    totals.set(section, (totals.get(section) ?? 0) + (text.match(/\S+/g)?.length ?? 0));
+    const counted = path === 'CHANGELOG.md' ? text.split(/^(?=## )/m)[1] : text;
+    totals.set(section, (totals.get(section) ?? 0) + (counted.match(/\S+/g)?.length ?? 0));
   }
   return [...totals].flatMap(([section, words]) => {
     const budget = BUDGETS[section] ?? 0;

@@ -15,7 +15,14 @@ test('the pages of a section share its budget', () => {
   assert.deepEqual(exceeded({ ...full, 'docs/guides/b': 1 }), ['docs/guides']);
 });
 
-test('only the top-level README has a budget outside the manual', () => {
+test('only the newest release counts in the changelog', () => {
+  const long = 'word '.repeat(BUDGETS['CHANGELOG.md']);
+  const problems = (newest, older) => budgetProblems([['CHANGELOG.md', `# Log\n## 2\n${newest}\n## 1\n${older}`]]);
+  assert.equal(problems('short', long).length, 0);
+  assert.equal(problems(`### Part\n${long}`, 'short').length, 1);
+});
+
+test('of the READMEs outside the manual, only the top-level one has a budget', () => {
   const words = BUDGETS['README.md'] + 1;
   assert.deepEqual(exceeded({ 'README.md': words, 'sdk/README': words }), ['README.md']);
 });
