@@ -64,7 +64,7 @@ test('only a new config derives the sizes of the caches', async (t) => {
 });
 
 test('threads read the disk for a store whose data is not in memory', async (t) => {
-  const server = await startServer({ settings: { ...UNLIMITED, STORE_SEARCH_INDEX: 'off' } });
+  const server = await startServer({ settings: { ...UNLIMITED, STORE_SEARCH_INDEX: 'off', STORE_BLOCK_CACHE_MIB: 1 } });
   t.after(() => server.stop());
   let ann = await connect(t, server);
   const newest = new Map();
@@ -84,11 +84,11 @@ test('threads read the disk for a store whose data is not in memory', async (t) 
   ann = await connect(t, server, cursor);
   const check = async ([chat, body]) =>
     assert.equal((await ann.request('history', { chat, limit: 2 })).messages.at(-1).body, body);
-  await Promise.all([...newest].slice(0, GROUPS / 2).map(check));
-  await server.until('the store is disk-bound', async () => (await metric(server, 'disk_bound')) === 1);
-  await Promise.all([...newest].slice(GROUPS / 2).map(check));
-  await server.until(
-    'threads have read the disk',
-    async () => (await metric(server, 'disk_reads_total\\S*"warming"')) > 0,
-  );
+  // Read-ahead and a new leader's scans can fetch all of such a small table before the requests need it.
+  await server.until('threads have read the disk', async () => {
+    dropFromPageCache(join(server.data, 'store1'));
+    await Promise.all([...newest].map(check));
+    return (await metric(server, 'disk_reads_total\\S*"warming"')) >= GROUPS / 10;
+  });
+  assert.equal(await metric(server, 'disk_bound'), 1);
 });
