@@ -620,7 +620,9 @@ size_t cmd_view_shards(const cmd_view *view)
 
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard)
 {
-    return &view->shards[shard];
+    /* The slot map names a shard that the config lacks if that shard was added after the config was loaded. */
+    static const cmd_shard_view unknown = { .leader = MESH_NO_PEER, .survivor = MESH_NO_PEER };
+    return shard < view->n_shards ? &view->shards[shard] : &unknown;
 }
 
 size_t cmd_view_problems(const cmd_view *view)

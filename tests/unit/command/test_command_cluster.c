@@ -261,6 +261,16 @@ TEST(ring_is_known_without_a_leader_of_shard_0)
     world_destroy(w);
 }
 
+TEST(shard_that_the_config_lacks_has_no_leader)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    line(w, STORE1, "parley_store_map{node=\"x\",shard=\"1\",first=\"0\",last=\"4095\"} 4096\n");
+    look(w);
+    assert_int_equal(cmd_view_shard(w->view, cmd_view_shard_of(w->view, 0))->leader, MESH_NO_PEER);
+    world_destroy(w);
+}
+
 static void expect(world *w, const char *problem, size_t n)
 {
     look(w);
