@@ -96,9 +96,10 @@ static const Mesh__DeliveryReport *read_entries(const chat_search *s, uint64_t s
     return search_step(s->lookup, MESH__DELIVERY_STEP__DELIVERY_ENTRIES, s->chat, seq, limit, s->arena);
 }
 
-static mesh_ms distance(const cmd_message_lookup *lookup, mesh_ms wall)
+static uint64_t distance(const cmd_message_lookup *lookup, mesh_ms wall)
 {
-    return llabs(wall - lookup->question->wall);
+    const mesh_ms asked = lookup->question->wall;
+    return (uint64_t)mesh_later(wall, asked) - (uint64_t)mesh_earlier(wall, asked);
 }
 
 static void keep_nearest(cmd_message_lookup *lookup, const char *chat, const Mesh__Entry *entry)
