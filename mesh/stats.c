@@ -15,17 +15,28 @@ struct mesh_stats {
     uint64_t values[];
 };
 
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
 /* Returns true if entries of `infos` with the same name are adjacent. Prometheus rejects the output otherwise. */
 static bool names_are_adjacent(const mesh_stat_info *infos, unsigned n)
 {
-    for (unsigned i = 2; i < n; i++) {
-        for (unsigned k = 0; k + 1 < i; k++) {
-            if (strcmp(infos[k].name, infos[i].name) == 0 && strcmp(infos[i - 1].name, infos[i].name) != 0) {
-                return false;
-            }
+    const char **runs = mesh_alloc((n + 1) * sizeof *runs);
+    size_t n_runs = 0;
+    for (unsigned i = 0; i < n; i++) {
+        if (i == 0 || strcmp(infos[i - 1].name, infos[i].name) != 0) {
+            runs[n_runs++] = infos[i].name;
         }
     }
-    return true;
+    qsort(runs, n_runs, sizeof *runs, compare_names);
+    bool are_distinct = true;
+    for (size_t i = 1; i < n_runs && are_distinct; i++) {
+        are_distinct = strcmp(runs[i - 1], runs[i]) != 0;
+    }
+    free(runs);
+    return are_distinct;
 }
 
 mesh_stats *mesh_stats_new(const mesh_stat_info *infos, unsigned n)
