@@ -48,15 +48,6 @@ uint64_t mesh_clock_us(void)
     return (uint64_t)cluster.now.mono * 1000;
 }
 
-/* Replaces mesh_log_audit (see fuzz.mk), whose lines ignore the log level and would bury a failure. */
-bool discard_audit(int fd, const char *format, ...) __asm__("__wrap_mesh_log_audit");
-bool discard_audit(int fd, const char *format, ...)
-{
-    (void)fd;
-    (void)format;
-    return true;
-}
-
 static void deliver_to_edge(Mesh__Msg *msg, mesh_slice packed)
 {
     mesh_buf changed = { 0 };
@@ -179,6 +170,7 @@ static void configure(void)
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
         fuzz_must(mesh_conf_set(state.conf, settings[i][0], settings[i][1]));
     }
+    fuzz_must(mesh_conf_set_plan(state.conf, "pro", "guests_inherit_last", "on"));
     fuzz_must(mesh_conf_add_hook(state.conf, &hook));
     fuzz_must(edge_media_new(state.conf, &state.media));
     edge_api_key *key = &state.api_keys.all[state.api_keys.n++];

@@ -3,7 +3,7 @@
  *
  * Each input gets a new cluster, in which ann owns the group "g" and the channel "c", with the members bob and cyd. In
  * the group, her message 2 is a text and her message 3 is an open stream. Every password is "password". Moderation
- * refuses a request that contains "refuse", and changes one that contains "change". */
+ * refuses a request that contains "refuse", and changes one that contains "change". The only plan is "pro". */
 #ifndef TESTS_FUZZ_CLUSTER_H
 #define TESTS_FUZZ_CLUSTER_H
 

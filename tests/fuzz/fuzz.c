@@ -22,6 +22,15 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
     return freopen("/dev/null", "w", stdout) != NULL ? 0 : 1; /* zconfig prints parse errors to stdout */
 }
 
+/* Replaces mesh_log_audit (see fuzz.mk), whose lines ignore the log level and would bury a failure. */
+bool discard_audit(int fd, const char *format, ...) __asm__("__wrap_mesh_log_audit");
+bool discard_audit(int fd, const char *format, ...)
+{
+    (void)fd;
+    (void)format;
+    return true;
+}
+
 void fuzz_round_trip(const ProtobufCMessage *message, mesh_arena *arena)
 {
     mesh_buf once = { 0 }, twice = { 0 };
@@ -62,6 +71,7 @@ const mesh_conf *fuzz_conf_nodes(void)
         [FUZZ_ROUTER] = { .name = "router1", .role = MESH_ROUTER, .endpoint = "inproc://router1" },
         [FUZZ_STORE] = { .name = "store1", .role = MESH_STORE, .endpoint = "inproc://store1" },
         [FUZZ_STORE_2] = { .name = "store2", .role = MESH_STORE, .endpoint = "inproc://store2", .shard = 1 },
+        [FUZZ_OPERATOR] = { .name = "operator", .role = MESH_OPERATOR },
     };
     if (conf == NULL) {
         conf = mesh_conf_new();

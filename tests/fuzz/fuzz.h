@@ -17,9 +17,9 @@ int LLVMFuzzerInitialize(int *argc, char ***argv);
 void fuzz_round_trip(const ProtobufCMessage *message, mesh_arena *arena);
 /* Writes `bytes` to an in-memory file and returns its path. The contents are valid until the next call. */
 const char *fuzz_file(mesh_slice bytes);
-/* Returns a shared config with two edges, a router and the stores of two shards. */
+/* Returns a shared config with two edges, a router, the stores of two shards and an operator. */
 const mesh_conf *fuzz_conf_nodes(void);
-enum { FUZZ_EDGE, FUZZ_EDGE_2, FUZZ_ROUTER, FUZZ_STORE, FUZZ_STORE_2, FUZZ_NODES };
+enum { FUZZ_EDGE, FUZZ_EDGE_2, FUZZ_ROUTER, FUZZ_STORE, FUZZ_STORE_2, FUZZ_OPERATOR, FUZZ_NODES };
 /* Expands a short input into a large message (up to a megabyte) and updates *packed to match. There are two rules:
  *   - If a body starts with 0xfe and a 16-bit number N, the rest of the body is repeated to fill 16 * N bytes.
  *   - If a new group's only member is "*", the group gets the maximum number of members, with IDs of maximum length. */

@@ -47,6 +47,11 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     }
 }
 
+static void on_stats(void *arg, mesh_buf *out)
+{
+    mesh_link_print_stats(((link_under_test *)arg)->link, "router1", out);
+}
+
 /* Drains the store's socket and records the router's ZeroMQ routing ID, which changes each time the router dials. */
 static void drain_store(link_under_test *t)
 {
@@ -74,9 +79,11 @@ static void turns(link_under_test *t, mesh_ms ms)
 static link_under_test *start(void)
 {
     static link_under_test t;
-    static const mesh_link_handler handler = { .message = on_message, .up = on_up, .down = on_change };
+    static const mesh_link_handler handler = {
+        .message = on_message, .up = on_up, .down = on_change, .stats = on_stats
+    };
     if (t.link == NULL) {
-        t.now = (mesh_time){ 1000, 1700000000000 };
+        t.now = mesh_clock_now(); /* mesh_link_dial schedules the first hello by the real clock */
         t.out = mesh_out_new(FUZZ_NODES);
         t.store = zmq_socket(mesh_link_auth_context(), ZMQ_ROUTER);
         zmq_msg_init(&t.link_id);

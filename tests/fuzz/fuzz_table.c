@@ -1,10 +1,14 @@
 /* Compares LevelDB's lookups, which use the filters in table files, with an iterator, which does not. Each chunk of the
- * input is a byte of flags and a key. */
+ * input is a byte of flags and a key. The whole input also serves as the file and the row that select the format. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/file.h"
 #include "mesh/rand.h"
+#include "store/kv/key.h"
+#include "store/kv/kv_files.h"
+#include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_table_blocks.h"
 #include "store/kv/kv_table_filter.h"
 #include "tests/fuzz/fuzz.h"
@@ -92,8 +96,27 @@ static void run(leveldb_t *db, mesh_slice input)
     }
 }
 
+/* A restart must find the format that the database has chosen. */
+static void choose_format(mesh_slice input)
+{
+    char file[STORE_KV_PATH];
+    kv_database first = { 0 }, restarted = { 0 };
+    store_key applied;
+    store_key_applied(&applied);
+    store_kv_path_concat(file, fuzz_dir(), "/" STORE_KV_FILES_FORMAT);
+    fuzz_must(mesh_file_write(file, 0600, input));
+    store_kv_format_open(&first, fuzz_dir());
+    fuzz_must(store_kv_format_choose(&first, fuzz_dir(), store_key_slice(&applied), input));
+    store_kv_format_open(&restarted, fuzz_dir());
+    assert(first.old_from <= KV_LAST_PREFIX + 1);
+    assert(restarted.is_v2 == first.is_v2 && restarted.old_from == first.old_from);
+    store_kv_format_close(&first);
+    store_kv_format_close(&restarted);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    choose_format((mesh_slice){ data, size });
     char *error = NULL;
     leveldb_filterpolicy_t *policy = store_kv_table_filter_policy(&is_v2);
     leveldb_options_t *options = leveldb_options_create();

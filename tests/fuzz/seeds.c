@@ -427,6 +427,8 @@ static void put_store_thread(const mesh_samples *m, mesh_buf *out)
     chunk_from_router(out, &list);
     chunk_from_router(out, &active);
     chunk_from_router(out, &search);
+    history.prefetch = true;
+    chunk_from_router(out, &search);
     seeds_put(out->data, out->size);
     mesh_buf_put(out, "", 1); /* the parity of the size selects a slow disk */
     seeds_put_buf(out);
@@ -531,6 +533,7 @@ static void put_mesh(const char *dir, mesh_buf *out)
     seeds_log_removals(chunk_entry, out);
     seeds_put_buf(out);
     put_family_hooks(&m, out);
+    seeds_entries(out);
 
     seeds_begin(dir, "router");
     seeds_chunk_msg(out, "\1", &m.ring);
@@ -548,7 +551,26 @@ static void put_mesh(const char *dir, mesh_buf *out)
     seeds_chunk_msg(out, "\0", &m.attached);
     seeds_chunk_msg(out, "\0", &m.sent);
     seeds_chunk_msg(out, "\0", &m.live);
+    seeds_tenant_sync(out, "\0");
     seeds_put_buf(out);
+}
+
+static void put_round_trip(const char *dir, mesh_buf *out)
+{
+    Mesh__NodePong pong = MESH__NODE_PONG__INIT;
+    Mesh__Stats stats = MESH__STATS__INIT;
+    pong.n = 1;
+    MESH_MSG(measures, NODE_PONG, node_pong, &pong);
+    MESH_MSG(reports, STATS, stats, &stats);
+    mesh_buf frame = { 0 };
+    mesh_frame_put(&frame, &measures);
+    mesh_frame_put(&frame, &reports);
+    seeds_begin(dir, "link");
+    seeds_skip_to(50);
+    seeds_chunk(out, "\2", frame.data, frame.size);
+    seeds_chunk(out, "\3", frame.data, frame.size);
+    seeds_put_buf(out);
+    mesh_buf_fini(&frame);
 }
 
 int main(int argc, char **argv)
@@ -584,6 +606,9 @@ int main(int argc, char **argv)
     seeds_confirmed(argv[1], &out);
     seeds_states(argv[1], &out);
     seeds_sockets(argv[1], &out);
+    seeds_shards(argv[1], &out);
+    seeds_operators(argv[1], &out);
+    put_round_trip(argv[1], &out);
     mesh_buf_fini(&out);
     return 0;
 }

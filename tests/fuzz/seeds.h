@@ -33,9 +33,13 @@ void seeds_tables(const char *dir);
 void seeds_cold_blocks(const char *dir);
 void seeds_cold_histories(const char *dir);
 void seeds_keys(const char *dir);
-void seeds_empty_stores(mesh_buf *out); /* appends chunks that make the store bootstrap its group */
-void seeds_replicas(mesh_buf *out);     /* this function and those below it write complete seed files */
+void seeds_tenant_sync(mesh_buf *out, const char *head); /* appends chunks that announce and send a tenant table */
+void seeds_empty_stores(mesh_buf *out);                  /* appends chunks that make the store bootstrap its group */
+void seeds_replicas(mesh_buf *out); /* this function and those below it write complete seed files */
 void seeds_followers(mesh_buf *out);
+void seeds_entries(mesh_buf *out);
+void seeds_shards(const char *dir, mesh_buf *out);
+void seeds_operators(const char *dir, mesh_buf *out);
 void seeds_requests(const char *dir, mesh_buf *out);
 void seeds_confirmed(const char *dir, mesh_buf *out);
 void seeds_sockets(const char *dir, mesh_buf *out);

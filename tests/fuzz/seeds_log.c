@@ -87,10 +87,10 @@ static void put_notices(seeds_visit *visit, void *arg)
     put(visit, arg, &msg, ANN);
 }
 
-static void put_clear(seeds_visit *visit, void *arg)
+static void put_clear(seeds_visit *visit, void *arg, char *user)
 {
     Mesh__ChatClear clear = MESH__CHAT_CLEAR__INIT;
-    clear.user = BOB;
+    clear.user = user;
     clear.chat = CHAT;
     clear.seq = ROOT + 1;
     MESH_MSG(msg, CHAT_CLEAR, chat_clear, &clear);
@@ -103,7 +103,7 @@ void seeds_log_thread(seeds_visit *visit, void *arg)
                                           MESH__THREAD_OP__THREAD_UNFOLLOW };
     put_send(visit, arg, BOB, "reply", ROOT);
     put_notices(visit, arg);
-    put_clear(visit, arg);
+    put_clear(visit, arg, BOB);
     for (size_t i = 0; i < sizeof ops / sizeof *ops; i++) {
         Mesh__ThreadRequest request = MESH__THREAD_REQUEST__INIT;
         request.user = ANN;
@@ -161,6 +161,7 @@ void seeds_log_removals(seeds_visit *visit, void *arg)
     MESH_MSG(ends, CHAT_DELETE, chat_delete, &end);
     put_invite(visit, arg, true);
     put(visit, arg, &deletes, CHAT);
+    put_clear(visit, arg, ANN);
     put(visit, arg, &removes, CHAT);
     put(visit, arg, &bans, CHAT);
     put(visit, arg, &ends, CHAT);

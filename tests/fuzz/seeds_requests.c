@@ -49,6 +49,8 @@ static const struct {
     { "PushRemove", "secret", "'" HEX "'" },
     { "Download", "ref", "'parley:" HEX "." HEX "'" },
     { "ChatPreview", "invite", "'g." HEX "'" },
+    { "TenantPlan", "plan", "'pro'" },
+    { "UserSet", "guest", "true" },
     { "Account", "user", "'dan'" },
     { "Account", "device", "'tablet'" },
     { "KeysSet", "identity", "'key'" },
@@ -115,7 +117,8 @@ static const request scenarios[] = {
     { 0 },
     { USER, "send", "'chat':'g','client_msg_id':'t','body':'reply','reply_to':2,'thread_only':true" },
     { BACKEND, "send",
-      "'as':'bob','chat':'g','client_msg_id':'u','body':'reply','reply_to':2,'thread_only':true,'mentions':['ann']" },
+      "'as':'bob','chat':'g','client_msg_id':'u','body':'reply','reply_to':2,'thread_only':true,'mentions':['ann'],"
+      "'moderated':true" },
     { USER, "history", "'chat':'g','main':true" },
     { USER, "chats", "" },
     { USER, "threads", "'unread':true,'limit':1,'before':'4102444800000:2:g'" },
@@ -189,6 +192,10 @@ static void put_edge(const request *r, mesh_buf *out)
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_DENIED;
     MESH_MSG(denied, FAULT, fault, &fault);
+    Mesh__Page page = MESH__PAGE__INIT;
+    page.next_before = 2;
+    page.awaits_cold = true;
+    MESH_MSG(cold, PAGE, page, &page);
     if (r->sender == BACKEND) {
         char before[64];
         (void)snprintf(before, sizeof before, "%s {", r->name);
@@ -199,6 +206,8 @@ static void put_edge(const request *r, mesh_buf *out)
     }
     if (strcmp(r->name, "send") == 0) {
         seeds_chunk_msg(out, "\6", &denied);
+    } else if (strcmp(r->name, "search") == 0 && strstr(r->fields, "sender") != NULL) {
+        seeds_chunk_msg(out, "\6", &cold);
     } else if (strcmp(r->name, "members") == 0) { /* only a cluster with several shards sets these two fields */
         seeds_chunk(out, "\5", "\1\0\7\1", 4);    /* members[0].profile_elsewhere */
     } else if (strcmp(r->name, "unread") == 0) {

@@ -35,7 +35,7 @@ static void chunk_hold(mesh_buf *out, const char *head, uint64_t index)
     seeds_chunk_msg(out, head, &msg);
 }
 
-/* Writes seeds in which a peer joins the group, confirms entries, runs low on disk space, and then restarts with a
+/* Writes seeds in which a peer joins the group, confirms entries, has a full and stalled disk, and then restarts with a
  * shorter log than it had confirmed. */
 void seeds_replicas(mesh_buf *out)
 {
@@ -70,7 +70,7 @@ void seeds_replicas(mesh_buf *out)
     of[1].raft_id = 2;
     of[1].index = 6;
     chunk_replica(out, "\101", &word);
-    word.low_space = 1;
+    word.low_space = word.disk_stalled = 1;
     chunk_replica(out, "\101", &word);
     chunk_hold(out, "\1", 0);
     word.last_index = 4;

@@ -3,6 +3,7 @@
 #include "client.pb-c.h"
 #include "edge/codec/codec.h"
 #include "mesh/owner.h"
+#include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "tests/fuzz/seeds.h"
 #include <errno.h>
@@ -51,6 +52,10 @@ void seeds_texts(const char *dir)
          "tenant\n    default\n        rate = 5\n"
          "\fcluster\n    hash_key = 00112233445566778899aabbccddeeff\n"
          "edge\n    origins = 'http://b http://c' # two\n    rate = 9\n");
+    text("cluster\n    hash_key = 00112233445566778899aabbccddeeff\nedge\n    login_url = https://a/login\n"
+         "plan\n    free\n    pro\n        rate = 9\n        encrypted_members = 300\n        list_chats = backend\n"
+         "\fcluster\n    hash_key = 00112233445566778899aabbccddeeff\n"
+         "plan\n    free\n        guests_inherit_last = on\n    old\n");
 
     seeds_begin(dir, "token");
     text("1{\"alg\":\"HS256\",\"typ\":\"JWT\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"name\":\"Ann\",\"tenant\":"
@@ -224,5 +229,10 @@ void seeds_tables(const char *dir)
         }
         seeds_put_buf(&out);
     }
+    text("2 6d0a00\n");
+    Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
+    applied.level = STORE_GROUP_LEVEL;
+    mesh_wire_pack(&applied, &out);
+    seeds_put_buf(&out);
     mesh_buf_fini(&out);
 }

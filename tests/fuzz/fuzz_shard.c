@@ -1,0 +1,181 @@
+/* Fuzzes the only store of a shard across restarts, between which the input may replace rows (tests/fuzz/shard.h). The
+ * store must be able to start from any rows that it has written itself. */
+#include <assert.h>
+
+#include "mesh/link/link_priv.h"
+#include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/common/tenant_index.h"
+#include "store/core/core.h"
+#include "store/core/core_state.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/shard.h"
+#include "tests/simulator/kv_mem.h"
+
+#define BOOT 7
+#define TURNS 6
+#define TURN_MS 5
+#define WAIT_MAX_S 16
+
+typedef struct shard {
+    store_core_conf conf;
+    sim_disk *disk;
+    store_kv *kv;
+    store_core *core; /* NULL while the store is stopped */
+    mesh_out *out;
+    mesh_arena *arena;
+    mesh_link_peer operator_link;
+    mesh_time now;
+    bool has_foreign_rows;
+} shard;
+
+static void run(shard *s, unsigned turns, mesh_ms turn_ms)
+{
+    for (unsigned i = 0; i < turns; i++) {
+        s->now.mono += turn_ms;
+        s->now.wall += turn_ms;
+        (void)store_core_turn(s->core, s->now, s->out);
+        fuzz_drain(s->out, s->arena);
+        sim_disk_flush(s->disk);
+        for (int64_t at = s->now.mono * 1000; at != INT64_MAX;) {
+            at = sim_disk_run_threads(s->disk, at);
+        }
+    }
+}
+
+static void open_database(shard *s)
+{
+    char why[256];
+    fuzz_must(store_kv_open(s->conf.path, &s->conf.options, &s->kv, why, sizeof why));
+}
+
+static bool start(shard *s)
+{
+    char why[256];
+    open_database(s);
+    if (store_core_new(&s->conf, s->kv, s->now, &s->core, why, sizeof why) != MESH_OK) {
+        assert(s->has_foreign_rows);
+        return false;
+    }
+    s->core->min_level = STORE_GROUP_LEVEL;
+    store_core_up(s->core, FUZZ_ROUTER, BOOT, s->now, s->out);
+    store_core_up(s->core, FUZZ_OPERATOR, BOOT, s->now, s->out);
+    run(s, TURNS, TURN_MS);
+    return true;
+}
+
+static void stop(shard *s)
+{
+    store_core_destroy(&s->core);
+    sim_disk_flush_all(s->disk);
+    store_kv_close(&s->kv);
+}
+
+static store_key key_of(fuzz_shard_step step, const char *chat)
+{
+    const mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(fuzz_conf_nodes()), chat);
+    store_key key;
+    switch (step) {
+    case FUZZ_SHARD_TENANT_VERSION:
+        store_key_tenant_version(&key);
+        break;
+    case FUZZ_SHARD_TENANT_BUCKET:
+        store_key_tenant_bucket(&key, 0);
+        break;
+    case FUZZ_SHARD_INDEX_FILL:
+        store_key_tenant_index_fill(&key);
+        break;
+    case FUZZ_SHARD_SEARCH_CHECKPOINT:
+        store_key_search_checkpoint(&key);
+        break;
+    case FUZZ_SHARD_SEARCH_JOURNAL:
+        store_key_search_journal(&key, 1);
+        break;
+    case FUZZ_SHARD_INDEX_KEY:
+        store_key_tenant_index(&key, chat, STORE_TENANT_INDEX_USERS, slot);
+        break;
+    default:
+        store_key_listed(&key, slot, chat);
+    }
+    return key;
+}
+
+static void write_row(shard *s, fuzz_shard_step step, mesh_slice data)
+{
+    const bool is_id = step >= FUZZ_SHARD_INDEX_KEY;
+    const char *chat = is_id ? fuzz_string(data, s->arena) : "";
+    if (is_id && !mesh_qid_chat_valid(chat)) {
+        return; /* the store validates an ID before it becomes part of a key, and trusts it afterwards */
+    }
+    const store_key key = key_of(step, chat);
+    store_kv_batch *batch = store_kv_batch_new();
+    store_kv_batch_put(batch, store_key_slice(&key), is_id ? fuzz_slice("") : data);
+    stop(s);
+    open_database(s);
+    (void)store_kv_write(s->kv, batch, true);
+    stop(s);
+    store_kv_batch_destroy(&batch);
+    s->has_foreign_rows = true;
+}
+
+static void receive(shard *s, mesh_peer from, mesh_slice packed)
+{
+    ProtobufCMessage *decoded;
+    if (mesh_wire_unpack(&mesh__msg__descriptor, packed, s->arena, &decoded) != MESH_OK) {
+        return;
+    }
+    const Mesh__Msg *msg = (const Mesh__Msg *)decoded;
+    if (from == FUZZ_OPERATOR) {
+        mesh_link_audit_asked(&s->operator_link, msg);
+    }
+    s->has_foreign_rows = s->has_foreign_rows || msg->body_case == MESH__MSG__BODY_SLOT_ROWS;
+    store_core_message(s->core, from, msg, packed, s->now, s->out);
+    run(s, TURNS, TURN_MS);
+}
+
+/* Returns false if the store cannot start. */
+static bool run_step(shard *s, fuzz_shard_step step, mesh_slice data)
+{
+    if (step > FUZZ_SHARD_RESTART) {
+        write_row(s, step, data);
+        return true;
+    }
+    if (step == FUZZ_SHARD_RESTART) {
+        stop(s);
+    }
+    if (s->core == NULL && !start(s)) {
+        return false;
+    }
+    if (step == FUZZ_SHARD_WAIT) {
+        run(s, (unsigned)mesh_min(data.size, WAIT_MAX_S), 1000);
+    } else if (step != FUZZ_SHARD_RESTART) {
+        receive(s, step == FUZZ_SHARD_ROUTER ? FUZZ_ROUTER : FUZZ_OPERATOR, data);
+    }
+    return true;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    if (size == 0) {
+        return 0;
+    }
+    const mesh_peer self = data[0] % 2 == 0 ? FUZZ_STORE : FUZZ_STORE_2;
+    shard s = {
+        .conf = { .conf = fuzz_conf_nodes(), .self = self, .seed = 1, .path = "fuzz" },
+        .disk = sim_disk_new("fuzz", 1),
+        .out = mesh_out_new(FUZZ_NODES),
+        .arena = mesh_arena_new(),
+        .now = { 1000, 1700000000000 },
+    };
+    sim_disk_set_speed(s.disk, (sim_disk_speed){ .read_us = 1 }); /* runs the predictors of store/apply/predict/ */
+    for (mesh_slice rest = { data + 1, size - 1 }, chunk; fuzz_chunk(&rest, &chunk) && chunk.size > 0;) {
+        if (!run_step(&s, chunk.data[0] % FUZZ_SHARD_STEPS, (mesh_slice){ chunk.data + 1, chunk.size - 1 })) {
+            break;
+        }
+    }
+    stop(&s);
+    sim_disk_destroy(&s.disk);
+    mesh_out_destroy(&s.out);
+    mesh_arena_destroy(&s.arena);
+    return 0;
+}

@@ -1,0 +1,182 @@
+/* Seeds for fuzz_log_entry.c that no single request produces: the entries of a leader whose clock jumps, the fields
+ * that a leader adds, and notices from other shards. They extend the group of seeds_log_group. */
+#include "store/kv/key.h"
+#include "tests/fuzz/seeds.h"
+
+#define ANN "default/ann"
+#define BOB "default/bob"
+#define CHAT "default/g:1"
+#define START_MS UINT64_C(1700000000000)
+#define DAY_MS (UINT64_C(24) * 3600 * 1000)
+
+typedef struct seed_log {
+    mesh_buf *out;
+    uint64_t stamp;
+} seed_log;
+
+static void append(void *arg, const Mesh__Msg *msg)
+{
+    const seed_log *log = arg;
+    mesh_buf entry = { 0 };
+    seeds_log_entry(log->stamp, msg, &entry);
+    seeds_chunk(log->out, NULL, entry.data, entry.size);
+    mesh_buf_fini(&entry);
+}
+
+static void append_keyed(seed_log *log, Mesh__Msg *msg, char *key)
+{
+    msg->epoch = 1;
+    msg->key = key;
+    append(log, msg);
+}
+
+static void append_to_inbox(seed_log *log, Mesh__Entry *entry, char *to)
+{
+    Mesh__Recipient recipient = MESH__RECIPIENT__INIT;
+    recipient.user = to;
+    Mesh__Append body = MESH__APPEND__INIT;
+    body.entry = entry;
+    body.users = (Mesh__Recipient *[]){ &recipient };
+    body.n_users = 1;
+    MESH_MSG(msg, APPEND, append, &body);
+    append_keyed(log, &msg, to);
+}
+
+static seed_log begin(mesh_buf *out)
+{
+    seed_log log = { out, START_MS };
+    Mesh__Genesis genesis = MESH__GENESIS__INIT;
+    genesis.era = 5;
+    genesis.cluster = "parley";
+    MESH_MSG(msg, GENESIS, genesis, &genesis);
+    append(&log, &msg);
+    seeds_log_group(append, &log);
+    return log;
+}
+
+/* ---- trusted time ---- */
+
+static void append_tick(seed_log *log, uint64_t stamp)
+{
+    Mesh__Tick tick = MESH__TICK__INIT;
+    tick.ran_ms = 4 * DAY_MS;
+    MESH_MSG(msg, TICK, tick, &tick);
+    log->stamp = stamp;
+    append(log, &msg);
+}
+
+/* Another shard, whose clock has jumped, sends a message and a slot. */
+static void append_foreign_times(seed_log *log)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.chat = "default/g:2";
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    entry.sender = BOB;
+    entry.seq = entry.count = 1;
+    entry.id = (START_MS + 400 * DAY_MS) << 22;
+    entry.stored_ms = START_MS;
+    append_to_inbox(log, &entry, ANN);
+    Mesh__SlotRows rows = MESH__SLOT_ROWS__INIT;
+    rows.move = rows.from = 1;
+    rows.slot = MESH_SLOTS - 1;
+    rows.last = rows.jumped = true;
+    rows.trusted_ms = rows.accepted_ms = START_MS;
+    MESH_MSG(msg, SLOT_ROWS, slot_rows, &rows);
+    append(log, &msg);
+}
+
+static void put_clock_jumps(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    append_tick(&log, START_MS);
+    append_tick(&log, START_MS + 400 * DAY_MS);
+    seeds_log_thread(append, &log);
+    append_tick(&log, START_MS + 404 * DAY_MS);
+    append_tick(&log, START_MS - 400 * DAY_MS);
+    append_foreign_times(&log);
+    seeds_put_buf(out);
+}
+
+/* ---- notices and the leader's own entries ---- */
+
+static void append_notice(seed_log *log, Mesh__Marks *marks)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.marks = &marks;
+    entry.n_marks = 1;
+    append_to_inbox(log, &entry, marks->to);
+}
+
+static void append_notices(seed_log *log)
+{
+    Mesh__Marks to_user = MESH__MARKS__INIT, to_chat = MESH__MARKS__INIT;
+    to_user.to = to_chat.user = BOB;
+    to_user.chat = to_chat.to = CHAT;
+    to_user.cleared_seq = 1;
+    to_user.clears_history = true;
+    to_chat.guest_version = 1;
+    append_notice(log, &to_user);
+    append_notice(log, &to_chat);
+    to_user.undelivered_seq = to_chat.undelivered_seq = 2;
+    to_user.undelivered_thread = 1;
+    append_notice(log, &to_user);
+    append_notice(log, &to_chat);
+}
+
+static void append_progress(seed_log *log)
+{
+    store_key key;
+    store_key_chat(&key, 1, CHAT);
+    Mesh__TenantIndexFill fill = MESH__TENANT_INDEX_FILL__INIT;
+    fill.next = (ProtobufCBinaryData){ key.size, key.data };
+    fill.rows = &fill.next;
+    fill.n_rows = 1;
+    MESH_MSG(fills, TENANT_INDEX_FILL, tenant_index_fill, &fill);
+    append(log, &fills);
+    Mesh__SearchCheckpoint checkpoint = MESH__SEARCH_CHECKPOINT__INIT;
+    checkpoint.pass_chat = CHAT;
+    checkpoint.finished = (uint64_t[]){ 3 };
+    checkpoint.n_finished = 1;
+    MESH_MSG(saves, SEARCH_CHECKPOINT, search_checkpoint, &checkpoint);
+    append(log, &saves);
+}
+
+static void append_edit(seed_log *log, Mesh__EditOp op, char *member)
+{
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    edit.user = ANN;
+    edit.chat = CHAT;
+    edit.client_msg_id = member != NULL ? "other" : "own";
+    edit.op = op;
+    edit.members = &member;
+    edit.n_members = member != NULL;
+    MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
+    msg.encrypted_members = 300;
+    msg.guests_inherit_last = true;
+    append_keyed(log, &msg, CHAT);
+}
+
+static void put_internal_entries(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    Mesh__Hook hook = MESH__HOOK__INIT;
+    hook.name = "late";
+    hook.kinds = 1u << MESH__HOOK_KIND__HOOK_UNDELIVERED;
+    hook.undelivered_s = 60;
+    Mesh__Hooks hooks = MESH__HOOKS__INIT;
+    hooks.hooks = (Mesh__Hook *[]){ &hook };
+    hooks.n_hooks = 1;
+    MESH_MSG(msg, HOOKS, hooks, &hooks);
+    append(&log, &msg);
+    append_notices(&log);
+    append_edit(&log, MESH__EDIT_OP__EDIT_ADD, "default/cyd");
+    append_edit(&log, MESH__EDIT_OP__EDIT_LEAVE, NULL);
+    append_progress(&log);
+    seeds_put_buf(out);
+}
+
+void seeds_entries(mesh_buf *out)
+{
+    put_clock_jumps(out);
+    put_internal_entries(out);
+}

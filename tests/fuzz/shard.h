@@ -1,0 +1,23 @@
+/* The input of fuzz_shard.c. Its first byte is the number of the shard. Each chunk after it (see fuzz_chunk) is a step
+ * and its data. */
+#ifndef TESTS_FUZZ_SHARD_H
+#define TESTS_FUZZ_SHARD_H
+
+typedef enum fuzz_shard_step {
+    FUZZ_SHARD_ROUTER,   /* the data is a message from the router */
+    FUZZ_SHARD_OPERATOR, /* a message from the operator */
+    FUZZ_SHARD_WAIT,     /* one second passes for each byte */
+    FUZZ_SHARD_RESTART,
+    /* Each of these stops the store, and writes the data as a row. The next other step starts the store again. */
+    FUZZ_SHARD_TENANT_VERSION,
+    FUZZ_SHARD_TENANT_BUCKET,
+    FUZZ_SHARD_INDEX_FILL,
+    FUZZ_SHARD_SEARCH_CHECKPOINT,
+    FUZZ_SHARD_SEARCH_JOURNAL,
+    /* The same, for an empty row whose key has the chat ID in the data, or that chat's tenant and slot. */
+    FUZZ_SHARD_INDEX_KEY,
+    FUZZ_SHARD_LISTED_KEY,
+    FUZZ_SHARD_STEPS
+} fuzz_shard_step;
+
+#endif
