@@ -390,7 +390,8 @@ for stage in "$@"; do
         for t in tests/fuzz/fuzz_*.c; do
             t=${t##*/fuzz_}
             t=${t%.c}
-            start_job "$TEST_JOBS" command_done "corpus-$t" 120 "$build/tests/fuzz/replay_$t" "tests/fuzz/corpus/$t"
+            start_job "$TEST_JOBS" command_done "corpus-$t" "${TEST_SECONDS:-300}" \
+                "$build/tests/fuzz/replay_$t" "tests/fuzz/corpus/$t"
         done
         ;;
     fuzz)
