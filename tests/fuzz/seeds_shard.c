@@ -123,7 +123,7 @@ static void put_pull(const table_change *change, mesh_buf *out, const char *head
 
 static void chunk_scan(mesh_buf *out, Mesh__ScanTarget target, Mesh__UsageCounts *usage)
 {
-    mesh_qid key;
+    mesh_qid key = { 0 };
     mesh_id_in_slot(mesh_conf_hash_key(fuzz_conf_nodes()), "default/", 0, &key);
     Mesh__DirectoryScan scan = MESH__DIRECTORY_SCAN__INIT;
     scan.tenant = "default/";

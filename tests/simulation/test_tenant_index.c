@@ -124,7 +124,7 @@ static listing list(sim *s, Mesh__DirectoryScan scan, list_mode mode)
     listing result = { 0 };
     mesh_arena *arena = mesh_arena_new();
     while (scan.slot < MESH_SLOTS) {
-        mesh_qid key;
+        mesh_qid key = { 0 };
         mesh_id_in_slot(mesh_conf_hash_key(s->mesh), scan.tenant, scan.slot, &key);
         MESH_MSG(msg, DIRECTORY_SCAN, directory_scan, &scan);
         msg.key = key.s;
@@ -408,7 +408,7 @@ static uint64_t check_cold_bans(sim *s, const char *tenant, size_t expected)
     size_t bans = 0;
     uint64_t work = 0;
     for (uint32_t slot = 0; slot < MESH_SLOTS;) {
-        mesh_qid key;
+        mesh_qid key = { 0 };
         mesh_id_in_slot(mesh_conf_hash_key(s->mesh), tenant, slot, &key);
         MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
         msg.key = key.s;

@@ -188,11 +188,11 @@ static void start_with_key(world *w, const char *rate)
 /* Repeats a request until it gets this status. Returns the number of requests that then wait for the store. */
 static unsigned count_accepted(world *w, const char *type, unsigned status)
 {
-    static uint64_t caller = 100;
+    static uint64_t last_caller = 100;
     edge_reply reply;
     for (unsigned n = 0;; n++) {
         edge_api_request call = {
-            .caller = ++caller, .name = text(type), .token = text(key_text), .body = text("{\"user\":\"u0\"}")
+            .caller = ++last_caller, .name = text(type), .token = text(key_text), .body = text("{\"user\":\"u0\"}")
         };
         assert_int_equal(edge_api_request_take(w->core, &call, w->now, w->out), MESH_OK);
         edge_collect(w);
