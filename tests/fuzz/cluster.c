@@ -9,6 +9,7 @@
 #include "edge/core/response.h"
 #include "edge/handler/moderation.h"
 #include "edge/media/media.h"
+#include "mesh/http/webhook_json.h"
 #include "mesh/version.h"
 #include "router/core/core.h"
 #include "store/core/core.h"
@@ -81,6 +82,9 @@ static void moderate(void)
 {
     const Mesh__Msg *msg;
     for (uint64_t ticket; edge_moderation_next(cluster.edge, &ticket, &msg);) {
+        mesh_buf body = { 0 };
+        mesh_webhook_json_moderation("unused", msg, &body);
+        mesh_buf_fini(&body);
         mesh_buf packed = { 0 };
         mesh_wire_pack(msg, &packed);
         edge_verdict_kind kind = memmem(packed.data, packed.size, "refuse", 6) != NULL   ? EDGE_VERDICT_REFUSE

@@ -8,6 +8,7 @@
 #include "store/apply/common/tenant_index.h"
 #include "store/core/core.h"
 #include "store/core/core_state.h"
+#include "store/kv/scan.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/shard.h"
 #include "tests/simulator/kv_mem.h"
@@ -85,6 +86,9 @@ static store_key key_of(fuzz_shard_step step, const char *chat)
     case FUZZ_SHARD_INDEX_FILL:
         store_key_tenant_index_fill(&key);
         break;
+    case FUZZ_SHARD_APPLIED:
+        store_key_applied(&key);
+        break;
     case FUZZ_SHARD_SEARCH_CHECKPOINT:
         store_key_search_checkpoint(&key);
         break;
@@ -100,6 +104,39 @@ static store_key key_of(fuzz_shard_step step, const char *chat)
     return key;
 }
 
+/* Returns NULL if the row is missing or invalid. */
+static const void *stored_row(shard *s, const store_key *key, const ProtobufCMessageDescriptor *desc)
+{
+    const void *row;
+    mesh_buf scratch = { 0 };
+    const mesh_err err = store_row_get(s->kv, key, desc, s->arena, &scratch, &row);
+    mesh_buf_fini(&scratch);
+    return err == MESH_OK ? row : NULL;
+}
+
+/* Adds the fields that the fuzzer cannot guess, and without which the store would not use the others. Returns NULL if
+ * the data is to be written as it is. */
+static const void *complete_row(shard *s, fuzz_shard_step step, const store_key *key, mesh_slice data)
+{
+    if (step == FUZZ_SHARD_APPLIED) {
+        const Store__AppliedRow *stored = stored_row(s, key, &store__applied_row__descriptor);
+        Store__AppliedRow *row = store_row_unpack(data, &store__applied_row__descriptor, s->arena);
+        if (stored != NULL && row != NULL && row->index == 0) {
+            row->index = stored->index;
+            row->term = stored->term;
+            return row;
+        }
+    } else if (step == FUZZ_SHARD_SEARCH_CHECKPOINT) {
+        const Mesh__SearchCheckpoint *stored = stored_row(s, key, &mesh__search_checkpoint__descriptor);
+        Mesh__SearchCheckpoint *row = store_row_unpack(data, &mesh__search_checkpoint__descriptor, s->arena);
+        if (stored != NULL && row != NULL && row->scope == 0) {
+            row->scope = stored->scope;
+            return row;
+        }
+    }
+    return NULL;
+}
+
 static void write_row(shard *s, fuzz_shard_step step, mesh_slice data)
 {
     const bool is_id = step >= FUZZ_SHARD_INDEX_KEY;
@@ -108,13 +145,20 @@ static void write_row(shard *s, fuzz_shard_step step, mesh_slice data)
         return; /* the store validates an ID before it becomes part of a key, and trusts it afterwards */
     }
     const store_key key = key_of(step, chat);
-    store_kv_batch *batch = store_kv_batch_new();
-    store_kv_batch_put(batch, store_key_slice(&key), is_id ? fuzz_slice("") : data);
     stop(s);
     open_database(s);
+    mesh_buf completed = { 0 };
+    const void *row = complete_row(s, step, &key, data);
+    if (row != NULL) {
+        mesh_wire_pack(row, &completed);
+        data = mesh_buf_slice(&completed);
+    }
+    store_kv_batch *batch = store_kv_batch_new();
+    store_kv_batch_put(batch, store_key_slice(&key), is_id ? fuzz_slice("") : data);
     (void)store_kv_write(s->kv, batch, true);
     stop(s);
     store_kv_batch_destroy(&batch);
+    mesh_buf_fini(&completed);
     s->has_foreign_rows = true;
 }
 
@@ -148,6 +192,8 @@ static bool run_step(shard *s, fuzz_shard_step step, mesh_slice data)
     }
     if (step == FUZZ_SHARD_WAIT) {
         run(s, (unsigned)mesh_min(data.size, WAIT_MAX_S), 1000);
+    } else if (step == FUZZ_SHARD_LOW_DISK) {
+        store_core_set_space(s->core, false);
     } else if (step != FUZZ_SHARD_RESTART) {
         receive(s, step == FUZZ_SHARD_ROUTER ? FUZZ_ROUTER : FUZZ_OPERATOR, data);
     }

@@ -3,11 +3,15 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "command/backup/backup_files.h"
 #include "mesh/file.h"
 #include "mesh/rand.h"
+#include "mesh/version.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
+#include "store/kv/kv_format.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_table_blocks.h"
 #include "store/kv/kv_table_filter.h"
@@ -96,6 +100,46 @@ static void run(leveldb_t *db, mesh_slice input)
     }
 }
 
+static bool is_rewriting(store_kv *kv)
+{
+    pthread_mutex_lock(&kv->lock);
+    const bool is_due = kv->rewrite.is_due;
+    pthread_mutex_unlock(&kv->lock);
+    return is_due;
+}
+
+/* The rewrite must finish from any position in the file, and keep the rows next to that position. */
+static void rewrite(mesh_slice format)
+{
+    char dir[STORE_KV_PATH], file[STORE_KV_PATH], why[256];
+    store_kv_path_concat(dir, fuzz_dir(), "/rewrite");
+    store_kv_path_concat(file, dir, "/" STORE_KV_FILES_FORMAT);
+    fuzz_must(mesh_file_make_dirs(dir));
+    fuzz_must(mesh_file_write(file, 0600, format));
+    const store_kv_options options = { .write_buffer = 1 << 20, .block_cache = 1 << 20, .max_open_files = 100 };
+    store_kv *kv;
+    fuzz_must(store_kv_open(dir, &options, &kv, why, sizeof why));
+
+    uint8_t key[STORE_KEY_MAX] = { 0 };
+    store_kv_put_prefix((char *)key, kv->base.old_from);
+    const mesh_slice shortest = { key, STORE_KEY_SLOT }, longest = { key, sizeof key };
+    mesh_rand rand = { 1 };
+    write_row(kv->base.db, 0, shortest, &rand);
+    write_row(kv->base.db, FLUSH, longest, &rand);
+    store_kv_format_tick(kv, STORE_GROUP_LEVEL, UINT64_MAX, 0);
+    while (is_rewriting(kv)) {
+        usleep(100);
+    }
+    assert(kv->base.old_from == KV_LAST_PREFIX + 1);
+
+    mesh_buf value = { 0 };
+    fuzz_must(store_kv_get(kv, shortest, &value));
+    fuzz_must(store_kv_get(kv, longest, &value));
+    mesh_buf_fini(&value);
+    store_kv_close(&kv);
+    fuzz_must(cmd_backup_files_remove(dir) ? MESH_OK : MESH_IO);
+}
+
 /* A restart must find the format that the database has chosen. */
 static void choose_format(mesh_slice input)
 {
@@ -110,6 +154,9 @@ static void choose_format(mesh_slice input)
     store_kv_format_open(&restarted, fuzz_dir());
     assert(first.old_from <= KV_LAST_PREFIX + 1);
     assert(restarted.is_v2 == first.is_v2 && restarted.old_from == first.old_from);
+    if (first.is_v2 && first.old_from <= KV_LAST_PREFIX) {
+        rewrite(input);
+    }
     store_kv_format_close(&first);
     store_kv_format_close(&restarted);
 }

@@ -1,5 +1,5 @@
 /* Fuzzes the handling of raw HTTP responses from event webhooks and from the moderation webhook. For an event webhook,
- * only the status code matters. */
+ * only the status code matters. An input that is a store's HookJob also becomes the body of a request. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,8 +35,22 @@ static void check(const mesh_http_reply *reply)
     free(verdict.refuse);
 }
 
+static void build_request(mesh_slice input)
+{
+    mesh_arena *arena = mesh_arena_new();
+    ProtobufCMessage *job;
+    if (mesh_wire_unpack(&mesh__hook_job__descriptor, input, arena, &job) == MESH_OK) {
+        mesh_buf body = { 0 };
+        mesh_webhook_json((const Mesh__HookJob *)job, &body);
+        assert(mesh_content_text(mesh_buf_slice(&body)) == MESH_TEXT_VALID);
+        mesh_buf_fini(&body);
+    }
+    mesh_arena_destroy(&arena);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    build_request((mesh_slice){ data, size });
     fuzz_response((mesh_slice){ data, size }, check);
     return 0;
 }

@@ -607,6 +607,7 @@ int main(int argc, char **argv)
     seeds_states(argv[1], &out);
     seeds_sockets(argv[1], &out);
     seeds_shards(argv[1], &out);
+    seeds_restores(argv[1], &out);
     seeds_operators(argv[1], &out);
     put_round_trip(argv[1], &out);
     mesh_buf_fini(&out);

@@ -1,6 +1,7 @@
 /* Seeds for fuzz_log_entry.c that no single request produces: the entries of a leader whose clock jumps, the fields
  * that a leader adds, and notices from other shards. They extend the group of seeds_log_group. */
 #include "store/kv/key.h"
+#include "store/kv/kv_rows.h"
 #include "tests/fuzz/seeds.h"
 
 #define ANN "default/ann"
@@ -156,6 +157,16 @@ static void append_edit(seed_log *log, Mesh__EditOp op, char *member)
     append_keyed(log, &msg, CHAT);
 }
 
+static void append_overdue(seed_log *log)
+{
+    Mesh__HookMissed missed = MESH__HOOK_MISSED__INIT;
+    missed.chat = CHAT;
+    MESH_MSG(msg, HOOK_MISSED, hook_missed, &missed);
+    seeds_log_thread(append, log);
+    log->stamp += DAY_MS;
+    append_keyed(log, &msg, CHAT);
+}
+
 static void put_internal_entries(mesh_buf *out)
 {
     seed_log log = begin(out);
@@ -163,15 +174,41 @@ static void put_internal_entries(mesh_buf *out)
     hook.name = "late";
     hook.kinds = 1u << MESH__HOOK_KIND__HOOK_UNDELIVERED;
     hook.undelivered_s = 60;
+    hook.undelivered_threads = true;
     Mesh__Hooks hooks = MESH__HOOKS__INIT;
     hooks.hooks = (Mesh__Hook *[]){ &hook };
     hooks.n_hooks = 1;
     MESH_MSG(msg, HOOKS, hooks, &hooks);
     append(&log, &msg);
     append_notices(&log);
+    append_overdue(&log);
     append_edit(&log, MESH__EDIT_OP__EDIT_ADD, "default/cyd");
     append_edit(&log, MESH__EDIT_OP__EDIT_LEAVE, NULL);
     append_progress(&log);
+    seeds_put_buf(out);
+}
+
+/* ---- moving slots ---- */
+
+/* The source changes its era during the move, so the shard deletes the rows that it has received. */
+static void put_discarded_slot(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
+    part.era = part.move = part.from = 1;
+    part.slot = MESH_SLOTS - 1;
+    part.online = true;
+    store_key key;
+    store_key_user(&key, (mesh_slot)part.slot, "demo/dan");
+    mesh_buf rows = { 0 };
+    store_kv_rows_put(&rows, store_key_slice(&key), (mesh_slice){ key.data, 0 });
+    part.rows = (ProtobufCBinaryData){ rows.size, rows.data };
+    MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
+    append(&log, &msg);
+    part.era++;
+    append(&log, &msg);
+    append(&log, &msg);
+    mesh_buf_fini(&rows);
     seeds_put_buf(out);
 }
 
@@ -179,4 +216,5 @@ void seeds_entries(mesh_buf *out)
 {
     put_clock_jumps(out);
     put_internal_entries(out);
+    put_discarded_slot(out);
 }

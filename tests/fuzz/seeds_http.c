@@ -37,6 +37,37 @@ static void put_connections(const char *dir)
     SEED("\0\1" POST "Content-Length: 2\r\n\n{}\r\n\r\n"); /* llhttp 8.1 treats the bare LF as the end of the headers */
 }
 
+static void put_webhook_job(void)
+{
+    Mesh__Poll poll = MESH__POLL__INIT;
+    poll.options = poll.choices = 2;
+    poll.until_ms = 4102444800000;
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    entry.body = (ProtobufCBinaryData){ 2, (uint8_t *)"hi" };
+    entry.metadata = "{\"a\":18446744073709551616}";
+    entry.poll = &poll;
+    Mesh__HookNews news = MESH__HOOK_NEWS__INIT;
+    news.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
+    news.thread = 1;
+    Mesh__Quote about = MESH__QUOTE__INIT;
+    entry.seq = news.seq = about.seq = 2;
+    Mesh__Member member = MESH__MEMBER__INIT;
+    member.guest = true;
+    entry.sender = news.user = member.user = "default/ann";
+    Mesh__HookJob job = MESH__HOOK_JOB__INIT;
+    job.chat = "default/g";
+    job.entries = (Mesh__Entry *[]){ &entry };
+    job.news = (Mesh__HookNews *[]){ &news };
+    job.about = (Mesh__Quote *[]){ &about };
+    job.members = (Mesh__Member *[]){ &member };
+    job.n_entries = job.n_news = job.n_about = job.n_members = 1;
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(&job, &packed);
+    seeds_put_buf(&packed);
+    mesh_buf_fini(&packed);
+}
+
 static void put_webhooks(const char *dir)
 {
     seeds_begin(dir, "webhook");
@@ -46,6 +77,7 @@ static void put_webhooks(const char *dir)
     SEED("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
          "e\r\n{\"refuse\":\"x\"}\r\n0\r\n\r\n");
     SEED("HTTP/1.1 503 Busy\r\nRetry-After: 5\r\nContent-Length: 9\r\n\r\n<html>");
+    put_webhook_job();
 }
 
 static void put_gateways(const char *dir)

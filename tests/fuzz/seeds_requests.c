@@ -91,6 +91,7 @@ static const request scenarios[] = {
     { USER, "search",
       "'chat':'g','sender':'ann','since_ms':1000000000000,'until_ms':4000000000000,'has_file':true,'exclude':'bye'" },
     { USER, "search", "'query':'hello','exclude':'a b c d e f g h i j k l m n o p q'" },
+    { USER, "search", "'query':'archived'" },
     { USER, "chats", "'limit':1,'pages':3" },
     { USER, "chats", "'kind':'group'" },
     { CONNECTION, "focus", "'chat':'c'" },
@@ -208,6 +209,8 @@ static void put_edge(const request *r, mesh_buf *out)
         seeds_chunk_msg(out, "\6", &denied);
     } else if (strcmp(r->name, "search") == 0 && strstr(r->fields, "sender") != NULL) {
         seeds_chunk_msg(out, "\6", &cold);
+    } else if (strcmp(r->name, "search") == 0 && strstr(r->fields, "archived") != NULL) {
+        seeds_chunk_msg(out, "\16", &cold);       /* after the list of chats */
     } else if (strcmp(r->name, "members") == 0) { /* only a cluster with several shards sets these two fields */
         seeds_chunk(out, "\5", "\1\0\7\1", 4);    /* members[0].profile_elsewhere */
     } else if (strcmp(r->name, "unread") == 0) {

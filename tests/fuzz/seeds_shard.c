@@ -8,12 +8,19 @@
 #include "tests/fuzz/shard.h"
 
 #define ANN "default/ann"
+#define BOB "default/bob"
 #define CHAT "default/g:1" /* of seeds_log_group */
 
 static void chunk_step(mesh_buf *out, fuzz_shard_step step, mesh_slice data)
 {
     const char head = (char)step;
     seeds_chunk(out, &head, data.data, data.size);
+}
+
+/* A seed restarts before it replaces any row, because the target then no longer requires the store to start. */
+static void chunk_restart(mesh_buf *out)
+{
+    chunk_step(out, FUZZ_SHARD_RESTART, fuzz_slice(""));
 }
 
 static void chunk_packed(mesh_buf *out, fuzz_shard_step step, const void *message)
@@ -101,12 +108,15 @@ static void put_table_owner(table_change *change, mesh_buf *out)
     MESH_MSG(get, TENANT_GET, tenant_get, &row);
     begin_shard_0(out);
     from_operator(out, &set, "");
+    chunk_restart(out);
     chunk_packed(out, FUZZ_SHARD_TENANT_VERSION, change->diff->version);
     chunk_packed(out, FUZZ_SHARD_TENANT_BUCKET, change->diff->buckets[0]);
     from_operator(out, &get, "");
     from_operator(out, &set, "");
+    chunk_step(out, FUZZ_SHARD_LOW_DISK, fuzz_slice(""));
+    from_operator(out, &set, "");
     chunk_step(out, FUZZ_SHARD_TENANT_BUCKET, fuzz_slice("damaged"));
-    chunk_step(out, FUZZ_SHARD_RESTART, fuzz_slice(""));
+    chunk_restart(out);
     seeds_put_buf(out);
 }
 
@@ -145,6 +155,7 @@ static void put_index(mesh_buf *out)
     begin_shard_0(out);
     from_router(out, &add);
     seeds_log_group(from_router, out);
+    chunk_restart(out);
 
     store_key key;
     store_key_listed(&key, mesh_id_slot(mesh_conf_hash_key(fuzz_conf_nodes()), CHAT), CHAT);
@@ -178,10 +189,34 @@ static void put_journal(mesh_buf *out)
     checkpoint.pass_chat = CHAT;
     begin_shard_0(out);
     seeds_log_group(from_router, out);
+    chunk_restart(out);
+    chunk_packed(out, FUZZ_SHARD_SEARCH_CHECKPOINT, &checkpoint);
+    chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice("..")); /* the store replaces a checkpoint of another scope */
+    checkpoint.scope = 0;
     chunk_packed(out, FUZZ_SHARD_SEARCH_JOURNAL, &row);
     chunk_packed(out, FUZZ_SHARD_SEARCH_CHECKPOINT, &checkpoint);
     chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice(".............."));
-    chunk_step(out, FUZZ_SHARD_RESTART, fuzz_slice("")); /* from the store's own checkpoint */
+    chunk_restart(out); /* from the store's own checkpoint */
+    seeds_put_buf(out);
+}
+
+/* ---- trusted time ---- */
+
+static void put_applied(mesh_buf *out)
+{
+    const uint64_t start_ms = 1600000000000; /* years before the target's clock */
+    Store__TrustedTime time = STORE__TRUSTED_TIME__INIT;
+    time.trusted_ms = time.counted_ms = time.accepted_ms = start_ms;
+    time.behind_ms = 1;
+    time.jumped = true;
+    Store__AppliedRow row = STORE__APPLIED_ROW__INIT;
+    row.level = STORE_GROUP_LEVEL;
+    row.last_id = (2 * start_ms) << 22;
+    row.retention_clock_ms = row.untrusted_since_ms = start_ms;
+    row.trusted_time = &time;
+    begin_shard_0(out);
+    chunk_packed(out, FUZZ_SHARD_APPLIED, &row);
+    seeds_log_group(from_router, out);
     seeds_put_buf(out);
 }
 
@@ -237,6 +272,17 @@ static void chunk_keys_query(mesh_buf *out)
     mesh_buf_fini(&packed);
 }
 
+static void chunk_recipients(mesh_buf *out, char *chat, char *user)
+{
+    Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
+    query.step = MESH__DELIVERY_STEP__DELIVERY_RECIPIENTS;
+    query.user = user;
+    query.chat = chat;
+    query.seq = query.limit = 1;
+    MESH_MSG(msg, DELIVERY_QUERY, delivery_query, &query);
+    from_operator(out, &msg, chat);
+}
+
 static void put_reads(mesh_buf *out, mesh_arena *arena)
 {
     begin_shard_0(out);
@@ -245,13 +291,54 @@ static void put_reads(mesh_buf *out, mesh_arena *arena)
         chunk_if_read(out, &mesh__msg__descriptor.fields[i], arena);
     }
     chunk_keys_query(out);
-    Mesh__DeliveryQuery query = MESH__DELIVERY_QUERY__INIT;
-    query.step = MESH__DELIVERY_STEP__DELIVERY_RECIPIENTS;
-    query.user = "default/outsider";
-    query.chat = CHAT;
-    query.seq = query.limit = 1;
-    MESH_MSG(msg, DELIVERY_QUERY, delivery_query, &query);
-    from_operator(out, &msg, CHAT);
+    chunk_recipients(out, CHAT, "default/outsider");
+    seeds_put_buf(out);
+}
+
+/* ---- recipients outside a group ---- */
+
+static void chunk_request(mesh_buf *out, Mesh__Msg *msg, char *key)
+{
+    msg->corr = msg->epoch = 1;
+    msg->key = key;
+    from_router(out, msg);
+}
+
+static void chunk_create(mesh_buf *out, char *chat, char *member)
+{
+    Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
+    create.user = ANN;
+    create.chat = chat;
+    create.client_msg_id = "c";
+    create.members = &member;
+    create.n_members = 1;
+    if (mesh_id_is_direct(chat)) {
+        create.kind = MESH__CHAT_KIND__CHAT_DIRECT;
+    } else {
+        create.name = "news";
+        create.channel = true;
+    }
+    MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
+    chunk_request(out, &msg, chat);
+}
+
+static void put_recipients(mesh_buf *out)
+{
+    begin_shard_0(out);
+    chunk_create(out, CHAT, BOB);
+    chunk_recipients(out, CHAT, "");
+
+    mesh_qid direct;
+    mesh_id_direct(ANN, BOB, &direct);
+    chunk_create(out, direct.s, BOB);
+    Mesh__ChatEdit leave = MESH__CHAT_EDIT__INIT;
+    leave.user = BOB;
+    leave.chat = direct.s;
+    leave.client_msg_id = "leave";
+    leave.op = MESH__EDIT_OP__EDIT_LEAVE;
+    MESH_MSG(msg, CHAT_EDIT, chat_edit, &leave);
+    chunk_request(out, &msg, direct.s);
+    chunk_recipients(out, direct.s, "");
     seeds_put_buf(out);
 }
 
@@ -266,11 +353,13 @@ void seeds_shards(const char *dir, mesh_buf *out)
     put_pull(&change, out, &router);
     mesh_buf_put(out, "\1", 1);
     seeds_tenant_sync(out, &router);
-    chunk_step(out, FUZZ_SHARD_RESTART, fuzz_slice(""));
+    chunk_restart(out);
     seeds_put_buf(out);
     put_index(out);
     put_journal(out);
     put_reads(out, arena);
+    put_applied(out);
+    put_recipients(out);
 
     seeds_begin(dir, "router");
     seeds_skip_to(50);

@@ -7,12 +7,14 @@ typedef enum fuzz_shard_step {
     FUZZ_SHARD_ROUTER,   /* the data is a message from the router */
     FUZZ_SHARD_OPERATOR, /* a message from the operator */
     FUZZ_SHARD_WAIT,     /* one second passes for each byte */
+    FUZZ_SHARD_LOW_DISK, /* the disk is low until the next start */
     FUZZ_SHARD_RESTART,
     /* Each of these stops the store, and writes the data as a row. The next other step starts the store again. */
     FUZZ_SHARD_TENANT_VERSION,
     FUZZ_SHARD_TENANT_BUCKET,
     FUZZ_SHARD_INDEX_FILL,
-    FUZZ_SHARD_SEARCH_CHECKPOINT,
+    FUZZ_SHARD_APPLIED,           /* without an index, it keeps the stored index and term */
+    FUZZ_SHARD_SEARCH_CHECKPOINT, /* without a scope, it keeps the stored one */
     FUZZ_SHARD_SEARCH_JOURNAL,
     /* The same, for an empty row whose key has the chat ID in the data, or that chat's tenant and slot. */
     FUZZ_SHARD_INDEX_KEY,
