@@ -322,7 +322,9 @@ static void hand_over(store_outbox *ob, size_t from, const size_t *before)
         if (before[slot] == from && to != from && !given[to]) {
             given[to] = true;
             join_held(ob, to, open, n);
-            join_held(ob, to, r->waiting + r->first, r->n);
+            if (r->n > 0) {
+                join_held(ob, to, r->waiting + r->first, r->n);
+            }
         }
     }
     if (!is_used) {
