@@ -41,6 +41,8 @@ export async function until(what, check, ms = LONG_MS, details = () => '') {
 }
 
 const RESERVATION_OFFSET = 13000;
+// Not one of the source addresses of `parley load`, whose closed connections block their ports during TIME_WAIT.
+const RESERVATION_HOST = '127.0.1.9';
 const listen = (port, host) =>
   new Promise((done) => {
     const server = createServer();
@@ -51,7 +53,7 @@ const listen = (port, host) =>
 // Reserves a port so that other test processes do not pick it. Returns false if the port is already reserved or in use.
 // The reservation is a listening socket on port + RESERVATION_OFFSET, held until this process exits.
 async function reserve(port) {
-  const mine = await listen(port + RESERVATION_OFFSET, '127.0.0.9');
+  const mine = await listen(port + RESERVATION_OFFSET, RESERVATION_HOST);
   const probe = mine && (await listen(port, '127.0.0.1'));
   mine?.unref();
   if (probe) await new Promise((done) => probe.close(done));
