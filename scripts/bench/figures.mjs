@@ -60,13 +60,12 @@ export function withRange(values) {
 }
 
 /**
- * Formats a ratio that was measured once per round. A range that includes 1 shows only noise.
+ * Formats a ratio that was measured once per round.
  * @param {number[]} values
  */
 export function formatRatio(values) {
   if (values.length < RATIO_ROUNDS) throw new Error(`a ratio needs ${RATIO_ROUNDS} rounds, but has ${values.length}`);
-  const isNoise = Math.min(...values) <= 1 && Math.max(...values) >= 1;
-  return isNoise ? `No measurable cost ${range(values)}` : withRange(values);
+  return withRange(values);
 }
 
 /**

@@ -84,13 +84,12 @@ test('the report replaces the measured values and keeps all others', () => {
   assert.match(read('docs/images/performance.svg'), />2,000</);
 });
 
-test('the report publishes a ratio only with a range of three rounds that excludes 1', () => {
+test('the report publishes a ratio with its median and range, and only after three rounds', () => {
   const report = (rounds) => {
     write('ratio.json', JSON.stringify({ http_sends_of_frames: { value: rounds[0], rounds } }));
     return run('report.mjs', 'ratio.json').stderr || cell('http_sends_of_frames');
   };
-  assert.equal(report([0.9, 1.1, 1.2]), 'No measurable cost (0.9–1.2)');
-  assert.equal(report([0.7, 0.9, 0.8]), '0.8 (0.7–0.9)');
+  assert.equal(report([0.1, 2.3, 2.5]), '2.3 (0.1–2.5)');
   assert.match(report([0.7]), /a ratio needs 3 rounds, but has 1/);
 });
 
@@ -114,7 +113,7 @@ test('each ratio on the performance page has a range', () => {
   const cells = cellsOf(readFileSync(PAGE, 'utf8'));
   const ratios = cells.filter(([name]) => RATIO.test(name) && name !== 'full_store_of_empty'); // a mean over bursts
   assert.ok(ratios.length > 0);
-  for (const [name, text] of ratios) assert.match(text, /^([\d.]+|No measurable cost) \([\d.]+–[\d.]+\)$/, name);
+  for (const [name, text] of ratios) assert.match(text, /^[\d.]+ \([\d.]+–[\d.]+\)$/, name);
 });
 
 test('each result appears once on the performance page', () => {
