@@ -18,7 +18,7 @@
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
 /* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A new installation
  * starts at this level. An upgraded one reaches it with `parley cluster finalize` (store/leader/leases.h). */
-#define STORE_GROUP_LEVEL 14
+#define STORE_GROUP_LEVEL 15
 /* Lowest level at which a cluster can run: that of release 0.1.0. Links reject nodes below it, and a leader raises
  * older data to it before serving requests. Lower levels matter only for applying the log entries that older builds
  * wrote. */
@@ -42,6 +42,7 @@
 #define STORE_GROUP_LEVEL_V1_2 12      /* the same between 1.1 and 1.2 */
 #define STORE_GROUP_LEVEL_V1_3 13      /* the same between 1.2 and 1.3 */
 #define STORE_GROUP_LEVEL_V1_4 14      /* the same between 1.3 and 1.4 */
+#define STORE_GROUP_LEVEL_V1_5 15      /* the same between 1.4 and 1.5 */
 #define STORE_CONF_FORMAT 1            /* encoding of the Raft configuration in the log */
 #define STORE_FETCH_VERSION 1          /* format of the record that tracks the progress of a snapshot download */
 #define STORE_BACKUP_FORMAT 1          /* backup manifest */

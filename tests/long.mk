@@ -1,6 +1,6 @@
 # The parts of `make check-long`. Each is a target of its own. Split one that takes more than 30 minutes on two cores,
 # unless it is an area. scripts/tiers.mjs has the Node files of each part, under the part's name.
-LONG_UPGRADES := $(addprefix long-upgrade-,5a4a4759 42396cbe ffee437c 35c4deb3)
+LONG_UPGRADES := $(addprefix long-upgrade-,3441083f 5a4a4759 42396cbe ffee437c 35c4deb3)
 LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
 LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swift python)
 
@@ -140,7 +140,7 @@ $(LONG_NODE):
 	+$(TEST_MAKE) build-live
 	NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
-# The upgrades from 1.2.0, 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
+# The upgrades from 1.3.0, 1.2.0, 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
 long-upgrade: $(LONG_UPGRADES)
 $(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade

@@ -152,11 +152,12 @@ async function checkLevel13(t, site, { key, histories, features }, when) {
 
 // The releases that can open data of each level.
 const DOWNGRADES = {
-  9: '0.1.0, 1.0.0, 1.1.0, 1.2.0 or 1.3.0',
-  10: '1.0.0, 1.1.0, 1.2.0 or 1.3.0',
-  11: '1.1.0, 1.2.0 or 1.3.0',
-  12: '1.2.0 or 1.3.0',
-  13: '1.3.0',
+  9: '0.1.0, 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0',
+  10: '1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0',
+  11: '1.1.0, 1.2.0, 1.3.0 or 1.4.0',
+  12: '1.2.0, 1.3.0 or 1.4.0',
+  13: '1.3.0 or 1.4.0',
+  14: '1.4.0',
 };
 
 // Checks a set's level, and its records of level10.mjs to level13.mjs if it has any, before and after finalize. Data
