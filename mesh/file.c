@@ -63,19 +63,30 @@ static mesh_err read_all(int fd, size_t max, mesh_buf *out)
     }
 }
 
-static mesh_err read_path(const char *path, size_t max, mesh_buf *out)
+static mesh_err read_from(const char *path, uint64_t offset, size_t max, mesh_buf *out)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0) {
         return mesh_file_error();
     }
     size_t before = out->size;
-    mesh_err err = read_all(fd, max, out);
+    const bool is_placed = offset == 0 || lseek(fd, (off_t)offset, SEEK_SET) >= 0; /* a pipe cannot seek */
+    mesh_err err = is_placed ? read_all(fd, max, out) : mesh_file_error();
     if (err != MESH_OK) {
         out->size = before;
     }
     close_quietly(fd);
     return err;
+}
+
+static mesh_err read_path(const char *path, size_t max, mesh_buf *out)
+{
+    return read_from(path, 0, max, out);
+}
+
+mesh_err mesh_file_read_from(const char *path, uint64_t offset, mesh_buf *out)
+{
+    return read_from(path, offset, SIZE_MAX, out);
 }
 
 mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out)

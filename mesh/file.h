@@ -20,6 +20,8 @@ mesh_err mesh_file_error(void); /* maps the current errno to an error; never MES
 /* Appends the whole file to out. Returns MESH_TOO_BIG if the file exceeds max bytes, or one of the errors above. On
  * error, out is unchanged. */
 MESH_MUST mesh_err mesh_file_read(const char *path, size_t max, mesh_buf *out);
+/* Appends the bytes from `offset` to the end of the file. On error, out is unchanged. */
+MESH_MUST mesh_err mesh_file_read_from(const char *path, uint64_t offset, mesh_buf *out);
 /* Copies a file of any size to `to`, which must not exist, and syncs it. On error, a partial copy may remain. */
 MESH_MUST mesh_err mesh_file_copy(const char *from, const char *to, unsigned mode);
 /* Atomically creates or replaces the file at path with these bytes and this mode. The data is written to `<path>.new`,

@@ -76,7 +76,7 @@ static mesh_ms next_merge(const store_core *core, mesh_ms began, mesh_ms ended)
 {
     /* The end is noticed up to one poll late. Without that time, a small store does not pause. */
     const mesh_ms took = mesh_later(ended - began - RETRY_MS, 0);
-    /* The next compaction may cover all slots, and a backup or a replica's snapshot may make it run twice. */
+    /* The next compaction may cover all slots, and a backup or a replica's snapshot may pause it for as long. */
     const mesh_ms longest = mesh_later(ended - began, (mesh_ms)store_kv_purge_all_ms(core->kv));
     return mesh_earlier(ended + PAUSE_FACTOR * took, latest_start(core, 2 * longest));
 }
@@ -94,15 +94,17 @@ static mesh_ms merge(store_core *core, mesh_ms step)
         const mesh_ms longest = mesh_later(step, (mesh_ms)store_kv_purge_all_ms(core->kv));
         f->base_until = mesh_earlier(now + step, latest_start(core, longest));
     }
-    if (f->merging && store_transfer_has_view(core->transfer)) {
+    /* The compaction covers the text that is deleted until it starts. It would only pause for an open snapshot. */
+    if (f->merging && !f->merge_started) {
         f->merge_began_at = now;
+        f->merge_started = now >= f->merge_at && !store_transfer_has_view(core->transfer);
     }
     if (f->merging && now >= f->merge_at) {
         f->merge_at = now + RETRY_MS;
         /* A compaction that a snapshot has delayed runs faster. */
         const mesh_ms left = f->tables_clean_at + core->forget_ms - now;
-        if (store_kv_purge(core->kv, (uint64_t)mesh_later(mesh_earlier(step, left / 2), 1))) {
-            f->merging = false;
+        if (f->merge_started && store_kv_purge(core->kv, (uint64_t)mesh_later(mesh_earlier(step, left / 2), 1))) {
+            f->merging = f->merge_started = false;
             f->tables_clean_at = f->merge_began_at;
             f->merge_at = mesh_later(next_merge(core, f->merge_began_at, now), f->merge_at);
         }
@@ -110,7 +112,7 @@ static mesh_ms merge(store_core *core, mesh_ms step)
     return f->merging || f->wants_merge ? f->merge_at : MESH_NEVER;
 }
 
-/* A snapshot that is opened during a compaction would make it run again. */
+/* A snapshot that is opened during a compaction would pause it. */
 static void limit_archiver(store_core *core)
 {
     store_transfer_admission admission = STORE_TRANSFER_ADMIT_ALL;

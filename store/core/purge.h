@@ -45,16 +45,17 @@ typedef struct store_purge_state {
     /* Index of the Raft log entry that was copied into a new file, or 0 if none yet. The purge will delete all earlier
      * entries. */
     uint64_t first;
-    mesh_ms due;      /* time of the next purge step; initially 0, which means at startup */
-    bool wants_merge; /* step 2 has requested a compaction that has not started */
-    bool merging;     /* LevelDB is compacting its files to remove deleted text, and must be polled */
-    mesh_ms merge_at; /* earliest time of the next store_kv_purge call */
+    mesh_ms due;        /* time of the next purge step; initially 0, which means at startup */
+    bool wants_merge;   /* step 2 has requested a compaction that has not started */
+    bool merging;       /* LevelDB is compacting its files to remove deleted text, and must be polled */
+    bool merge_started; /* while `merging`: store_kv_purge has been called, which waits for open snapshots to end */
+    mesh_ms merge_at;   /* earliest time of the next store_kv_purge call */
     /* Text that was deleted before log_clean_at is no longer in the Raft log. Text that was deleted before
      * tables_clean_at is no longer in LevelDB's files. Both are valid while `pending` is set. */
     mesh_ms log_clean_at, tables_clean_at;
     /* When the current purges of the Raft log and of LevelDB began. Each purge covers the text deleted before it began,
-     * so on completion these times become log_clean_at and tables_clean_at, respectively. A snapshot makes LevelDB's
-     * purge wait or start over, which moves merge_began_at. */
+     * so on completion these times become log_clean_at and tables_clean_at, respectively. A snapshot that delays the
+     * start of LevelDB's purge moves merge_began_at. One that pauses it later does not. */
     mesh_ms rewritten_at, merge_began_at;
     mesh_ms base_until;     /* while `merging`, the archiver's snapshot is ended at this time */
     mesh_job_rounds rounds; /* of store_purge_lag */

@@ -44,6 +44,7 @@ static void destroy(store_kv *kv)
     pthread_cond_destroy(&kv->flush);
     pthread_cond_destroy(&kv->compact_wake);
     free(kv->deleted.items);
+    store_kv_manifest_fini(&kv->manifest);
     pthread_cond_destroy(&kv->wake);
     pthread_mutex_destroy(&kv->lock);
     if (kv->fd >= 0) {

@@ -73,7 +73,8 @@ typedef struct store_kv_options {
      * and loads only the last unbroken sequence of intact entries. If damage was found, the caller must delete the
      * whole log before it appends an entry. */
     store_kv_log_damage *log_damage;
-    /* The caller only reads, so the directory may be on read-only storage (store/kv/kv_overlay.h). */
+    /* The caller only reads, so the directory may be on read-only storage (store/kv/kv_overlay.h). The open then does
+     * not repair split keys (store/kv/kv_split_keys.c). */
     bool read_only;
 } store_kv_options;
 
@@ -164,8 +165,9 @@ bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may sti
  * second until it returns true. By then, no file contains a value that a marked batch (store_kv_batch_needs_purge) has
  * replaced. This holds only for batches that were marked before the first call.
  *
- * The compaction starts once those batches are durable and no view (store_kv_view) exists, because a view keeps old
- * data alive. It takes at most `within_ms` if the disk and store_kv_options.purge_rate_max allow it. */
+ * The compaction starts once those batches are durable. It takes at most `within_ms` if the disk and
+ * store_kv_options.purge_rate_max allow it. However, it pauses while a view (store_kv_view) exists, even past that
+ * time, because a view keeps the replaced files on the disk. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 /* Estimates how long a purge of all SSTables takes at store_kv_options.purge_rate_max. Returns 0 without that limit. */
 uint64_t store_kv_purge_all_ms(store_kv *kv);
@@ -194,7 +196,7 @@ typedef struct store_kv_view store_kv_view;
 /* Creates a snapshot of all rows except the Raft log entries. Later writes do not affect it. The call blocks until all
  * queued batches are on disk; after a write error, the view contains only what was written before the error. Views are
  * meant for long scans: they bypass the block cache and verify every checksum. A view does not block writes, but
- * LevelDB retains the files that it needs. */
+ * LevelDB retains the files that it needs, and a purge pauses. One thread at a time may use a view. */
 store_kv_view *store_kv_view_new(store_kv *kv);
 void store_kv_view_destroy(store_kv_view **view_p);
 /* Like store_kv_get, but the store_kv remains usable after an error. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */

@@ -24,6 +24,7 @@
 #define TABLE_MAGIC "\x57\xfb\x80\x8b\x24\x75\x47\xdb" /* the last bytes of every SSTable */
 
 static struct sigaction before;
+static _Thread_local bool is_tolerant;
 
 /* ---- the marker file ---- */
 
@@ -129,8 +130,16 @@ static bool is_beyond_whole_table(int fd, uint64_t end)
            memcmp(last, TABLE_MAGIC, sizeof last) == 0;
 }
 
+void store_kv_fault_tolerate(bool is_on)
+{
+    is_tolerant = is_on;
+}
+
 void store_kv_fault_incomplete_read(int fd, uint64_t end)
 {
+    if (is_tolerant) {
+        return;
+    }
     char link[32], file[NAME_SIZE];
     (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
     const ssize_t size = readlink(link, file, sizeof file - 1);

@@ -10,6 +10,7 @@
 #ifndef STORE_KV_FAULT_H
 #define STORE_KV_FAULT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,6 +18,9 @@
 
 /* Call after a pread up to offset `end` has failed or was short. Exits if the file is an unreadable SSTable. */
 void store_kv_fault_incomplete_read(int fd, uint64_t end);
+/* While this is on, a failed pread of the calling thread only sets the error of its iterator, which the caller must
+ * check after every move. */
+void store_kv_fault_tolerate(bool is_on);
 /* Installs the SIGBUS handler for mapped SSTables. Any other SIGBUS keeps its previous behavior. Repeated calls are
  * harmless. Threads that read SSTables must not block SIGBUS. */
 void store_kv_fault_watch(void);

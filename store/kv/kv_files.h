@@ -1,12 +1,12 @@
 /* Detects corruption in the files of a LevelDB database before LevelDB opens them.
  *
- * LevelDB's write-ahead logs ("log files") and manifests are sequences of checksummed records in blocks of 32 KiB.
+ * LevelDB's write-ahead logs ("log files") and manifests are sequences of records (store/kv/kv_records.h).
  * There are two kinds of bad record:
  *   - The last record of the newest log file is torn, which a crash can cause. The record was never
  *     acknowledged, so the file is treated as ending before it.
  *   - Valid records follow the bad one. Acknowledged rows are lost, so the database is rejected.
  *
- * Source: leveldb doc/log_format.md, doc/impl.md. */
+ * Source: leveldb doc/impl.md. */
 #ifndef STORE_KV_FILES_H
 #define STORE_KV_FILES_H
 
@@ -28,20 +28,6 @@ static inline bool store_kv_files_is_purge_key(mesh_slice key)
 }
 
 #define STORE_KV_FILES_FORMAT "FORMAT" /* the file that selects the format of new tables (store/kv/kv_format.c) */
-
-typedef struct store_kv_files_found {
-    uint64_t size;       /* file size */
-    uint64_t records;    /* complete logical records before the first bad one */
-    uint64_t good_end;   /* offset just past the last complete record */
-    bool bad;            /* there is a bad record; the fields below describe it */
-    uint64_t bad_offset; /* offset of the bad record, or of its bad fragment if it spans blocks */
-    const char *reason;  /* static text */
-    bool cut;            /* the file ends inside the bad record, which LevelDB treats as a normal end of file */
-    bool valid_after;    /* a later record, or its first fragment, has a valid checksum */
-} store_kv_files_found;
-
-/* Scans a write-ahead log or manifest. Errors: MESH_IO if it cannot be read. */
-MESH_MUST mesh_err store_kv_files_scan(const char *file, store_kv_files_found *found);
 
 /* The range of write-ahead log files that a database needs, by file number. */
 typedef struct store_kv_files_range {

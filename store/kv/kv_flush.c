@@ -59,10 +59,8 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
     }
     store_kv_overrides_scale_memtable(
         store_kv_memtable_factor(&kv->base, store_kv_size(kv, 0, KV_LAST_PREFIX), store_kv_free_bytes(kv)));
-    char *message = NULL;
-    leveldb_write(kv->base.db, kv->base.write, kv->group, &message);
+    const mesh_err err = store_kv_database_write(&kv->base, kv->group);
     leveldb_writebatch_clear(kv->group);
-    mesh_err err = store_kv_leveldb_error(message);
     return err == MESH_OK && part->log_file != 0 ? kv_log_delete_before(kv->path, part->log_file) : err;
 }
 

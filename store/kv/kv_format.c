@@ -106,12 +106,12 @@ uint64_t store_kv_format_old_bytes(store_kv *kv)
 
 void store_kv_format_tick(store_kv *kv, uint32_t level, uint64_t spare_bytes, mesh_ms now)
 {
-    /* A view keeps the replaced files on the disk. */
-    if (!allows_v2(level) || kv->views > 0) {
+    if (!allows_v2(level) || spare_bytes == 0) {
         return;
     }
     pthread_mutex_lock(&kv->lock);
-    if (kv->base.old_from != REWRITTEN && !kv->rewrite.is_due && now >= kv->rewrite.next_at && spare_bytes > 0) {
+    /* The step would wait for a view, and spare_bytes would be outdated by then. */
+    if (kv->base.old_from != REWRITTEN && !kv->rewrite.is_due && now >= kv->rewrite.next_at && kv->views == 0) {
         kv->rewrite = (kv_rewrite){ .is_due = true, .spare_bytes = spare_bytes, .next_at = now };
         pthread_cond_signal(&kv->compact_wake);
     }
@@ -135,18 +135,7 @@ static uint32_t end_of_step(store_kv *kv, uint32_t first)
 
 static mesh_err rewrite_step(store_kv *kv, uint32_t first, uint32_t last)
 {
-    /* Danger: both keys are deleted. A bare prefix can be a row, such as a fence, but no row has a key this long. */
-    uint8_t from[STORE_KEY_MAX + 1] = { 0 }, to[sizeof from] = { 0 };
-    store_kv_put_prefix((char *)from, first);
-    store_kv_put_prefix((char *)to, last + 1);
-    store_kv_purge_rewrite(kv, (mesh_slice){ from, sizeof from }, (mesh_slice){ to, sizeof to });
-
-    /* LevelDB reports a failed compaction only to the next write. */
-    char *message = NULL;
-    leveldb_writebatch_t *nothing = leveldb_writebatch_create();
-    leveldb_write(kv->base.db, kv->base.write, nothing, &message);
-    leveldb_writebatch_destroy(nothing);
-    const mesh_err err = store_kv_leveldb_error(message);
+    const mesh_err err = store_kv_compact_rewrite(kv, first, last);
     return err == MESH_OK ? save(&kv->base, kv->path, last + 1) : err;
 }
 

@@ -116,13 +116,6 @@ void store_kv_incoming_close(store_kv_incoming **in_p)
     *in_p = NULL;
 }
 
-static mesh_err write_group(store_kv_incoming *in)
-{
-    char *message = NULL;
-    leveldb_write(in->base.db, in->base.write, in->group, &message);
-    return store_kv_leveldb_error(message);
-}
-
 static mesh_err choose_format(store_kv_incoming *in, mesh_slice rows)
 {
     mesh_slice key, value;
@@ -153,7 +146,7 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
     }
     mesh_err err = choose_format(in, rows);
     if (err == MESH_OK) {
-        err = write_group(in);
+        err = store_kv_database_write(&in->base, in->group);
     }
     if (err == MESH_OK) {
         keep(&in->note, note);
@@ -168,7 +161,7 @@ mesh_err store_kv_incoming_put_local(store_kv_incoming *in, mesh_slice key, mesh
 {
     leveldb_writebatch_clear(in->group);
     leveldb_writebatch_put(in->group, (const char *)key.data, key.size, (const char *)value.data, value.size);
-    return write_group(in);
+    return store_kv_database_write(&in->base, in->group);
 }
 
 mesh_slice store_kv_incoming_note(const store_kv_incoming *in)
@@ -198,7 +191,7 @@ mesh_err store_kv_incoming_finish(store_kv_incoming **in_p, store_kv_batch *extr
     }
     mesh_buf_clear(&extra->rows);
     extra->count = 0;
-    mesh_err err = write_group(in);
+    mesh_err err = store_kv_database_write(&in->base, in->group);
     char *path = mesh_strdup(in->path);
     store_kv_incoming_close(in_p);
     if (err == MESH_OK) {

@@ -13,6 +13,7 @@
 #include "store/kv/kv_job.h"
 #include "store/kv/kv_log.h"
 #include "store/kv/kv_log_key.h"
+#include "store/kv/kv_manifest.h"
 #include "store/kv/omap.h"
 
 #define STORE_KV_PATH 4096
@@ -23,7 +24,10 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     leveldb_cache_t *cache;
     leveldb_filterpolicy_t *bloom;
     leveldb_readoptions_t *read;             /* verifies checksums */
+    leveldb_readoptions_t *scan;             /* the same, and bypasses the block cache */
     leveldb_writeoptions_t *write;           /* syncs every write */
+    pthread_mutex_t write_lock;              /* held during a write */
+    mesh_err write_error;                    /* of the first failed write; protected by write_lock */
     uint64_t write_buffer, write_buffer_max; /* as in store_kv_options */
     uint64_t table_bytes;                    /* size of the SSTables that compactions write */
     uint64_t block_cache, tables_max;
@@ -132,12 +136,8 @@ struct store_kv {
     kv_pending *entries_last;
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
-    unsigned iterators, views;
-    /* `viewed` counts the views (LevelDB snapshots) created so far, and `viewed_at_purge_start` is that count at the
-     * start of the running purge. If the two differ, a view created during the purge may have kept deleted text on
-     * disk. */
-    uint64_t viewed, viewed_at_purge_start;
-    uint64_t merge_ms;       /* time budget of the purge */
+    unsigned iterators;
+    uint64_t merge_due_us;   /* when the purge should be complete; immutable while it runs */
     uint64_t purge_rate_max; /* as in store_kv_options */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */
@@ -149,6 +149,7 @@ struct store_kv {
     /* The LevelDB batch being flushed. The flush thread uses it. The loop thread may use it only while no flush is
      * running. */
     leveldb_writebatch_t *group;
+    store_kv_manifest manifest; /* only for the compaction thread */
     /* The remaining fields are shared by all threads and protected by `lock`. */
     pthread_mutex_t lock;
     pthread_cond_t wake; /* wakes the writer thread: entries are queued */
@@ -169,6 +170,9 @@ struct store_kv {
     kv_merge merge;              /* state of the purge of the slots in `merging` */
     kv_slots merging;            /* the slots being purged; immutable while the purge runs */
     kv_rewrite rewrite;
+    unsigned views;       /* open views */
+    uint64_t view_epoch;  /* rises each time that a purge has rewritten its last file */
+    unsigned older_views; /* open views from before that moment, which may pin files with deleted text */
     uint64_t syncs;
     uint64_t log_syncs, log_sync_us; /* see store_kv_counts */
     mesh_err error;
@@ -178,6 +182,9 @@ struct store_kv {
 MESH_MUST mesh_err store_kv_database_open(kv_database *base, const char *path, const store_kv_options *options,
                                           char *why, size_t why_size);
 void store_kv_database_close(kv_database *base);
+/* Writes and syncs a batch, on any thread. After one write has failed, all later ones return its error and write
+ * nothing: LevelDB would append them to a torn record, report success, and lose them. Errors: as store_kv_error. */
+MESH_MUST mesh_err store_kv_database_write(kv_database *base, leveldb_writebatch_t *batch);
 /* Converts a LevelDB error message to an error code and frees the message. Returns MESH_OK for NULL. */
 MESH_MUST mesh_err store_kv_leveldb_error(char *message);
 /* Completes or rolls back a database replacement (store_kv_switch) that a crash interrupted; see store/kv/kv_plan.h.
@@ -224,6 +231,15 @@ void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
 /* Compacts all keys whose prefix is between `first` and `last`, inclusive. A prefix is KV_COMPACT_PREFIX bytes long. */
 void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last);
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approximate size of the range on disk */
+/* The next three functions are for the compaction thread. This one waits until the clock reaches until_us and no view
+ * is open, because a view keeps replaced files on the disk. Returns false if kv is closing or has failed. */
+bool store_kv_compact_wait(store_kv *kv, uint64_t until_us);
+/* Writes LevelDB's memtable to an SSTable, and deletes the replaced files that no iterator pins. Errors: as
+ * store_kv_error. */
+MESH_MUST mesh_err store_kv_compact_flush(store_kv *kv);
+/* Like store_kv_compact_range, but also rewrites the SSTables that no newer one overlaps. Only a file with a single key
+ * may stay as it is. Errors: as store_kv_error. */
+MESH_MUST mesh_err store_kv_compact_rewrite(store_kv *kv, uint32_t first, uint32_t last);
 
 /* ---- kv_flush.c ---- */
 
@@ -259,14 +275,21 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
 /* Returns the compaction rate, in bytes per second, that is needed to purge `bytes` within within_ms. The rate is at
  * least the default background rate, which also applies if within_ms is 0. A nonzero `max` caps the result. */
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms, uint64_t max);
-void store_kv_purge_compact(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
-/* Rewrites the SSTables between two keys, on the compaction thread. Danger: it deletes both keys. An error fails kv. */
-void store_kv_purge_rewrite(store_kv *kv, mesh_slice from, mesh_slice to);
+/* Compacts kv->merging, on the compaction thread. Returns false if it has stopped because kv is closing or has failed.
+ */
+bool store_kv_purge_compact(store_kv *kv);
 
 /* ---- kv_queue.c ---- */
 
 void store_kv_queue_open(store_kv *kv);
 void store_kv_queue_close(store_kv *kv); /* call after the threads have exited */
+
+/* ---- kv_split_keys.c ---- */
+
+/* Keeps LevelDB from losing the deletion of a key that is split between two files. `before` is the manifest from before
+ * the open. Call it right after the open, before any other write. Damaged files are logged, and are no error. Errors:
+ * as store_kv_database_write. */
+MESH_MUST mesh_err store_kv_split_keys_repair(kv_database *base, const store_kv_manifest *before, const char *path);
 
 /* ---- kv_log_begin.c ---- */
 

@@ -29,10 +29,10 @@ void store_kv_log_put_file(store_kv_batch *batch, uint64_t number)
 static mesh_err note_lost_tail(void *arg, const char *reason)
 {
     store_kv *kv = arg;
-    char *message = NULL;
     mesh_slice key = STORE_KV_LOST_TAIL_KEY;
-    leveldb_put(kv->base.db, kv->base.write, (const char *)key.data, key.size, "", 0, &message);
-    mesh_err err = store_kv_leveldb_error(message);
+    leveldb_writebatch_clear(kv->group);
+    leveldb_writebatch_put(kv->group, (const char *)key.data, key.size, "", 0);
+    mesh_err err = store_kv_database_write(&kv->base, kv->group);
     if (err == MESH_OK) {
         mesh_log(
             MESH_WARN, "log_tail_cut", "reason=%s next=%s", reason,
@@ -153,9 +153,7 @@ mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch)
     err = err == MESH_OK ? put_batch(&m, batch) : err;
     err = err == MESH_OK ? kv_log_make(kv->log) : err;
     if (err == MESH_OK) {
-        char *message = NULL;
-        leveldb_write(kv->base.db, kv->base.write, kv->group, &message);
-        err = store_kv_leveldb_error(message);
+        err = store_kv_database_write(&kv->base, kv->group);
     }
     mesh_buf_clear(&batch->rows);
     batch->count = 0;

@@ -1,5 +1,5 @@
-/* Opens a LevelDB database with the store's options and integrity checks. Used for both the live database and the one
- * that receives a snapshot. */
+/* Opens a LevelDB database with the store's options and integrity checks, and writes to it. Used for both the live
+ * database and the one that receives a snapshot. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -154,8 +154,45 @@ static void set_options(kv_database *base, const store_kv_options *options)
     leveldb_options_set_filter_policy(base->options, base->bloom);
     base->read = leveldb_readoptions_create();
     leveldb_readoptions_set_verify_checksums(base->read, 1);
+    base->scan = leveldb_readoptions_create();
+    leveldb_readoptions_set_verify_checksums(base->scan, 1);
+    leveldb_readoptions_set_fill_cache(base->scan, 0);
     base->write = leveldb_writeoptions_create();
     leveldb_writeoptions_set_sync(base->write, 1);
+}
+
+static mesh_err open_leveldb(kv_database *base, const char *path, char *why, size_t why_size)
+{
+    char *message = NULL;
+    base->db = leveldb_open(base->options, path, &message);
+    if (message == NULL) {
+        return MESH_OK;
+    }
+    const mesh_err err = error_of(message);
+    if (strstr(message, "IO error: lock ") != NULL &&
+        (strstr(message, strerror(EAGAIN)) != NULL || strstr(message, "already held") != NULL)) {
+        snprintf(why, why_size, "%s " STORE_KV_IN_USE, path);
+    } else if (err != MESH_CORRUPT || !store_kv_files_find_bad(path, why, why_size)) {
+        snprintf(why, why_size, "%s", message);
+    }
+    leveldb_free(message);
+    return err;
+}
+
+/* The manifest is read first, because LevelDB starts to compact as soon as it is open. */
+static mesh_err open_and_repair(kv_database *base, const char *path, char *why, size_t why_size)
+{
+    store_kv_manifest before = { 0 };
+    (void)!store_kv_manifest_update(&before, path); /* LevelDB reports an unreadable manifest */
+    mesh_err err = open_leveldb(base, path, why, why_size);
+    if (err == MESH_OK) {
+        err = store_kv_split_keys_repair(base, &before, path);
+        if (err != MESH_OK) {
+            snprintf(why, why_size, "%s: the first write failed: %s", path, mesh_err_name(err));
+        }
+    }
+    store_kv_manifest_fini(&before);
+    return err;
 }
 
 mesh_err store_kv_database_open(kv_database *base, const char *path, const store_kv_options *options, char *why,
@@ -171,19 +208,24 @@ mesh_err store_kv_database_open(kv_database *base, const char *path, const store
     store_kv_fault_watch();
     store_kv_format_open(base, path);
     set_options(base, options);
-    char *message = NULL;
-    base->db = leveldb_open(base->options, path, &message);
-    if (message != NULL) {
-        err = error_of(message);
-        if (strstr(message, "IO error: lock ") != NULL &&
-            (strstr(message, strerror(EAGAIN)) != NULL || strstr(message, "already held") != NULL)) {
-            snprintf(why, why_size, "%s " STORE_KV_IN_USE, path);
-        } else if (err != MESH_CORRUPT || !store_kv_files_find_bad(path, why, why_size)) {
-            snprintf(why, why_size, "%s", message);
-        }
-        leveldb_free(message);
+    pthread_mutex_init(&base->write_lock, NULL);
+    err = options->read_only ? open_leveldb(base, path, why, why_size) : open_and_repair(base, path, why, why_size);
+    if (err != MESH_OK) {
         store_kv_database_close(base);
     }
+    return err;
+}
+
+mesh_err store_kv_database_write(kv_database *base, leveldb_writebatch_t *batch)
+{
+    pthread_mutex_lock(&base->write_lock);
+    if (base->write_error == MESH_OK) {
+        char *message = NULL;
+        leveldb_write(base->db, base->write, batch, &message);
+        base->write_error = store_kv_leveldb_error(message);
+    }
+    const mesh_err err = base->write_error;
+    pthread_mutex_unlock(&base->write_lock);
     return err;
 }
 
@@ -197,7 +239,9 @@ void store_kv_database_close(kv_database *base)
     }
     store_kv_format_close(base);
     leveldb_writeoptions_destroy(base->write);
+    leveldb_readoptions_destroy(base->scan);
     leveldb_readoptions_destroy(base->read);
+    pthread_mutex_destroy(&base->write_lock);
     leveldb_options_destroy(base->options);
     leveldb_filterpolicy_destroy(base->bloom);
     leveldb_cache_destroy(base->cache);

@@ -11,13 +11,11 @@
  * The row with the key \0D stores the bitmap of these slots until their compaction completes. After a crash, the
  * compaction is repeated.
  *
- * Snapshot transfers and backups read from a view (a LevelDB snapshot). LevelDB retains the old values that a view can
- * see, so the purge does not start while a view exists. */
-#include <dirent.h>
+ * Snapshot transfers and backups read from a view, which keeps the files that it can see on the disk. Rewriting them
+ * would double their space, so the purge pauses while a view exists. New files never keep old values for a view, so the
+ * purge then continues where it stopped. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "mesh/clock.h"
 #include "mesh/num.h"
@@ -28,9 +26,6 @@
 /* The default purge rate in bytes per second. It is low to leave disk bandwidth for writes. The purge runs faster only
  * to finish within the time passed to store_kv_purge, and never faster than store_kv_options.purge_rate_max. */
 #define KV_PURGE_RATE (4u * 1024 * 1024)
-
-#define KV_TABLE_TRIES 1000
-#define KV_LAST_PREFIX 0xfffffeu /* follows the table and slot of every key */
 
 static const mesh_slice slots_key = { (const uint8_t *)STORE_KV_FILES_PURGE_KEY, sizeof STORE_KV_FILES_PURGE_KEY - 1 };
 
@@ -145,103 +140,29 @@ static void choose_slots(store_kv *kv)
         kv->merging.bits[i] |= kv->purge_slots.bits[i];
     }
     memset(&kv->purge_slots, 0, sizeof kv->purge_slots);
-    kv->viewed_at_purge_start = kv->viewed;
     kv->merge_ticket = kv->purge_ticket;
     store_kv_request_flush(kv, kv->merge_ticket);
     set_merge(kv, KV_MERGE_WAITS);
 }
 
-/* Starts the compaction that purges deleted text, or checks whether it has finished. If a view (LevelDB snapshot) was
- * created while the compaction ran, the view may have kept files with deleted text on disk. The compaction is then
- * repeated. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
-    kv_merge state = merge_state(kv);
-    if (state == KV_MERGE_DONE && kv->viewed == kv->viewed_at_purge_start) {
+    const kv_merge state = merge_state(kv);
+    if (state == KV_MERGE_DONE) {
         end_merge(kv);
         return true;
     }
     if (state == KV_MERGE_NONE && is_empty(&kv->purge_slots)) {
         return true;
     }
-    if (state == KV_MERGE_RUNS || kv->views > 0) {
-        return false;
-    }
-    if (state != KV_MERGE_WAITS || kv->viewed != kv->viewed_at_purge_start) {
+    if (state == KV_MERGE_NONE) {
         choose_slots(kv);
     }
-    if (store_kv_durable(kv) >= kv->merge_ticket) {
-        kv->merge_ms = within_ms;
+    if (state != KV_MERGE_RUNS && store_kv_durable(kv) >= kv->merge_ticket) {
+        kv->merge_due_us = mesh_clock_us() + within_ms * 1000;
         set_merge(kv, KV_MERGE_RUNS);
     }
     return false;
-}
-
-/* Returns the number in the file name of LevelDB's current write-ahead log. */
-static uint64_t current_wal(const store_kv *kv)
-{
-    uint64_t newest = 0;
-    DIR *names = opendir(kv->path);
-    for (const struct dirent *e; names != NULL && (e = readdir(names)) != NULL;) {
-        char *end;
-        uint64_t number = strtoull(e->d_name, &end, 10);
-        newest = strcmp(end, ".log") == 0 ? mesh_max(newest, number) : newest;
-    }
-    if (names != NULL) {
-        closedir(names);
-    }
-    return newest;
-}
-
-/* Flushes LevelDB's memtable to an SSTable by compacting an empty key range. LevelDB 1.23 skips the flush if another
- * thread writes at the same moment. A successful flush starts a new write-ahead log, so retry until the log number
- * changes. */
-static void flush_memtable(store_kv *kv)
-{
-    uint64_t before = current_wal(kv);
-    for (unsigned tries = 0; tries < KV_TABLE_TRIES; tries++) {
-        store_kv_compact_range(kv, 0, 0);
-        if (current_wal(kv) != before) {
-            return;
-        }
-    }
-    store_kv_fail(kv, MESH_IO); /* LevelDB has stopped writing */
-}
-
-/* Forces LevelDB to rewrite every SSTable that has rows in this range.
- *
- * LevelDB compacts an SSTable only together with an overlapping one from the level above. If deleted text and its
- * tombstone are in the same SSTable and nothing newer overlaps it, that SSTable would never be rewritten. This function
- * therefore deletes two unused keys, one at each end of the range. Their tombstones create a newer SSTable that
- * overlaps the whole range.
- *
- * LevelDB would discard the two tombstones immediately unless an older snapshot exists, so a snapshot is taken first.
- * It does not keep the deleted text alive, because it is taken after the text was deleted. */
-void store_kv_purge_rewrite(store_kv *kv, mesh_slice from, mesh_slice to)
-{
-    char *message = NULL;
-    const leveldb_snapshot_t *snapshot = leveldb_create_snapshot(kv->base.db);
-    leveldb_writebatch_t *ends = leveldb_writebatch_create();
-    leveldb_writebatch_delete(ends, (const char *)from.data, from.size);
-    leveldb_writebatch_delete(ends, (const char *)to.data, to.size);
-    leveldb_write(kv->base.db, kv->base.write, ends, &message);
-    leveldb_writebatch_destroy(ends);
-    mesh_err err = store_kv_leveldb_error(message);
-    if (err == MESH_OK) {
-        flush_memtable(kv);
-        leveldb_compact_range(kv->base.db, (const char *)from.data, from.size, (const char *)to.data, to.size);
-    } else {
-        store_kv_fail(kv, err);
-    }
-    leveldb_release_snapshot(kv->base.db, snapshot);
-}
-
-static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
-{
-    uint8_t from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX];
-    store_kv_put_prefix((char *)from, first);
-    store_kv_put_prefix((char *)to, last + 1);
-    store_kv_purge_rewrite(kv, (mesh_slice){ from, sizeof from }, (mesh_slice){ to, sizeof to });
 }
 
 static bool may_have(const store_kv *kv, char table, unsigned slot)
@@ -280,9 +201,10 @@ static void add_range(store_kv *kv, mesh_buf *ranges, uint32_t first, uint32_t l
 /* Appends the steps of the purge to `ranges`, an array of key_range. It appends at least one step. */
 static void plan(store_kv *kv, mesh_buf *ranges)
 {
-    /* The first and last key prefix (table and slot) of the range being built. `first` is 0 while that range is
-     * empty. */
-    uint32_t first = 0, last = 0;
+    /* The first and last key prefix (table and slot) of the range being built. It starts with the rows that hold Raft
+     * log entries during a rebuild (store/replica/tail.h). In a small store, they share the one step with the tables.
+     */
+    uint32_t first = STORE_KEY_TAIL << 8, last = first;
     const store_tables tables = store_tables_list(STORE_TABLES_TEXT);
     for (const char *table = tables.letters; *table != '\0'; table++) {
         for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
@@ -290,58 +212,73 @@ static void plan(store_kv *kv, mesh_buf *ranges)
             if (!may_have(kv, *table, slot)) {
                 continue;
             }
-            if (first != 0 && store_kv_size(kv, first, prefix) > store_kv_compact_step(kv)) {
+            if (store_kv_size(kv, first, prefix) > store_kv_compact_step(kv)) {
                 add_range(kv, ranges, first, last);
-                first = 0;
+                first = prefix;
             }
-            first = first == 0 ? prefix : first;
             last = prefix;
         }
     }
     add_range(kv, ranges, first, last);
 }
 
-/* Compacts the range, then sleeps long enough to respect the rate limit. Returns false if the handle is closing or has
- * failed. */
-static bool merge(store_kv *kv, const key_range *range, uint64_t rate)
+/* Returns when the next step may start, after one of `bytes` that starts now. bytes_left includes that step. A purge
+ * that a view has delayed runs faster. */
+static uint64_t next_step_us(const store_kv *kv, uint64_t bytes, uint64_t bytes_left)
 {
-    uint64_t until_us = mesh_clock_us() + range->bytes * 1000000 / rate;
-    rewrite_range(kv, range->first, range->last);
-    struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
-    pthread_mutex_lock(&kv->lock);
-    while (!kv->closing && kv->error == MESH_OK && mesh_clock_us() < until_us) {
-        if (!store_kv_format_step(kv)) { /* a large store may purge constantly, so the conversion uses these pauses */
-            pthread_cond_timedwait(&kv->compact_wake, &kv->lock, &until);
-        }
-    }
-    bool more = !kv->closing && kv->error == MESH_OK;
-    pthread_mutex_unlock(&kv->lock);
-    return more;
+    const uint64_t now_us = mesh_clock_us();
+    const uint64_t left_ms = kv->merge_due_us > now_us + 1000 ? (kv->merge_due_us - now_us) / 1000 : 1;
+    return now_us + bytes * 1000000 / store_kv_purge_rate(bytes_left, left_ms, kv->purge_rate_max);
 }
 
-void store_kv_purge_compact(store_kv *kv)
+/* Errors: MESH_AGAIN if kv is closing or has failed; as store_kv_error. */
+static mesh_err rewrite_ranges(store_kv *kv, const key_range *ranges, size_t n)
+{
+    uint64_t bytes_left = 0, start_us = 0;
+    for (size_t i = 0; i < n; i++) {
+        bytes_left += ranges[i].bytes;
+    }
+    mesh_err err = MESH_OK;
+    for (size_t i = 0; i < n && err == MESH_OK; i++) {
+        if (!store_kv_compact_wait(kv, start_us)) {
+            return MESH_AGAIN;
+        }
+        start_us = next_step_us(kv, ranges[i].bytes, bytes_left);
+        bytes_left -= ranges[i].bytes;
+        err = store_kv_compact_rewrite(kv, ranges[i].first, ranges[i].last);
+    }
+    return err;
+}
+
+/* Deletes the replaced files that a view or an iterator has pinned. Later views see only the new files, so the purge
+ * does not wait for them. Errors: as rewrite_ranges. */
+static mesh_err delete_replaced_files(store_kv *kv)
+{
+    pthread_mutex_lock(&kv->lock);
+    kv->view_epoch++;
+    kv->older_views = kv->views;
+    while (kv->older_views > 0) {
+        pthread_cond_wait(&kv->compact_wake, &kv->lock);
+    }
+    const bool has_failed = kv->error != MESH_OK;
+    pthread_mutex_unlock(&kv->lock);
+    return has_failed ? MESH_AGAIN : store_kv_compact_flush(kv);
+}
+
+bool store_kv_purge_compact(store_kv *kv)
 {
     mesh_buf planned = { 0 };
-    flush_memtable(kv);
-    plan(kv, &planned);
-    const key_range *ranges = (const key_range *)(void *)planned.data;
-    size_t n = planned.size / sizeof *ranges;
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < n; i++) {
-        bytes += ranges[i].bytes;
+    mesh_err err = store_kv_compact_flush(kv);
+    if (err == MESH_OK) {
+        plan(kv, &planned);
+        err = rewrite_ranges(kv, (const key_range *)(void *)planned.data, planned.size / sizeof(key_range));
     }
-    uint64_t rate = store_kv_purge_rate(bytes, kv->merge_ms, kv->purge_rate_max);
-    bool more = true;
-    for (size_t i = 0; more && i + 1 < n; i++) {
-        more = merge(kv, &ranges[i], rate);
+    if (err == MESH_OK) {
+        err = delete_replaced_files(kv);
     }
-    if (more) {
-        rewrite_range(kv, ranges[n - 1].first, ranges[n - 1].last);
-        /* Also rewrite the rows that hold Raft log entries fetched along with a snapshot (store/replica/tail.h). */
-        rewrite_range(kv, STORE_KEY_TAIL << 8, STORE_KEY_TAIL << 8);
-        /* LevelDB could not delete obsolete files that a reader still had open during the compaction. It deletes unused
-         * files after each flush, so flush once more. */
-        flush_memtable(kv);
+    if (err != MESH_OK && err != MESH_AGAIN) {
+        store_kv_fail(kv, err);
     }
     mesh_buf_fini(&planned);
+    return err == MESH_OK;
 }

@@ -1,6 +1,9 @@
 /* Point-in-time views of the database for long scans: snapshot transfer, backup and restore.
  *
- * A view is a LevelDB snapshot with an iterator. Queued rows are not in LevelDB yet, so they are flushed first. */
+ * A view is a LevelDB iterator. Queued rows are not in LevelDB yet, so they are flushed first.
+ *
+ * Danger: a view must not be a LevelDB snapshot, which can bring deleted rows back (store/kv/kv_split_keys.c). An
+ * iterator only pins files, and has no effect on what a compaction writes. */
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
@@ -9,8 +12,7 @@
 
 struct store_kv_view {
     store_kv *kv;
-    const leveldb_snapshot_t *snapshot;
-    leveldb_readoptions_t *read;
+    uint64_t epoch; /* kv->view_epoch at its creation */
     leveldb_iterator_t *it;
 };
 
@@ -20,14 +22,12 @@ store_kv_view *store_kv_view_new(store_kv *kv)
     /* Flush all queued rows to LevelDB first. If that fails, the view shows only the rows that are already on disk. */
     (void)!store_kv_wait(kv, kv->next_ticket - 1);
     view->kv = kv;
-    view->snapshot = leveldb_create_snapshot(kv->base.db);
-    view->read = leveldb_readoptions_create();
-    leveldb_readoptions_set_snapshot(view->read, view->snapshot);
-    leveldb_readoptions_set_verify_checksums(view->read, 1);
-    leveldb_readoptions_set_fill_cache(view->read, 0);
-    view->it = leveldb_create_iterator(kv->base.db, view->read);
+    /* The view is counted for as long as its iterator exists, so that a purge cannot miss a pinned file. */
+    pthread_mutex_lock(&kv->lock);
     kv->views++;
-    kv->viewed++;
+    view->epoch = kv->view_epoch;
+    pthread_mutex_unlock(&kv->lock);
+    view->it = leveldb_create_iterator(kv->base.db, kv->base.scan);
     return view;
 }
 
@@ -37,10 +37,15 @@ void store_kv_view_destroy(store_kv_view **view_p)
     if (view == NULL) {
         return;
     }
+    store_kv *kv = view->kv;
     leveldb_iter_destroy(view->it);
-    leveldb_readoptions_destroy(view->read);
-    leveldb_release_snapshot(view->kv->base.db, view->snapshot);
-    view->kv->views--;
+    pthread_mutex_lock(&kv->lock);
+    kv->views--;
+    if (view->epoch != kv->view_epoch) {
+        kv->older_views--;
+    }
+    pthread_cond_signal(&kv->compact_wake);
+    pthread_mutex_unlock(&kv->lock);
     free(view);
     *view_p = NULL;
 }
@@ -49,16 +54,17 @@ mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out)
 {
     mesh_buf_clear(out);
     char *message = NULL;
-    size_t size = 0;
-    char *value = leveldb_get(view->kv->base.db, view->read, (const char *)key.data, key.size, &size, &message);
+    leveldb_iter_seek(view->it, (const char *)key.data, key.size);
+    leveldb_iter_get_error(view->it, &message);
     if (message != NULL) {
         return store_kv_leveldb_error(message);
     }
-    if (value == NULL) {
+    if (!leveldb_iter_valid(view->it) || store_omap_compare(store_kv_iter_key_leveldb(view->it), key) != 0) {
         return MESH_NOT_FOUND;
     }
+    size_t size;
+    const char *value = leveldb_iter_value(view->it, &size);
     mesh_buf_put(out, value, size);
-    leveldb_free(value);
     return MESH_OK;
 }
 

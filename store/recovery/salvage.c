@@ -19,6 +19,7 @@
 #include "store/kv/kv.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_log.h"
+#include "store/kv/kv_records.h"
 #include "store/recovery/salvage_check.h"
 
 #define PATH_MAX_HERE 4096
@@ -54,7 +55,7 @@ static mesh_err copy_database(const char *from, const char *to, FILE *report)
     return err == MESH_NOT_FOUND ? MESH_IO : err;
 }
 
-static void refuse_file(FILE *report, const char *file, const store_kv_files_found *found)
+static void refuse_file(FILE *report, const char *file, const store_kv_records_found *found)
 {
     fprintf(report, "refused: %s: %s at offset %" PRIu64 " of %" PRIu64 "%s\n", file, found->reason, found->bad_offset,
             found->size, found->valid_after ? ", valid records follow" : "");
@@ -64,8 +65,8 @@ static void refuse_file(FILE *report, const char *file, const store_kv_files_fou
  * record. */
 static mesh_err repair_file(const char *file, bool newest, FILE *report)
 {
-    store_kv_files_found found;
-    mesh_err err = store_kv_files_scan(file, &found);
+    store_kv_records_found found;
+    mesh_err err = store_kv_records_scan(file, &found);
     if (err != MESH_OK) {
         fprintf(report, "refused: %s cannot be read\n", file);
         return err;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "store/kv/kv_files.h"
+#include "store/kv/kv_records.h"
 #include "store/recovery/salvage.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -75,8 +76,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if ((data[0] & 1) != 0) {
         fix_checksums(&file);
     }
-    store_kv_files_found found;
-    if (store_kv_files_scan(fuzz_file(mesh_buf_slice(&file)), &found) == MESH_OK) {
+    store_kv_records_found found;
+    if (store_kv_records_scan(fuzz_file(mesh_buf_slice(&file)), &found) == MESH_OK) {
         assert(found.size == file.size && found.good_end <= found.size);
         assert(!found.bad || (found.bad_offset < found.size && found.reason != NULL));
     }

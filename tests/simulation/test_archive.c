@@ -173,7 +173,7 @@ TEST(base_does_not_delay_a_long_purge_that_follows_a_short_one)
         sim_disk_set_purge_ms(disk, 40000, 40000);
         (void)run_purges(&w, 2);
     }
-    assert_int_equal(sim_disk_repeated_purges(disk), 0);
+    assert_int_equal(sim_disk_paused_polls(disk), 0);
     sim_archive_set_faults(w.s, (sim_archive_faults){ 0 });
     sim_disk_set_purge_ms(disk, 0, 0);
     sim_run(w.s, 120000);

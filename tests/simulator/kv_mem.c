@@ -73,7 +73,7 @@ struct sim_disk {
     bool flipped_at_open, lost, needs_purge;
     bool is_large;                /* see sim_disk_purge_for_ever */
     unsigned purge_polls, purges; /* calls of store_kv_purge since it last started, and completed purges */
-    unsigned repeated_purges;
+    unsigned paused_polls;
     uint64_t purge_ms, purge_all_ms; /* see sim_disk_set_purge_ms */
     unsigned quarantines, reads;
     incoming_rows incoming;
@@ -539,8 +539,11 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     sim_disk *disk = kv->disk;
     if (disk != NULL && disk->is_large) {
-        disk->repeated_purges += kv->views > 0 && disk->purge_polls > 0;
-        disk->purge_polls = kv->views > 0 ? 0 : disk->purge_polls + 1;
+        if (kv->views > 0) {
+            disk->paused_polls++;
+            return false;
+        }
+        disk->purge_polls++;
         if (disk->purge_polls <= within_ms / 1000 || disk->purge_polls <= disk->purge_ms / 1000) {
             return false;
         }

@@ -69,8 +69,8 @@ void sim_disk_require_purge(sim_disk *disk);
 void sim_disk_purge_for_ever(sim_disk *disk);
 /* From now on, a purge takes at least `ms`, and a purge of all tables is estimated at `all_ms`. */
 void sim_disk_set_purge_ms(sim_disk *disk, uint64_t ms, uint64_t all_ms);
-unsigned sim_disk_repeated_purges(const sim_disk *disk); /* those during which a view was opened */
-unsigned sim_disk_purges(const sim_disk *disk);          /* completed since sim_disk_purge_for_ever */
+unsigned sim_disk_paused_polls(const sim_disk *disk); /* calls of store_kv_purge that found a view open */
+unsigned sim_disk_purges(const sim_disk *disk);       /* completed since sim_disk_purge_for_ever */
 size_t sim_disk_rows(const sim_disk *disk);
 uint64_t sim_disk_hash(const sim_disk *disk); /* hash of all rows in key order */
 /* Returns a hash of all rows except Raft's own, whose keys begin with a zero byte. Each write updates the hash

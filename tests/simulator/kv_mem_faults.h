@@ -170,9 +170,9 @@ void sim_disk_set_purge_ms(sim_disk *disk, uint64_t ms, uint64_t all_ms)
     disk->purge_all_ms = all_ms;
 }
 
-unsigned sim_disk_repeated_purges(const sim_disk *disk)
+unsigned sim_disk_paused_polls(const sim_disk *disk)
 {
-    return disk->repeated_purges;
+    return disk->paused_polls;
 }
 
 unsigned sim_disk_purges(const sim_disk *disk)

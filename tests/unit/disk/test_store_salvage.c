@@ -7,6 +7,7 @@
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
+#include "store/kv/kv_records.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/disk/salvage.h"
 #include "tests/fixtures/replica/three_replicas.h"
@@ -24,20 +25,20 @@
 
 static uint64_t size_of(const char *file)
 {
-    store_kv_files_found found;
-    assert_int_equal(store_kv_files_scan(file, &found), MESH_OK);
+    store_kv_records_found found;
+    assert_int_equal(store_kv_records_scan(file, &found), MESH_OK);
     return found.size;
 }
 
 /* Returns the offset of the last record. */
 static uint64_t last_record(const char *file)
 {
-    store_kv_files_found found;
+    store_kv_records_found found;
     uint64_t size = size_of(file);
     char copy[600];
     snprintf(copy, sizeof copy, "%s.cut", file);
     shell("cp %s %s && truncate -s %llu %s", file, copy, (unsigned long long)size - 1, copy);
-    assert_int_equal(store_kv_files_scan(copy, &found), MESH_OK);
+    assert_int_equal(store_kv_records_scan(copy, &found), MESH_OK);
     assert_true(found.bad);
     unlink(copy);
     return found.good_end;
@@ -68,8 +69,8 @@ TEST(cold_entries_count_as_present_and_filter_packs_do_not)
 TEST(intact_database_is_salvaged_completely)
 {
     const char *path = salvage_fixture_image(MESSAGES);
-    store_kv_files_found found;
-    assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
+    store_kv_records_found found;
+    assert_int_equal(store_kv_records_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_false(found.bad);
     assert_int_equal(found.good_end, found.size);
     assert_int_equal(found.records, 1 + MESSAGES); /* one record initializes the Raft log, and each message adds one */
@@ -95,8 +96,8 @@ TEST(torn_last_record_loses_no_earlier_record)
     for (uint64_t cut = from; cut < size; cut++) {
         shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_fixture_at_root("whole"), path,
               (unsigned long long)cut, salvage_fixture_log_file);
-        store_kv_files_found found;
-        assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
+        store_kv_records_found found;
+        assert_int_equal(store_kv_records_scan(salvage_fixture_log_file, &found), MESH_OK);
         assert_int_equal(found.bad, cut > from);
         assert_int_equal(found.good_end, from);
         assert_false(found.valid_after);
@@ -129,8 +130,8 @@ TEST(garbage_in_the_last_record_is_cut_off)
                   zero ? "/dev/zero" : "/dev/urandom", salvage_fixture_log_file);
             char why[512] = "";
             store_kv *kv = NULL;
-            store_kv_files_found found;
-            assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
+            store_kv_records_found found;
+            assert_int_equal(store_kv_records_scan(salvage_fixture_log_file, &found), MESH_OK);
             assert_false(found.valid_after);
             shell("cd %s && cksum * > %s", path, salvage_fixture_at_root("before"));
             mesh_err err = salvage_fixture_open_at(path, &kv, why);
@@ -166,10 +167,10 @@ TEST(corruption_before_valid_records_is_rejected)
         const char *path = salvage_fixture_image(MESSAGES);
         char why[512] = "", offset[64];
         store_kv *kv = NULL;
-        store_kv_files_found found;
+        store_kv_records_found found;
         shell("printf '\\377\\000\\377' | dd of=%s bs=1 seek=%d conv=notrunc 2>/dev/null", salvage_fixture_log_file,
               at);
-        assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
+        assert_int_equal(store_kv_records_scan(salvage_fixture_log_file, &found), MESH_OK);
         assert_true(found.bad && found.valid_after);
         assert_true(found.bad_offset <= (uint64_t)at + 2 && found.good_end <= found.bad_offset);
         shell("cd %s && cksum * > %s", path, salvage_fixture_at_root("before"));
@@ -206,8 +207,8 @@ TEST(torn_multi_block_record_is_cut_off)
     uint64_t from = last_record(salvage_fixture_log_file);
     shell("dd if=/dev/zero of=%s bs=1 seek=%llu count=40000 conv=notrunc 2>/dev/null", salvage_fixture_log_file,
           (unsigned long long)from);
-    store_kv_files_found found;
-    assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
+    store_kv_records_found found;
+    assert_int_equal(store_kv_records_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_true(found.bad);
     assert_false(found.valid_after); /* the rest of the torn record follows, but no new record starts */
     assert_int_equal(found.good_end, from);
