@@ -47,6 +47,10 @@
  * unchanged. */
 MESH_MUST mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
                                     ProtobufCMessage **out_p);
+/* Like mesh_wire_unpack, but without the limit of MESH_WIRE_ELEMENTS. Use it only for stored rows: that limit protects
+ * a node from its peers, and a store must be able to read every row that it has written. */
+MESH_MUST mesh_err mesh_wire_unpack_stored(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
+                                           ProtobufCMessage **out_p);
 /* For bytes that mesh_wire_unpack has rejected: returns the duplicate singular field or the second member of a oneof,
  * or NULL if the cause is a different one. */
 const ProtobufCFieldDescriptor *mesh_wire_find_duplicate(const ProtobufCMessageDescriptor *desc, mesh_slice bytes,

@@ -14,7 +14,7 @@
 typedef struct parser {
     mesh_arena *arena;
     unsigned depth;
-    unsigned elements;                         /* counted over the whole message so far */
+    size_t elements, elements_max;             /* counted over the whole message */
     const ProtobufCFieldDescriptor *duplicate; /* the field that mark_present rejected, or NULL */
 } parser;
 
@@ -35,7 +35,7 @@ static const struct {
 
 static bool count_element(parser *ps)
 {
-    return ++ps->elements <= MESH_WIRE_ELEMENTS;
+    return ++ps->elements <= ps->elements_max;
 }
 
 static uint8_t *copy_bytes(parser *ps, mesh_slice bytes)
@@ -251,21 +251,33 @@ static bool parse_message(parser *ps, const ProtobufCMessageDescriptor *desc, me
     return true;
 }
 
-mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
-                          ProtobufCMessage **out_p)
+static mesh_err unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, size_t elements_max, mesh_arena *arena,
+                       ProtobufCMessage **out_p)
 {
     static const uint8_t nothing[1];
     if (bytes.data == NULL) {
         bytes.data = nothing;
     }
-    parser ps = { .arena = arena };
+    parser ps = { .arena = arena, .elements_max = elements_max };
     return parse_message(&ps, desc, bytes, out_p) ? MESH_OK : MESH_MALFORMED;
+}
+
+mesh_err mesh_wire_unpack(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
+                          ProtobufCMessage **out_p)
+{
+    return unpack(desc, bytes, MESH_WIRE_ELEMENTS, arena, out_p);
+}
+
+mesh_err mesh_wire_unpack_stored(const ProtobufCMessageDescriptor *desc, mesh_slice bytes, mesh_arena *arena,
+                                 ProtobufCMessage **out_p)
+{
+    return unpack(desc, bytes, SIZE_MAX, arena, out_p);
 }
 
 const ProtobufCFieldDescriptor *mesh_wire_find_duplicate(const ProtobufCMessageDescriptor *desc, mesh_slice bytes,
                                                          mesh_arena *arena)
 {
-    parser ps = { .arena = arena };
+    parser ps = { .arena = arena, .elements_max = MESH_WIRE_ELEMENTS };
     ProtobufCMessage *message;
     return parse_message(&ps, desc, bytes, &message) ? NULL : ps.duplicate;
 }

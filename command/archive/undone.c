@@ -9,6 +9,7 @@
 #include "command/node/point_in_time.h"
 #include "command/operator/json.h"
 #include "mesh/msg/invite.h"
+#include "mesh/msg/keys_request.h"
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
@@ -305,12 +306,10 @@ static void note_state_set(const note *n, const Mesh__Msg *msg)
 
 static void note_keys_write(const note *n, const Mesh__Msg *msg)
 {
-    ProtobufCMessage *unpacked;
-    mesh_slice packed = { msg->keys_write->request.data, msg->keys_write->request.len };
-    if (mesh_wire_unpack(&mesh__keys_request__descriptor, packed, n->arena, &unpacked) != MESH_OK) {
+    const Mesh__KeysRequest *request = mesh_keys_request_unpack(msg->keys_write, n->arena);
+    if (request == NULL) {
         return;
     }
-    const Mesh__KeysRequest *request = (const Mesh__KeysRequest *)unpacked;
     if (request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_SET &&
         (request->keys_set->n_remove > 0 || request->keys_set->clear_backup) && has_user(n)) {
         put_manual(n, "The user removed an encryption device or the key backup. No request can repeat this. Ask the "

@@ -155,6 +155,14 @@ static void check_backup(checker *c, const Mesh__KeysBackup *backup)
     }
 }
 
+Mesh__KeysRequest *mesh_keys_request_unpack(const Mesh__Keys *keys, mesh_arena *arena)
+{
+    const mesh_slice packed = { keys->request.data, keys->request.len };
+    ProtobufCMessage *request;
+    const mesh_err err = mesh_wire_unpack(&mesh__keys_request__descriptor, packed, arena, &request);
+    return err == MESH_OK ? (Mesh__KeysRequest *)request : NULL;
+}
+
 const char *mesh_keys_request_check(const Mesh__KeysRequest *request, mesh_arena *arena)
 {
     checker c = { "" };

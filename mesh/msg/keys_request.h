@@ -22,6 +22,8 @@
 
 #define MESH_KEYS_ALL_DEVICES "*"
 
+/* Decodes the request that `keys` carries into the arena. Returns NULL if it is malformed. */
+Mesh__KeysRequest *mesh_keys_request_unpack(const Mesh__Keys *keys, mesh_arena *arena);
 /* Returns NULL for a valid `keys.*` request, and otherwise an error message, allocated from arena. */
 const char *mesh_keys_request_check(const Mesh__KeysRequest *request, mesh_arena *arena);
 /* Returns the request's `chat`, or NULL if it has none. */

@@ -316,8 +316,7 @@ static void serve(call *c, const Mesh__KeysRequest *request)
 /* Returns NULL if the request is invalid, is of the wrong class, or accesses another user without a chat. */
 static const Mesh__KeysRequest *decode(const store_fsm *fsm, mesh_arena *arena, const Mesh__Keys *keys, bool is_write)
 {
-    const Mesh__KeysRequest *request =
-        store_row_unpack((mesh_slice){ keys->request.data, keys->request.len }, &mesh__keys_request__descriptor, arena);
+    const Mesh__KeysRequest *request = mesh_keys_request_unpack(keys, arena);
     if (request != NULL && request->body_case == MESH__KEYS_REQUEST__BODY_KEYS_BACKUP &&
         fsm->level < STORE_GROUP_LEVEL_V1_1) {
         request->keys_backup->n_remove = 0; /* as on a replica that does not know the field */

@@ -1,6 +1,7 @@
 /* Tells the writes that remove access or data from the other writes of their type. */
 #include "store/apply/purpose.h"
 
+#include "mesh/msg/keys_request.h"
 #include "mesh/wire.h"
 
 static store_purpose removal_if(bool removes)
@@ -78,11 +79,9 @@ static bool removes_keys(const Mesh__KeysRequest *request)
 
 store_purpose store_purpose_keys(const Mesh__Msg *msg)
 {
-    ProtobufCMessage *request;
     mesh_arena *arena = mesh_arena_new();
-    mesh_slice packed = { msg->keys_write->request.data, msg->keys_write->request.len };
-    bool removes = mesh_wire_unpack(&mesh__keys_request__descriptor, packed, arena, &request) == MESH_OK &&
-                   removes_keys((const Mesh__KeysRequest *)request);
+    const Mesh__KeysRequest *request = mesh_keys_request_unpack(msg->keys_write, arena);
+    const bool removes = request != NULL && removes_keys(request);
     mesh_arena_destroy(&arena);
     return removal_if(removes);
 }

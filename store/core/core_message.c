@@ -196,7 +196,7 @@ static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *
         return;
     }
     if (fault == FAULT_NONE) {
-        store_batch_put(core->batch, waiter, log_form(core, msg, packed));
+        store_leader_batch(core, waiter, msg, log_form(core, msg, packed));
         store_allowance_reserve(core->allowance, msg, core->now.mono);
     } else {
         mesh_stats_add(core->stats, STORE_M_SPACE_REFUSED, fault == FAULT_DISK_FULL ? 1 : 0);

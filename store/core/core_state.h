@@ -180,6 +180,8 @@ void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg 
 mesh_ms store_core_webhooks_turn(store_core *core); /* returns the next deadline */
 
 /* ---- leader.c ---- */
+/* Adds msg, which `packed` encodes, to the batch. */
+void store_leader_batch(store_core *core, store_waiter waiter, const Mesh__Msg *msg, mesh_slice packed);
 void store_leader_log(store_core *core, const Mesh__Msg *msg); /* adds an internal message to the batch */
 void store_leader_log_noop(store_core *core);                  /* adds a no-op message */
 /* Starts or ends the leader role if Raft's leadership has changed. Call it after any call that may have advanced

@@ -47,7 +47,7 @@ mesh_ms store_core_webhooks_turn(store_core *core)
     }
     mesh_ms next = store_webhooks_turn(core->hooks, core->up, core->now, core->arena, core->out);
     while (store_webhooks_log(core->hooks, &packed)) {
-        store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, packed);
+        store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, packed, 0);
     }
     if (core->fsm->n_hooks > 0) {
         store_fsm_evict(core->fsm);

@@ -13,6 +13,8 @@
 #include "mesh/log.h"
 #include "mesh/msg/tenant_table.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
+#include "store/apply/common/search_journal.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/inbox_sweep.h"
@@ -24,16 +26,23 @@
  * arrive in time, the pending deletions get an entry of their own. */
 #define DONE_WAIT_MS 200
 
+void store_leader_batch(store_core *core, store_waiter waiter, const Mesh__Msg *msg, mesh_slice packed)
+{
+    /* This includes the levels without a journal, because the level can rise before the entry is applied. */
+    const bool limits_journal = core->fsm->level < STORE_GROUP_LEVEL_V1_5;
+    store_batch_put(core->batch, waiter, packed, limits_journal ? store_search_journal_bound(msg) : 0);
+}
+
 void store_leader_log(store_core *core, const Mesh__Msg *msg)
 {
     mesh_buf_clear(&core->scratch);
     mesh_wire_pack(msg, &core->scratch);
-    store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, mesh_buf_slice(&core->scratch));
+    store_leader_batch(core, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, msg, mesh_buf_slice(&core->scratch));
 }
 
 static void log_held(store_core *core, const store_request *request)
 {
-    store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, request->packed);
+    store_leader_batch(core, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, request->msg, request->packed);
 }
 
 /* Like store_leader_log, but waits until the message's rows are warm. Its order among other messages must not matter.

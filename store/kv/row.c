@@ -6,7 +6,7 @@
 void *store_row_unpack(mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
 {
     ProtobufCMessage *row;
-    return mesh_wire_unpack(desc, value, arena, &row) == MESH_OK ? row : NULL;
+    return mesh_wire_unpack_stored(desc, value, arena, &row) == MESH_OK ? row : NULL;
 }
 
 mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_buf *buffer)

@@ -6,7 +6,8 @@
 #include "store/kv/key.h"
 #include "store/kv/kv.h"
 
-/* Returns the message of type desc that `value` encodes, allocated from arena, or NULL if it does not parse. */
+/* Returns the message of type desc that `value` encodes, allocated from arena, or NULL if it does not parse. It
+ * has no limit on elements, so use mesh_wire_unpack for the parts of a request. */
 void *store_row_unpack(mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 /* Like store_kv_get, but counts the work (store/kv/work.h). */
 MESH_MUST mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_buf *buffer);

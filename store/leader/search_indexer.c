@@ -352,9 +352,8 @@ static void enqueue(store_search_indexer *x, uint64_t index, const store_search_
     x->n_queued++;
 }
 
-static void enqueue_all(void *indexer, uint64_t index, const store_search_block *blocks)
+static void enqueue_all(store_search_indexer *x, uint64_t index, const store_search_block *blocks)
 {
-    store_search_indexer *x = indexer;
     const size_t before = x->n_queued;
     for (const store_search_block *block = blocks; block != NULL && x->enabled; block = block->next) {
         enqueue(x, index, block);
@@ -408,6 +407,15 @@ static void log_checkpoint(store_search_indexer *x)
     x->progress.due = left > 0 ? x->now.mono + STORE_SEARCH_INDEXER_STEP_MS : MESH_NEVER;
 }
 
+static void resume_row(void *indexer, uint64_t index, const store_search_block *blocks, bool is_partial)
+{
+    store_search_indexer *x = indexer;
+    enqueue_all(x, index, blocks);
+    if (is_partial) {
+        schedule_pass(x, STORE_SEARCH_INDEXER_DELAY_MS);
+    }
+}
+
 static void resume(store_search_indexer *x)
 {
     const Mesh__SearchCheckpoint *checkpoint = store_search_journal_checkpoint(x->fsm);
@@ -422,7 +430,7 @@ static void resume(store_search_indexer *x)
     } else if (checkpoint != NULL) {
         x->progress.due = 0; /* replace it before any filter, because the next leader may have its format again */
     }
-    store_search_journal_read(x->fsm, first_index, enqueue_all, x);
+    store_search_journal_read(x->fsm, first_index, resume_row, x);
 }
 
 static mesh_ms checkpoint_due(const store_search_indexer *x)

@@ -28,10 +28,11 @@ static void crash_leader(const world *w)
     WITHIN(w->s, 20000, leader(w)->ready);
 }
 
-static void count_row(void *count, uint64_t index, const store_search_block *blocks)
+static void count_row(void *count, uint64_t index, const store_search_block *blocks, bool is_partial)
 {
     (void)index;
     (void)blocks;
+    (void)is_partial;
     ++*(unsigned *)count;
 }
 

@@ -5,10 +5,52 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/cold/cold_block.h"
+
+#define FILLED 1u /* a request appends fewer entries than a block has, all to one chat */
+/* A changed block counts itself. If its filter is in a pack, so does every block of that pack. */
+#define CHANGED (1u + STORE_COLD_BLOCK_ENTRIES)
 
 bool store_search_journal_is_kept(const store_fsm *fsm)
 {
     return fsm->level >= STORE_GROUP_LEVEL_V1_4;
+}
+
+/* Returns true if the message carries a step that deletes a user's messages in a chat. */
+static bool erases(const Mesh__Append *append)
+{
+    for (size_t i = 0; append->entry != NULL && i < append->entry->n_marks; i++) {
+        if (append->entry->marks[i]->erasing != NULL && append->entry->marks[i]->user[0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t store_search_journal_bound(const Mesh__Msg *msg)
+{
+    switch (msg->body_case) {
+    case MESH__MSG__BODY_SEND_MANY:
+        return FILLED + msg->send_many->n_sends / STORE_SEARCH_INDEX_ENTRIES;
+    case MESH__MSG__BODY_CHANGE:
+    case MESH__MSG__BODY_CHANGE_JUDGED:
+        return msg->change->op == MESH__CHANGE_OP__CHANGE_EDIT || msg->change->op == MESH__CHANGE_OP__CHANGE_DELETE
+                   ? FILLED + CHANGED
+                   : FILLED;
+    case MESH__MSG__BODY_STREAM_WRITE: /* the block of an open stream has no filter, and so no pack */
+        return FILLED + 1;
+    case MESH__MSG__BODY_DUE:
+    case MESH__MSG__BODY_SEARCH_FILTER:
+        return FILLED + CHANGED;
+    case MESH__MSG__BODY_COLD_RECALL: /* a lost block changes the blocks of its first and last entry */
+        return 2 * CHANGED;
+    case MESH__MSG__BODY_EXPIRE: /* a few consecutive blocks, and the packs at both ends */
+        return 3 * CHANGED;
+    case MESH__MSG__BODY_APPEND: /* a step can change dozens of blocks in different packs, so it gets its own entry */
+        return erases(msg->append) ? STORE_SEARCH_JOURNAL_BLOCKS_V1_4 : FILLED;
+    default:
+        return FILLED;
+    }
 }
 
 void store_search_journal_settle(store_fsm *fsm)
@@ -21,9 +63,13 @@ void store_search_journal_settle(store_fsm *fsm)
         return;
     }
     Store__SearchJournalRow row = STORE__SEARCH_JOURNAL_ROW__INIT;
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_5 && n > STORE_SEARCH_JOURNAL_BLOCKS_MAX) {
+        n = STORE_SEARCH_JOURNAL_BLOCKS_MAX;
+        row.is_partial = true;
+    }
     row.chats = mesh_arena_alloc(fsm->arena, n * sizeof *row.chats);
     row.first_seqs = mesh_arena_alloc(fsm->arena, n * sizeof *row.first_seqs);
-    for (const store_search_block *block = fsm->entry.search_blocks; block != NULL; block = block->next) {
+    for (const store_search_block *block = fsm->entry.search_blocks; row.n_chats < n; block = block->next) {
         row.chats[row.n_chats++] = (char *)(uintptr_t)block->chat;
         row.first_seqs[row.n_first_seqs++] = block->first_seq;
     }
@@ -55,7 +101,7 @@ void store_search_journal_read(store_fsm *fsm, uint64_t first_index, store_searc
         const Store__SearchJournalRow *row =
             store_scan_unpack(&scan, &store__search_journal_row__descriptor, fsm->row_arena);
         if (row != NULL) {
-            visit(arg, store_key_number(scan.key), blocks_of(row, fsm->row_arena));
+            visit(arg, store_key_number(scan.key), blocks_of(row, fsm->row_arena), row->is_partial);
         }
     }
     store_fsm_close_scan(fsm, &scan);

@@ -8,15 +8,25 @@
 
 #include "store/apply/common/search_index.h"
 
-/* Rows that one checkpoint may delete. Danger: this value affects how log entries are applied. */
-#define STORE_SEARCH_JOURNAL_FINISHED_MAX 4096
+/* Danger: these values affect how log entries are applied. */
+#define STORE_SEARCH_JOURNAL_FINISHED_MAX 4096 /* rows that one checkpoint may delete */
+/* Blocks per row from level 15 on, so that the row fits in a snapshot's chunk. A new leader that finds a partial row
+ * starts a pass. */
+#define STORE_SEARCH_JOURNAL_BLOCKS_MAX 2048
+
+/* Below level 15, a row lists all blocks, and release 1.4.0 cannot read more than this many. The leader therefore
+ * limits the messages of a log entry. */
+#define STORE_SEARCH_JOURNAL_BLOCKS_V1_4 (MESH_WIRE_ELEMENTS / 2)
+/* Returns the most blocks that a valid message can fill or change, in any state of the rows. The exception is a
+ * step of an erasure, which passes the limit by itself if each of its 32 deletions drops a full pack. */
+size_t store_search_journal_bound(const Mesh__Msg *msg);
 
 bool store_search_journal_is_kept(const store_fsm *fsm);
 void store_search_journal_settle(store_fsm *fsm); /* call at the end of a log entry, once fsm->applied is its index */
 
 /* The results of these two functions borrow from fsm->row_arena. An unreadable row sets fsm->error. */
 const Mesh__SearchCheckpoint *store_search_journal_checkpoint(store_fsm *fsm); /* NULL if there is none */
-typedef void store_search_journal_visitor(void *arg, uint64_t index, const store_search_block *blocks);
+typedef void store_search_journal_visitor(void *arg, uint64_t index, const store_search_block *blocks, bool is_partial);
 void store_search_journal_read(store_fsm *fsm, uint64_t first_index, store_search_journal_visitor *visit, void *arg);
 
 bool store_search_journal_validate(const Mesh__Msg *msg);

@@ -47,8 +47,8 @@
 #define STORE_STAMP_SIZE 8
 #define STORE_ENTRY_OPS 4000 /* maximum messages per log entry, including those inside a send_many */
 #define STORE_SEND_MANY 200  /* maximum messages per send_many */
-/* Maximum chat entries that one log entry can pass to the outbox. They are stored in one row, whose size is limited by
- * MESH_WIRE_ELEMENTS. */
+/* Maximum chat entries that one log entry can pass to the outbox. They are stored in one row, which releases up
+ * to 1.4.0 can read only within MESH_WIRE_ELEMENTS. */
 #define STORE_ENTRY_OUTBOX_ITEMS (STORE_ENTRY_OPS + STORE_SLOT_OUTBOX_ITEMS)
 /* Some requests create a second chat entry. For example, when an owner leaves, a second entry announces the new owner.
  * This is the maximum number of such extra entries per log entry. Beyond it, the announcement is omitted. Danger: this

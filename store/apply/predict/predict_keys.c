@@ -90,8 +90,7 @@ static void keyring(store_prediction *p, char *user, const Mesh__KeysRequest *re
 void store_predict_keys_read(store_prediction *p, const Mesh__Msg *msg)
 {
     const Mesh__Keys *keys = msg->keys_read;
-    const mesh_slice packed = { keys->request.data, keys->request.len };
-    const Mesh__KeysRequest *request = store_row_unpack(packed, &mesh__keys_request__descriptor, p->arena);
+    const Mesh__KeysRequest *request = mesh_keys_request_unpack(keys, p->arena);
     if (request == NULL || mesh_keys_request_check(request, p->arena) != NULL) {
         return;
     }
