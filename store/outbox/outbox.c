@@ -25,7 +25,7 @@ static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row,
 
 /* Dispatches a new outbox item on each route (a router and a destination shard) that has recipients for it. The item is
  * sent immediately if the route's queue is empty and the route is below its limit of unacknowledged deliveries.
- * Otherwise it is queued. */
+ * Otherwise, or if it must be sent in parts, it is queued. */
 static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *pending,
                      mesh_time now, mesh_out *out)
 {
@@ -41,13 +41,14 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
                                     ? store_outbox_share_notices(ob, pending->entry, STORE_SPLIT_ALL, &n)
                                     : store_outbox_share(ob, pending->entry->chat, pending->entry->seq, STORE_SPLIT_ALL,
                                                          pending->inbox_seqs, &n);
+    const bool has_parts = store_outbox_has_parts(pending->entry);
     for (size_t i = 0; i < n; i++) {
         store_outbox_hold(row, id);
         const store_outbox_route *r = &ob->routes[shares[i].route];
-        if (r->n == 0 && r->lanes == NULL && store_outbox_may_send(ob, shares[i].route)) {
+        if (!has_parts && r->n == 0 && r->lanes == NULL && store_outbox_may_send(ob, shares[i].route)) {
             mesh_arena_reset(ob->arena);
             Mesh__Entry *entry = store_outbox_notices_of(ob, pending->entry, shares[i].route);
-            store_outbox_send(ob, &shares[i], row, id, entry, pending->trace, now, out);
+            store_outbox_send(ob, &shares[i], row, id, (store_outbox_part){ 0 }, entry, pending->trace, now, out);
         } else {
             store_outbox_wait(ob, shares[i].route, id);
         }

@@ -60,6 +60,25 @@ static uint64_t lowest_next(const lagging *who, size_t n, uint64_t end)
     return seq;
 }
 
+/* Sends all parts of the entry at once. Returns the bytes sent. */
+static size_t put_parts(const store_outbox *ob, size_t route, Mesh__Deliver deliver, mesh_out *out)
+{
+    const Mesh__Entry *whole = deliver.entry;
+    store_outbox_part part = { 0 };
+    size_t bytes = 0;
+    do {
+        Mesh__Entry entry = *whole;
+        store_outbox_narrow(&entry, &part);
+        deliver.entry = &entry;
+        MESH_MSG(msg, DELIVER, deliver, &deliver);
+        msg.epoch = mesh_ring_epoch(ob->fsm->ring);
+        mesh_out_put(out, store_outbox_router_of(ob, route), &msg);
+        bytes += mesh_wire_size(&msg);
+        part.first = part.next;
+    } while (part.next != 0);
+    return bytes;
+}
+
 /* Sends chat entry `seq` to each user in `who` whose next missing entry is `seq`. Returns the bytes sent. If the chat
  * no longer has that entry (store_entry_log_missing), the users skip it. This leaves no gap, because each delivery
  * names as its predecessor (`prev`) the last entry that the user really has. */
@@ -86,11 +105,8 @@ static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, 
     if (deliver.entry == NULL) {
         return 0;
     }
-    MESH_MSG(msg, DELIVER, deliver, &deliver);
-    msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    mesh_out_put(out, store_outbox_router_of(ob, d->route), &msg);
     mesh_stats_add(ob->fsm->stats, STORE_M_GAP_SENT, 1);
-    return mesh_wire_size(&msg);
+    return put_parts(ob, d->route, deliver, out);
 }
 
 /* Sends the entries that the users in `who` are missing, up to GAP_ENTRIES and STORE_PAGE_BYTES. Returns true if all
@@ -126,6 +142,7 @@ void store_outbox_fill(store_outbox *ob, store_delivery *d, const Mesh__Delivere
     bool whole = fill(ob, d, who, find_lagging(share, chat, delivered, who), out);
     Mesh__Entry *entry = again && whole ? store_outbox_entry(ob, d->chat, d->seq) : NULL;
     if (entry != NULL) {
+        store_outbox_narrow(entry, &d->part);
         store_outbox_put(ob, d, share, entry, now, out);
     }
 }

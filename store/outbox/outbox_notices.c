@@ -44,20 +44,39 @@ Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_
     return part;
 }
 
-const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
-                                      Mesh__Entry **entry_p)
+static const store_share *notices_again(store_outbox *ob, const Mesh__Entry *all, size_t route, store_outbox_part *part,
+                                        Mesh__Entry **entry_p)
 {
-    size_t n = 0;
+    Mesh__Entry *entry = mesh_arena_alloc(ob->arena, sizeof *entry);
+    do {
+        size_t n;
+        *entry = *all;
+        store_outbox_narrow(entry, part);
+        const store_share *share = store_outbox_share_notices(ob, entry, route, &n);
+        if (n > 0) {
+            *entry_p = store_outbox_notices_of(ob, entry, route);
+            return share;
+        }
+        part->first = part->next;
+    } while (part->next != 0);
+    return NULL;
+}
+
+const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
+                                      store_outbox_part *part, Mesh__Entry **entry_p)
+{
     if (item->marks.len > 0) {
-        Mesh__Entry *marks = store_outbox_notices(ob, item);
-        const store_share *share = marks != NULL ? store_outbox_share_notices(ob, marks, route, &n) : NULL;
-        *entry_p = n > 0 ? store_outbox_notices_of(ob, marks, route) : NULL;
-        return n > 0 ? share : NULL;
+        const Mesh__Entry *all = store_outbox_notices(ob, item);
+        return all != NULL ? notices_again(ob, all, route, part, entry_p) : NULL;
     }
     if (!store_fsm_owns_id(ob->fsm, item->chat)) {
         return NULL; /* the chat has moved away, so its new shard delivers the item */
     }
     const store_share *share = store_outbox_share_again(ob, item->chat, item->seq, route);
     *entry_p = share != NULL ? store_outbox_entry(ob, item->chat, item->seq) : NULL;
-    return *entry_p != NULL ? share : NULL;
+    if (*entry_p == NULL) {
+        return NULL;
+    }
+    store_outbox_narrow(*entry_p, part);
+    return share;
 }

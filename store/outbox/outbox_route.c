@@ -231,10 +231,11 @@ static void send_item(store_outbox *ob, size_t which, uint64_t id, mesh_time now
     store_outbox_row *row = store_outbox_row_of(ob, id);
     const Store__OutboxItem *item = store_outbox_item(ob, id);
     Mesh__Entry *entry;
+    store_outbox_part part = { 0 };
     mesh_arena_reset(ob->arena);
-    const store_share *share = item != NULL ? store_outbox_again(ob, item, which, &entry) : NULL;
+    const store_share *share = item != NULL ? store_outbox_again(ob, item, which, &part, &entry) : NULL;
     if (share != NULL) {
-        store_outbox_send(ob, share, row, id, entry, 0, now, out);
+        store_outbox_send(ob, share, row, id, part, entry, 0, now, out);
     } else {
         store_outbox_release(ob, row, id);
     }

@@ -6,12 +6,17 @@
 #include "mesh/alloc.h"
 #include "mesh/array.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/num.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/outbox/outbox_state.h"
 
 #define POSITION(id) ((id) & ((1u << STORE_OUTBOX_ROW_SHIFT) - 1))
+
+/* Limits of a part. The rest of MESH_WIRE_ELEMENTS and MESH_MSG_MAX is for the recipients and the entry's content. */
+#define PART_ELEMENTS 4000
+#define PART_BYTES (128u * 1024)
 
 /* ---- reference counts ---- */
 
@@ -121,6 +126,45 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
         mesh_content_repair(entry, ob->arena);
     }
     return err == MESH_OK ? entry : NULL;
+}
+
+/* Returns the end of the part that starts at `first`, in the entry's list of n notices or erased users. */
+static size_t end_of_part(const Mesh__Entry *entry, size_t first, size_t n)
+{
+    size_t elements = 0, bytes = 0;
+    for (size_t i = first; i < n; i++) {
+        if (entry->n_marks > 0) {
+            elements += 2 + mesh_wire_elements(entry->marks[i]); /* with the notice itself and its recipient */
+            bytes += mesh_wire_size(entry->marks[i]);
+        } else {
+            elements++;
+            bytes += strlen(entry->erased_users[i]);
+        }
+        if (i > first && (elements > PART_ELEMENTS || bytes > PART_BYTES)) {
+            return i;
+        }
+    }
+    return n;
+}
+
+void store_outbox_narrow(Mesh__Entry *entry, store_outbox_part *part)
+{
+    const size_t n = entry->n_marks > 0 ? entry->n_marks : entry->n_erased_users;
+    const size_t first = mesh_min(part->first, n), end = end_of_part(entry, first, n);
+    part->next = end < n ? end : 0;
+    if (entry->n_marks > 0) {
+        entry->marks += first;
+        entry->n_marks = end - first;
+    } else if (entry->n_erased_users > 0) {
+        entry->erased_users += first;
+        entry->n_erased_users = end - first;
+    }
+}
+
+bool store_outbox_has_parts(const Mesh__Entry *entry)
+{
+    const size_t n = entry->n_marks > 0 ? entry->n_marks : entry->n_erased_users;
+    return end_of_part(entry, 0, n) < n;
 }
 
 /* ---- recipients ---- */

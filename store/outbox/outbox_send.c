@@ -139,11 +139,20 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
 }
 
 void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_row *row, uint64_t id,
-                       Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out)
+                       store_outbox_part part, Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out)
 {
     store_delivery *d = open_one(ob, share->route, row, id, entry, now);
     d->trace = trace;
+    d->part = part;
     store_outbox_put(ob, d, share, entry, now, out);
+}
+
+/* Gives delivery d a new number, so that a response to its previous content cannot confirm it. */
+static void renumber(store_outbox *ob, store_delivery *d)
+{
+    mesh_table_remove(ob->deliveries, key_of(d));
+    d->key.number = ++ob->last_number;
+    mesh_table_put(ob->deliveries, key_of(d), d);
 }
 
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
@@ -161,7 +170,11 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
     known.seq = d->seq;
     const Store__OutboxItem *item = d->seq != 0 ? &known : store_outbox_item(ob, d->key.item);
     Mesh__Entry *entry;
-    const store_share *share = item != NULL ? store_outbox_again(ob, item, d->route, &entry) : NULL;
+    const size_t first = d->part.first;
+    const store_share *share = item != NULL ? store_outbox_again(ob, item, d->route, &d->part, &entry) : NULL;
+    if (d->part.first != first) { /* the recipients of that part have moved to other routes */
+        renumber(ob, d);
+    }
     if (share != NULL) {
         store_outbox_put(ob, d, share, entry, now, out);
     } else {
@@ -216,13 +229,13 @@ static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d
     return next != NULL && next->gap ? next : NULL;
 }
 
-/* Sends delivery d to its next page of recipients. The page gets a new delivery number, so that a duplicate response
- * to the previous page cannot confirm it. */
+/* Sends delivery d to its next page of recipients, or after the last page, sends its next part to the first page. */
 static void send_next_page(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
 {
-    mesh_table_remove(ob->deliveries, key_of(d));
-    d->key.number = ++ob->last_number;
-    mesh_table_put(ob->deliveries, key_of(d), d);
+    renumber(ob, d);
+    if (d->page_end.s[0] == '\0') {
+        d->part.first = d->part.next;
+    }
     d->page_after = d->page_end;
     d->timeout = d->retry = 0;
     store_outbox_progress(ob, d->route, now);
@@ -231,7 +244,7 @@ static void send_next_page(store_outbox *ob, store_delivery *d, mesh_time now, m
 
 static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out)
 {
-    if (d->page_end.s[0] != '\0') {
+    if (d->page_end.s[0] != '\0' || d->part.next != 0) {
         send_next_page(ob, d, now, out);
         return;
     }

@@ -22,6 +22,13 @@ typedef struct store_outbox_row {
     uint32_t routes[]; /* for each item, the number of router and shard pairs that have yet to acknowledge it */
 } store_outbox_row;
 
+/* A stored item can hold more notices, or more erased users, than one message between nodes. It is then sent in parts,
+ * each after the previous one is confirmed. The numbers index that list, and do not depend on the route. */
+typedef struct store_outbox_part {
+    size_t first;
+    size_t next; /* where the following part starts; 0 if this is the last */
+} store_outbox_part;
+
 typedef struct store_delivery store_delivery;
 struct store_delivery {
     struct {
@@ -45,8 +52,9 @@ struct store_delivery {
     bool filled; /* the entries that the inboxes were missing have already been sent */
     /* The next two fields page through a long recipient list, in user ID order. Paging is needed because a delivery
      * that includes former members can have more recipients than one append request allows. */
-    mesh_qid page_after; /* the last recipient of the last confirmed page; empty at first */
-    mesh_qid page_end;   /* the last recipient of the page in flight; empty if no page follows */
+    mesh_qid page_after;    /* the last recipient of the last confirmed page; empty at first */
+    mesh_qid page_end;      /* the last recipient of the page in flight; empty if no page follows */
+    store_outbox_part part; /* the part in flight; each part goes to all pages */
     char chat[];
 };
 
@@ -122,6 +130,9 @@ MESH_MUST mesh_err store_outbox_withhold(store_outbox *ob, mesh_arena *arena, Me
 /* Reads a chat entry into ob->arena. Returns NULL if the entry does not exist. On corruption, returns NULL and sets
  * fsm->error. */
 Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq);
+/* Narrows the entry's notices or erased users to the part that starts at part->first, and sets part->next. */
+void store_outbox_narrow(Mesh__Entry *entry, store_outbox_part *part);
+bool store_outbox_has_parts(const Mesh__Entry *entry); /* true if it has more than one */
 /* Returns the recipients of chat entry `seq`, grouped by route (router and destination shard). For an edit or deletion,
  * they include former members whose shard may have a copy of the message (Recipient.update_only).
  *
@@ -146,9 +157,10 @@ store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *ent
  * addressees are on `route`, or `entry` itself if it has no notices. */
 Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
 /* Prepares a delayed or repeated delivery of a stored outbox item. Returns the recipients on `route` who still need it,
- * and sets *entry_p to the chat entry or notices to send. Returns NULL if no recipient is left, or on corruption. */
+ * and sets *entry_p to the chat entry or notices to send. Starts at part->first, and skips the parts that have nothing
+ * for this route. Returns NULL if no recipient is left, or on corruption. */
 const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem *item, size_t route,
-                                      Mesh__Entry **entry_p);
+                                      store_outbox_part *part, Mesh__Entry **entry_p);
 
 /* ---- outbox_route.c: queues and flow control ---- */
 
@@ -191,10 +203,10 @@ uint64_t *store_outbox_tenants_stop(store_outbox *ob, store_outbox_route *r, siz
 
 /* ---- outbox_send.c: deliveries ---- */
 
-/* Sends item `id` to the recipients in `share`, and tracks the delivery until it is acknowledged. The caller must have
- * taken a reference to the item with store_outbox_hold. */
+/* Sends a part of item `id` to the recipients in `share`, and tracks the delivery until it is acknowledged. The caller
+ * must have taken a reference to the item with store_outbox_hold. */
 void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_row *row, uint64_t id,
-                       Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out);
+                       store_outbox_part part, Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out);
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out);
 void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out);
 /* retries all rejected deliveries without further backoff */

@@ -365,7 +365,7 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 static mesh_err read_page(store_scan *scan, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__ReportPage *page)
 {
-    size_t bytes = 0;
+    size_t bytes = 0, elements = 0;
     size_t limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS);
     page->items = mesh_arena_alloc(arena, limit * sizeof *page->items);
     while (store_scan_next(scan)) {
@@ -381,6 +381,11 @@ static mesh_err read_page(store_scan *scan, mesh_arena *arena, const Mesh__Repor
         Mesh__ReportItem *row = store_row_unpack(value, &mesh__report_item__descriptor, arena);
         if (row == NULL) {
             return MESH_CORRUPT;
+        }
+        elements += 1 + mesh_wire_elements(row);
+        page->has_more = page->n_items > 0 && elements > STORE_PAGE_ELEMENTS;
+        if (page->has_more) {
+            return MESH_OK;
         }
         bytes += value.size;
         page->items[page->n_items++] = row;

@@ -261,7 +261,7 @@ mesh_err store_state_feed_page(store_fsm *fsm, mesh_arena *arena, const store_us
                                Mesh__StatePage *page)
 {
     store_key key;
-    size_t bytes = 0;
+    size_t bytes = 0, elements = 0;
     mesh_err err = MESH_OK;
     page->items = mesh_arena_alloc(arena, STORE_PAGE_ROWS * sizeof *page->items);
     store_key_change(&key, user->slot, user->id, after + 1);
@@ -278,7 +278,9 @@ mesh_err store_state_feed_page(store_fsm *fsm, mesh_arena *arena, const store_us
             break;
         }
         bytes += mesh_wire_size(row);
-        if (page->n_items == STORE_PAGE_ROWS || (page->n_items > 0 && bytes > STORE_PAGE_BYTES)) {
+        elements += 1 + mesh_wire_elements(row);
+        if (page->n_items == STORE_PAGE_ROWS ||
+            (page->n_items > 0 && (bytes > STORE_PAGE_BYTES || elements > STORE_PAGE_ELEMENTS))) {
             page->has_more = true;
             break;
         }

@@ -31,6 +31,12 @@ static size_t clamp(uint32_t limit, size_t fallback, size_t max)
     return mesh_min(limit == 0 ? fallback : limit, max);
 }
 
+void store_read_sanitize(Mesh__Entry *entry, mesh_arena *arena)
+{
+    mesh_content_repair(entry, arena);
+    entry->n_erased_users = 0;
+}
+
 size_t store_read_elements(const Mesh__Entry *entry)
 {
     /* Each protobuf submessage counts as one element. Add two: the entry itself, and the inbox item that contains
@@ -139,7 +145,7 @@ static mesh_err put_last_reply(store_fsm *fsm, mesh_arena *arena, const store_ch
     err = err == MESH_OK ? present(fsm, uncut, chat, member, reply) : err;
     err = err == MESH_OK && full ? keep_preview(fsm, arena, &reply) : err;
     if (err == MESH_OK) {
-        mesh_content_repair(reply, arena);
+        store_read_sanitize(reply, arena);
         summary->last_reply = reply;
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -176,7 +182,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
         put_last_reply(fsm, arena, chat, member, reply_seq, full, summary) != MESH_OK) {
         return MESH_CORRUPT;
     }
-    mesh_content_repair(summary->last, arena);
+    store_read_sanitize(summary->last, arena);
     /* Do not count deleted messages as unread. Only the chat's shard can subtract them, because the shards of a
      * channel's subscribers do not receive deletions. */
     if (!cleared && summary->last->count > seen) {
@@ -315,7 +321,7 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
             break;
         }
         store_entry_resolve_overdue(entry, fsm->read_ms);
-        mesh_content_repair(entry, arena);
+        store_read_sanitize(entry, arena);
         bytes += mesh_wire_size(entry);
         elements += store_read_elements(entry);
         if (page->n_entries > 0 && (bytes > STORE_PAGE_BYTES || elements > STORE_PAGE_ELEMENTS)) {

@@ -304,7 +304,7 @@ static mesh_err unpack(view *v, uint64_t seq, mesh_slice value, Mesh__Entry **en
     if (v->hides_subscribers) {
         store_privacy_redact(v->chat, v->user, entry);
     }
-    mesh_content_repair(entry, v->arena);
+    store_read_sanitize(entry, v->arena);
     return err;
 }
 

@@ -105,7 +105,7 @@ static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice v
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err; /* the streamed message has expired */
     }
-    mesh_content_repair(entry, m->arena);
+    store_read_sanitize(entry, m->arena);
     size_t bytes = mesh_wire_size(entry);
     size_t elements = store_read_elements(entry);
     *full = !fits(m, bytes, elements);
