@@ -99,7 +99,7 @@ Q := $(if $(filter 1,$(V)),,@)
 SILENT := $(findstring s,$(firstword -$(MAKEFLAGS)))
 show = $(Q)$(if $(Q),$(if $(SILENT),,printf '  %-6s %s\n' $(1) $@;))
 without_pie = $(filter-out -pie -no-pie,$(1))
-LINK = $(call show,LD) $(CC) $(LINK_FLAGS) -o $@ $^
+LINK = $(call show,LD) $(CC) $(LINK_FLAGS) -o $@ $(filter-out %.a,$^) $(filter %.a,$^)
 
 PROTOS := client mesh store
 PROTO_H := $(PROTOS:%=$(B)/proto/%.pb-c.h) $(B)/proto/client_descriptions.h
@@ -110,7 +110,8 @@ LIB_C := $(filter-out command/main.c $(RAFT_PROBE),$(call sources,mesh presence 
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
 UNIT := $(patsubst %.c,$(B)/%,$(call sources,tests/unit,test_*.c))
 FIXTURE_O := $(patsubst %.c,$(B)/%.o,$(call sources,tests/fixtures))
-SIM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/simulator/*.c))
+ROW_CHECK_O := $(B)/tests/simulator/row_check.o
+SIM_O := $(filter-out $(ROW_CHECK_O),$(patsubst %.c,$(B)/%.o,$(wildcard tests/simulator/*.c)))
 SIMULATION := $(patsubst tests/simulation/%.c,$(B)/tests/simulation/%,$(wildcard tests/simulation/test_*.c))
 RANDOM_T := $(B)/tests/random/random
 RANDOM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/random/*.c))
@@ -201,7 +202,12 @@ $(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $
 	$(LINK) -lcmocka $(LDLIBS)
 
 # Fails a store test that writes below the current feature level (tests/fixtures/store/level.h).
-$(B)/tests/unit/store/% $(B)/tests/unit/disk/%: private LDLIBS += -Wl,--wrap=store_fsm_apply,--undefined=__wrap_store_fsm_apply
+$(B)/tests/unit/store/% $(B)/tests/unit/disk/%: private LDLIBS += -Wl,--undefined=fixture_level
+
+# Decodes each row as it is written (tests/simulator/row_check.h).
+ROW_CHECKED := $(filter $(B)/tests/unit/store/% $(B)/tests/unit/disk/%,$(UNIT)) $(SIMULATION) $(RANDOM_T)
+$(ROW_CHECKED): $(ROW_CHECK_O)
+$(ROW_CHECKED): private LDLIBS += -Wl,--wrap=store_fsm_apply,--wrap=mesh_wire_pack,--wrap=mesh_wire_pack_to
 
 # This test counts allocations.
 $(B)/tests/simulation/test_costs: private LDLIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
