@@ -1,5 +1,5 @@
 // Checks the C sources against the tables in docs/internals/source-layout.md: the dependency order of folders, include
-// cycles, and which files may use each schema, third-party library and the system clock.
+// cycles, and which files may use each schema, third-party library, restricted call and the system clock.
 // Prints one line per problem, and exits with status 1 if there are any.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -21,16 +21,20 @@ const includes = [...sources].flatMap(([file, text]) =>
 );
 
 // Returns the tables of the source layout page whose first column has this heading. The result is indexed as
-// [table][row][cell]. Each cell is an array of the names that appear in backticks in that cell.
-function tables(heading) {
+// [table][row][cell].
+function textTables(heading) {
   const found = readFileSync(PAGE, 'utf8')
     .split('\n\n')
     .filter((block) => block.startsWith(`| ${heading} |`));
   if (found.length === 0) problems.push(`${PAGE}: the table "${heading}" is missing`);
-  const names = (cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name);
-  const cells = (row) => row.split('|').slice(1, -1).map(names);
+  const cells = (row) => row.split('|').slice(1, -1);
   return found.map((table) => table.trim().split('\n').slice(2).map(cells));
 }
+
+const names = (cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name);
+
+// Like textTables, but each cell is an array of the names that appear in backticks in that cell.
+const tables = (heading) => textTables(heading).map((table) => table.map((row) => row.map(names)));
 
 // In a glob, `*` matches within one path component and `**` matches across components.
 function matches(path, glob) {
@@ -101,6 +105,14 @@ function checkConfined(marker, globs) {
   }
 }
 
+// Matches whole identifiers, in which `*` stands for any characters.
+function checkRestricted(name, globs, reason) {
+  const pattern = new RegExp(`\\b${name.replace('*', '\\w*')}\\b`);
+  for (const [file, text] of sources) {
+    if (pattern.test(text) && !matchesAny(file, globs)) problems.push(`${file}: must not use ${name}. ${reason}`);
+  }
+}
+
 checkFolderOrder();
 checkCycles();
 for (const [[schema], globs] of tables('schema').flat())
@@ -108,6 +120,9 @@ for (const [[schema], globs] of tables('schema').flat())
 for (const [, [marker], globs] of tables('library').flat()) checkConfined(marker, globs);
 for (const marker of ['clock_gettime', 'gettimeofday', 'time(NULL)', 'zclock_'])
   checkConfined(marker, ['mesh/clock.c']);
+for (const [restricted, files, reason] of textTables('name').flat()) {
+  for (const name of names(restricted)) checkRestricted(name, names(files), reason.trim());
+}
 
 for (const problem of problems) console.error(problem);
 process.exitCode = problems.length > 0 ? 1 : 0; // process.exit() would drop output that is still queued for a pipe

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include "command/load/options.h"
@@ -17,6 +16,7 @@
 #include "mesh/file.h"
 #include "mesh/loop.h"
 #include "mesh/permission.h"
+#include "mesh/system.h"
 #include "mesh/text_file.h"
 
 #define RESULT_BYTES_MAX (64u * 1024 * 1024)
@@ -36,12 +36,10 @@ static bool read_key(const load_options *o, mesh_buf *key)
 
 static bool raise_file_limit(unsigned clients)
 {
-    struct rlimit files;
-    getrlimit(RLIMIT_NOFILE, &files);
-    files.rlim_cur = files.rlim_max;
-    if (setrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_max < (rlim_t)clients + SPARE_FILES) {
+    const uint64_t files = mesh_system_raise_file_limit(UINT64_MAX);
+    if (files < (uint64_t)clients + SPARE_FILES) {
         cmd_args_fail("the test needs %u connections, but the limit on open files is %llu; raise it, or use --part",
-                      clients, (unsigned long long)files.rlim_max);
+                      clients, (unsigned long long)files);
         return false;
     }
     return true;

@@ -188,6 +188,27 @@ const checks = [
     step: 'layout',
   },
   {
+    name: 'the check of forbidden calls',
+    targets: [...inEach(productFolders, 'planted_snapshot.c'), 'store/kv/kv_open.c'],
+    bug: () => '#define PLANTED leveldb_create_snapshot(NULL)\n',
+    report: '^FILE: must not use leveldb_create_snapshot\\. A snapshot can split a key',
+    step: 'layout',
+  },
+  {
+    name: 'the check of forbidden options',
+    targets: ['mesh/link/planted_heartbeat.c'],
+    bug: () => '#define PLANTED ZMQ_HEARTBEAT_IVL\n',
+    report: '^FILE: must not use ZMQ_HEARTBEAT_',
+    step: 'layout',
+  },
+  {
+    name: 'the check of confined calls',
+    targets: ['store/kv/kv_planted_write.c'],
+    bug: () => '#define PLANTED leveldb_write(NULL, NULL, NULL, NULL)\n',
+    report: '^FILE: must not use leveldb_write\\. After a failed write',
+    step: 'layout',
+  },
+  {
     name: 'the docs check of the index',
     targets: inEach(docsFolders, 'planted_unlisted.md'),
     bug: () => '# Planted\n',
