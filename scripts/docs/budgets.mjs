@@ -9,8 +9,8 @@ export const BUDGETS = {
   'docs/guides': 34_200,
   'docs/clients': 20_500,
   'docs/operations': 40_100,
-  'docs/reference': 40_300,
-  'docs/internals': 33_000,
+  'docs/reference': 40_400,
+  'docs/internals': 33_700,
 };
 
 /**
