@@ -196,14 +196,14 @@ const checks = [
   },
   {
     name: 'the check of forbidden options',
-    targets: ['mesh/link/planted_heartbeat.c'],
+    targets: inEach(['mesh/link'], 'planted_heartbeat.c'),
     bug: () => '#define PLANTED ZMQ_HEARTBEAT_IVL\n',
     report: '^FILE: must not use ZMQ_HEARTBEAT_',
     step: 'layout',
   },
   {
     name: 'the check of confined calls',
-    targets: ['store/kv/kv_planted_write.c'],
+    targets: inEach(['store/kv'], 'kv_planted_write.c'),
     bug: () => '#define PLANTED leveldb_write(NULL, NULL, NULL, NULL)\n',
     report: '^FILE: must not use leveldb_write\\. After a failed write',
     step: 'layout',

@@ -1,4 +1,5 @@
-/* Tests the period of the retention scan, and its metrics. */
+/* Tests the periods of the retention scan and the purge, and their metrics. */
+#include "store/core/core_state.h"
 #include "store/leader/retention_scan.h"
 #include "tests/fixtures/store/retention.h"
 
@@ -37,6 +38,42 @@ TEST(slow_retention_scan_is_reported_and_followed_by_the_next_at_once)
     assert_int_equal(scan_metric(r, "round"), 5400);
     fixture_sleep(r, 2000);
     assert_int_equal(scan_metric(r, "round"), 0);
+}
+
+/* Opens a backup's session, or keeps it open. */
+static void request_first_chunk(harness *r)
+{
+    Mesh__StateAsk ask = MESH__STATE_ASK__INIT;
+    ask.cluster = (char *)(uintptr_t)mesh_conf_str(r->conf, "cluster.name");
+    ask.chunk = 1;
+    MESH_MSG(msg, STATE_ASK, state_ask, &ask);
+    msg.corr = 1;
+    fixture_inject(r, FIXTURE_OPERATOR, &msg);
+}
+
+/* The purge covers only the text that was deleted before it started, however long a backup pauses it. */
+TEST(purge_that_a_backup_has_paused_counts_from_its_start)
+{
+    harness *r = fixture_ready();
+    const store_purge_state *purge = &r->core->purge;
+    r->core->forget_ms = MINUTE_MS;
+    sim_disk_purge_for_ever(r->disk);
+    while (!purge->merge_started) {
+        jump(r, 1000);
+    }
+    const mesh_ms started_at = r->now.mono;
+    for (int second = 0; second < 90; second++) {
+        request_first_chunk(r);
+        jump(r, 1000);
+    }
+    assert_int_equal(sim_disk_purges(r->disk), 0);
+    for (int second = 0; sim_disk_purges(r->disk) == 0; second++) {
+        assert_true(second < 20);
+        jump(r, 1000);
+    }
+    assert_int_equal(purge->tables_clean_at, started_at);
+    assert_true(store_purge_lag(purge, r->now.mono) > 90000);
+    fixture_destroy(r);
 }
 
 TEST(retention_scan_follows_its_setting)
