@@ -20,9 +20,10 @@ static const struct texts {
             "cold storage, disappearing messages, end-to-end encryption, streamed messages, and the other") },
     { STORE_GROUP_LEVEL_V1,
       TEXTS("1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0", "the deletion of unused files and cold segments, and the other") },
-    { STORE_GROUP_LEVEL_V1_1,
-      TEXTS("1.1.0, 1.2.0, 1.3.0 or 1.4.0", "thread-only replies, the search index, resumable uploads, and the other") },
-    { STORE_GROUP_LEVEL_V1_2, TEXTS("1.2.0, 1.3.0 or 1.4.0", "families of tenants, guests, search filters, and the other") },
+    { STORE_GROUP_LEVEL_V1_1, TEXTS("1.1.0, 1.2.0, 1.3.0 or 1.4.0",
+                                    "thread-only replies, the search index, resumable uploads, and the other") },
+    { STORE_GROUP_LEVEL_V1_2,
+      TEXTS("1.2.0, 1.3.0 or 1.4.0", "families of tenants, guests, search filters, and the other") },
     { STORE_GROUP_LEVEL_V1_3, TEXTS("1.3.0 or 1.4.0", "polls, the room directory, tenant plans, and the other") },
     { STORE_GROUP_LEVEL_V1_4, TEXTS("1.4.0", "the new") },
 };

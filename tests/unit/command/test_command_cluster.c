@@ -492,7 +492,8 @@ TEST(upgraded_cluster_awaits_finalize_and_is_healthy)
     world *w = world_at_level(STORE_GROUP_LEVEL_MIN, OPERATOR);
     assert_int_equal(cmd_view_level(w->view), STORE_GROUP_LEVEL_MIN);
     assert_true(cmd_view_awaits_finalize(w->view));
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 0.1.0, 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0 is"));
+    assert_non_null(
+        strstr(cmd_view_upgrade(w->view, out), "a downgrade to 0.1.0, 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0 is"));
     assert_non_null(strstr(out, "cold storage"));
     assert_int_equal(cmd_view_problems(w->view), 0);
     assert_non_null(strstr(text_of(w, cmd_view_text), "upgraded, not finalized"));
