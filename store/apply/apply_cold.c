@@ -154,7 +154,7 @@ static Mesh__Entry **unpack_entries(store_fsm *fsm, const Store__ColdBlock *bloc
 {
     Mesh__Entry **entries = mesh_arena_alloc(fsm->arena, block->n_entries * sizeof *entries);
     for (size_t i = 0; i < block->n_entries; i++) {
-        entries[i] = store_row_unpack(store_cold_block_entry(block, i), &mesh__entry__descriptor, fsm->arena);
+        entries[i] = store_fsm_unpack_logged(fsm, store_cold_block_entry(block, i), fsm->arena);
         if (entries[i] == NULL) {
             return NULL;
         }

@@ -124,7 +124,7 @@ static void put_row(store_fsm *fsm, const store_slot *s, const store_key *key, m
         references && !s->stale_copies && key->data[0] == STORE_TABLE_ENTRY ? store_key_numbered_id(key) : NULL;
     mesh_arena_reset(fsm->row_arena);
     bool inbox = references && key->data[0] == STORE_TABLE_INBOX;
-    const Mesh__Entry *entry = inbox ? store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena) : NULL;
+    const Mesh__Entry *entry = inbox ? store_fsm_unpack_logged(fsm, value, fsm->row_arena) : NULL;
     if (entry != NULL) {
         store_inbox_row_put(fsm, key, entry);
         return;
@@ -153,7 +153,7 @@ static void put_rows(store_fsm *fsm, store_slot *s, mesh_slice rows)
 static void update_copies(store_fsm *fsm, store_slot_change change, mesh_slice value)
 {
     mesh_arena_reset(fsm->row_arena);
-    const Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena);
+    const Mesh__Entry *entry = store_fsm_unpack_logged(fsm, value, fsm->row_arena);
     if (entry == NULL) {
         return;
     }

@@ -250,8 +250,8 @@ static mesh_err rewrite_ranges(store_kv *kv, const key_range *ranges, size_t n)
     return err;
 }
 
-/* Deletes the replaced files that a view or an iterator has pinned. Later views see only the new files, so the purge
- * does not wait for them. Errors: as rewrite_ranges. */
+/* Waits for the views that may pin replaced files, and then deletes those files. Later views see only the new files, so
+ * the purge does not wait for them. Errors: as rewrite_ranges. */
 static mesh_err delete_replaced_files(store_kv *kv)
 {
     pthread_mutex_lock(&kv->lock);

@@ -29,7 +29,8 @@
 #define STORE_TRANSFER_CHUNK (256u * 1024) /* row bytes per chunk; a larger row is sent alone */
 /* Hard limit on the total size of a chunk's rows. A chunk exceeds STORE_TRANSFER_CHUNK only if it holds a single large
  * row. Even the largest row, a chat entry, fits this limit, because it arrived in a request of at most STORE_MSG_MAX
- * bytes. A chunk of this size still fits in MESH_MSG_MAX. */
+ * bytes. A chunk of this size still fits in MESH_MSG_MAX. The exception is an outbox row with an extreme number of
+ * notices, which fails transfers until it is delivered. */
 #define STORE_TRANSFER_ROWS_MAX (1010u * 1024)
 #define STORE_TRANSFER_SESSIONS 2   /* concurrent sessions, one per receiver */
 #define STORE_TRANSFER_IDLE_MS 5000 /* idle timeout of a session */

@@ -170,12 +170,50 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     }
 }
 
+static bool lists_item(const Store__OutboxRow *row, const char *chat, uint64_t seq)
+{
+    for (size_t i = 0; i < row->n_items; i++) {
+        if (row->items[i]->seq == seq && strcmp(row->items[i]->chat, chat) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns true if every delivery of this chat entry has been confirmed. Returns false if that is unknown, because the
+ * outbox is too long to search or the chat's slot has brought deliveries from another shard. */
+static bool is_delivered(store_fsm *fsm, const store_chat *chat, uint64_t seq)
+{
+    for (size_t i = 0; i < fsm->entry.n_pending; i++) {
+        if (fsm->pending[i].entry->seq == seq && strcmp(fsm->pending[i].entry->chat, chat->id) == 0) {
+            return false;
+        }
+    }
+    store_key moved;
+    store_key_slot_rows(&moved, STORE_TABLE_MOVED_DELIVERY, chat->slot);
+    store_scan scan = store_scan_prefix(fsm->kv, &moved);
+    store_scan_next(&scan);
+    if (!store_fsm_close_scan(fsm, &scan)) {
+        return false;
+    }
+    scan = store_scan_table(fsm->kv, STORE_TABLE_OUTBOX);
+    for (size_t bytes = 0; store_scan_next(&scan) && bytes < STORE_ERASE_BYTES; bytes += scan.value.size) {
+        mesh_arena_reset(fsm->row_arena);
+        const Store__OutboxRow *row = store_scan_unpack(&scan, &store__outbox_row__descriptor, fsm->row_arena);
+        if (row == NULL || lists_item(row, chat->id, seq)) {
+            break;
+        }
+    }
+    return store_fsm_close_scan(fsm, &scan);
+}
+
 /* Tells the other shards to remove the user's name from their copies of the chat's entries. The copies can contain the
  * name even if the user has no message to delete. Returns false if the erasure budget (`left`) is used up.
  *
  * The function adds the user to `erased_users` in the last chat entry that the user received, and sends that entry
  * through the outbox again. This way no copy is missed: the outbox follows an inbox that moves to another shard, and an
- * inbox accepts the entry only after all earlier ones. */
+ * inbox accepts the entry only after all earlier ones. All imported authors share the chat's last entry, so a full list
+ * starts again once it has been delivered. */
 static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget *left)
 {
     Mesh__Entry *entry;
@@ -192,6 +230,13 @@ static bool announce(store_fsm *fsm, const store_chat *chat, char *user, budget 
     if (err != MESH_OK) {
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return true;
+    }
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_5 && entry->n_erased_users >= STORE_ERASE_ANNOUNCED) {
+        if (!is_delivered(fsm, chat, end)) {
+            left->texts = 0; /* limits the log entry to one such search */
+            return false;
+        }
+        entry->n_erased_users = 0;
     }
     char **users = mesh_arena_alloc(fsm->arena, (entry->n_erased_users + 1) * sizeof *users);
     size_t n = 0;

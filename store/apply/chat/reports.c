@@ -396,11 +396,25 @@ static mesh_err read_page(store_scan *scan, mesh_arena *arena, const Mesh__Repor
     return MESH_OK;
 }
 
+/* The copies of a message can have a list that only other stores need, and that can exceed the limits of a response. */
+static void omit_erased_users(Mesh__ReportItem *item)
+{
+    if (item->entry != NULL) {
+        item->entry->n_erased_users = 0;
+    }
+    for (size_t i = 0; i < item->n_complaints; i++) {
+        for (size_t k = 0; k < item->complaints[i]->n_versions; k++) {
+            item->complaints[i]->versions[k]->n_erased_users = 0;
+        }
+    }
+}
+
 mesh_err store_reports_fill_quotes(store_fsm *fsm, mesh_arena *arena, Mesh__ReportItem *const *items, size_t n)
 {
     mesh_err err = MESH_OK;
     for (size_t i = 0; i < n && err == MESH_OK; i++) {
         Mesh__Entry *entry = items[i]->entry;
+        omit_erased_users(items[i]);
         if (entry != NULL && entry->quote != NULL && !entry->quote->closed) {
             strip_quote(arena, entry);
             err = store_entry_resolve_fill(fsm, arena, STORE_ON_COLD_SKIP, entry);

@@ -37,7 +37,7 @@ size_t store_search_journal_bound(const Mesh__Msg *msg)
         return msg->change->op == MESH__CHANGE_OP__CHANGE_EDIT || msg->change->op == MESH__CHANGE_OP__CHANGE_DELETE
                    ? FILLED + CHANGED
                    : FILLED;
-    case MESH__MSG__BODY_STREAM_WRITE: /* the block of an open stream has no filter, and so no pack */
+    case MESH__MSG__BODY_STREAM_WRITE: /* a stream ends long before its block is old enough for a pack */
         return FILLED + 1;
     case MESH__MSG__BODY_DUE:
     case MESH__MSG__BODY_SEARCH_FILTER:

@@ -17,7 +17,7 @@
 /* Below level 15, a row lists all blocks, and release 1.4.0 cannot read more than this many. The leader therefore
  * limits the messages of a log entry. */
 #define STORE_SEARCH_JOURNAL_BLOCKS_V1_4 (MESH_WIRE_ELEMENTS / 2)
-/* Returns the most blocks that a valid message can fill or change, in any state of the rows. The exception is a
+/* Returns the most blocks that a valid message can fill or change, whatever precedes it. The exception is a
  * step of an erasure, which passes the limit by itself if each of its 32 deletions drops a full pack. */
 size_t store_search_journal_bound(const Mesh__Msg *msg);
 

@@ -11,6 +11,15 @@ void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessag
     return row;
 }
 
+Mesh__Entry *store_fsm_unpack_logged(const store_fsm *fsm, mesh_slice value, mesh_arena *arena)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_5) {
+        return store_row_unpack(value, &mesh__entry__descriptor, arena);
+    }
+    ProtobufCMessage *entry;
+    return mesh_wire_unpack(&mesh__entry__descriptor, value, arena, &entry) == MESH_OK ? (Mesh__Entry *)entry : NULL;
+}
+
 bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan)
 {
     fsm->error = store_scan_close(scan, MESH_OK) == MESH_OK ? fsm->error : MESH_CORRUPT;

@@ -259,6 +259,9 @@ typedef struct store_fsm {
 /* Returns the row as a message of type desc, or NULL if it is missing or unreadable. An unreadable row sets fsm->error.
  * To get the error as a result instead, use store_rows_read or store_rows_fill. */
 void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
+/* Like store_row_unpack, for a chat entry whose row a log entry carries. Below level 15, it has the limit on elements,
+ * because release 1.4.0 applies the log entry differently if it cannot decode the row. */
+Mesh__Entry *store_fsm_unpack_logged(const store_fsm *fsm, mesh_slice value, mesh_arena *arena);
 /* Closes the scan, and sets fsm->error if it failed. Returns true if no rows remain. */
 bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan);
 

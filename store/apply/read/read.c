@@ -109,6 +109,9 @@ static mesh_err put_metadata_entry(store_fsm *fsm, mesh_arena *arena, const stor
     }
     mesh_err err =
         store_entry_read_row(fsm, arena, chat->id, chat->metadata_seq, STORE_ON_COLD_FAIL, &summary->metadata_entry);
+    if (err == MESH_OK) {
+        store_read_sanitize(summary->metadata_entry, arena);
+    }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 

@@ -31,6 +31,7 @@
 #define STORE_ERASE_ROWS 1000                /* chat entries examined per log entry */
 #define STORE_ERASE_BYTES (4u * 1024 * 1024) /* bytes of chat entries examined per log entry */
 #define STORE_ERASE_TEXTS 32                 /* messages deleted per log entry */
+#define STORE_ERASE_ANNOUNCED 256            /* erased users that one chat entry lists, from level 15 on */
 /* Maximum old-format inbox rows (inbox_legacy.h) that one Raft log entry searches. Such rows can hold their own copy of
  * the user's messages. */
 #define STORE_ERASE_COPIES 20000

@@ -7,6 +7,7 @@
 #include "store/leader/search_indexer.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
+#include "tests/fixtures/store/outbox.h"
 #include "tests/fixtures/store/two_shards.h"
 
 static char *numbered(harness *r, const char *prefix, size_t number)
@@ -255,15 +256,24 @@ TEST(long_receipts_of_one_log_entry_reach_another_shard)
     pair_destroy(p);
 }
 
-/* Confirms deliveries until none is left. Returns their number of erased users, which must be "u0", "u1" and so on. */
-static size_t receive_erased_users(harness *r)
+/* Restarts the store, which then reads its outbox. Confirms each delivery, and returns the number of notices and erased
+ * users in them. The users must be "u0", "u1" and so on. */
+static size_t restart_and_receive(harness *r)
 {
+    fixture_run(r);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_clear_seen(r);
+    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
+    fixture_lease(r, FIXTURE_R1, 11, false);
+    fixture_run(r);
     size_t n = 0;
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *seen = r->seen[i].msg;
         if (seen->body_case != MESH__MSG__BODY_DELIVER) {
             continue;
         }
+        n += seen->deliver->entry->n_marks;
         for (size_t k = 0; k < seen->deliver->entry->n_erased_users; k++) {
             assert_string_equal(seen->deliver->entry->erased_users[k], fixture_qualify(r, numbered(r, "u", n++)));
         }
@@ -274,10 +284,44 @@ static size_t receive_erased_users(harness *r)
         fixture_inject(r, FIXTURE_R1, &msg);
         fixture_run(r);
     }
+    assert_int_equal(metric(r, STORE_M_OUTBOX_ITEMS), 0);
     return n;
 }
 
-/* The erasure of an imported author adds the author to the chat's last entry. */
+/* The first and the last parts have notices only for one shard, and those between them only for the other. */
+TEST(each_route_gets_its_notices_from_all_parts_of_an_item)
+{
+    enum { NOTICES = 900 };
+    static Mesh__Marks notices[NOTICES], *list[NOTICES];
+    static uint64_t missed[100];
+    post *p = post_new(false);
+    for (size_t i = 0; i < NOTICES; i++) {
+        list[i] = &notices[i];
+        mesh__marks__init(list[i]);
+        notices[i].to = fixture_qualify(p->r, i / (NOTICES / 3) == 1 ? p->here[0] : p->there[0]);
+        notices[i].others_missed = missed;
+        notices[i].n_others_missed = sizeof missed / sizeof *missed;
+    }
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.chat = notices[0].to;
+    entry.marks = list;
+    entry.n_marks = NOTICES;
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(&entry, &packed);
+    Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT, *items[] = { &item };
+    item.marks = (ProtobufCBinaryData){ packed.size, packed.data };
+    Store__OutboxRow row = STORE__OUTBOX_ROW__INIT;
+    row.items = items;
+    row.n_items = 1;
+    store_key key;
+    store_key_outbox(&key, 1);
+    write_row(p->r, &key, &row);
+    mesh_buf_fini(&packed);
+    assert_int_equal(restart_and_receive(p->r), NOTICES);
+    post_destroy(p);
+}
+
+/* Below level 15, the erasure of each imported author adds the author to the chat's last entry. */
 TEST(entry_with_many_erased_users_is_delivered_and_served)
 {
     enum { USERS = MESH_WIRE_ELEMENTS + 1000 };
@@ -293,15 +337,7 @@ TEST(entry_with_many_erased_users_is_delivered_and_served)
     entry->erased_users = users;
     entry->n_erased_users = USERS;
     write_row(r, &key, entry);
-    fixture_run(r);
-    fixture_close(r);
-    fixture_open(r);
-    fixture_clear_seen(r);
-    store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
-    fixture_lease(r, FIXTURE_R1, 11, false);
-    fixture_run(r);
-    assert_int_equal(receive_erased_users(r), USERS);
-    assert_int_equal(metric(r, STORE_M_OUTBOX_ITEMS), 0);
+    assert_int_equal(restart_and_receive(r), USERS);
     assert_string_equal(change_text(r, change_fetch(r, "bob", chat, 1)), "hi");
     fixture_destroy(r);
 }

@@ -1,5 +1,6 @@
 /* Tests that an erased user is removed from the copies of messages that other shards keep. */
 #include "store/apply/slot_rows.h"
+#include "store/apply/user/erase.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/copies.h"
 #include "tests/fixtures/store/presence.h"
@@ -32,6 +33,76 @@ TEST(name_of_an_erased_user_without_messages_leaves_the_copies)
         assert_int_equal(fixture_rows(c.there, "E"), 0);
         pair_destroy(c.p);
     }
+}
+
+static bool announces_erasure(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_DELIVER && msg->deliver->entry->n_erased_users > 0;
+}
+
+/* Returns true if the chat's shard has sent the user's erasure since position `from` of its messages. */
+static bool was_announced(const cast *c, size_t from, const char *user)
+{
+    for (size_t i = from; i < c->home->n_seen; i++) {
+        const Mesh__Msg *msg = c->home->seen[i].msg;
+        for (size_t k = 0; announces_erasure(msg) && k < msg->deliver->entry->n_erased_users; k++) {
+            if (strcmp(msg->deliver->entry->erased_users[k], user) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static size_t count_listed(const cast *c, uint64_t seq)
+{
+    store_key key;
+    store_fsm *fsm = c->home->core->fsm;
+    store_key_entry(&key, mesh_id_slot(fsm->hash_key, c->chat), c->chat, seq);
+    const Mesh__Entry *entry = store_row_load(fsm, &key, &mesh__entry__descriptor, c->home->arena);
+    return entry->n_erased_users;
+}
+
+/* Users who were removed together share the entry that announces their erasure, like all imported authors of a chat. */
+TEST(full_list_of_erased_users_starts_again_once_it_is_delivered)
+{
+    enum { USERS = STORE_ERASE_ANNOUNCED + 10 };
+    static char *users[USERS], names[USERS * 16];
+    cast c = cast_new(1, 1);
+    for (size_t i = 0, at = 0; i < USERS; i++) {
+        char like[16];
+        snprintf(like, sizeof like, "e%zu.", i);
+        const char *name = pair_name_on_shard(c.p, like, 0);
+        at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", i > 0 ? " " : "", name);
+        users[i] = fixture_qualify(c.home, name);
+    }
+    cast_done(&c, fixture_edit(c.home, c.ann, c.group, "in", MESH__EDIT_OP__EDIT_ADD, names));
+    cast_remove(&c, names);
+    for (size_t i = 0; i < USERS; i++) {
+        Mesh__Erase ask = MESH__ERASE__INIT;
+        ask.user = users[i];
+        MESH_MSG(msg, ERASE, erase, &ask);
+        msg.key = ask.user;
+        (void)fixture_post(c.home, FIXTURE_R1, &msg);
+    }
+    for (unsigned round = 0; round < 60; round++) { /* the router loses the announcements */
+        fixture_run(c.home);
+        for (const size_t end = c.home->n_seen; c.p->seen[0] < end; c.p->seen[0]++) {
+            if (!announces_erasure(c.home->seen[c.p->seen[0]].msg)) {
+                pair_route(c.p, 0, c.home->seen[c.p->seen[0]].msg);
+            }
+        }
+    }
+    assert_int_equal(count_listed(&c, 3), STORE_ERASE_ANNOUNCED);
+
+    const size_t lost = c.p->seen[0];
+    fixture_sleep(c.home, STORE_RESEND_MS);
+    pair_settle(c.p);
+    assert_int_equal(count_listed(&c, 3), USERS - STORE_ERASE_ANNOUNCED);
+    for (size_t i = 0; i < USERS; i++) {
+        assert_true(was_announced(&c, lost, users[i]));
+    }
+    pair_destroy(c.p);
 }
 
 /* A shard deletes its copy of a message once no inbox references the copy, but the bytes can remain in a database file.
