@@ -60,20 +60,22 @@ function isSigned({ headers }, body) {
   return Math.abs(Date.now() / 1000 - time) < 300 && signatures.some(isValid);
 }
 
-// The last processed seq of each chat, used to skip duplicate events.
+// The last processed seq of each chat, used to skip duplicate events. Tenants can share a chat ID, and a restore reuses
+// seq values in a new era, so the key has all three.
 // A real backend stores it in its database, together with the effects of the event.
 const last = new Map();
 let mailed;
 const mail = new Promise((done) => (mailed = done));
 
-function handleEvents({ chat, name, members, events }) {
+function handleEvents({ tenant, chat, era, name, members, events }) {
+  const key = `${tenant} ${chat} ${era}`;
   const nameOf = (user) => members.find((member) => member.user === user)?.name ?? user;
   for (const event of events) {
     if (event.type === 'undelivered') {
       console.log(`mail to ${nameOf(event.user)}: new message in ${name}: ${event.quote.body}`);
       if (event.user === 'bob') mailed();
-    } else if (event.type === 'message' && event.seq > (last.get(chat) ?? 0)) {
-      last.set(chat, event.seq);
+    } else if (event.type === 'message' && event.seq > (last.get(key) ?? 0)) {
+      last.set(key, event.seq);
       console.log(`${event.sender_name ?? nameOf(event.sender)}: ${event.body ?? event.kind}`);
     }
   }

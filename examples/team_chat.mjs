@@ -29,15 +29,17 @@ export async function joinRoom(user, workspace, chat) {
 
 // ---- A mentions view ----
 
-const mentioned = new Map(); // `${chat} ${seq}` -> { chat, seq, users }; a table in your database
+// A table in your database. The key has no era: after a restore, the message that reuses a seq replaces the lost one.
+const mentioned = new Map(); // `${tenant} ${chat} ${seq}` -> { tenant, chat, seq, users }
 
 // Takes the result of verifyWebhook. Repeating an event is harmless.
-export function indexMentions({ chat, events }) {
+export function indexMentions({ tenant, chat, events }) {
   for (const { kind, seq: own, refSeq, mentions } of events) {
     if (!['text', 'edited', 'deleted'].includes(kind)) continue;
     const seq = refSeq ?? own; // a change, and the end of a stream, refer to their message
-    if (mentions) mentioned.set(`${chat} ${seq}`, { chat, seq, users: mentions });
-    else mentioned.delete(`${chat} ${seq}`);
+    const key = `${tenant} ${chat} ${seq}`;
+    if (mentions) mentioned.set(key, { tenant, chat, seq, users: mentions });
+    else mentioned.delete(key);
   }
 }
 
@@ -51,8 +53,9 @@ async function load(user, { chat, seq, messageId }) {
   }
 }
 
-export async function mentionsOf(user) {
-  const newest = [...mentioned.values()].filter(({ users }) => users.includes(user)).slice(-20);
+// `tenant` is that of the API key.
+export async function mentionsOf(user, tenant = 'default') {
+  const newest = [...mentioned.values()].filter((row) => row.tenant === tenant && row.users.includes(user)).slice(-20);
   const messages = await Promise.all(newest.reverse().map((reference) => load(user, reference)));
   return messages.filter((message) => message?.mentions?.includes(user));
 }

@@ -218,7 +218,8 @@ uint64_t parley_join(parley *p, const char *chat, const char *invite);
 uint64_t parley_leave(parley *p, const char *chat);
 /* Delivers the channel's entries after seq `after` as chat events, once and in order, also across reconnects. Pass 0 to
  * start with the next post. parley_cursor does not cover these events, so save the last `seq` to resume after a
- * restart. This function and parley_typing together subscribe to at most 8 chats; a ninth replaces the oldest. */
+ * restart. It is valid only in its tenant, and until the server is restored from a backup. This function and
+ * parley_typing together subscribe to at most 8 chats; a ninth replaces the oldest. */
 uint64_t parley_follow(parley *p, const char *chat, uint64_t after);
 uint64_t parley_unfollow(parley *p, const char *chat);
 uint64_t parley_unread(parley *p, const char *chat); /* yields a PARLEY_CHAT with the exact unread count */

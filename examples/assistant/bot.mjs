@@ -79,7 +79,7 @@ export class Bot {
     const pieces = this.#answer(turnsOf(history), stop.signal);
     const message = {
       chat,
-      clientMsgId: `re-${question.seq}`,
+      clientMsgId: `re-${question.messageId}`,
       contentType: 'text/markdown',
       metadata: { question: question.seq },
     };

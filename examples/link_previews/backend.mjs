@@ -22,7 +22,7 @@ const isPlainText = ({ kind, contentType, imported, deleted }) =>
 
 // The message can change while the page loads. A patch leaves its other keys alone. If the link has changed meanwhile,
 // the event for this edit has the current text, and so corrects the preview.
-async function updatePreview(chat, event) {
+async function updatePreview(tenant, chat, event) {
   const old = event.metadata?.link_preview;
   const link = firstLink(event.body ?? '');
   if (link === old?.url) return; // also skips the event for this program's own edit
@@ -35,14 +35,16 @@ async function updatePreview(chat, event) {
     metadataOnly: true,
     metadataPatch: { link_preview: preview ?? null },
   };
-  await backend.call('message.edit', { ...edit, as: event.sender, clientMsgId: `preview-${event.seq}` });
+  // This fails unless the key covers the event's tenant. The key's own tenant may have another chat with this ID.
+  const clientMsgId = `preview-${event.messageId}`;
+  await backend.tenant(tenant).call('message.edit', { ...edit, as: event.sender, clientMsgId });
 }
 
-function handleEvents({ chat, events }) {
+function handleEvents({ tenant, chat, events }) {
   for (const event of events.filter(isPlainText)) {
     if (running >= RUNNING_MAX) return;
     running++;
-    updatePreview(chat, event)
+    updatePreview(tenant, chat, event)
       .catch((error) => console.error(error.message))
       .finally(() => running--);
   }

@@ -69,15 +69,15 @@ export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSe
   }
 
   // A webhook can be delivered twice. clientMsgId is an idempotency key, which prevents a second reply.
-  const assist = (chat, seq) =>
-    parley.stream({ chat, asName: 'Assistant', clientMsgId: `reply-${seq}` }, answer(orders.get(chat)), {
+  const assist = (chat, messageId) =>
+    parley.stream({ chat, asName: 'Assistant', clientMsgId: `reply-${messageId}` }, answer(orders.get(chat)), {
       restart: true,
     });
 
   function webhook({ chat, before, events = [] }) {
     if (before) return /(\d\D?){8}/.test(before.body ?? '') ? { refuse: 'Phone numbers are not allowed.' } : {};
-    for (const { seq, body } of events) {
-      if (body === '/status' && orders.has(chat)) assist(chat, seq).catch(console.error);
+    for (const { messageId, body } of events) {
+      if (body === '/status' && orders.has(chat)) assist(chat, messageId).catch(console.error);
     }
     return {};
   }

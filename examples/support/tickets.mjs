@@ -5,9 +5,9 @@ import { EventEmitter } from 'node:events';
 /** @typedef {{status?: 'waiting' | 'open' | 'closed', agent?: string | null, closedAt?: number}} State */
 /**
  * A row of the queue. `seq`, `preview` and `tsMs` describe the visitor's last message, and `version`
- * changes with every webhook.
+ * changes with every webhook. A restore reuses `seq` values in a new `era`.
  * @typedef {State & {chat: string, notes: string, name?: string, seq: number, preview?: string, tsMs?: number,
- *   version?: number}} Ticket
+ *   version?: number, era?: string}} Ticket
  */
 
 const TRANSCRIPT_MAX = 100;
@@ -22,7 +22,7 @@ const notesOf = (/** @type {string} */ chat) => `notes-${chat}`;
 
 /** Emits `change` when the queue has changed. */
 export class Tickets extends EventEmitter {
-  /** @type {Map<string, Ticket>} By chat ID. A real desk keeps this table in its database. */
+  /** @type {Map<string, Ticket>} By chat ID, for the webhook's one tenant. A real desk keeps this in its database. */
   queue = new Map();
   #parley;
 
@@ -104,9 +104,10 @@ export class Tickets extends EventEmitter {
    */
   async receive(payload) {
     if (!('events' in payload)) return; // a moderation request
-    const { chat, metadata, events } = payload;
+    const { chat, era, metadata, events } = payload;
     const ticket = this.queue.get(chat);
     if (!ticket) return;
+    if (era !== ticket.era) Object.assign(ticket, { era, seq: 0 });
     Object.assign(ticket, { agent: null }, metadata, { version: (ticket.version ?? 0) + 1 });
     for (const event of events) {
       const isQuestion = event.type === 'message' && event.kind === 'text' && ticketOf(event.sender) === chat;

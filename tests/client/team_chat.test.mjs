@@ -113,6 +113,17 @@ test('the mentions view follows edits and deletions', async () => {
   assert.deepEqual(await guide.mentionsOf(ann.id), []);
 });
 
+test('the mentions view ignores a chat with the same ID in another tenant', async () => {
+  const [chat, ann, bob] = await room(2);
+  const { seq } = await ann.call('send', { chat, body: 'ours', mentions: [bob.id] });
+  const view = async () => bodies(await guide.mentionsOf(bob.id));
+  await becomes(view, ['ours']);
+  for (const mentions of [undefined, [bob.id]]) {
+    guide.indexMentions({ tenant: 'open', chat, events: [{ kind: 'text', seq, mentions }] });
+    assert.deepEqual(await view(), ['ours']);
+  }
+});
+
 test('@here mentions the members who are online', async (t) => {
   const [chat, ann, bob] = await room(3);
   const outsider = person();

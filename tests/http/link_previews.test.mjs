@@ -7,6 +7,7 @@ import { appendFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { test } from 'node:test';
 import { freePort, run, until } from '../lib/cluster.mjs';
+import { caller } from '../lib/level10.mjs';
 import { startServer } from '../lib/server.mjs';
 
 execFileSync('scripts/npm-install.sh', ['examples/link_previews']);
@@ -60,21 +61,46 @@ test('a page is read with its own charset, entities and unquoted attributes', as
   assert.deepEqual(await fetchPreview(url, ['127.0.0.1']), { url, title: 'Café — 5 €', description: 'Crème' });
 });
 
-test('the backend adds, replaces and removes a preview, and keeps other metadata', async (t) => {
-  let isPaid = false;
-  const site = await startSite(t, '127.0.0.1', () => until('the order is paid', () => isPaid));
-  const server = await startServer({ settings: { PUSH_ALLOW: '127.0.0.0/8' } });
+/** Starts a server with a webhook for all tenants, and the backend with a key for the tenant `default`. */
+async function startBackend(t) {
+  const server = await startServer({ settings: { PUSH_ALLOW: '127.0.0.0/8', CLUSTER_TENANTS: 'default other' } });
   t.after(() => server.stop());
   const port = await freePort(0);
   writeFileSync(`${server.data}/hook.key`, randomBytes(32).toString('base64'), { mode: 0o600 });
-  writeFileSync(`${server.data}/previews.key`, server.command('key', 'make', 'previews', '--rights', 'send,as'));
+  const key = server.command('key', 'make', 'previews', '--rights', 'send,as', '--tenant', 'default');
+  writeFileSync(`${server.data}/previews.key`, key);
   const hook = [`url = "http://127.0.0.1:${port}"`, 'secret_file = hook.key', 'events = "message changed"'];
   appendFileSync(`${server.data}/cluster.conf`, `hook\n    previews\n        ${hook.join('\n        ')}\n`);
   const args = ['examples/link_previews/backend.mjs', server.url, server.data, port, '127.0.0.1'];
-  const backend = run(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const backend = run(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  let errors = '';
+  backend.stderr.setEncoding('utf8').on('data', (text) => (errors += text));
   t.after(() => backend.kill());
   await Promise.all([once(backend.stdout, 'data'), server.restart()]);
+  return { server, errors: () => errors };
+}
 
+test("another tenant's edit adds no preview to the message with the same chat ID and seq", async (t) => {
+  const site = await startSite(t);
+  const { server, errors } = await startBackend(t);
+  const annIn = (tenant) => caller(server, server.token('ann', { tenant }));
+  const chat = 'general';
+  for (const tenant of ['default', 'other']) {
+    const key = server.command('key', 'make', tenant, '--rights', 'manage', '--tenant', tenant);
+    await caller(server, key)('chat.create', { chat, name: 'General', members: ['ann'] });
+    await annIn(tenant)('send', { chat, body: 'No link' });
+  }
+  await annIn('other')('message.edit', { chat, seq: 2, body: site.url });
+  const lastSeq = async () => (await annIn('default')('history', { chat })).last_seq;
+  await until('the backend has handled the edit', async () => errors() || (await lastSeq()) > 2);
+  assert.equal(await lastSeq(), 2);
+  assert.match(errors(), /not for the tenant other/);
+});
+
+test('the backend adds, replaces and removes a preview, and keeps other metadata', async (t) => {
+  let isPaid = false;
+  const site = await startSite(t, '127.0.0.1', () => until('the order is paid', () => isPaid));
+  const { server } = await startBackend(t);
   const call = async (type, fields) => (await server.call(server.token('ann'), type, fields)).frame;
   const write = (type, fields) => call(type, { ...fields, client_msg_id: randomUUID() });
   const { chat, seq } = await write('send', { to: 'bob', body: `See ${site.url}/a.`, metadata: { order: 'pending' } });
