@@ -26,6 +26,18 @@ def test_only_the_oldest_message_that_waits_for_its_key_is_dropped(tmp_path, mon
         assert state.placeholders() == [{"chat": "g:1", "seq": 2, "undecryptable": "no_key"}]
 
 
+def test_dropping_a_lost_message_keeps_the_one_that_reuses_its_seq(tmp_path, monkeypatch):
+    monkeypatch.setattr(_state, "WAITING_MAX", 1)
+    with contextlib.closing(_state.State(tmp_path / "state.db")) as state:
+        with state.transaction():
+            for seq, era in ((7, "old"), (6, "new"), (7, "new")):
+                state.add({"chat": "g:1", "seq": seq, "era": era})
+        for _ in range(2):
+            state.postpone(state.first_ready()[0], "no_key")
+        assert [one["seq"] for one in state.placeholders()] == [6]
+        assert state.first_ready()[1] == {"chat": "g:1", "seq": 7, "era": "new"}
+
+
 @pytest.mark.parametrize(("options", "expected"), [({}, False), ({"keep_sessions": True}, True)])
 def test_sessions_are_kept_only_with_the_option(tmp_path, monkeypatch, options, expected):
     library = mock.AsyncMock()

@@ -80,8 +80,9 @@ class State:
         with self._db:
             self._db.execute("UPDATE messages SET reason = ? WHERE id = ?", (reason, id))
             dropped = self.placeholders()[:-WAITING_MAX]
-            for message in dropped:
-                self.discard(message["chat"], message["seq"])
+            # By row, because a later message can have the same seq after a restore.
+            oldest = "SELECT id FROM messages WHERE reason IS NOT NULL ORDER BY id LIMIT ?"
+            self._db.execute(f"DELETE FROM messages WHERE id IN ({oldest})", (len(dropped),))
         return dropped
 
     def placeholders(self) -> list[Fields]:
