@@ -1,7 +1,7 @@
 // Code that compiles with the types of an earlier release, and must keep compiling. types.test.mjs checks it.
 import type { Client, ErrorName, Message, NewMessage, Sent } from '../../web/client/index.js';
 import type { Backend, ItemOf, ListType, Webhooks } from '../../web/client/server/index.js';
-import type { ActionId, Feature } from '../../web/client/ui/index.js';
+import type { ActionId, Feature, OptionalActionId, OptionalFeature } from '../../web/client/ui/index.js';
 
 export function sendUntyped(client: Client, parsed: unknown, form: Record<string, string>) {
   client.send(parsed as object);
@@ -77,3 +77,9 @@ type OldErrorName =
   | 'unavailable'
   | 'disk_full';
 export const errorTexts = (table: Record<OldErrorName, string>): Record<ErrorName, string> => table;
+
+// The same for release 1.4.0.
+type OldOptionalFeature = 'clear-chat' | 'delete-group' | 'directory' | 'mark-read' | 'polls' | 'profiles';
+export const optionalFeatures = (table: Record<OldOptionalFeature, boolean>): Record<OptionalFeature, boolean> => table;
+export const optionalLabels = (table: Record<'clear-chat' | 'profile', string>): Record<OptionalActionId, string> =>
+  table;
