@@ -107,9 +107,9 @@ for (const [release] of releasesWith('threads')) {
 }
 
 /** Unpacks the app of a family's tenant, and starts its server. `launch` starts the app with a tenant's token. */
-async function openTenantApp(t, release, sdk) {
+async function openTenantApp(t, release, sdk, name = 'tenant') {
   const command = await DRIVERS[sdk]();
-  const { file, ...saved } = unpackApp(release, `${sdk}-tenant`);
+  const { file, ...saved } = unpackApp(release, `${sdk}-${name}`);
   const server = await startSavedServer(release, { settings: { MEDIA_FREE_MIN_MIB: 1 } });
   t.after(() => server.stop());
   function launch(tenant) {
@@ -163,6 +163,36 @@ for (const [release] of releasesWith('tenants')) {
       await app.close();
       assert.equal((await saved.annIn(other)('history', { chat })).last_seq, 1, 'the other tenant has a message');
       await assertContinuesInTenant(saved);
+    });
+  }
+}
+
+for (const [release] of releasesWith('polls')) {
+  for (const sdk of Object.keys(DRIVERS)) {
+    test(`the ${sdk} SDK keeps the tenant, the cleared chat, the polls and the vote of ${release}`, async (t) => {
+      const { server, launch, annIn, tenant, other, chat, cleared } = await openTenantApp(t, release, sdk, 'polls');
+      const stranger = launch(other);
+      await stranger.shows({ connection: 'closed' });
+      await assert.rejects(stranger.call('history', { chat }), /wrong_user/);
+      await stranger.close();
+
+      // While the server is down, only the files can supply the state.
+      await server.kill('SIGTERM');
+      const app = launch(tenant);
+      await app.call('open', { chat: cleared });
+      await app.shows({ chats: [{ chat }, { chat: cleared, cleared: true, last: null }], messages: [] });
+      await app.call('open', { chat });
+      const voted = { poll: { options: 2, choices: 1 }, reactions: [{ reaction: '2️⃣', count: 1, mine: true }] };
+      await app.shows({ messages: [{ kind: 'created' }, voted], pending: [{}], changes: [{}, {}] });
+
+      await server.start();
+      await app.call('network_changed', {});
+      const unsent = { options: 3, choices: 2 };
+      await app.shows({ messages: [{ kind: 'created' }, voted, { poll: unsent }], pending: [], changes: [] });
+      const polls = (await annIn(tenant)('history', { chat })).messages.filter(({ poll }) => poll);
+      assert.deepEqual([polls[0].reactions, polls[1].poll], [voted.reactions, unsent]);
+      await app.call('open', { chat: cleared });
+      await app.shows({ messages: bodies('missed'), has_more: false });
     });
   }
 }

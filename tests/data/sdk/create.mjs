@@ -143,12 +143,48 @@ async function createTenantFile(sdk, key, push) {
   await server.start();
 }
 
+/**
+ * Clears a chat, votes in a poll, and queues a change of that vote and a second poll. The app has no push registration,
+ * so only the storage's own record names its tenant.
+ * @param {string} sdk @param {string} key The family's API key.
+ */
+async function createPollFile(sdk, key) {
+  const [tenant, other] = [`org-${sdk}-polls`, `org-${sdk}-other`];
+  const backend = (type, fields) => caller(server, key)(type, { tenant, ...fields });
+  const [cleared, chat] = ['cleared', 'general'];
+  for (const id of [cleared, chat]) await backend('chat.create', { chat: id, name: id, members: ['ann'] });
+  await backend('send', { chat: cleared, body: 'cleared' });
+  const app = new LiveDriver(await oldDriver(commit, sdk), inTenant(server, tenant), 'ann');
+  app.start();
+  await app.shows({ live: true, chats: [{ chat: cleared }, { chat }] });
+  await app.call('open', { chat: cleared });
+  await app.shows({ messages: [{ kind: 'created' }, { body: 'cleared' }] });
+  await app.call('clear_chat', { chat: cleared });
+  await app.shows({ messages: [] });
+
+  await app.call('open', { chat });
+  const { seq } = await app.call('send', { chat, body: 'Lunch?\n1️⃣ Pizza\n2️⃣ Sushi', poll: { options: 2 } });
+  await app.call('react', { chat, seq, reaction: '1️⃣' });
+  await app.shows({ changes: [], messages: [{ kind: 'created' }, { reactions: [{ reaction: '1️⃣', mine: true }] }] });
+  await server.kill('SIGTERM');
+  app.begin('react', { chat, seq, reaction: '1️⃣', off: true });
+  app.begin('react', { chat, seq, reaction: '2️⃣' });
+  app.begin('send', { chat, body: 'Drinks?\n1️⃣ Tea\n2️⃣ Milk\n3️⃣ Water', poll: { options: 3, choices: 2 } });
+  await app.shows({ pending: [{}], changes: [{}, {}] });
+  await app.call('cancel', { client_msg_id: 'none' }); // its result waits for the earlier writes
+  await app.kill();
+  saveApp(app, `${sdk}-polls`, { chat, cleared, tenant, other });
+  await server.start();
+  await backend('send', { chat: cleared, body: 'missed' });
+}
+
 async function createTenantFiles() {
   const key = addFamily(server.data);
   const gateway = await Gateway.open(() => ({}));
   const push = Object.entries(environment(apns(gateway))).filter(([name]) => name.startsWith('PARLEY_PUSH_'));
   for (const sdk of Object.keys(DRIVERS)) await createTenantFile(sdk, key, Object.fromEntries(push));
   gateway.close();
+  if (hasSdk(release, 'polls')) for (const sdk of Object.keys(DRIVERS)) await createPollFile(sdk, key);
 }
 
 /** @param {string} sdk @param {Awaited<ReturnType<typeof indexedClient>>} peer */

@@ -12,11 +12,12 @@ export const RELEASES = {
   '1.1.0': '42396cbea75ff532e03a79ffe12427dbbd644f12',
   '1.2.0': '5a4a47592eb0c432040aeed3dfdb4fb866687f5a',
   '1.3.0': '3441083fcb7022c6699a64b2bdd55d21b07fcdb9',
+  '1.4.0': '5ab93400911bd73f79bd83f0908e764eb46b51e8',
 };
 
 // `backend` stands for the tests of backends.mjs, which need the Python SDK and the requests of 1.1.0. `threads` also
 // stands for resumable uploads, and `keys` for encryption in the phone SDKs. `drafts` and `bot` give the first release
-// whose folder has drafts and the Python bot's keys.
+// whose folder has drafts and the Python bot's keys. `polls` also stands for cleared chats and the stored tenant.
 const ADDED_IN = {
   swift: '1.1.0',
   offline: '1.1.0',
@@ -27,6 +28,7 @@ const ADDED_IN = {
   tenants: '1.3.0',
   drafts: '1.3.0',
   bot: '1.3.0',
+  polls: '1.4.0',
 };
 
 /** @param {string} release @param {string} sdk */
