@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client } from '../../web/client/node.js';
-import { logIn, logOut } from './lib/app.mjs';
+import { logIn, logOut, tapSettled } from './lib/app.mjs';
 import { message } from './lib/conversations.mjs';
-import { ACME, RELEASES, seeOldChat, startUpdated } from './lib/releases.mjs';
+import { filesWith, storedFiles } from './lib/media.mjs';
+import { ACME, RELEASES, SINCE_1_4, seeOldChat, startUpdated } from './lib/releases.mjs';
 
 async function assertDelivered(t, { server, phone, chat }) {
   await phone.see(message('Missed'));
@@ -44,19 +45,52 @@ for (const release of RELEASES) {
     await assertDelivered(t, { ...set, phone });
     assert.deepEqual((await server.call(server.token('ann'), 'chats', {})).frame.chats ?? [], []);
   });
+
+  test(`the data of ${release} stays with its tenant if the secure store loses the login`, async (t) => {
+    const set = await startUpdated(t, release, 'plain');
+    const { server } = set;
+    await set.phone.see({ testID: 'chat-bob' });
+    set.phone.secrets.delete('login');
+    const phone = await set.phone.restart({ isOnline: true });
+    await logIn(phone, server, server.token('ann'));
+    await phone.see('No chats yet.');
+    await logOut(phone);
+
+    await logIn(phone, server, server.token('ann', ACME));
+    await seeOldChat(phone, 'bob');
+    await assertDelivered(t, { ...set, phone });
+  });
 }
 
-test('the data stays with its tenant if the secure store loses the login', async (t) => {
-  const set = await startUpdated(t, RELEASES.at(-1), 'plain');
-  const { server } = set;
-  await set.phone.see({ testID: 'chat-bob' });
-  set.phone.secrets.delete('login');
-  const phone = await set.phone.restart({ isOnline: true });
-  await logIn(phone, server, server.token('ann'));
-  await phone.see('No chats yet.');
-  await logOut(phone);
+for (const release of SINCE_1_4) {
+  test(`the app sends the file that ${release} has left on the disk, and removes it from the outbox`, async (t) => {
+    const set = await startUpdated(t, release, 'plain');
+    const { phone } = set;
+    await seeOldChat(phone, 'bob');
+    const outbox = storedFiles(phone, 'outbox');
+    assert.equal(outbox.length, 1);
+    assert.deepEqual(filesWith(phone, 'The notes'), outbox, 'no other file has the content');
+    assert.deepEqual(filesWith(phone, btoa('The notes')), [], 'the database has no copy');
+    await phone.setOnline(true);
+    await assertDelivered(t, set);
+    await phone.until('the outbox has no file', () => storedFiles(phone, 'outbox').length === 0);
+  });
 
-  await logIn(phone, server, server.token('ann', ACME));
-  await seeOldChat(phone, 'bob');
-  await assertDelivered(t, { ...set, phone });
-});
+  test(`the app keeps the cleared chat of ${release}, and sends its vote`, async (t) => {
+    const { server, phone, pollChat } = await startUpdated(t, release, 'plain');
+    await phone.see({ testID: 'chat-dan' });
+    assert.equal(phone.find({ testID: 'chat-cat' }), undefined);
+    await tapSettled(phone, { testID: 'chat-dan' });
+    assert.ok((await phone.see({ role: 'checkbox', label: /^Soup, 1 vote/ })).state.checked);
+
+    await phone.setOnline(true);
+    const call = async (user, type, fields) => (await server.call(server.token(user, ACME), type, fields)).frame;
+    const votes = async () => (await call('dan', 'history', { chat: pollChat })).messages[0].reactions;
+    assert.deepEqual(await phone.until('the server has the vote', votes), [{ reaction: '2️⃣', count: 1 }]);
+    await call('cat', 'send', { to: 'ann', client_msg_id: 'later', body: 'Later' });
+    await phone.pressBack();
+    await tapSettled(phone, { testID: 'chat-cat' });
+    await phone.see(message('Later'));
+    assert.equal(phone.find(message('Cleared')), undefined);
+  });
+}

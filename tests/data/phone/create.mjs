@@ -56,14 +56,41 @@ function save(phone, name, record) {
   writeFileSync(`${folder}/${name}.json`, `${JSON.stringify({ secrets, ...record })}\n`);
 }
 
+/** Receives two chats and clears one. Then votes in the other's poll in flight mode. Returns the poll's chat. */
+async function clearAndVote(phone) {
+  const send = async (user, fields) =>
+    (await server.call(tokenOf(user), 'send', { to: 'ann', client_msg_id: user, ...fields })).frame;
+  const { chat, seq } = await send('cat', { body: 'Cleared' });
+  await tapSettled(phone, { testID: 'chat-cat' });
+  await phone.see(message('Cleared'));
+  await phone.pressBack();
+  await server.call(tokenOf('ann'), 'chat.clear', { chat, seq });
+  await phone.gone({ testID: 'chat-cat' });
+
+  const poll = await send('dan', { body: 'Lunch?\n1️⃣ Pizza\n2️⃣ Soup', poll: { options: 2 } });
+  await tapSettled(phone, { testID: 'chat-dan' });
+  await phone.see({ role: 'checkbox', label: /^Soup/ });
+  await phone.setOnline(false);
+  await tapSettled(phone, { role: 'checkbox', label: /^Soup/ });
+  await phone.see({ role: 'checkbox', label: /^Soup, 1 vote/ });
+  await phone.pressBack();
+  return poll.chat;
+}
+
 async function createPlain() {
   const phone = await startApp('ann');
   const send = (body) => server.call(tokenOf('bob'), 'send', { to: 'ann', body, client_msg_id: body });
   const { chat } = (await send('Cached')).frame;
   await tapSettled(phone, { testID: 'chat-bob' });
   await phone.see(message('Cached'));
+  let pollChat;
+  if (release !== '1.3.0') {
+    await phone.pressBack();
+    pollChat = await clearAndVote(phone);
+    await tapSettled(phone, { testID: 'chat-bob' });
+  }
   await writeOffline(phone);
-  save(phone, 'plain', { chat });
+  save(phone, 'plain', { chat, pollChat });
   await send('Missed');
 }
 

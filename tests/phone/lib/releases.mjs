@@ -7,7 +7,9 @@ import { tapSettled } from './app.mjs';
 import { INPUT, message } from './conversations.mjs';
 import { startPhone } from './phone.mjs';
 
-export const RELEASES = ['1.3.0'];
+export const RELEASES = ['1.3.0', '1.4.0'];
+/** The releases whose set has an unsent file on the disk, a poll and a cleared chat. */
+export const SINCE_1_4 = RELEASES.slice(RELEASES.indexOf('1.4.0'));
 export const ACME = { tenant: 'acme' };
 
 function unpack(release, name) {
@@ -23,6 +25,7 @@ export async function startUpdated(t, release, name, { isExpired, ...options } =
   t.after(() => server.stop());
   const { secrets, ...record } = JSON.parse(readFileSync(`tests/data/phone/${release}/${name}.json`, 'utf8'));
   const login = { ...JSON.parse(secrets.login), url: server.url };
+  if (secrets.owner) secrets.owner = JSON.stringify({ ...JSON.parse(secrets.owner), url: server.url });
   if (!isExpired) login.token = server.token(login.user, ACME);
   const phone = await startPhone(t, {
     app: true,

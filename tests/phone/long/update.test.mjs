@@ -4,8 +4,9 @@ import { test } from 'node:test';
 import { LibraryProcess } from '../../sdk/crypto/lib/process.mjs';
 import { field, logIn, logOut, tapSettled } from '../lib/app.mjs';
 import { button, message } from '../lib/conversations.mjs';
+import { storedFiles } from '../lib/media.mjs';
 import { startPhone } from '../lib/phone.mjs';
-import { ACME, RELEASES, seeOldChat, startUpdated } from '../lib/releases.mjs';
+import { ACME, RELEASES, SINCE_1_4, seeOldChat, startUpdated } from '../lib/releases.mjs';
 
 const crypto = () => new LibraryProcess();
 
@@ -21,6 +22,7 @@ for (const release of RELEASES) {
   test(`the app keeps the keys of ${release}, and encrypts its unsent messages`, async (t) => {
     const { server, phone, recoveryKey } = await startUpdated(t, release, 'keys', { crypto });
     await seeOldChat(phone, 'max');
+    assert.equal(storedFiles(phone, 'outbox').length, SINCE_1_4.includes(release) ? 1 : 0);
     await phone.setOnline(true);
     await phone.see(message('Missed'));
     assert.equal(await shownKey(phone), recoveryKey);
@@ -49,13 +51,13 @@ for (const release of RELEASES) {
     await phone.see(message('Missed'));
     assert.equal(await shownKey(phone), recoveryKey);
   });
-}
 
-test('the keys survive if the secure store loses the login and its owner', async (t) => {
-  const { server, phone: first, recoveryKey } = await startUpdated(t, RELEASES.at(-1), 'keys', { crypto });
-  await first.see({ testID: 'chat-max' });
-  for (const name of ['login', 'owner']) first.secrets.delete(name);
-  const phone = await first.restart({ isOnline: true });
-  await logIn(phone, server, server.token('eve', ACME));
-  assert.equal(await shownKey(phone), recoveryKey);
-});
+  test(`the keys of ${release} survive if the secure store loses the login and its owner`, async (t) => {
+    const { server, phone: first, recoveryKey } = await startUpdated(t, release, 'keys', { crypto });
+    await first.see({ testID: 'chat-max' });
+    for (const name of ['login', 'owner']) first.secrets.delete(name);
+    const phone = await first.restart({ isOnline: true });
+    await logIn(phone, server, server.token('eve', ACME));
+    assert.equal(await shownKey(phone), recoveryKey);
+  });
+}
