@@ -13,6 +13,7 @@ import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory 
 import * as v11 from './level11.mjs';
 import * as v12 from './level12.mjs';
 import * as v13 from './level13.mjs';
+import * as v14 from './level14.mjs';
 import { decode } from './protobuf.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 import { numbers } from './versions.mjs';
@@ -150,6 +151,18 @@ async function checkLevel13(t, site, { key, histories, features }, when) {
   });
 }
 
+// The set has one unfinished record for each call.
+async function checkLevel14(t, site, { key, features }, when) {
+  await t.test(`polls, cleared chats, listed rooms, plans and suspensions are intact ${when} finalize`, async () => {
+    for (const written of features) await v14.assertFeatures(site, written);
+  });
+  await t.test(`the features of level 14 accept writes ${when} finalize`, async () => {
+    const unfinished = features.find(({ tag }) => tag === when);
+    await v14.assertFeatures(site, await v14.continueFeatures(site, unfinished));
+    await v14.assertFeatures(site, await v14.writeFeatures(site, key, `new${when}`));
+  });
+}
+
 // The releases that can open data of each level.
 const DOWNGRADES = {
   9: '0.1.0, 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0',
@@ -160,11 +173,12 @@ const DOWNGRADES = {
   14: '1.4.0',
 };
 
-// Checks a set's level, and its records of level10.mjs to level13.mjs if it has any, before and after finalize. Data
+// Checks a set's level, and its records of level10.mjs to level14.mjs if it has any, before and after finalize. Data
 // from before level 9 rises to that level when it is opened.
-export async function checkFinalize(t, site, { level10, level11, level12, level13 }) {
-  const level = 9 + [level10, level11, level12, level13].filter(Boolean).length;
+export async function checkFinalize(t, site, { level10, level11, level12, level13, level14 }) {
+  const level = 9 + [level10, level11, level12, level13, level14].filter(Boolean).length;
   async function checkFeatures(when) {
+    if (level14) await checkLevel14(t, site, level14, when);
     if (level13) await checkLevel13(t, site, level13, when);
     if (level12) await checkLevel12(t, site, level12, when);
     if (level11) await checkLevel11(t, site, level11, when);
@@ -226,8 +240,8 @@ export function filterFormat(directory, chat) {
   return row && decode(row)[2];
 }
 
-// Asserts that the last writes to each feature of levels 10 to 13 are unapplied, if the set has these features.
-export function assertFeaturesUnapplied(data, { level10, level11, level12, level13 }) {
+// Asserts that the last writes to each feature of levels 10 to 14 are unapplied, if the set has these features.
+export function assertFeaturesUnapplied(data, { level10, level11, level12, level13, level14 }) {
   for (const features of level10?.features ?? []) {
     const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
     const texts = [...Object.values(laterTexts(features)), recalled[1].body];
@@ -249,6 +263,11 @@ export function assertFeaturesUnapplied(data, { level10, level11, level12, level
     const histories = level13.histories.filter(({ tag }) => ['before', 'after', features.tag].includes(tag));
     assertUnapplied(directory, [...v13.laterTexts(features), histories.at(-1).editable.body]);
     v13.assertOffloaded(directory, histories); // the edit's recalls are unapplied too
+  }
+  for (const features of level14?.features.filter(({ killed }) => killed) ?? []) {
+    const directory = join(data, features.killed);
+    assertUnapplied(directory, v14.laterContents(features));
+    v14.assertRows(readRows(directory), features, false);
   }
 }
 

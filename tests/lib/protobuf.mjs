@@ -23,17 +23,20 @@ export class Reader {
   }
 }
 
-// Returns varints as numbers and all other values as Buffers.
-export function decode(bytes) {
-  const fields = {};
+function* fieldsOf(bytes) {
   const reader = new Reader(bytes);
   while (reader.rest.length > 0) {
     const tag = reader.varint();
     const type = tag & 7;
-    fields[tag >> 3] = type === 0 ? reader.varint() : reader.take({ 1: 8, 5: 4 }[type] ?? reader.varint());
+    yield [tag >> 3, type === 0 ? reader.varint() : reader.take({ 1: 8, 5: 4 }[type] ?? reader.varint())];
   }
-  return fields;
 }
+
+// Returns varints as numbers and all other values as Buffers.
+export const decode = (bytes) => Object.fromEntries(fieldsOf(bytes));
+
+// Returns all values of a repeated field that is not packed.
+export const repeated = (bytes, number) => [...fieldsOf(bytes)].filter(([n]) => n === number).map(([, value]) => value);
 
 export class ProtobufSocket extends Raw {
   #unread = new Reader(Buffer.alloc(0));

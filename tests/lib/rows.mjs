@@ -17,11 +17,13 @@ function buildDumper() {
 }
 
 // Returns the rows in the directory of a stopped store, as a Map from key (a latin1 string) to value (a Buffer). Reads
-// a copy, because LevelDB modifies a database when it opens it.
-export function readRows(directory) {
+// a copy, because LevelDB modifies a database when it opens it. `onlyTables` omits the rows that are not yet in a table
+// file.
+export function readRows(directory, { onlyTables = false } = {}) {
   dumper ??= buildDumper();
   const copy = tempDir('rows');
-  cpSync(directory, copy, { recursive: true, filter: (path) => !/(\.raft|\/reserve)$/i.test(path) });
+  const isNeeded = (path) => !/(\.raft|\/reserve)$/i.test(path) && !(onlyTables && path.endsWith('.log'));
+  cpSync(directory, copy, { recursive: true, filter: isNeeded });
   const dump = execFileSync(dumper, [copy], { encoding: 'latin1', maxBuffer: Infinity });
   rmSync(copy, { recursive: true });
   const rows = new Map();

@@ -4,13 +4,16 @@ import { randomBytes } from 'node:crypto';
 
 const BASE32 = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 
+/** Returns the Unix time in a ULID, in milliseconds. @param {string} id */
+export const ulidTime = (id) => [...id.slice(0, 10)].reduce((sum, digit) => sum * 32 + BASE32.indexOf(digit), 0);
+
 /**
  * Asserts that `id` is a ULID whose time is in a range.
  * @param {string} id @param {number} fromMs @param {number} toMs
  */
 export function assertUlid(id, fromMs, toMs) {
   assert.match(id, new RegExp(`^[${BASE32}]{26}$`));
-  const ms = [...id.slice(0, 10)].reduce((sum, digit) => sum * 32 + BASE32.indexOf(digit), 0);
+  const ms = ulidTime(id);
   assert.ok(fromMs <= ms && ms <= toMs, `the time of ${id} is ${ms}, expected ${fromMs} to ${toMs}`);
 }
 

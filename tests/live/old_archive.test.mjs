@@ -10,9 +10,10 @@ import { assertHistory } from '../lib/level10.mjs';
 import * as v11 from '../lib/level11.mjs';
 import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
+import * as v14 from '../lib/level14.mjs';
 import { unpack } from '../lib/old_data.mjs';
 
-const LEVELS = { '5a4a4759': 12, '3441083f': 13 };
+const LEVELS = { '5a4a4759': 12, '3441083f': 13, '5ab93400': 14 };
 const TEXTS = ['in the base', 'in the log', 'last'];
 
 /** Unpacks a set, and returns it with its server, which is not running. @param {string} commit */
@@ -39,6 +40,7 @@ async function assertRestored(site, set, level) {
     await v13.assertHistory(site, history);
     await v13.assertDeduplicated(site, history);
   }
+  for (const features of set.level14?.features ?? []) await v14.assertFeatures(site, features);
   assert.equal(JSON.parse(await command(site, 'cluster', 'status', '--json')).level, level);
 }
 
@@ -80,6 +82,7 @@ for (const [commit, level] of Object.entries(LEVELS)) {
 
   test(`the backup of ${commit} is restored`, async (t) => {
     const { set, backup } = await open(t, commit);
+    if (set.level14) v14.assertInTables(join(backup, 'shard-0'), set.level14.features.at(-1));
     const { code, text } = await cli('backup', '--check', backup);
     assert.equal(code, 0, text);
     const restored = await Site.make(t);

@@ -8,14 +8,25 @@ import { tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, command } from '../lib/cold.mjs';
 import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
+import * as v14 from '../lib/level14.mjs';
 import { ACCOUNT, checkFinalize, filterFormat, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
-import { storeMetric } from '../lib/rows.mjs';
+import { readRows, storeMetric } from '../lib/rows.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const WITHOUT_CLAIMS = 'format-3-ffee437c'; // has cold segments, but no owner objects
 const WITH_INDEX = 'format-3-5a4a4759';
 const WITH_PACKS = 'format-3-3441083f';
-const SETS = ['format-2', 'format-3', 'format-3-35c4deb3', WITHOUT_CLAIMS, 'format-3-42396cbe', WITH_INDEX, WITH_PACKS];
+const WITH_TABLE_FORMAT_2 = 'format-3-5ab93400';
+const SETS = [
+  'format-2',
+  'format-3',
+  'format-3-35c4deb3',
+  WITHOUT_CLAIMS,
+  'format-3-42396cbe',
+  WITH_INDEX,
+  WITH_PACKS,
+  WITH_TABLE_FORMAT_2,
+];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -117,9 +128,10 @@ for (const set of SETS) {
     const bob = new Api(server, server.token('bob'));
     const readHistories = () => Promise.all(Object.values(chats).map((chat) => bob.history(chat)));
     const histories = await readHistories();
-    assert.ok(!existsSync(join(data, 'store1/FORMAT')), 'the table format has changed before finalize');
+    const hasFormat2 = existsSync(join(data, 'store1/FORMAT'));
+    assert.equal(hasFormat2, Boolean(features.level14), 'the table format has changed before finalize');
     await checkFinalize(t, server, features);
-    await t.test('finalize rewrites the table files', async () => {
+    await t.test('no table file has format 1 after finalize', async () => {
       const oldBytes = async () =>
         storeMetric(await command(server, 'status', '--metrics'), 'store1', 'table_old_format_bytes');
       await server.until('no old file is left', async () => (await oldBytes()) === 0);
@@ -163,6 +175,19 @@ test('searches use the stored filter packs, which are dropped only for another f
   await server.stop();
   assert.equal(rebuilt === 0, localFormat() === stored);
   if (rebuilt === 0) v13.assertOffloaded(store, level13.histories);
+});
+
+test('the server reads the rows of level 14 from table files of format 2, and keeps that format', async (t) => {
+  const data = tempDir('old-data');
+  const { settings, level14 } = unpack(WITH_TABLE_FORMAT_2, data);
+  const store = join(data, 'store1');
+  for (const features of level14.features) v14.assertInTables(store, features);
+  assert.ok(v14.hasSearchJournal(readRows(store)), 'the set has no search journal');
+  const server = await startServer({ data, settings });
+  t.after(() => server.stop());
+  for (const features of level14.features) await v14.assertFeatures(server, features);
+  await server.stop();
+  v14.assertTableFormat(store);
 });
 
 test('an upgraded server claims its cold store only after it has found its segments there', async (t) => {

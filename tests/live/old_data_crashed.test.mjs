@@ -5,10 +5,11 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../lib/cluster.mjs';
+import * as v14 from '../lib/level14.mjs';
 import { assertCrashed, assertFeaturesUnapplied, checkFinalize, Session, unpack } from '../lib/old_data.mjs';
 import { assertSameRows, stopAndCompareReplicas, storeMetric } from '../lib/rows.mjs';
 
-const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe', '5a4a4759', '3441083f'];
+const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe', '5a4a4759', '3441083f', '5ab93400'];
 
 // Replaces the files of a new cluster with those of the data set, and moves the old config to the new cluster's ports.
 function install(cluster, name) {
@@ -46,6 +47,12 @@ async function checkSet(t, commit, replicas) {
     assertFeaturesUnapplied(cluster.data, set);
     if (replicas > 1) assert.throws(() => assertSameRows(stores.map((store) => join(cluster.data, store))), /indexes/);
   });
+
+  if (set.level14) {
+    await t.test('each store has rows of level 14 in table files of format 2', () => {
+      for (const store of stores) v14.assertInTables(join(cluster.data, store), set.level14.features[0]);
+    });
+  }
 
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, join } from 'node:path';
-import { parley, tempDir } from '../../lib/cluster.mjs';
+import { parley, sleep, tempDir } from '../../lib/cluster.mjs';
 
 // Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and so on.
 const version = execFileSync(parley, ['version'], { encoding: 'utf8' });
@@ -12,6 +12,10 @@ export const hasLevel10 = !version.startsWith('parley 0.');
 export const hasLevel11 = hasLevel10 && !version.startsWith('parley 1.0.');
 export const hasLevel12 = hasLevel11 && !version.startsWith('parley 1.1.');
 export const hasLevel13 = hasLevel12 && !version.startsWith('parley 1.2.');
+export const hasLevel14 = hasLevel13 && !version.startsWith('parley 1.3.');
+
+// The search indexer logs a checkpoint 10 s after its progress, and a store keeps the row in memory for up to a second.
+export const checkpointWritten = () => sleep(13000);
 
 // The nodes' logs, the audit log, LevelDB's diagnostics, and the file that only reserves disk space.
 const OMITTED = /^(log|audit\.log|LOG|LOG\.old|reserve)$/i;

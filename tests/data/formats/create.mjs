@@ -11,9 +11,11 @@ import { writeFeatures, writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
+import * as v14 from '../../lib/level14.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
+import { readRows } from '../../lib/rows.mjs';
 import { startServer } from '../../lib/server.mjs';
-import { archive, hasLevel10, hasLevel11, hasLevel12, hasLevel13 } from './archive.mjs';
+import { archive, checkpointWritten, hasLevel10, hasLevel11, hasLevel12, hasLevel13, hasLevel14 } from './archive.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
@@ -105,6 +107,7 @@ async function writeAccount() {
 }
 
 const level13 = hasLevel13 ? { key: v13.addFamily(server.data), histories: [], features: [] } : undefined;
+const level14 = hasLevel14 ? { key: v14.addPlan(server.data), features: [] } : undefined;
 if (level13) {
   await server.restart();
   for (const tag of ['before', 'after']) level13.histories.push(await v13.writeHistory(server, level13.key, tag));
@@ -119,6 +122,10 @@ await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
 const level11 = hasLevel11 ? { key: v11.makeKey(server.data), features: [] } : undefined;
+if (level14) {
+  level14.features = await v14.writeForDataSet(server, level14.key);
+  await checkpointWritten();
+}
 await server.restart(); // a restart makes LevelDB flush its log to a table file
 await connectAll();
 await writeSecondHalf(chats);
@@ -153,6 +160,11 @@ level10?.features.push(await writeFeatures(server, 'old')); // last, so that its
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
 if (level13) v13.assertOffloaded(join(server.data, 'store1'), level13.histories);
+if (level14) {
+  const store = join(server.data, 'store1');
+  for (const features of level14.features) v14.assertInTables(store, features);
+  assert.ok(v14.hasSearchJournal(readRows(store)), 'a checkpoint has emptied the search journal; run this again');
+}
 archive(server.data, `${output}.tar.gz`);
 
 // Record the responses after archiving, so that the old and the current version both start from the archived files.
@@ -167,6 +179,7 @@ for (const history of level13?.histories ?? []) {
   await v13.assertHistory(server, history);
   await v13.assertDeduplicated(server, history);
 }
+for (const features of level14?.features ?? []) await v14.assertFeatures(server, features);
 await server.stop();
-const set = { extended, settings, chats, sent, offline, users, level10, level11, level12, level13 };
+const set = { extended, settings, chats, sent, offline, users, level10, level11, level12, level13, level14 };
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

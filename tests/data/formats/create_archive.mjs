@@ -14,7 +14,8 @@ import { writeHistory } from '../../lib/level10.mjs';
 import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
-import { archive, hasLevel13, removeHostPaths } from './archive.mjs';
+import * as v14 from '../../lib/level14.mjs';
+import { archive, checkpointWritten, hasLevel13, hasLevel14, removeHostPaths } from './archive.mjs';
 
 assert.ok(process.argv[2], 'usage: PARLEY=OLD_BINARY node tests/data/formats/create_archive.mjs COMMIT');
 const output = fileURLToPath(new URL(`archive-${process.argv[2]}`, import.meta.url));
@@ -28,13 +29,14 @@ Object.assign(site, { where: ['--archive', join(cwd, 'archive')], key: join(cwd,
 await site.start();
 const key = v11.makeKey(site.data);
 const level13 = hasLevel13 ? { key: v13.addFamily(site.data), histories: [], features: [] } : undefined;
+const level14 = hasLevel14 ? { key: v14.addPlan(site.data), features: [] } : undefined;
 await site.kill('SIGTERM');
 const config = join(site.data, 'cluster.conf');
 appendFileSync(config, 'backup\n    interval_s = 1\n');
 removeHostPaths(site.data);
 await site.start();
 
-const set = { histories: [], level11: [], level12: [], level13 };
+const set = { histories: [], level11: [], level12: [], level13, level14 };
 async function write(tag) {
   set.histories.push(await writeHistory(site, tag));
   level13?.histories.push(await v13.writeHistory(site, level13.key, tag));
@@ -43,10 +45,15 @@ async function write(tag) {
   set.level12.push(await v12.writeFeatures(site, key, tag));
   await v12.assertFeatures(site, set.level12.at(-1));
   level13?.features.push(await v13.writeFeatures(site, level13.key, tag));
+  if (level14) {
+    level14.features.push(await v14.writeFeatures(site, level14.key, tag));
+    await v14.assertFeatures(site, level14.features.at(-1));
+  }
 }
 
 await write('base');
 await site.say('in the base');
+if (level14) await checkpointWritten();
 await site.kill('SIGTERM');
 exec('archive', 'init', '--to', 'archive');
 writeFileSync(config, readFileSync(config, 'utf8').replace(`${cwd}/archive`, '../archive'));
@@ -61,5 +68,9 @@ exec('backup', '--to', 'backup');
 await site.archived();
 assert.equal((await site.kill('SIGTERM')).code, 0);
 if (level13) v13.assertOffloaded(join(site.data, 'store1'), level13.histories);
+if (level14) {
+  v14.assertTableFormat(join(site.data, 'store1'));
+  v14.assertInTables(join(cwd, 'backup/shard-0'), level14.features.at(-1));
+}
 archive(cwd, `${output}.tar.gz`);
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

@@ -12,8 +12,9 @@ import { beginFeatures, continueFeatures, editHistory, writeHistory } from '../.
 import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
+import * as v14 from '../../lib/level14.mjs';
 import { assertCrashed, assertFeaturesUnapplied, hasLoggedFilter, Session } from '../../lib/old_data.mjs';
-import { archive, hasLevel10, hasLevel11, hasLevel12, hasLevel13 } from './archive.mjs';
+import { archive, checkpointWritten, hasLevel10, hasLevel11, hasLevel12, hasLevel13, hasLevel14 } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
@@ -25,6 +26,7 @@ if (hasLevel11) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    d
 const level11 = hasLevel11 ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
 const level12 = hasLevel12 ? { key: level11.key, features: [] } : undefined;
 const level13 = hasLevel13 ? { key: v13.addFamily(cluster.data), histories: [], features: [] } : undefined;
+const level14 = hasLevel14 ? { key: v14.addPlan(cluster.data), features: [] } : undefined;
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
@@ -66,6 +68,16 @@ if (level10) {
     level13?.histories.push(await v13.writeHistory(cluster, level13.key, tag));
   assert.ok((await offload(cluster)) > 0);
 }
+if (level14) {
+  level14.features = await v14.writeForDataSet(cluster, level14.key);
+  await checkpointWritten();
+  // A restart makes LevelDB flush its log to a table file.
+  for (const store of stores) {
+    await cluster.term(store);
+    cluster.start(store);
+    await cluster.green();
+  }
+}
 if (level11) await v11.assertOwnsStores(cluster);
 
 // Bob's phone acks the first message and goes offline. Cat has connected before, and the other members never have.
@@ -99,6 +111,10 @@ async function writeAndKill(store, newcomer) {
     level12.features.push({ ...features, killed: store });
   }
   level13?.features.push({ ...(await v13.beginFeatures(cluster, level13.key, newcomer)), killed: store });
+  if (level14) {
+    level14.features.push({ ...(await v14.beginFeatures(cluster, level14.key, newcomer)), killed: store });
+    await v14.assertFeatures(cluster, level14.features.at(-1));
+  }
   level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
   level11?.features.push({ ...(await v11.beginFeatures(cluster, level11.key, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
@@ -125,6 +141,7 @@ async function writeAndKill(store, newcomer) {
     const history = level13.histories.find(({ tag }) => tag === newcomer);
     burst.push(v13.continueFeatures(cluster, level13.features.at(-1)), v13.editHistory(cluster, history));
   }
+  if (level14) burst.push(v14.continueFeatures(cluster, level14.features.at(-1)));
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
   await Promise.all(burst);
@@ -150,8 +167,10 @@ await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
-assertFeaturesUnapplied(cluster.data, { level10, level11, level12, level13 });
+const levels = { level10, level11, level12, level13, level14 };
+assertFeaturesUnapplied(cluster.data, levels);
+if (level14) for (const store of stores) v14.assertInTables(join(cluster.data, store), level14.features[0]);
 archive(cluster.data, `${output}.tar.gz`);
 const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
-writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, level10, level11, level12, level13 }, null, 1)}\n`);
+writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, ...levels }, null, 1)}\n`);
 console.log(positions);
