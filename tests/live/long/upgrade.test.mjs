@@ -4,7 +4,7 @@
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
 // other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. Each phase
-// also uses the features of level10.mjs to level13.mjs, if the previous version has them.
+// also uses the features of level10.mjs to level14.mjs, if the previous version has them.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,6 +18,7 @@ import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
 import * as level12 from '../../lib/level12.mjs';
 import * as level13 from '../../lib/level13.mjs';
+import * as level14 from '../../lib/level14.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -27,6 +28,7 @@ const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
 const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
 const hasLevel13 = !skip && numbers(previousCommit()).level >= 13;
+const hasLevel14 = !skip && numbers(previousCommit()).level >= 14;
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
@@ -38,10 +40,12 @@ const features11 = [];
 const features12 = [];
 const histories13 = []; // like `histories`, with timed IDs and filter packs
 const features13 = [];
+const features14 = [];
 const begin = now();
 let cluster,
   key,
   familyKey,
+  planKey,
   load,
   changes,
   replay,
@@ -247,6 +251,7 @@ async function assertFeaturesIntact() {
   for (const written of features12) await level12.assertFeatures(cluster, written);
   for (const history of histories13) await level13.assertHistory(cluster, history);
   for (const written of features13) await level13.assertFeatures(cluster, written);
+  for (const written of features14) await level14.assertFeatures(cluster, written);
   if (hasLevel11) await level11.assertOwnsStores(cluster);
 }
 
@@ -265,10 +270,16 @@ async function useFeatures(phase) {
     await level13.assertDeduplicated(cluster, histories13[PHASES.indexOf(phase)]);
     features13.push(await level13.writeFeatures(cluster, familyKey, phase));
   }
+  if (hasLevel14) {
+    // The next phase continues this phase's record.
+    for (const begun of features14.filter(({ isContinued }) => !isContinued))
+      await level14.continueFeatures(cluster, begun);
+    features14.push(await level14.beginFeatures(cluster, planKey, phase));
+  }
   await assertFeaturesIntact();
 }
 
-// Writes to the features of levels 11 to 13 again and again while action() runs. Returns the result of action().
+// Writes to the features of levels 11 to 14 again and again while action() runs. Returns the result of action().
 async function writeDuring(tag, action) {
   let running = true;
   async function write() {
@@ -276,6 +287,7 @@ async function writeDuring(tag, action) {
       features11.push(await level11.writeFeatures(cluster, key, `${tag}${round}`));
       if (hasLevel12) features12.push(await level12.writeFeatures(cluster, key, `${tag}${round}`));
       if (hasLevel13) features13.push(await level13.writeFeatures(cluster, familyKey, `${tag}${round}`));
+      if (hasLevel14) features14.push(await level14.writeFeatures(cluster, planKey, `${tag}${round}`));
       await sleep(2000);
     }
   }
@@ -320,6 +332,7 @@ before(async () => {
     key = level11.makeKey(cluster.data, previous);
   }
   if (hasLevel13) familyKey = level13.addFamily(cluster.data, previous);
+  if (hasLevel14) planKey = level14.addPlan(cluster.data, previous);
   for (const name of cluster.names()) {
     cluster.start(name);
     supervise(name);

@@ -15,6 +15,7 @@ import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
 import * as level12 from '../../lib/level12.mjs';
 import * as level13 from '../../lib/level13.mjs';
+import * as level14 from '../../lib/level14.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
@@ -24,6 +25,7 @@ const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
 const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
 const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
 const hasLevel13 = !skip && numbers(previousCommit()).level >= 13;
+const hasLevel14 = !skip && numbers(previousCommit()).level >= 14;
 const options = { ready: (server) => server.output.includes('parley is up') };
 const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
 const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
@@ -156,6 +158,62 @@ test('each version continues the tenants, timed IDs and filter packs of the othe
     for (const written of features) await level13.assertFeatures(server, written);
   }
 });
+
+const needsLevel14 = { skip: skip ?? (!hasLevel14 && 'the previous version lacks these features') };
+
+// Starts the previous version, and returns it with an API key for level14.mjs.
+async function startWithPlan(t) {
+  const server = await startServer({ ...options, binary: previous });
+  t.after(() => server.stop());
+  level13.addFamily(server.data, previous);
+  const key = level14.addPlan(server.data, previous);
+  await server.restart();
+  return { server, key };
+}
+
+test(
+  'each version continues the polls, cleared chats, tenant rows and table files of the other',
+  needsLevel14,
+  async (t) => {
+    const { server, key } = await startWithPlan(t);
+    const features = [];
+    const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
+    for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+      features.push(await level14.beginFeatures(server, key, `round${i}`));
+      await change();
+      await level14.assertFeatures(server, features[i]);
+      await level14.continueFeatures(server, features[i]);
+      await server.restart(); // moves the rows to a table file, for the next version to read
+      for (const written of features) await level14.assertFeatures(server, written);
+      await server.kill('SIGTERM');
+      level14.assertTableFormat(join(server.data, 'store1'));
+      await server.start();
+    }
+  },
+);
+
+test(
+  'each version restores the polls, cleared chats and tenant rows in a backup of the other',
+  needsLevel14,
+  async (t) => {
+    const { server, key } = await startWithPlan(t);
+    const features = [];
+    for (const [writer, reader] of [
+      [previous, parley],
+      [parley, previous],
+    ]) {
+      await switchTo(server, writer);
+      features.push(await level14.writeFeatures(server, key, `round${features.length}`));
+      const [backup, data] = [join(tempDir('backup'), 'backup'), join(tempDir('restored'), 'data')];
+      server.command('backup', '--to', backup);
+      exec(reader, 'restore', backup, '--data', data);
+      const restored = await startServer({ ...options, data, binary: reader });
+      t.after(() => restored.stop());
+      for (const written of features) await level14.assertFeatures(restored, written);
+      await restored.stop();
+    }
+  },
+);
 
 test('each version continues the archive of the other, and the previous one restores it', needsLevel12, async (t) => {
   const site = await Site.archiving(t, { binary: previous });
