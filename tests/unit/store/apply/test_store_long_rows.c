@@ -51,15 +51,17 @@ static void restart(harness *r)
 
 #define CHATS 2400 /* each edit of the burst changes one block and fills another */
 
-/* Creates chats whose next entry fills their second block. Only their first and last entries exist. */
+/* Creates chats whose next entry fills their second block. The entries between the second and the last are
+ * left out. */
 static harness *store_with_nearly_full_blocks(void)
 {
     harness *r = fixture_ready();
     for (size_t i = 0; i < CHATS; i++) {
         store_key key;
-        const char *user = numbered(r, "u", i), *chat = fixture_direct(r, user, user);
-        fixture_send_direct(r, user, user, "text");
-        Mesh__Entry *entry = read_entry(r, chat, 1, &key);
+        const char *name = numbered(r, "u", i), *chat = fixture_qualify(r, name);
+        ASSERT_KIND(fixture_create(r, name, name, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+        ASSERT_KIND(fixture_post_text(r, name, name, "text"), SENT);
+        Mesh__Entry *entry = read_entry(r, chat, 2, &key);
         entry->seq = 2 * STORE_SEARCH_INDEX_ENTRIES - 1;
         store_key_entry(&key, mesh_id_slot(mesh_conf_hash_key(r->conf), chat), chat, entry->seq);
         write_row(r, &key, entry);
@@ -69,14 +71,15 @@ static harness *store_with_nearly_full_blocks(void)
     return r;
 }
 
-/* All edits arrive while the disk pauses. */
+/* All edits arrive while the disk pauses. They are short, so that one log entry could hold most of them. */
 static void edit_all(harness *r)
 {
     for (size_t i = 0; i < CHATS; i++) {
-        const char *user = numbered(r, "u", i);
-        Mesh__Change change = change_of(r, user, fixture_direct(r, user, user), MESH__CHANGE_OP__CHANGE_EDIT, 1);
+        const char *name = numbered(r, "u", i);
+        Mesh__Change change = change_of(r, name, name, MESH__CHANGE_OP__CHANGE_EDIT, 2);
         change.client_msg_id = fixture_id(r);
         change.body = (ProtobufCBinaryData){ 1, (uint8_t *)change.client_msg_id };
+        change.user_name[0] = '\0';
         MESH_MSG(msg, CHANGE, change, &change);
         msg.key = change.chat;
         (void)fixture_post(r, FIXTURE_R1, &msg);
@@ -213,7 +216,7 @@ TEST(only_stored_rows_may_exceed_the_limit_on_elements)
 /* Each receipt of a direct chat lists the messages that were sent during a block. */
 TEST(long_receipts_of_one_log_entry_reach_another_shard)
 {
-    enum { BLOCKS = 60, READS = 100 };
+    enum { BLOCKS = 60, READS = 300 };
     pair *p = pair_new();
     harness *any = p->shards[0];
     const char *bob = pair_name_on_shard(p, "bob", 0), *ann;
@@ -324,20 +327,20 @@ TEST(each_route_gets_its_notices_from_all_parts_of_an_item)
 /* Below level 15, the erasure of each imported author adds the author to the chat's last entry. */
 TEST(entry_with_many_erased_users_is_delivered_and_served)
 {
-    enum { USERS = MESH_WIRE_ELEMENTS + 1000 };
-    static char *users[USERS];
+    enum { ERASED = MESH_WIRE_ELEMENTS + 1000 };
+    static char *users[ERASED];
     store_key key;
     harness *r = fixture_ready_remote();
     const char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "hi");
-    for (size_t i = 0; i < USERS; i++) {
+    for (size_t i = 0; i < ERASED; i++) {
         users[i] = fixture_qualify(r, numbered(r, "u", i));
     }
     Mesh__Entry *entry = read_entry(r, chat, 1, &key);
     entry->erased_users = users;
-    entry->n_erased_users = USERS;
+    entry->n_erased_users = ERASED;
     write_row(r, &key, entry);
-    assert_int_equal(restart_and_receive(r), USERS);
+    assert_int_equal(restart_and_receive(r), ERASED);
     assert_string_equal(change_text(r, change_fetch(r, "bob", chat, 1)), "hi");
     fixture_destroy(r);
 }

@@ -88,8 +88,9 @@ TEST(full_list_of_erased_users_starts_again_once_it_is_delivered)
     for (unsigned round = 0; round < 60; round++) { /* the router loses the announcements */
         fixture_run(c.home);
         for (const size_t end = c.home->n_seen; c.p->seen[0] < end; c.p->seen[0]++) {
-            if (!announces_erasure(c.home->seen[c.p->seen[0]].msg)) {
-                pair_route(c.p, 0, c.home->seen[c.p->seen[0]].msg);
+            const Mesh__Msg *msg = c.home->seen[c.p->seen[0]].msg;
+            if (msg->body_case == MESH__MSG__BODY_DELIVER && !announces_erasure(msg)) {
+                pair_route(c.p, 0, msg);
             }
         }
     }
