@@ -205,6 +205,13 @@ groups:
         annotations:
           summary: "More than 1% of requests are rejected by load shedding; clients retry later"
           next: "Add a shard, or give the stores faster disks"
+      - alert: ParleyTlsOverloaded
+        expr: parley_edge_tls_handshake_wait_seconds > 1
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "Clients connect to {{ $labels.node }} faster than it can complete their TLS handshakes"
+          next: "Add an edge, or use an ECDSA certificate; see docs/operations/tls-and-proxies.md"
       - alert: ParleyPhonesNotRung
         expr: parley_store_push_age_ms > 60000
         for: 1m

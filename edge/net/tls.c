@@ -12,7 +12,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
+#include "edge/net/tls_tickets.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
@@ -22,8 +24,19 @@
 /* Maximum rounds of the in-memory test handshake; enough for a 100 KiB certificate chain. */
 #define HANDSHAKE_ROUNDS_MAX 16
 #define PEM_MAX (1024u * 1024)
+#define ROTATE_MS ((mesh_ms)EDGE_TLS_TICKETS_ROTATE_S * 1000)
 
-enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
+enum {
+    STAT_SOCKETS,
+    STAT_HANDSHAKES,
+    STAT_FAILED,
+    STAT_WAITING,
+    STAT_WAIT,
+    STAT_PLAIN,
+    STAT_ENDS,
+    STAT_REFUSED,
+    STATS
+};
 
 #define HANDSHAKES_HELP "TLS handshakes. Failures include clients that disconnected early."
 
@@ -32,6 +45,10 @@ static const mesh_stat_info STAT_INFOS[STATS] = {
                        MESH_GAUGE, NULL },
     [STAT_HANDSHAKES] = { "parley_edge_tls_handshakes_total", HANDSHAKES_HELP, MESH_COUNTER, "result=\"ok\"" },
     [STAT_FAILED] = { "parley_edge_tls_handshakes_total", HANDSHAKES_HELP, MESH_COUNTER, "result=\"failed\"" },
+    [STAT_WAITING] = { "parley_edge_tls_handshakes_waiting", "TLS handshakes that wait for the edge's signature.",
+                       MESH_GAUGE, NULL },
+    [STAT_WAIT] = { "parley_edge_tls_handshake_wait_seconds", "Age of the oldest waiting TLS handshake.", MESH_GAUGE_US,
+                    NULL },
     [STAT_PLAIN] = { "parley_edge_tls_plain_total", "Loopback clients that connected without TLS.", MESH_COUNTER,
                      NULL },
     [STAT_ENDS] = { "parley_edge_tls_certificate_ends_seconds", "Expiry time of the certificate, in Unix seconds.",
@@ -47,7 +64,9 @@ struct edge_tls {
     mesh_file_stamp stamps[2];
     mesh_ms check_at;
     mesh_ms retry_at; /* when to retry a failed load; MESH_NEVER after a successful one */
+    mesh_ms rotate_at;
     SSL_CTX *context;
+    edge_tls_tickets *tickets;
     edge_tls_relay *relay;
     mesh_stats *stats;
 };
@@ -276,6 +295,9 @@ static mesh_err load(edge_tls *tls)
     /* Existing connections keep the old context alive, because OpenSSL counts references to it. */
     SSL_CTX_free(tls->context);
     tls->context = context;
+    edge_tls_client_prepare_context(context);
+    edge_tls_tickets_attach(tls->tickets, context);
+    tls->rotate_at = mesh_clock_now().mono + ROTATE_MS;
     time_t end = expiry_of(context);
     int64_t days = (end - now) / 86400;
     mesh_log(days < 7 ? MESH_WARN : MESH_INFO, "tls_certificate", "file=%s days_left=%lld", tls->cert, (long long)days);
@@ -298,6 +320,10 @@ mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now)
         if (have_changed(tls) || now >= tls->retry_at) {
             edge_tls_reload(tls);
         }
+        if (now >= tls->rotate_at) {
+            edge_tls_tickets_rotate(tls->tickets);
+            tls->rotate_at = now + ROTATE_MS;
+        }
         tls->check_at = now + EDGE_TLS_CHECK_MS;
     }
     return tls->check_at;
@@ -312,6 +338,7 @@ mesh_err edge_tls_new(const char *cert, const char *key, edge_tls **tls_p)
     tls->key = key;
     tls->retry_at = MESH_NEVER;
     tls->stats = mesh_stats_new(STAT_INFOS, STATS);
+    tls->tickets = edge_tls_tickets_new();
     mesh_err err = load(tls);
     if (err != MESH_OK) {
         edge_tls_destroy(&tls);
@@ -328,6 +355,7 @@ void edge_tls_destroy(edge_tls **tls_p)
     if (tls != NULL) {
         edge_tls_relay_destroy(&tls->relay);
         SSL_CTX_free(tls->context);
+        edge_tls_tickets_destroy(&tls->tickets);
         mesh_stats_destroy(&tls->stats);
         free(tls);
         *tls_p = NULL;
@@ -364,6 +392,8 @@ void edge_tls_print_stats(edge_tls *tls, const char *node, mesh_buf *out)
     mesh_stats_set(tls->stats, STAT_SOCKETS, counts.open);
     mesh_stats_set(tls->stats, STAT_HANDSHAKES, counts.handshakes);
     mesh_stats_set(tls->stats, STAT_FAILED, counts.failed);
+    mesh_stats_set(tls->stats, STAT_WAITING, counts.waiting);
+    mesh_stats_set(tls->stats, STAT_WAIT, (uint64_t)counts.wait_ms * 1000);
     mesh_stats_set(tls->stats, STAT_PLAIN, counts.plain);
     mesh_stats_print(tls->stats, node, out);
 }

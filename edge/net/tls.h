@@ -60,7 +60,7 @@ bool edge_tls_write(edge_tls *tls, int plain, mesh_slice bytes);
  * logs the reason if the new one is unusable. A new certificate that is expired or not yet valid is also rejected, but
  * only while the old one is still valid. */
 void edge_tls_reload(edge_tls *tls);
-/* Reloads the certificate if its files changed. Returns the next deadline. */
+/* Reloads the certificate if its files changed, and rotates the session ticket keys. Returns the next deadline. */
 mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now);
 void edge_tls_print_stats(edge_tls *tls, const char *node, mesh_buf *out);
 

@@ -65,7 +65,7 @@ static int write_plain(int fd, const uint8_t *from, size_t size)
 static int handle_ssl_error(edge_tls_client *c, int rc)
 {
     int why = SSL_get_error(c->ssl, rc);
-    if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
+    if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE || why == SSL_ERROR_WANT_CLIENT_HELLO_CB) {
         return NOTHING;
     }
     c->broken = c->broken || why != SSL_ERROR_ZERO_RETURN;
@@ -189,10 +189,35 @@ static void ask_for_tls(const edge_tls_client *c)
     mesh_buf_fini(&response);
 }
 
+/* Suspends the handshake at a ClientHello until it is this client's turn. A client that is asked for another key share
+ * sends a second one, and only that one costs the signature. */
+// NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL defines the signature
+static int on_client_hello(SSL *ssl, int *alert, void *arg)
+{
+    edge_tls_client *c = SSL_get_app_data(ssl);
+    (void)alert;
+    (void)arg;
+    if (c->hello != EDGE_TLS_HELLO_ADMITTED) {
+        c->hello = EDGE_TLS_HELLO_WAITING;
+        return SSL_CLIENT_HELLO_RETRY;
+    }
+    c->hello = EDGE_TLS_HELLO_NONE;
+    return SSL_CLIENT_HELLO_SUCCESS;
+}
+
+void edge_tls_client_prepare_context(SSL_CTX *context)
+{
+    SSL_CTX_set_client_hello_cb(context, on_client_hello, NULL);
+}
+
 static void handshake(edge_tls_client *c)
 {
     ERR_clear_error();
+    SSL_set_app_data(c->ssl, c);
     int rc = SSL_accept(c->ssl);
+    if (c->hello == EDGE_TLS_HELLO_ADMITTED) {
+        c->hello = EDGE_TLS_HELLO_NONE; /* it was incomplete, and queues again */
+    }
     if (rc == 1) {
         watch_ssl_reads(c);
         c->handshake_done = c->up.ready = true;
@@ -227,27 +252,38 @@ static bool pass_header(edge_tls_client *c)
     return !c->broken;
 }
 
-/* Starts a connection. If plaintext is allowed, the first byte determines whether the client uses TLS. */
+/* Looks at a client's first byte, which shows whether it uses TLS. Returns true if OpenSSL should read it now. A
+ * ClientHello waits for its turn unread, because OpenSSL would allocate its buffers for it. */
+static bool check_first_byte(edge_tls_client *c)
+{
+    uint8_t first;
+    ssize_t n = recv(c->outside, &first, 1, MSG_PEEK);
+    if (n < 0 && errno == EAGAIN) {
+        return false;
+    }
+    if (n == 1 && first == TLS_HANDSHAKE) {
+        if (c->hello == EDGE_TLS_HELLO_NONE) {
+            c->hello = EDGE_TLS_HELLO_WAITING;
+        }
+        return c->hello == EDGE_TLS_HELLO_ADMITTED;
+    }
+    if (n == 1 && (c->flags & EDGE_TLS_ALLOW_PLAIN) != 0) {
+        SSL_free(c->ssl);
+        c->ssl = NULL;
+        c->handshake_done = c->up.ready = true;
+        return false;
+    }
+    return true;
+}
+
 static void begin(edge_tls_client *c)
 {
     if ((c->flags & EDGE_TLS_PROXY) != 0 && !pass_header(c)) {
         return;
     }
-    if ((c->flags & EDGE_TLS_ALLOW_PLAIN) != 0) {
-        uint8_t first;
-        ssize_t n = recv(c->outside, &first, 1, MSG_PEEK);
-        if (n < 0 && errno == EAGAIN) {
-            return;
-        }
-        c->flags = 0;
-        if (n == 1 && first != TLS_HANDSHAKE) {
-            SSL_free(c->ssl);
-            c->ssl = NULL;
-            c->handshake_done = c->up.ready = true;
-            return;
-        }
+    if (!SSL_in_before(c->ssl) || check_first_byte(c)) {
+        handshake(c);
     }
-    handshake(c);
 }
 
 /* Forwards EOF in each direction once all preceding data has been written. */
@@ -270,7 +306,7 @@ static void forward_eof(edge_tls_client *c)
 edge_tls_next edge_tls_client_relay(edge_tls_client *c)
 {
     bool done = true;
-    if (!c->handshake_done) {
+    if (!c->handshake_done && !c->edge_closed && c->hello != EDGE_TLS_HELLO_WAITING) {
         begin(c);
     }
     if (c->handshake_done) {
@@ -279,8 +315,13 @@ edge_tls_next edge_tls_client_relay(edge_tls_client *c)
         forward_eof(c);
     }
     bool served = c->down.eof_forwarded && (c->up.eof_forwarded || c->edge_closed);
-    if (c->broken || served || (c->edge_closed && !c->handshake_done)) {
+    bool waiting = c->hello == EDGE_TLS_HELLO_WAITING;
+    bool abandoned = (c->edge_closed && !c->handshake_done) || (waiting && c->up.hung_up);
+    if (c->broken || served || abandoned) {
         return EDGE_TLS_OVER;
+    }
+    if (waiting) {
+        return EDGE_TLS_HELLO;
     }
     return done ? EDGE_TLS_WAIT : EDGE_TLS_MORE;
 }

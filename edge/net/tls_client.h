@@ -28,6 +28,13 @@ enum {                           /* flags for how a connection may start */
        EDGE_TLS_PROXY = 2        /* a PROXY protocol header comes first and is forwarded unchanged */
 };
 
+/* A ClientHello costs a signature, so the relay decides when each one is processed. */
+typedef enum edge_tls_hello {
+    EDGE_TLS_HELLO_NONE,    /* none has arrived, or it has been processed */
+    EDGE_TLS_HELLO_WAITING, /* one has arrived, and waits for its turn */
+    EDGE_TLS_HELLO_ADMITTED /* set by the relay: the next call processes it */
+} edge_tls_hello;
+
 typedef struct edge_tls_client {
     SSL *ssl; /* NULL for a plaintext client */
     /* `outside` is connected to the client. `inside` is one end of a socket pair whose other end belongs to the edge's
@@ -36,17 +43,21 @@ typedef struct edge_tls_client {
     edge_tls_direction up, down; /* client to edge, and edge to client */
     uint64_t bytes_written;      /* bytes written to the client so far */
     unsigned flags;              /* the EDGE_TLS_ALLOW_PLAIN and EDGE_TLS_PROXY flags that still apply */
-    bool handshake_done;         /* the handshake is done */
-    bool edge_closed;            /* the edge has closed its end */
-    bool broken;                 /* the client connection has failed */
+    edge_tls_hello hello;
+    bool handshake_done; /* the handshake is done */
+    bool edge_closed;    /* the edge has closed its end */
+    bool broken;         /* the client connection has failed */
 } edge_tls_client;
 
 typedef enum edge_tls_next {
-    EDGE_TLS_WAIT, /* wait for a socket event */
-    EDGE_TLS_MORE, /* more data is ready; call again after serving other clients */
-    EDGE_TLS_OVER  /* close the connection */
+    EDGE_TLS_WAIT,  /* wait for a socket event */
+    EDGE_TLS_MORE,  /* more data is ready; call again after serving other clients */
+    EDGE_TLS_HELLO, /* a ClientHello is waiting; admit it and call again when it is its turn */
+    EDGE_TLS_OVER   /* close the connection */
 } edge_tls_next;
 
+/* Prepares a context, so that a ClientHello can wait for its turn. */
+void edge_tls_client_prepare_context(SSL_CTX *context);
 /* Relays the available data. Before the call, set `up.ready` if `outside` has become readable, and `down.ready` if
  * `inside` has. Also set `hung_up` in the same way, and `edge_closed` if the edge has closed its end of the socket
  * pair. The client must not move in memory after the first call. */

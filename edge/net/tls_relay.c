@@ -35,15 +35,17 @@ struct entry {
     edge_tls_client client;
     int edge_fd; /* the edge's end of the socket pair; not owned */
     watched outside, inside;
-    bool listed;      /* the entry is in the relay's list `all` */
-    bool closed;      /* closed; freed after the current batch of events */
-    bool queued;      /* the entry is in the relay's list `run_queue`, waiting to be served */
+    bool listed;  /* the entry is in the relay's list `all` */
+    bool closed;  /* closed; freed after the current batch of events */
+    bool queued;  /* the entry is in the relay's list `run_queue`, waiting to be served */
+    bool waiting; /* the entry is in the relay's list `hellos`, since `hello_at` */
+    mesh_ms hello_at;
     bool blocked;     /* the socket pair is full and is watched for EPOLLOUT */
     mesh_ms close_at; /* deadline for flushing the remaining output; 0 unless the entry is in the list `ending` */
     /* The value of client.bytes_written when close_at was set. A higher value means that the client is making
      * progress. */
     uint64_t written_before;
-    TAILQ_ENTRY(entry) all, run, end;
+    TAILQ_ENTRY(entry) all, run, hello, end;
 };
 
 TAILQ_HEAD(entries, entry);
@@ -52,13 +54,15 @@ struct edge_tls_relay {
     pthread_t thread;
     int epoll, wake;
     atomic_bool stop;
-    atomic_uint_fast64_t open, handshakes, failed, plain;
+    atomic_uint_fast64_t open, handshakes, failed, plain, waiting;
+    _Atomic mesh_ms oldest_hello_at; /* MESH_NEVER if none is waiting */
     /* The entries by their edge_fd. When the edge reuses a descriptor, the new entry replaces the old one. */
     pthread_mutex_t index_lock;
     entry **index;
     size_t index_size;
     /* Accessed only by the relay thread. */
     struct entries all, run_queue, closed;
+    struct entries hellos; /* clients whose ClientHello waits for its turn, oldest first */
     struct entries ending; /* connections that the edge has closed, sorted by close_at */
     size_t n_ending;
     mesh_ms flush_ms;
@@ -106,8 +110,28 @@ static void close_entry(edge_tls_relay *r, entry *e)
 
 /* ---- one client ---- */
 
+/* Adds a client to the list `hellos`, or removes it. */
+static void set_waiting(edge_tls_relay *r, entry *e, bool waiting)
+{
+    if (waiting == e->waiting) {
+        return;
+    }
+    e->waiting = waiting;
+    if (waiting) {
+        e->hello_at = mesh_clock_now().mono;
+        TAILQ_INSERT_TAIL(&r->hellos, e, hello);
+        atomic_fetch_add(&r->waiting, 1);
+    } else {
+        TAILQ_REMOVE(&r->hellos, e, hello);
+        atomic_fetch_sub(&r->waiting, 1);
+    }
+    const entry *oldest = TAILQ_FIRST(&r->hellos);
+    atomic_store(&r->oldest_hello_at, oldest != NULL ? oldest->hello_at : MESH_NEVER);
+}
+
 static void end_client(edge_tls_relay *r, entry *e)
 {
+    set_waiting(r, e, false);
     if (!e->client.handshake_done) {
         atomic_fetch_add(&r->failed, 1);
     }
@@ -179,6 +203,7 @@ static void serve_client(edge_tls_relay *r, entry *e)
         return;
     }
     watch_writable(r, e);
+    set_waiting(r, e, next == EDGE_TLS_HELLO);
     if (next == EDGE_TLS_MORE) {
         enqueue(r, e);
     }
@@ -202,11 +227,7 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
     from->ready = from->ready || (events & ~(uint32_t)EPOLLOUT) != 0;
     from->hung_up = from->hung_up || (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
     e->client.edge_closed = e->client.edge_closed || (w->inside && (events & (EPOLLHUP | EPOLLERR)) != 0);
-    if (e->client.handshake_done) {
-        serve_client(r, e);
-    } else {
-        enqueue(r, e);
-    }
+    serve_client(r, e);
 }
 
 /* ---- relay loop ---- */
@@ -217,6 +238,21 @@ static void take_turns(edge_tls_relay *r)
         entry *e = TAILQ_FIRST(&r->run_queue);
         TAILQ_REMOVE(&r->run_queue, e, run);
         e->queued = false;
+        serve_client(r, e);
+    }
+}
+
+/* Processes up to `steps` ClientHellos. Under overload the newest goes first, because the oldest would use up the
+ * client's timeout, so that every signature came too late. */
+static void answer_hellos(edge_tls_relay *r, int steps)
+{
+    for (int i = 0; i < steps && !TAILQ_EMPTY(&r->hellos); i++) {
+        entry *e = TAILQ_FIRST(&r->hellos);
+        if (mesh_clock_now().mono - e->hello_at >= EDGE_TLS_OVERLOAD_MS) {
+            e = TAILQ_LAST(&r->hellos, entries);
+        }
+        set_waiting(r, e, false);
+        e->client.hello = EDGE_TLS_HELLO_ADMITTED;
         serve_client(r, e);
     }
 }
@@ -238,7 +274,10 @@ static int expire_clients(edge_tls_relay *r, mesh_ms now)
         end_client(r, e);
     }
     mesh_ms next = mesh_earlier(e != NULL ? e->close_at : MESH_NEVER, r->stop_at);
-    return !TAILQ_EMPTY(&r->run_queue) ? 0 : next == MESH_NEVER ? -1 : (int)(next - now);
+    if (!TAILQ_EMPTY(&r->run_queue) || !TAILQ_EMPTY(&r->hellos)) {
+        return 0;
+    }
+    return next == MESH_NEVER ? -1 : (int)(next - now);
 }
 
 static void *relay_main(void *arg)
@@ -255,6 +294,8 @@ static void *relay_main(void *arg)
             }
         }
         take_turns(r);
+        /* More events may be waiting. They finish handshakes and report closed connections, so they get most time. */
+        answer_hellos(r, n == EVENTS ? 1 : EDGE_TLS_STEPS);
         free_over(r);
         now = mesh_clock_now().mono;
         if (r->stop_at == MESH_NEVER && atomic_load(&r->stop)) {
@@ -277,9 +318,11 @@ edge_tls_relay *edge_tls_relay_new(mesh_ms flush_ms)
     pthread_mutex_init(&r->index_lock, NULL);
     TAILQ_INIT(&r->all);
     TAILQ_INIT(&r->run_queue);
+    TAILQ_INIT(&r->hellos);
     TAILQ_INIT(&r->closed);
     TAILQ_INIT(&r->ending);
     r->stop_at = MESH_NEVER;
+    atomic_init(&r->oldest_hello_at, MESH_NEVER);
     r->epoll = epoll_create1(EPOLL_CLOEXEC);
     r->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     struct epoll_event event = { .events = EPOLLIN | EPOLLET };
@@ -349,7 +392,10 @@ bool edge_tls_relay_write(edge_tls_relay *r, int edge_fd, mesh_slice bytes)
 
 edge_tls_counts edge_tls_relay_counts(const edge_tls_relay *r)
 {
+    const mesh_ms oldest = atomic_load(&r->oldest_hello_at), now = mesh_clock_now().mono;
     return (edge_tls_counts){ .open = atomic_load(&r->open),
+                              .waiting = atomic_load(&r->waiting),
+                              .wait_ms = now - mesh_earlier(oldest, now),
                               .handshakes = atomic_load(&r->handshakes),
                               .failed = atomic_load(&r->failed),
                               .plain = atomic_load(&r->plain) };

@@ -6,8 +6,11 @@
  * The edge's thread can also write to a client itself (edge_tls_relay_write), which saves the socket pair's system
  * calls and a switch of threads.
  *
- * Clients that are in a handshake or a bulk transfer wait in a queue. Between two epoll calls, the relay serves at most
- * EDGE_TLS_STEPS of them. A burst of new connections therefore does not delay established ones. */
+ * Bulk transfers wait in one queue, and ClientHellos in another. Between two epoll calls, the relay serves at most
+ * EDGE_TLS_STEPS of each. A burst of new connections therefore does not delay established ones.
+ *
+ * The signature is most of a handshake's cost, and is wasted if the client gives up. The later steps of a handshake
+ * therefore do not queue, and a client that closes its connection leaves the queue at once. */
 #ifndef EDGE_TLS_RELAY_H
 #define EDGE_TLS_RELAY_H
 
@@ -19,6 +22,7 @@
 #include "mesh/clock.h"
 
 #define EDGE_TLS_STEPS 4
+#define EDGE_TLS_OVERLOAD_MS 1000 /* while a ClientHello has waited this long, the newest one goes first */
 /* After the edge closes a connection, the relay flushes the remaining output. The relay gives up if the client accepts
  * no data for this long. */
 #define EDGE_TLS_FLUSH_MS 30000
@@ -32,6 +36,8 @@ typedef struct edge_tls_relay edge_tls_relay;
 
 typedef struct edge_tls_counts {
     uint64_t open;       /* open connections, including those still in the handshake */
+    uint64_t waiting;    /* ClientHellos that wait for their turn */
+    mesh_ms wait_ms;     /* the age of the oldest of them */
     uint64_t handshakes; /* successful handshakes */
     uint64_t failed;     /* failed or abandoned handshakes */
     uint64_t plain;      /* permitted plaintext connections */

@@ -8,7 +8,7 @@ export const BUDGETS = {
   docs: 4_500,
   'docs/guides': 34_200,
   'docs/clients': 20_500,
-  'docs/operations': 40_100,
+  'docs/operations': 40_200,
   'docs/reference': 40_400,
   'docs/internals': 33_700,
 };

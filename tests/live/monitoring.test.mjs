@@ -6,8 +6,9 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
-import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
+import { Cluster, freePort, parley, run, tempDir, until } from '../lib/cluster.mjs';
 import { addAdmins } from '../lib/monitored.mjs';
+import { authority, certificate } from '../lib/tls.mjs';
 
 const program = '/usr/bin/prometheus';
 const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts/deps.sh test';
@@ -45,7 +46,11 @@ const query = async (text) => (await get(`query?query=${encodeURIComponent(text)
 
 before(async () => {
   if (skip) return;
-  const env = { all: { CLUSTER_EDGE_POOL: 'edge' } };
+  const keys = tempDir('monitoring');
+  authority(keys);
+  certificate(keys, 'localhost');
+  const tls = { EDGE_TLS_CERT: join(keys, 'cert.pem'), EDGE_TLS_KEY: join(keys, 'key.pem') };
+  const env = { all: { CLUSTER_EDGE_POOL: 'edge' }, edge2: tls };
   cluster = await Cluster.make({ edges: 2, routers: 2, replicas: 3, push: 1, env });
   const targets = await addAdmins(cluster);
   for (const name of cluster.names()) cluster.start(name);
@@ -238,6 +243,19 @@ test('an alert names a store whose disk hangs, even if that blocks its event loo
   };
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
   assertRules(tests);
+});
+
+test('an alert names an edge whose TLS handshakes keep waiting', { skip }, () => {
+  const input = [
+    { series: 'parley_edge_tls_handshake_wait_seconds{node="overloaded"}', values: '9x5' },
+    { series: 'parley_edge_tls_handshake_wait_seconds{node="restarted"}', values: '0x3 9 0' },
+  ];
+  const firing = {
+    expr: 'sum by (node) (ALERTS{alertstate="firing",alertname="ParleyTlsOverloaded"})',
+    eval_time: '4m',
+    exp_samples: [{ labels: '{node="overloaded"}', value: 1 }],
+  };
+  assertRules([{ interval: '1m', input_series: input, promql_expr_test: [firing] }]);
 });
 
 test('a shrinking edge pool raises no alert until it is empty', { skip }, () => {

@@ -15,6 +15,7 @@
 #include "edge/net/tls.h"
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
+#include "edge/net/tls_tickets.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "tests/fixtures/fake_clock.h"
@@ -597,6 +598,62 @@ TEST(failed_certificate_reload_is_retried)
         next = edge_tls_tick(f->tls, next);
     }
     assert_int_equal(shown(f->tls), before + 1);
+}
+
+/* ---- session tickets ---- */
+
+static void free_session(void *session)
+{
+    SSL_SESSION_free(session);
+}
+
+/* Replaces the fixture's client with one that offers the ticket. Returns true if the edge has accepted it. */
+static bool resumes(tls_fixture *f, const SSL_SESSION *ticket)
+{
+    SSL_free(f->client);
+    close(f->outside);
+    close(f->inside);
+    add_client(f, 0);
+    SSL_SESSION *copy = SSL_SESSION_dup(ticket); /* OpenSSL invalidates the session of an unfinished connection */
+    assert_int_equal(SSL_set_session(f->client, copy), 1);
+    SSL_SESSION_free(copy);
+    assert_int_equal(SSL_connect(f->client), 1);
+    return SSL_session_reused(f->client) == 1;
+}
+
+static const SSL_SESSION *take_ticket(const tls_fixture *f)
+{
+    assert_int_equal(SSL_connect(f->client), 1);
+    assert_int_equal(send(f->inside, "x", 1, 0), 1);
+    expect_at_client(f, "x", 1); /* the ticket precedes the data */
+    SSL_SESSION *ticket = SSL_SESSION_dup(SSL_get_session(f->client));
+    fixture_keep(ticket, free_session);
+    return ticket;
+}
+
+TEST(ticket_survives_one_key_rotation_but_not_two)
+{
+    for (int version = TLS1_2_VERSION; version <= TLS1_3_VERSION; version++) {
+        tls_fixture *f = open_pair(0);
+        assert_int_equal(SSL_set_max_proto_version(f->client, version), 1);
+        assert_int_equal(SSL_CTX_set_max_proto_version(f->context, version), 1);
+        const SSL_SESSION *old = take_ticket(f);
+        const mesh_ms now = mesh_clock_now().mono, period = (mesh_ms)EDGE_TLS_TICKETS_ROTATE_S * 1000;
+        (void)edge_tls_tick(f->tls, now + period);
+        assert_true(resumes(f, old));
+        const SSL_SESSION *renewed = take_ticket(f);
+        (void)edge_tls_tick(f->tls, now + 2 * period);
+        assert_false(resumes(f, old));
+        assert_true(resumes(f, renewed));
+    }
+}
+
+TEST(new_certificate_invalidates_tickets)
+{
+    tls_fixture *f = open_pair(0);
+    const SSL_SESSION *ticket = take_ticket(f);
+    edge_tls_reload(f->tls);
+    assert_false(resumes(f, ticket));
 }
 
 int main(void)
