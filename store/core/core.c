@@ -75,8 +75,8 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
 
 void store_core_closed(store_core *core, mesh_peer peer, mesh_time now)
 {
-    if (core->leases != NULL && mesh_conf_node(core->conf, peer)->role == MESH_ROUTER && has_router(core)) {
-        store_leases_shorten(core->leases, peer, now);
+    if (core->leases != NULL && mesh_conf_node(core->conf, peer)->role == MESH_ROUTER) {
+        store_leases_closed(core->leases, peer, has_router(core), now);
     }
 }
 
@@ -114,7 +114,7 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
         return;
     }
     if (core->leases != NULL) {
-        store_leases_reconnected(core->leases, peer, boot);
+        store_leases_reconnected(core->leases, peer, boot, now);
     }
     core->now = now;
     core->out = out;

@@ -16,7 +16,9 @@ typedef struct lease {
     bool live;
     uint64_t boot;
     mesh_ms until;
-    mesh_ms shortened_ms; /* the time that store_leases_shorten has taken off */
+    mesh_ms shortened_ms; /* the time that store_leases_closed has taken off */
+    bool closed;          /* the router has closed its connection, and has not reconnected */
+    mesh_ms spared_until; /* until then, a closed connection does not shorten the lease */
     /* `reported` is true once the router has reported its feature level, which is stored in `level`. `incomplete` is
      * true if, at the time of that report, the router did not yet know the level of one of its peers. */
     bool reported, incomplete;
@@ -88,8 +90,10 @@ mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Le
     if (node->role != MESH_ROUTER || strcmp(node->name, renewal->router) != 0) {
         return MESH_MALFORMED;
     }
+    const lease before = leases->of[from];
     leases->of[from] = (lease){ .live = !renewal->leaving,
                                 .boot = renewal->boot,
+                                .spared_until = before.boot == renewal->boot ? before.spared_until : 0,
                                 .until = now.mono + leases->length,
                                 .reported = true,
                                 .incomplete = renewal->level_incomplete,
@@ -103,22 +107,32 @@ mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Le
     return MESH_OK;
 }
 
-void store_leases_shorten(store_leases *leases, mesh_peer router, mesh_time now)
+void store_leases_closed(store_leases *leases, mesh_peer router, bool has_successor, mesh_time now)
 {
     store_leases_tick(leases, now);
     lease *of = &leases->of[router];
-    const mesh_ms until = mesh_earlier(of->until, now.mono + leases->length / STORE_LEASES_CLOSED_SHARE);
-    of->shortened_ms += of->until - until;
-    of->until = until;
+    of->closed = true;
+    if (of->live && has_successor && now.mono >= of->spared_until) {
+        const mesh_ms until = mesh_earlier(of->until, now.mono + leases->length / STORE_LEASES_CLOSED_SHARE);
+        of->shortened_ms += of->until - until;
+        of->until = until;
+    }
 }
 
-void store_leases_reconnected(store_leases *leases, mesh_peer router, uint64_t boot)
+void store_leases_reconnected(store_leases *leases, mesh_peer router, uint64_t boot, mesh_time now)
 {
     lease *of = &leases->of[router];
-    if (of->boot == boot) {
-        of->until += of->shortened_ms;
-        of->shortened_ms = 0;
+    if (!of->closed || of->boot != boot) {
+        return;
     }
+    of->closed = false;
+    of->spared_until = now.mono + STORE_LEASES_SPARED_MS;
+    of->until += of->shortened_ms;
+    if (of->shortened_ms > 0 && of->until > now.mono) {
+        of->live = true;
+        store_reach_forget_lapse(leases->reach, router);
+    }
+    of->shortened_ms = 0;
 }
 
 /* Ends the leases that have expired, and returns the routers that belong in the ring. */

@@ -23,6 +23,7 @@
 
 #define STORE_LEASES_FIRST_RING_MS 2000
 #define STORE_LEASES_CLOSED_SHARE 10
+#define STORE_LEASES_SPARED_MS 60000
 
 typedef struct store_leases store_leases;
 
@@ -38,11 +39,12 @@ void store_leases_start(store_leases *leases, mesh_time now);
 void store_leases_tick(store_leases *leases, mesh_time now);
 /* Renews a router's lease. Errors: MESH_MALFORMED if from is not a router or the lease names another node. */
 MESH_MUST mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Lease *lease, mesh_time now);
-/* Call when a router has closed its connection, and another one can take its slots. It has probably crashed, so it
- * keeps only 1/STORE_LEASES_CLOSED_SHARE of a lease. If the same process reconnects in that time, it regains the rest.
- */
-void store_leases_shorten(store_leases *leases, mesh_peer router, mesh_time now);
-void store_leases_reconnected(store_leases *leases, mesh_peer router, uint64_t boot);
+/* Call when a router has closed its connection. It has probably crashed, so if another router can take its slots
+ * (`has_successor`), it keeps only 1/STORE_LEASES_CLOSED_SHARE of a lease. */
+void store_leases_closed(store_leases *leases, mesh_peer router, bool has_successor, mesh_time now);
+/* If the same process reconnects, then the network closed the connection. The router regains the rest of its lease,
+ * even if it has left the ring, and its lease is not shortened for the next STORE_LEASES_SPARED_MS. */
+void store_leases_reconnected(store_leases *leases, mesh_peer router, uint64_t boot, mesh_time now);
 /* Returns true if the ring must change. In that case, *set receives the live routers, sorted by name and allocated from
  * `arena`. For the first ring, *set also receives a slot map that divides the slots evenly among the configured
  * shards. The cluster level rises to at least `min_level`. */

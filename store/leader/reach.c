@@ -139,6 +139,12 @@ void store_reach_report(store_reach *reach, mesh_peer from, const Mesh__Lease *l
     reach->changed = reach->changed || (!r->member && memcmp(&before, &r->links.linked, sizeof before) != 0);
 }
 
+void store_reach_forget_lapse(store_reach *reach, mesh_peer from)
+{
+    add_new_nodes(reach);
+    reach->of[from]->lapsed = false;
+}
+
 /* ---- finding cuts ---- */
 
 /* Updates the age of every cut, and lists the edges and shard leaders that at least one router reaches. */

@@ -29,6 +29,8 @@ void store_reach_destroy(store_reach **reach_p);
 
 /* Records the links in a router's lease request. A report for a different node list is usable only with its names. */
 void store_reach_report(store_reach *reach, mesh_peer from, const Mesh__Lease *lease);
+/* Call if a lease was ended in error, so that its end does not count as flapping. */
+void store_reach_forget_lapse(store_reach *reach, mesh_peer from);
 /* Returns the routers that belong in the ring: a subset of `live` that is empty only if `live` is. Call at least every
  * STORE_REACH_TICK_MS. */
 mesh_peer_set store_reach_select(store_reach *reach, const mesh_peer_set *live, mesh_time now);

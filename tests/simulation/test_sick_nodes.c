@@ -305,6 +305,70 @@ TEST(a_router_that_reconnects_keeps_its_slots_even_if_its_renewal_is_late)
     scenario_end(&c.s);
 }
 
+/* Closes the links of the routers in `mask` to the leader of shard 0, and keeps them from reconnecting for 400 ms. */
+static void reset_links(sim *s, unsigned mask, unsigned first)
+{
+    for (unsigned i = first; i < first + 4; i++) {
+        char router[16];
+        snprintf(router, sizeof router, "router%u", i % 4 + 1);
+        if ((mask >> i % 4 & 1) != 0) {
+            sim_cut(s, router, "store1");
+            sim_link_close(s, router, "store1");
+            sim_run(s, 5);
+        }
+    }
+    sim_run(s, 400);
+    sim_heal_all(s);
+    sim_run(s, 3000);
+}
+
+TEST(short_resets_change_the_ring_only_the_first_time)
+{
+    static const unsigned masks[] = { 0x1, 0x7, 0xf };
+    for (size_t m = 0; m < sizeof masks / sizeof *masks; m++) {
+        sim *s = scenario_new(1, 4, 16);
+        sim_run(s, 2000);
+        const uint64_t before = sim_epoch(s, "edge1");
+        reset_links(s, masks[m], 0);
+        const uint64_t epoch = sim_epoch(s, "edge1");
+        assert_true(epoch > before);
+        for (unsigned i = 1; i < 5; i++) {
+            reset_links(s, masks[m], i); /* another router is the last to lose its link */
+        }
+        assert_int_equal(sim_epoch(s, "edge1"), epoch);
+        assert_int_equal(scenario_store_metric(s, "store1", "parley_store_ring_routers"), 4);
+        scenario_end(&s);
+    }
+}
+
+TEST(a_reset_does_not_count_as_flapping)
+{
+    sim *s = scenario_new(1, 4, 17);
+    sim_run(s, 2000);
+    reset_links(s, 0x1, 0);
+    sim_pause(s, "router1", 4000); /* its lease expires for the first time */
+    sim_run(s, 3900);
+    assert_false(sim_ring_has(s, "edge1", "router1"));
+    WITHIN(s, 4000, sim_ring_has(s, "edge1", "router1"));
+    scenario_end(&s);
+}
+
+TEST(a_crash_is_noticed_quickly_again_a_minute_after_a_reset)
+{
+    sim *s = scenario_new(1, 4, 18);
+    sim_run(s, 2000);
+    reset_links(s, 0x1, 0);
+    sim_run(s, STORE_LEASES_SPARED_MS);
+    for (int i = 0; i < 2; i++) { /* a restart is no reset */
+        sim_kill(s, "router1");
+        sim_link_close(s, "router1", "store1");
+        WITHIN(s, 300, !sim_ring_has(s, "edge1", "router1"));
+        sim_start(s, "router1");
+        WITHIN(s, 5000, sim_ring_has(s, "edge1", "router1"));
+    }
+    scenario_end(&s);
+}
+
 TEST(the_last_router_keeps_its_whole_lease)
 {
     sim *s = scenario_new(1, 1, 15);
