@@ -1,5 +1,4 @@
-/* Asynchronous HTTP client built on libcurl's multi interface. The libuv event loop watches libcurl's sockets and runs
- * libcurl's timer. */
+/* Asynchronous HTTP client that runs connection pools (mesh/http/curl_pool.h) on the libuv event loop. */
 #include "mesh/http/http.h"
 
 #include <assert.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "mesh/alloc.h"
+#include "mesh/http/curl_pool.h"
 #include "mesh/http/curl_request.h"
 #include "mesh/http/resolve.h"
 #include "mesh/log.h"
@@ -25,7 +25,8 @@ typedef struct transfer {
     mesh_http *http;
     void *ticket;
     mesh_curl_request options;
-    CURL *easy;
+    struct lane *lane;
+    mesh_curl_call call;
     struct curl_slist *headers, *pins;
     mesh_ms token_at;
     bool is_chunked, is_whole, is_too_large;
@@ -35,17 +36,18 @@ typedef struct transfer {
     bool tls_failed;
 } transfer;
 
-typedef struct watch { /* a socket that is polled for libcurl */
-    uv_poll_t poll;    /* must be first: callbacks cast it back to the watch */
-    mesh_http *http;
-    curl_socket_t fd;
-} watch;
+/* A pool with its handles in the event loop. */
+typedef struct lane {
+    uv_poll_t poll;
+    uv_timer_t timer;
+    unsigned open_handles; /* libuv closes them later, and the last one frees this struct */
+    mesh_curl_pool *pool;
+} lane;
 
 struct mesh_http {
     mesh_http_conf conf;
-    uv_loop_t *uv;
-    uv_timer_t *timer; /* allocated separately, because libuv finishes closing the timer after this struct is freed */
-    CURLM *multi;
+    /* Untrusted hosts have their own pool, so that a hanging one cannot renew the connections to configured hosts. */
+    lane *trusted, *untrusted;
     mesh_resolver *resolver;
     mesh_http_done *done;
     void *arg;
@@ -92,7 +94,7 @@ static void transfer_destroy(transfer *t)
     if (t->next) {
         t->next->link = t->link;
     }
-    curl_easy_cleanup(t->easy);
+    curl_easy_cleanup(t->call.easy);
     curl_slist_free_all(t->headers);
     curl_slist_free_all(t->pins);
     mesh_buf_fini(&t->answer);
@@ -102,7 +104,7 @@ static void transfer_destroy(transfer *t)
 static bool is_multiplexed(const transfer *t)
 {
     long version = CURL_HTTP_VERSION_NONE;
-    curl_easy_getinfo(t->easy, CURLINFO_HTTP_VERSION, &version);
+    curl_easy_getinfo(t->call.easy, CURLINFO_HTTP_VERSION, &version);
     return version >= CURL_HTTP_VERSION_2_0;
 }
 
@@ -151,97 +153,89 @@ static mesh_http_error transport_error_of(const transfer *t, CURLcode code)
 static bool is_body_complete(const transfer *t, CURLcode code, long status)
 {
     curl_off_t length = -1;
-    curl_easy_getinfo(t->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    curl_easy_getinfo(t->call.easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
     bool has_end = length >= 0 || t->is_chunked || status == 204 || is_multiplexed(t);
     return code == CURLE_OK && (has_end || t->answer.size > 0);
 }
 
-static void collect(mesh_http *http)
+static void complete(transfer *t)
 {
-    CURLMsg *message;
-    int left;
-    while ((message = curl_multi_info_read(http->multi, &left)) != NULL) {
-        transfer *t;
-        long status = 0;
-        CURL *easy = message->easy_handle;
-        CURLcode code = message->data.result;
-        curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&t);
-        curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-        curl_multi_remove_handle(http->multi, easy);
-        t->is_whole = is_body_complete(t, code, status);
-        t->is_too_large = code == CURLE_WRITE_ERROR;
-        /* A request counts as answered once a final HTTP status has arrived, even if the body is too long or
-         * incomplete. The status alone is enough to decide the result of a notification. */
-        mesh_http_error error = status >= 200 ? MESH_HTTP_ANSWERED : transport_error_of(t, code);
-        t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
-        if (error != MESH_HTTP_ANSWERED) {
-            mesh_log(MESH_DEBUG, "push_no_answer", "error=%s", curl_easy_strerror(code));
-        }
-        finish(t, error, (int)status);
+    const CURLcode code = t->call.result;
+    long status = 0;
+    curl_easy_getinfo(t->call.easy, CURLINFO_RESPONSE_CODE, &status);
+    t->is_whole = is_body_complete(t, code, status);
+    t->is_too_large = code == CURLE_WRITE_ERROR;
+    /* A request counts as answered once a final HTTP status has arrived, even if the body is too long or incomplete.
+     * The status alone is enough to decide the result of a notification. */
+    mesh_http_error error = status >= 200 ? MESH_HTTP_ANSWERED : transport_error_of(t, code);
+    t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
+    if (error != MESH_HTTP_ANSWERED) {
+        mesh_log(MESH_DEBUG, "push_no_answer", "error=%s", curl_easy_strerror(code));
     }
+    finish(t, error, (int)status);
 }
 
 /* ---- libuv integration ---- */
 
-static void on_socket(uv_poll_t *poll, int status, int events)
+static void on_timer(uv_timer_t *timer);
+
+static void set_timer(lane *l)
 {
-    watch *w = (watch *)poll;
-    mesh_http *http = w->http;
-    int running;
-    int flags = (status < 0 ? CURL_CSELECT_ERR : 0) | (events & UV_READABLE ? CURL_CSELECT_IN : 0) |
-                (events & UV_WRITABLE ? CURL_CSELECT_OUT : 0);
-    curl_multi_socket_action(http->multi, w->fd, flags, &running); /* this may close w */
-    collect(http);
+    const mesh_ms timeout = mesh_curl_pool_timeout(l->pool);
+    if (timeout == MESH_NEVER) {
+        uv_timer_stop(&l->timer);
+    } else {
+        uv_timer_start(&l->timer, on_timer, (uint64_t)timeout, 0);
+    }
+}
+
+static void run(lane *l)
+{
+    mesh_curl_pool_run(l->pool);
+    for (const mesh_curl_call *call; (call = mesh_curl_pool_take(l->pool)) != NULL;) {
+        complete(call->owner);
+    }
+    set_timer(l);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    mesh_http *http = timer->data;
-    int running;
-    curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    collect(http);
+    run(timer->data);
 }
 
-static int set_timer(CURLM *multi, long ms, void *arg)
+static void on_readable(uv_poll_t *poll, int status, int events)
 {
-    mesh_http *http = arg;
-    (void)multi;
-    if (ms < 0) {
-        uv_timer_stop(http->timer);
-    } else {
-        uv_timer_start(http->timer, on_timer, (uint64_t)ms, 0);
-    }
-    return 0;
+    (void)status;
+    (void)events;
+    run(poll->data);
 }
 
-static void free_handle(uv_handle_t *handle)
+static lane *open_lane(uv_loop_t *uv, unsigned connections)
 {
-    free(handle);
+    lane *l = mesh_alloc(sizeof *l);
+    l->pool = mesh_curl_pool_new(connections, MESH_HTTP_CONNECTIONS_MAX);
+    uv_timer_init(uv, &l->timer);
+    int rc = uv_poll_init(uv, &l->poll, mesh_curl_pool_fd(l->pool));
+    assert(rc == 0);
+    l->timer.data = l->poll.data = l;
+    l->open_handles = 2;
+    uv_poll_start(&l->poll, UV_READABLE, on_readable);
+    return l;
 }
 
-static int set_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *socket_arg)
+static void on_handle_closed(uv_handle_t *handle)
 {
-    mesh_http *http = arg;
-    watch *w = socket_arg;
-    (void)easy;
-    if (what == CURL_POLL_REMOVE) {
-        if (w) {
-            uv_poll_stop(&w->poll);
-            uv_close((uv_handle_t *)&w->poll, free_handle);
-            curl_multi_assign(http->multi, fd, NULL);
-        }
-        return 0;
+    lane *l = handle->data;
+    if (--l->open_handles == 0) {
+        free(l);
     }
-    if (!w) {
-        w = mesh_alloc(sizeof *w);
-        w->http = http;
-        w->fd = fd;
-        uv_poll_init_socket(http->uv, &w->poll, fd);
-        curl_multi_assign(http->multi, fd, w);
-    }
-    uv_poll_start(&w->poll, (what & CURL_POLL_IN ? UV_READABLE : 0) | (what & CURL_POLL_OUT ? UV_WRITABLE : 0),
-                  on_socket);
-    return 0;
+}
+
+static void close_lane(lane *l)
+{
+    uv_close((uv_handle_t *)&l->poll, on_handle_closed);
+    uv_close((uv_handle_t *)&l->timer, on_handle_closed);
+    mesh_curl_pool_destroy(&l->pool);
 }
 
 /* ---- request setup ---- */
@@ -305,21 +299,20 @@ static void set_request(transfer *t, const mesh_http_request *request)
     }
     if (request->renewed_at > 0) {
         mesh_ms age = (mesh_clock_now().mono - request->renewed_at) / 1000;
-        curl_easy_setopt(t->easy, CURLOPT_MAXLIFETIME_CONN, (long)mesh_later(age, 1));
+        curl_easy_setopt(t->call.easy, CURLOPT_MAXLIFETIME_CONN, (long)mesh_later(age, 1));
     }
-    curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, t->headers);
-    curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)request->body.size);
-    curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, request->body.data);
-    curl_easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, on_header);
-    curl_easy_setopt(t->easy, CURLOPT_HEADERDATA, t);
-    curl_easy_setopt(t->easy, CURLOPT_PRIVATE, t);
-    curl_easy_setopt(t->easy, CURLOPT_ERRORBUFFER, t->error);
+    curl_easy_setopt(t->call.easy, CURLOPT_HTTPHEADER, t->headers);
+    curl_easy_setopt(t->call.easy, CURLOPT_POSTFIELDSIZE, (long)request->body.size);
+    curl_easy_setopt(t->call.easy, CURLOPT_COPYPOSTFIELDS, request->body.data);
+    curl_easy_setopt(t->call.easy, CURLOPT_HEADERFUNCTION, on_header);
+    curl_easy_setopt(t->call.easy, CURLOPT_HEADERDATA, t);
+    curl_easy_setopt(t->call.easy, CURLOPT_ERRORBUFFER, t->error);
 }
 
 static void start(transfer *t)
 {
-    CURLMcode code = curl_multi_add_handle(t->http->multi, t->easy);
-    assert(code == CURLM_OK);
+    mesh_curl_pool_start(t->lane->pool, &t->call);
+    set_timer(t->lane);
 }
 
 static void on_resolved(void *arg, mesh_http_error error, const char *pins)
@@ -330,7 +323,7 @@ static void on_resolved(void *arg, mesh_http_error error, const char *pins)
         return;
     }
     t->pins = curl_slist_append(NULL, pins);
-    curl_easy_setopt(t->easy, CURLOPT_RESOLVE, t->pins);
+    curl_easy_setopt(t->call.easy, CURLOPT_RESOLVE, t->pins);
     start(t);
 }
 
@@ -360,6 +353,8 @@ void mesh_http_post(mesh_http *http, const mesh_http_request *request, void *tic
     char *url = mesh_alloc(request->url.size + 1);
     memcpy(url, request->url.data, request->url.size);
     t->http = http;
+    t->lane = request->untrusted_host ? http->untrusted : http->trusted;
+    t->call.owner = t;
     t->ticket = ticket;
     t->token_at = request->token_at;
     t->options = (mesh_curl_request){ .plain = http->conf.plain,
@@ -370,14 +365,14 @@ void mesh_http_post(mesh_http *http, const mesh_http_request *request, void *tic
                                       .body_max = http->conf.body_max,
                                       .public_only = request->untrusted_host,
                                       .allow = http->conf.allow };
-    t->easy = mesh_curl_request_new(&t->options, url);
+    t->call.easy = mesh_curl_request_new(&t->options, url);
     t->next = http->transfers;
     t->link = &http->transfers;
     if (t->next) {
         t->next->link = &t->next;
     }
     http->transfers = t;
-    set_connection(t->easy, url);
+    set_connection(t->call.easy, url);
     set_request(t, request);
     if (request->untrusted_host) {
         start_foreign(t, url);
@@ -395,21 +390,11 @@ mesh_http *mesh_http_new(mesh_loop *loop, const mesh_http_conf *conf, mesh_http_
     http->conf = *conf;
     http->conf.answer_ms = conf->answer_ms > 0 ? conf->answer_ms : MESH_HTTP_ANSWER_MS;
     http->conf.body_max = conf->body_max > 0 ? conf->body_max : MESH_HTTP_BODY_MAX;
-    http->uv = mesh_loop_uv(loop);
-    http->timer = mesh_alloc(sizeof *http->timer);
-    uv_timer_init(http->uv, http->timer);
-    http->timer->data = http;
+    http->trusted = open_lane(mesh_loop_uv(loop), conf->connections);
+    http->untrusted = open_lane(mesh_loop_uv(loop), conf->connections);
     http->resolver = mesh_resolver_new(loop, conf->allow);
     http->done = done;
     http->arg = arg;
-    http->multi = curl_multi_init();
-    assert(http->multi);
-    curl_multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, set_socket);
-    curl_multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
-    curl_multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, set_timer);
-    curl_multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
-    curl_multi_setopt(http->multi, CURLMOPT_MAX_HOST_CONNECTIONS, (long)conf->connections);
-    curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, (long)MESH_HTTP_CONNECTIONS_MAX);
     return http;
 }
 
@@ -421,12 +406,11 @@ void mesh_http_destroy(mesh_http **http_p)
     }
     mesh_resolver_destroy(&http->resolver);
     while (http->transfers) {
-        curl_multi_remove_handle(http->multi, http->transfers->easy);
+        mesh_curl_pool_cancel(http->transfers->lane->pool, &http->transfers->call);
         transfer_destroy(http->transfers);
     }
-    curl_multi_cleanup(http->multi);
-    uv_timer_stop(http->timer);
-    uv_close((uv_handle_t *)http->timer, free_handle);
+    close_lane(http->trusted);
+    close_lane(http->untrusted);
     free(http);
     *http_p = NULL;
 }

@@ -9,7 +9,7 @@
  * socket is opened.
  *
  * libcurl retries a request on a new connection if the server reports that it did not process it (REFUSED_STREAM, or a
- * stream ID above the last one in a GOAWAY). */
+ * stream ID above the last one in a GOAWAY). A connection that hangs is replaced (mesh/http/curl_pool.h). */
 #ifndef MESH_HTTP_H
 #define MESH_HTTP_H
 

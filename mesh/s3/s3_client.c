@@ -4,11 +4,15 @@
 #include <assert.h>
 #include <curl/curl.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
 #include <sys/queue.h>
+#include <unistd.h>
 
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
+#include "mesh/http/curl_pool.h"
 #include "mesh/http/curl_request.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
@@ -19,7 +23,8 @@
 #define BACKOFF_MAX_MS 2000
 
 struct mesh_s3_client {
-    CURLM *multi;
+    mesh_curl_pool *pool;
+    int wake; /* an eventfd */
     const atomic_bool *give_up;
     const char *ca_file;
     bool is_trial;
@@ -30,7 +35,7 @@ struct mesh_s3_client {
 typedef struct transfer {
     TAILQ_ENTRY(transfer) link;
     mesh_s3_call *call;
-    CURL *easy; /* NULL between attempts */
+    mesh_curl_call attempt; /* its handle is NULL between attempts */
     mesh_curl_request request;
     struct curl_slist *headers;
     unsigned attempts;
@@ -56,7 +61,7 @@ static void begin(const mesh_s3_client *http, transfer *t, mesh_ms now)
                                       .timeout_ms = mesh_later(t->deadline - now, 1),
                                       .body = &call->response,
                                       .body_max = mesh_max(call->size, MESH_S3_CLIENT_MAX) };
-    CURL *easy = t->easy = mesh_curl_request_new(&t->request, (const char *)call->url.data);
+    CURL *easy = t->attempt.easy = mesh_curl_request_new(&t->request, (const char *)call->url.data);
     /* A stalled attempt ends early, which leaves time for another. */
     curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, MESH_S3_CLIENT_ANSWER_MS / 1000L);
@@ -75,17 +80,16 @@ static void begin(const mesh_s3_client *http, transfer *t, mesh_ms now)
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, call->body.data);
         curl_easy_setopt(easy, CURLOPT_HTTPHEADER, t->headers);
     }
-    curl_easy_setopt(easy, CURLOPT_PRIVATE, t);
-    curl_multi_add_handle(http->multi, easy);
+    mesh_curl_pool_start(http->pool, &t->attempt);
 }
 
 static void end(const mesh_s3_client *http, transfer *t)
 {
-    if (t->easy != NULL) {
-        curl_multi_remove_handle(http->multi, t->easy);
-        curl_easy_cleanup(t->easy);
+    if (t->attempt.easy != NULL) {
+        mesh_curl_pool_cancel(http->pool, &t->attempt);
+        curl_easy_cleanup(t->attempt.easy);
         curl_slist_free_all(t->headers);
-        t->easy = NULL;
+        t->attempt.easy = NULL;
     }
 }
 
@@ -106,10 +110,10 @@ static unsigned read_result(const transfer *t, CURLcode result)
     }
     char *type = NULL;
     struct curl_header *date;
-    bool has_date = curl_easy_header(t->easy, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK;
+    bool has_date = curl_easy_header(t->attempt.easy, "Date", 0, CURLH_HEADER, -1, &date) == CURLHE_OK;
     time_t theirs = has_date ? curl_getdate(date->value, NULL) : 0;
-    curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->call->status);
-    curl_easy_getinfo(t->easy, CURLINFO_CONTENT_TYPE, &type);
+    curl_easy_getinfo(t->attempt.easy, CURLINFO_RESPONSE_CODE, &t->call->status);
+    curl_easy_getinfo(t->attempt.easy, CURLINFO_CONTENT_TYPE, &type);
     return mesh_s3_call_read(t->call, type != NULL ? type : "",
                              theirs > 0 ? (long)(mesh_clock_now().wall / 1000 - theirs) : 0);
 }
@@ -123,12 +127,10 @@ static void finish(mesh_s3_client *http, transfer *t)
 /* Ends the attempts that have a result, and schedules their retries. */
 static void collect(mesh_s3_client *http)
 {
-    int left;
-    for (const CURLMsg *message; (message = curl_multi_info_read(http->multi, &left)) != NULL;) {
-        transfer *t;
-        curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, (char **)&t);
+    for (const mesh_curl_call *attempt; (attempt = mesh_curl_pool_take(http->pool)) != NULL;) {
+        transfer *t = attempt->owner;
         const mesh_ms now = mesh_clock_now().mono, pause = mesh_backoff(BACKOFF_MS, BACKOFF_MAX_MS, t->attempts++);
-        const unsigned allowed = read_result(t, message->data.result);
+        const unsigned allowed = read_result(t, attempt->result);
         t->call->is_transient = allowed > 1;
         if (t->attempts < allowed && now + 2 * pause < t->deadline) {
             t->start_at = now + pause - (mesh_ms)(mesh_rand_seed() % (uint64_t)(pause / 2));
@@ -139,10 +141,9 @@ static void collect(mesh_s3_client *http)
     }
 }
 
-/* Begins the attempts that are due, and waits for the network or the next one. Returns false if libcurl fails. */
-static bool step(mesh_s3_client *http)
+/* Begins the attempts that are due, and waits for the network or the next one. */
+static void step(mesh_s3_client *http)
 {
-    int running;
     mesh_ms now = mesh_clock_now().mono, wake_at = now + ABORT_CHECK_MS;
     for (transfer *t = TAILQ_FIRST(&http->running); t != NULL; t = TAILQ_NEXT(t, link)) {
         wake_at = mesh_earlier(wake_at, mesh_later(t->start_at, now));
@@ -150,10 +151,14 @@ static bool step(mesh_s3_client *http)
             begin(http, t, now);
         }
     }
-    curl_multi_poll(http->multi, NULL, 0, (int)(wake_at - now), NULL);
-    bool works = curl_multi_perform(http->multi, &running) == CURLM_OK;
+    struct pollfd fds[] = { { .fd = mesh_curl_pool_fd(http->pool), .events = POLLIN },
+                            { .fd = http->wake, .events = POLLIN } };
+    (void)poll(fds, 2, (int)mesh_earlier(wake_at - now, mesh_curl_pool_timeout(http->pool)));
+    if (fds[1].revents != 0) {
+        (void)eventfd_read(http->wake, &(eventfd_t){ 0 });
+    }
+    mesh_curl_pool_run(http->pool);
     collect(http);
-    return works;
 }
 
 static void cancel_all(mesh_s3_client *http)
@@ -169,6 +174,7 @@ void mesh_s3_client_start(mesh_s3_client *http, mesh_s3_call *call)
 {
     transfer *t = mesh_alloc(sizeof *t);
     t->call = call;
+    t->attempt.owner = t;
     t->deadline = mesh_clock_now().mono + (call->timeout_ms > 0 ? call->timeout_ms : MESH_S3_CLIENT_ANSWER_MS);
     TAILQ_INSERT_TAIL(&http->running, t, link);
     if (http->is_trial && strcmp(call->method, "GET") != 0) {
@@ -184,8 +190,10 @@ void mesh_s3_client_wait(mesh_s3_client *http)
 {
     /* At least one step, so that a stream of wake-ups cannot stall the running calls. */
     for (bool woken = false; !woken && !TAILQ_EMPTY(&http->running) && TAILQ_EMPTY(&http->over);) {
-        if (atomic_load(http->give_up) || !step(http)) {
+        if (atomic_load(http->give_up)) {
             cancel_all(http);
+        } else {
+            step(http);
         }
         woken = atomic_exchange(&http->woken, false);
     }
@@ -194,7 +202,7 @@ void mesh_s3_client_wait(mesh_s3_client *http)
 void mesh_s3_client_wake(mesh_s3_client *http)
 {
     if (!atomic_exchange(&http->woken, true)) {
-        curl_multi_wakeup(http->multi);
+        (void)eventfd_write(http->wake, 1);
     }
 }
 
@@ -226,8 +234,9 @@ mesh_s3_client *mesh_s3_client_new(const mesh_s3 *s3, const atomic_bool *give_up
     http->is_trial = s3->is_trial;
     TAILQ_INIT(&http->running);
     TAILQ_INIT(&http->over);
-    http->multi = curl_multi_init();
-    assert(http->multi);
+    http->pool = mesh_curl_pool_new(0, 0);
+    http->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    assert(http->wake >= 0);
     return http;
 }
 
@@ -235,7 +244,8 @@ void mesh_s3_client_destroy(mesh_s3_client **http_p)
 {
     mesh_s3_client *http = *http_p;
     if (http != NULL) {
-        curl_multi_cleanup(http->multi);
+        mesh_curl_pool_destroy(&http->pool);
+        close(http->wake);
         free(http);
         *http_p = NULL;
     }

@@ -17,6 +17,7 @@ const LOCALHOST = '127.0.0.1 ::1'; // the filter must permit each address that l
 const keys = {};
 let respond, provider, server;
 let fetches = 0;
+const sockets = new Set();
 
 const serveKeys =
   (...kids) =>
@@ -73,6 +74,7 @@ before(async () => {
     { key: readFileSync(join(dir, 'key.pem')), cert: readFileSync(join(dir, 'cert.pem')) },
     (request, response) => {
       fetches++;
+      sockets.add(request.socket);
       respond(request, response);
     },
   );
@@ -107,6 +109,7 @@ test('the last valid keys stay in use when the provider returns an invalid respo
     respond = handler;
     await server.reload(reason);
     assert.equal(fetches, before + 1);
+    assert.equal(sockets.size, fetches); // so a connection that hangs fails one fetch only
     assert.equal(await statusWithKey('one'), 200);
   }
   respond = serveKeys('two');
