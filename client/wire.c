@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "client/ask.h"
-#include "client/files.h"
 #include "client/partial.h"
 #include "client/tls.h"
 #include "mesh/alloc.h"
@@ -22,8 +21,9 @@
 #include "mesh/num.h"
 #include "mesh/version.h"
 
-/* size of the libwebsockets descriptor table when the client is embedded in another program */
-#define EMBEDDED_FILES 16
+/* The size of the libwebsockets descriptor table, which would otherwise have a row for each possible descriptor. */
+#define EMBEDDED_FILES 16 /* if the client is embedded in another program */
+#define SPARE_FILES 256   /* otherwise, in addition to the expected sockets */
 /* Size in bytes of each chunk of an HTTP body. The same amount of buffer space is reserved for the request headers, not
  * counting the token. */
 #define CHUNK_BYTES 16384
@@ -462,9 +462,6 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     };
     static const lws_retry_bo_t no_idle_checks = { 0 };
 
-    if (files > 0) {
-        client_files_raise(files);
-    }
     lws_set_log_level(files > 0 ? LLL_ERR : 0, on_log);
     client_wires *wires = mesh_alloc(sizeof *wires);
     wires->handler = handler;
@@ -475,7 +472,7 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     info.signal_cb = on_signal;
     info.timeout_secs = CLIENT_WIRE_LIMIT_S;
     info.retry_and_idle_policy = &no_idle_checks;
-    info.fd_limit_per_thread = files > 0 ? 0 : EMBEDDED_FILES;
+    info.fd_limit_per_thread = files > 0 ? files + SPARE_FILES : EMBEDDED_FILES;
     info.pt_serv_buf_size = CHUNK_BYTES + CLIENT_ASK_TOKEN_MAX; /* must fit all request headers, including the token */
     info.provided_client_ssl_ctx = wires->tls = client_tls_new();
     if (mesh_lws_open(&wires->lws, loop, &info) != MESH_OK) {

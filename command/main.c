@@ -7,6 +7,7 @@
 #include "command/node/args.h"
 #include "command/node/suggest.h"
 #include "mesh/commit.h"
+#include "mesh/system.h"
 #include "mesh/version.h"
 
 #ifndef GIT_COMMIT /* set by the Makefile if it is known */
@@ -136,6 +137,7 @@ int main(int argc, char **argv)
     /* Create files that only this user can access, because they hold messages, keys and configs. The umask also
      * applies to files that libraries create. */
     (void)umask(077);
+    mesh_system_set_file_limit();
     mesh_commit_set(GIT_COMMIT);
     if (argc < 2) {
         return cmd_args_fail("no command given (run `parley help` for a list)");

@@ -18,9 +18,6 @@
 
 #define EDGE_LISTENER_BACKLOG 4096
 #define EDGE_LISTENER_BUDGET 256 /* maximum accepts per event, so that new sockets cannot starve existing ones */
-/* Maximum number of file descriptors that the edge uses. libwebsockets allocates a table row for each possible
- * descriptor, and fails above 10 million rows. */
-#define EDGE_LISTENER_FILES_MAX 1000000
 
 typedef struct edge_listener edge_listener;
 

@@ -361,11 +361,6 @@ static mesh_ms turn(void *arg, mesh_time now)
 
 /* ---- start and stop ---- */
 
-static size_t raise_file_limit(void)
-{
-    return mesh_min(mesh_system_raise_file_limit(EDGE_LISTENER_FILES_MAX), EDGE_LISTENER_FILES_MAX);
-}
-
 static bool has_tls(const mesh_conf *conf)
 {
     return mesh_conf_str(conf, "edge.tls_cert")[0] != '\0';
@@ -378,7 +373,7 @@ static size_t max_sockets(const mesh_conf *conf, size_t files)
 
 size_t edge_serve_spare_files(const mesh_conf *conf)
 {
-    const size_t files = raise_file_limit();
+    const size_t files = mesh_system_file_limit();
     return files - max_sockets(conf, files) * (has_tls(conf) ? EDGE_TLS_FILES : 1);
 }
 
@@ -471,13 +466,12 @@ static mesh_err start_sockets(serve *s)
                                            .ready = is_ready,
                                            .files_stuck = are_files_stuck };
     uv_loop_t *uv = mesh_loop_uv(s->loop);
-    size_t files = raise_file_limit();
     edge_ws_conf ws_conf = { .uv = uv, .core = s->core, .out = s->out, .release = on_release, .release_arg = s };
     edge_listener_conf conf = { .uv = uv,
                                 .host = mesh_system_listen_host(mesh_conf_str(s->conf, "edge.host")),
                                 .port = (int)mesh_conf_int(s->conf, "edge.port"),
                                 .reuse_port = mesh_conf_int(s->conf, "edge.reuse_port") != 0,
-                                .max_sockets = max_sockets(s->conf, files),
+                                .max_sockets = max_sockets(s->conf, mesh_system_file_limit()),
                                 .max_per_address = (size_t)mesh_conf_int(s->conf, "edge.max_sockets_per_address"),
                                 .tls_cert = mesh_conf_str(s->conf, "edge.tls_cert"),
                                 .tls_key = mesh_conf_str(s->conf, "edge.tls_key"),

@@ -100,16 +100,17 @@ uint64_t mesh_system_memory(void)
     return limit < machine ? limit : machine;
 }
 
-uint64_t mesh_system_raise_file_limit(uint64_t wanted)
+void mesh_system_set_file_limit(void)
 {
     struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) {
-        return USUAL_FILE_LIMIT;
+    if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+        limit.rlim_cur = limit.rlim_max < MESH_SYSTEM_FILES_MAX ? limit.rlim_max : MESH_SYSTEM_FILES_MAX;
+        (void)setrlimit(RLIMIT_NOFILE, &limit);
     }
-    struct rlimit raised = { .rlim_cur = wanted < limit.rlim_max ? wanted : limit.rlim_max,
-                             .rlim_max = limit.rlim_max };
-    if (raised.rlim_cur > limit.rlim_cur && setrlimit(RLIMIT_NOFILE, &raised) == 0) {
-        return raised.rlim_cur;
-    }
-    return limit.rlim_cur;
+}
+
+uint64_t mesh_system_file_limit(void)
+{
+    struct rlimit limit;
+    return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : USUAL_FILE_LIMIT;
 }

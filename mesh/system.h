@@ -5,6 +5,9 @@
 #include <stdint.h>
 
 #define MESH_SYSTEM_ZONE_DIR "/usr/share/zoneinfo"
+/* The highest limit on open files. libwebsockets allocates a table row for each possible descriptor, and above 10
+ * million it silently falls back to 2,560. */
+#define MESH_SYSTEM_FILES_MAX 1000000
 
 /* Every TLS client trusts the certificate authorities in this file and in this directory. The file is `setting` unless
  * that is NULL or empty, then a readable SSL_CERT_FILE, then the distribution's bundle, and otherwise NULL. */
@@ -19,7 +22,9 @@ uint64_t mesh_system_memory_limit(const char *root);
 /* Returns the bytes of memory that this process may use: the machine's memory, or its cgroup's limit if that is lower.
  */
 uint64_t mesh_system_memory(void);
-/* Raises the soft limit on open files to `wanted`, as far as the hard limit allows. Returns the soft limit. */
-uint64_t mesh_system_raise_file_limit(uint64_t wanted);
+/* Raises or lowers the soft limit on open files to the hard limit, but at most to MESH_SYSTEM_FILES_MAX. Call once,
+ * before any thread starts, because libraries size their tables by the limit that they first see. */
+void mesh_system_set_file_limit(void);
+uint64_t mesh_system_file_limit(void); /* the soft limit on open files */
 
 #endif

@@ -34,9 +34,9 @@ static bool read_key(const load_options *o, mesh_buf *key)
     return err == MESH_OK;
 }
 
-static bool raise_file_limit(unsigned clients)
+static bool check_file_limit(unsigned clients)
 {
-    const uint64_t files = mesh_system_raise_file_limit(UINT64_MAX);
+    const uint64_t files = mesh_system_file_limit();
     if (files < (uint64_t)clients + SPARE_FILES) {
         cmd_args_fail("the test needs %u connections, but the limit on open files is %llu; raise it, or use --part",
                       clients, (unsigned long long)files);
@@ -240,7 +240,7 @@ int cmd_load_run(int argc, char **argv)
     code = CMD_EXIT_USAGE;
     if (o.plan.scenario == NULL) {
         result = merge_files(&o);
-    } else if (check_report_path(o.report) && read_key(&o, &key) && raise_file_limit(o.plan.users * o.plan.devices)) {
+    } else if (check_report_path(o.report) && read_key(&o, &key) && check_file_limit(o.plan.users * o.plan.devices)) {
         result = run_test(&o, mesh_buf_slice(&key));
         code = 1;
     }

@@ -6,6 +6,7 @@
 #include "command/node/args.h"
 #include "edge/listener.h"
 #include "mesh/conf/conf.h"
+#include "mesh/system.h"
 
 typedef struct number_option {
     const char *name, *value_name, *help;
@@ -113,7 +114,7 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
         cmd_args_fail("--cold-days is %g; use 0, or at least %d", o->input.cold_days, MESH_COLD_AFTER_DAYS_MIN);
         return false;
     }
-    const size_t tls_sockets = edge_listener_capacity(EDGE_LISTENER_FILES_MAX, true);
+    const size_t tls_sockets = edge_listener_capacity(MESH_SYSTEM_FILES_MAX, true);
     if (o->input.tls && o->input.edge_sockets > (double)tls_sockets) {
         cmd_args_fail("--edge-sockets is %.0f; with --tls, an edge has file descriptors for at most %zu",
                       o->input.edge_sockets, tls_sockets);

@@ -7,12 +7,12 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/resource.h>
 
 #include "mesh/clock.h"
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/notes.h"
 #include "mesh/file.h"
+#include "mesh/system.h"
 
 #define FILE_MAX (1024u * 1024)
 #define FILES_PER_NODE 2 /* a link and a hint socket */
@@ -115,12 +115,9 @@ static void print_tenants(const mesh_conf *conf, mesh_buf *out)
 
 static void print_host(const mesh_conf *conf, mesh_role role, mesh_buf *out)
 {
-    struct rlimit limit;
     int64_t tables = role == MESH_STORE ? mesh_conf_int(conf, "store.max_open_files") : 0;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-        mesh_buf_printf(out, "files_limit=%" PRIu64 "\nfiles_needed=%" PRId64 "\n", (uint64_t)limit.rlim_cur,
-                        tables + FILES_PER_NODE * (int64_t)mesh_conf_nodes(conf) + FILES_SPARE);
-    }
+    mesh_buf_printf(out, "files_limit=%" PRIu64 "\nfiles_needed=%" PRId64 "\n", mesh_system_file_limit(),
+                    tables + FILES_PER_NODE * (int64_t)mesh_conf_nodes(conf) + FILES_SPARE);
     mesh_buf_printf(out, "clock_ms=%" PRId64 "\n", mesh_clock_now().wall);
 }
 

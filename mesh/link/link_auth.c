@@ -20,7 +20,6 @@
 #include "mesh/alloc.h"
 #include "mesh/link/link.h"
 #include "mesh/log.h"
-#include "mesh/system.h"
 #include "mesh/thread.h"
 
 #define RAW_KEY 32
@@ -30,7 +29,6 @@
  * best-effort updates (mesh/link/hint_socket.h). The other 10 leave room for sockets that are still closing. */
 #define MAX_SOCKETS (16 * MESH_NODES_MAX)
 /* Desired limit on open files. A ZeroMQ socket uses one file descriptor, and its connection uses another. */
-#define FILES_WANTED (16 * MESH_NODES_MAX)
 #define KEYS_MAX (2 * MESH_NODES_MAX) /* a node has two keys during a rotation */
 #define SELF_TEST_MS 5000
 
@@ -308,7 +306,6 @@ mesh_err mesh_link_setup(const mesh_conf *conf, const char *keys_dir)
     (void)snprintf(auth.node, sizeof auth.node, "%s", mesh_log_node());
     atomic_store(&auth.probe_set, false);
     load_known_keys(conf);
-    (void)mesh_system_raise_file_limit(FILES_WANTED); /* the usual 1,024 is enough for only about 250 links */
     void *context = mesh_link_auth_context();
     void *handler = zmq_socket(context, ZMQ_REP);
     assert(handler != NULL);

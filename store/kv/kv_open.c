@@ -16,7 +16,6 @@
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_table_filter.h"
 
-#define KV_FILES_WANTED 250000 /* lets LevelDB keep its maximum number of tables open */
 /* The SSTable size is half of LevelDB's write buffer size, within these bounds. With large files, even a large replica
  * stays within max_open_files. A store with a small buffer gets small files, whose compactions need less free disk
  * space. */
@@ -127,11 +126,10 @@ static mesh_err check_permissions(const char *path, char *why, size_t why_size)
 
 static int tables_max(const store_kv_options *options, uint64_t table_memory)
 {
-    const uint64_t files = mesh_system_raise_file_limit(KV_FILES_WANTED);
     if (options->max_open_files != 0) {
         return options->max_open_files;
     }
-    return store_kv_disk_tables_max(options->memory, table_memory, files);
+    return store_kv_disk_tables_max(options->memory, table_memory, mesh_system_file_limit());
 }
 
 static void set_options(kv_database *base, const store_kv_options *options)
