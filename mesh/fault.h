@@ -64,6 +64,7 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 /* cold, unavailable: the cold store is down, or the block that the request needs cannot be read */
 #define FAULT_DETAIL_COLD "cold"
+#define FAULT_DETAIL_BAD_ROW "bad_row" /* unavailable: the request needs a stored row that cannot be decoded */
 /* not_found: the chat has no entry with the seq and the ID that the request names */
 #define FAULT_DETAIL_TARGET "target"
 #define FAULT_DETAIL_FETCHING "fetching" /* unavailable: the cold block has not arrived yet */

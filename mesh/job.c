@@ -9,6 +9,7 @@ static const mesh_job_info infos[MESH_JOBS] = {
     [MESH_JOB_RETENTION_SCAN] = { "retention_scan", "The scan for expired messages",
                                   "Messages expire late. Raise store.retention_scan_s, or add shards." },
     [MESH_JOB_PURGE] = { "purge", "The purge of deleted text", "Raise store.forget_mib_s or store.forget_s." },
+    [MESH_JOB_ROW_CHECK] = { "row_check", "The check of all rows", "Raise store.copy_mib_s or store.check_days." },
     [MESH_JOB_ARCHIVE_BASE] = { "archive_base", "The archive's next base",
                                 "A base must fit between two purges. Raise store.forget_s or store.copy_mib_s." },
     [MESH_JOB_ARCHIVE_REVIEW] = { "archive_review", "The daily review of the archive",

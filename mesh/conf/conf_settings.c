@@ -268,6 +268,9 @@ const mesh_setting mesh_conf_settings[] = {
     INT("store.forget_mib_s", STORE, LOCAL, "64", 0, 100000,
         "Maximum rate at which a store rewrites its files to purge deleted text, in MiB per second. It takes "
         "precedence over store.forget_s. 0 means unlimited."),
+    INT("store.check_days", STORE, 0, "7", 0, 365,
+        "Period within which every replica reads and decodes all its rows, and compares them with the other replicas, "
+        "in days. With 0, only `parley cluster check` does that."),
     { "store.search_index", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
       "With on, stores keep an index that lets a search skip most messages. It takes at most 14 bytes per message. "
       "With off, they remove it." },
@@ -507,6 +510,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "store.guests_inherit_last", "1.3.0" },
     { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },
+    { "store.check_days", "1.4.0" },
     { NULL, NULL },
 };
 

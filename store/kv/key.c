@@ -93,6 +93,18 @@ void store_key_known_generations(store_key *key)
     put_bytes(key, "G", 1);
 }
 
+void store_key_check(store_key *key)
+{
+    start(key, '\0');
+    put_bytes(key, "K", 1);
+}
+
+void store_key_findings(store_key *key)
+{
+    start(key, '\0');
+    put_bytes(key, "B", 1);
+}
+
 void store_key_search_checkpoint(store_key *key)
 {
     start(key, STORE_TABLE_SHARD);

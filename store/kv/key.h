@@ -30,6 +30,8 @@ void store_key_from(store_key *key, mesh_slice bytes); /* copies a key of at mos
 
 void store_key_applied(store_key *key);
 void store_key_known_generations(store_key *key);
+void store_key_check(store_key *key);
+void store_key_findings(store_key *key);
 void store_key_shard(store_key *key);
 void store_key_last_backup(store_key *key);
 void store_key_search_checkpoint(store_key *key);

@@ -180,6 +180,9 @@ store_work *store_kv_work(store_kv *kv)
 const store_omap_node *store_kv_buffered_row(const store_kv *kv, mesh_slice key)
 {
     const store_omap_node *node = store_omap_get(kv->filling->map, key);
+    if (node == NULL && kv->sealed != NULL) {
+        node = store_omap_get(kv->sealed->map, key);
+    }
     if (node == NULL && kv->leaving != NULL) {
         node = store_omap_get(kv->leaving->map, key);
     }

@@ -11,7 +11,7 @@
  * Reads see every queued write, durable or not.
  *
  * A write or sync error fails the handle permanently, because LevelDB 1.23 would acknowledge later writes and then lose
- * them. store_kv_error returns the error, and no further batch becomes durable. Reading a corrupt row also fails the
+ * them. store_kv_error returns the error, and no further batch becomes durable. A wrong checksum also fails the
  * handle, but in that case batches that were already queued may still become durable. The owner must close and reopen
  * the handle, or exit. store_kv_open rejects corrupt data and reports the file and offset. The only damage that it
  * repairs is the torn last write that a crash leaves.
@@ -198,15 +198,38 @@ typedef struct store_kv_view store_kv_view;
  * meant for long scans: they bypass the block cache and verify every checksum. A view does not block writes, but
  * LevelDB retains the files that it needs, and a purge pauses. One thread at a time may use a view. */
 store_kv_view *store_kv_view_new(store_kv *kv);
-void store_kv_view_destroy(store_kv_view **view_p);
-/* Like store_kv_get, but the store_kv remains usable after an error. Errors: MESH_NOT_FOUND, MESH_CORRUPT, MESH_IO. */
+/* Like store_kv_view_new, but does not block. The view becomes idle once the queued batches are on disk. If an earlier
+ * view is still waiting too, this one may include later batches. A view that `is_brief` does not pause a purge. */
+store_kv_view *store_kv_view_begin(store_kv *kv, bool is_brief);
+void store_kv_view_destroy(store_kv_view **view_p); /* blocks while a task is running */
+
+/* Returns true if the view is open and runs no task. store_kv_fd becomes readable when that may have changed. */
+bool store_kv_view_is_idle(store_kv_view *view);
+/* Runs a task on another thread, so that the event loop does not wait for the disk. The view must be idle. The task has
+ * the view and `arg` to itself until the view is idle again, which can be so on return. */
+typedef void store_kv_view_task(store_kv_view *view, void *arg);
+void store_kv_view_run(store_kv_view *view, store_kv_view_task *task, void *arg);
+
+/* The next three functions block on disk reads. A damaged file fails the view for good, but neither kv nor the process.
+ * Errors: MESH_CORRUPT for such a file (see store_kv_take_damage); MESH_IO. */
+
+/* Like store_kv_get. Errors: also MESH_NOT_FOUND. */
 MESH_MUST mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out);
-/* Appends the rows with keys greater than `after` to rows, in ascending order and in the format of store/kv/kv_rows.h.
- * An empty `after` starts at the first key. Stops before exceeding max_bytes, but appends at least one row if any
- * remain. Sets *end_p if the last row was reached. Blocks on disk reads. On error, rows is unchanged and the handle
- * remains usable. Errors: MESH_CORRUPT, MESH_IO. */
+/* Visits the rows with keys greater than `after` in ascending order, until `visit` returns false. An empty `after`
+ * starts at the first key. The scan continues past damaged blocks, so after an error it may have visited old rows. */
+typedef bool store_kv_view_visit(void *arg, mesh_slice key, mesh_slice value);
+MESH_MUST mesh_err store_kv_view_scan(store_kv_view *view, mesh_slice after, store_kv_view_visit *visit, void *arg);
+/* Appends the rows with keys greater than `after` to rows, in the format of store/kv/kv_rows.h. Stops before exceeding
+ * max_bytes, but appends at least one row if any remain. Sets *end_p if the last row was reached. On error, rows is
+ * unchanged. */
 MESH_MUST mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_bytes, mesh_buf *rows,
                                       bool *end_p);
+
+#define STORE_KV_DAMAGE_SIZE 512
+/* Returns true if a view has met a damaged file since the last call, and describes that file in `what`. */
+bool store_kv_take_damage(store_kv *kv, char what[STORE_KV_DAMAGE_SIZE]);
+/* Estimates the share of the stored bytes whose keys precede `key`, from 0 to 1. */
+double store_kv_share_before(store_kv *kv, mesh_slice key);
 
 /* ---- the incoming database: receives a snapshot in <path>/incoming ---- */
 

@@ -93,6 +93,18 @@ uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last)
     return bytes;
 }
 
+double store_kv_share_before(store_kv *kv, mesh_slice key)
+{
+    const char *start = "", *limit = (const char *)key.data;
+    const size_t start_size = 0;
+    const uint64_t all = store_kv_size(kv, 0, KV_LAST_PREFIX);
+    uint64_t before = 0;
+    if (key.size > 0) {
+        leveldb_approximate_sizes(kv->base.db, 1, &start, &start_size, &limit, &key.size, &before);
+    }
+    return all > 0 ? (double)mesh_min(before, all) / (double)all : 0;
+}
+
 void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last)
 {
     char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX];
@@ -240,8 +252,8 @@ bool store_kv_compact_wait(store_kv *kv, uint64_t until_us)
 {
     const struct timespec until = { (time_t)(until_us / 1000000), (long)(until_us % 1000000) * 1000 };
     pthread_mutex_lock(&kv->lock);
-    while (!kv->closing && kv->error == MESH_OK && (kv->views > 0 || mesh_clock_us() < until_us)) {
-        if (kv->views > 0) {
+    while (!kv->closing && kv->error == MESH_OK && (kv->long_views > 0 || mesh_clock_us() < until_us)) {
+        if (kv->long_views > 0) {
             pthread_cond_wait(&kv->compact_wake, &kv->lock);
         } else if (!store_kv_format_step(kv)) { /* a large store may purge constantly, so this uses the pauses */
             pthread_cond_timedwait(&kv->compact_wake, &kv->lock, &until);
@@ -299,7 +311,7 @@ void *store_kv_compact_main(void *arg)
     store_kv *kv = arg;
     pthread_mutex_lock(&kv->lock);
     while (kv->error == MESH_OK && !kv->closing) {
-        if (kv->views > 0) {
+        if (kv->long_views > 0) {
             pthread_cond_wait(&kv->compact_wake, &kv->lock);
             continue;
         }

@@ -18,13 +18,17 @@
 
 #include "mesh/file.h"
 #include "store/kv/kv.h"
+#include "store/kv/kv_crc.h"
 
 #define NAME_SIZE 4096
 #define MARK "UNREADABLE"
 #define TABLE_MAGIC "\x57\xfb\x80\x8b\x24\x75\x47\xdb" /* the last bytes of every SSTable */
+#define BLOCK_CRC_SIZE 4
+#define BLOCK_CRC_DELTA 0xa282ead8u /* LevelDB stores a checksum rotated, and with this added */
 
 static struct sigaction before;
 static _Thread_local bool is_tolerant;
+static _Thread_local char damaged[STORE_KV_DAMAGE_SIZE]; /* the first such table since the tolerance began */
 
 /* ---- the marker file ---- */
 
@@ -130,20 +134,52 @@ static bool is_beyond_whole_table(int fd, uint64_t end)
            memcmp(last, TABLE_MAGIC, sizeof last) == 0;
 }
 
+/* Returns true if fd is an SSTable, and copies its path. */
+static bool find_name(int fd, char *file, size_t size)
+{
+    char link[32];
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    const ssize_t n = readlink(link, file, size - 1);
+    return n > 0 && is_table(file, (size_t)n);
+}
+
+static void note_damaged(int fd)
+{
+    if (damaged[0] == '\0' && !find_name(fd, damaged, sizeof damaged)) {
+        damaged[0] = '\0';
+    }
+}
+
 void store_kv_fault_tolerate(bool is_on)
 {
     is_tolerant = is_on;
+    damaged[0] = '\0';
+}
+
+bool store_kv_fault_damaged_file(char *file, size_t size)
+{
+    snprintf(file, size, "%s", damaged);
+    return damaged[0] != '\0';
+}
+
+void store_kv_fault_complete_read(int fd, const uint8_t *bytes, size_t size)
+{
+    const size_t magic = sizeof TABLE_MAGIC - 1;
+    if (!is_tolerant || size < magic || memcmp(bytes + size - magic, TABLE_MAGIC, magic) == 0) {
+        return; /* a footer has no checksum */
+    }
+    const uint32_t crc = store_kv_crc_of(0, bytes, size - BLOCK_CRC_SIZE);
+    if ((crc >> 15 | crc << 17) + BLOCK_CRC_DELTA != mesh_get_u32le(bytes + size - BLOCK_CRC_SIZE)) {
+        note_damaged(fd);
+    }
 }
 
 void store_kv_fault_incomplete_read(int fd, uint64_t end)
 {
+    char file[NAME_SIZE];
     if (is_tolerant) {
-        return;
-    }
-    char link[32], file[NAME_SIZE];
-    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    const ssize_t size = readlink(link, file, sizeof file - 1);
-    if (size > 0 && is_table(file, (size_t)size) && !is_beyond_whole_table(fd, end)) {
+        note_damaged(fd);
+    } else if (find_name(fd, file, sizeof file) && !is_beyond_whole_table(fd, end)) {
         report_and_exit(file);
     }
 }

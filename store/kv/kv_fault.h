@@ -21,6 +21,11 @@ void store_kv_fault_incomplete_read(int fd, uint64_t end);
 /* While this is on, a failed pread of the calling thread only sets the error of its iterator, which the caller must
  * check after every move. */
 void store_kv_fault_tolerate(bool is_on);
+/* Call after each complete pread. While reads are tolerated, it verifies the checksum of a table's block, because
+ * LevelDB's error for a wrong one does not name the file. */
+void store_kv_fault_complete_read(int fd, const uint8_t *bytes, size_t size);
+/* Returns true if a tolerated read has met a damaged table, and copies its path. Call it before the tolerance ends. */
+bool store_kv_fault_damaged_file(char *file, size_t size);
 /* Installs the SIGBUS handler for mapped SSTables. Any other SIGBUS keeps its previous behavior. Repeated calls are
  * harmless. Threads that read SSTables must not block SIGBUS. */
 void store_kv_fault_watch(void);

@@ -111,7 +111,7 @@ void store_kv_format_tick(store_kv *kv, uint32_t level, uint64_t spare_bytes, me
     }
     pthread_mutex_lock(&kv->lock);
     /* The step would wait for a view, and spare_bytes would be outdated by then. */
-    if (kv->base.old_from != REWRITTEN && !kv->rewrite.is_due && now >= kv->rewrite.next_at && kv->views == 0) {
+    if (kv->base.old_from != REWRITTEN && !kv->rewrite.is_due && now >= kv->rewrite.next_at && kv->long_views == 0) {
         kv->rewrite = (kv_rewrite){ .is_due = true, .spare_bytes = spare_bytes, .next_at = now };
         pthread_cond_signal(&kv->compact_wake);
     }

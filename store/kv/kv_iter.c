@@ -1,4 +1,4 @@
-/* A merging iterator over four sources: the two write buffers that are not in LevelDB yet, the Raft log, and LevelDB.
+/* A merging iterator over the write buffers that are not in LevelDB yet, the Raft log, and LevelDB.
  *
  * Each source has a cursor, and all cursors move in the same direction. The current row is the one with the smallest
  * key, or the largest when moving backward. If several sources have the same key, the newest source wins. If that
@@ -12,14 +12,13 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-/* The sources of rows, newest first: the write buffer that receives new rows, the write buffer that is being flushed,
- * the Raft log, and LevelDB. */
-enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES };
+/* The sources of rows, newest first: the three write buffers of store_kv, the Raft log, and LevelDB. */
+enum { FILLING, SEALED, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES };
 
 struct store_kv_iter {
     store_kv *kv;
-    store_omap *maps[2]; /* the rows not yet in LevelDB, indexed by FILLING and LEAVING; NULL if absent */
-    const store_omap_node *nodes[2];
+    store_omap *maps[LOG]; /* the rows not yet in LevelDB, by source; NULL if absent */
+    const store_omap_node *nodes[LOG];
     bool with_log;
     uint64_t entry; /* log index at the cursor; 0 if the cursor is not valid */
     uint8_t entry_key[KV_LOG_KEY_SIZE];
@@ -30,7 +29,7 @@ struct store_kv_iter {
     mesh_buf past;   /* the smallest key above all keys with the iterator's prefix; empty if there is none */
     mesh_buf turned; /* the key at which the direction changed */
     bool backward;
-    unsigned at; /* the source of the current row: FILLING, LEAVING, LOG or DB */
+    unsigned at; /* the source of the current row */
 };
 
 /* ---- the log's cursor ---- */
@@ -182,7 +181,7 @@ static void settle(store_kv_iter *it)
 static void place(store_kv_iter *it, mesh_slice key, bool backward, bool beyond)
 {
     it->backward = backward;
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < LOG; i++) {
         it->nodes[i] = it->maps[i] == NULL ? NULL
                        : backward          ? store_omap_last_le(it->maps[i], key)
                                            : store_omap_lower_bound(it->maps[i], key);
@@ -219,6 +218,7 @@ store_kv_iter *store_kv_iter_new(store_kv *kv, mesh_slice prefix)
     store_kv_iter *it = mesh_alloc(sizeof *it);
     it->kv = kv;
     it->maps[FILLING] = kv->filling->map;
+    it->maps[SEALED] = kv->sealed != NULL ? kv->sealed->map : NULL;
     it->maps[LEAVING] = kv->leaving != NULL ? kv->leaving->map : NULL;
     it->with_log = kv->log_file != 0 && (prefix.size == 0 || prefix.data[0] == 0);
     it->db = leveldb_create_iterator(kv->base.db, kv->base.read);
@@ -267,7 +267,7 @@ void store_kv_iter_last(store_kv_iter *it)
         return;
     }
     it->backward = true;
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < LOG; i++) {
         it->nodes[i] = it->maps[i] != NULL ? store_omap_last(it->maps[i]) : NULL;
     }
     set_log_cursor(it, it->with_log ? kv_log_places_last(it->kv->places) : 0);

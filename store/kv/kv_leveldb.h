@@ -114,11 +114,15 @@ struct store_kv {
     char *path;
     bool is_overlay; /* path is a temporary directory (kv_overlay.h) */
     store_work work;
-    kv_database base;        /* the open LevelDB database; the flush thread also uses its write options */
-    kv_part *filling;        /* the write buffer that receives new rows */
-    kv_part *leaving;        /* the write buffer being flushed, or NULL; reads check it after `filling` */
-    kv_part *left;           /* flushed write buffers that an iterator may still reference */
-    kv_part *spare_part;     /* an empty write buffer for reuse, or NULL */
+    kv_database base; /* the open LevelDB database; the flush thread also uses its write options */
+    kv_part *filling; /* the write buffer that receives new rows */
+    kv_part *leaving; /* the write buffer being flushed, or NULL; reads check it after `filling` */
+    /* A write buffer that a view has ended during the flush of `leaving`, or NULL. It is flushed next, and reads check
+     * it between the other two. */
+    kv_part *sealed;
+    LIST_HEAD(, store_kv_view) opening; /* views that wait for a flush */
+    kv_part *left;                      /* flushed write buffers that an iterator may still reference */
+    kv_part *spare_part;                /* an empty write buffer for reuse, or NULL */
     store_kv_filter *filter; /* answers some lookups of absent keys; reads check it after the write buffers */
     store_kv_cache *cache;   /* reads check it before the write buffers */
     kv_log_places *places;   /* locates each Raft log entry by its index */
@@ -170,9 +174,11 @@ struct store_kv {
     kv_merge merge;              /* state of the purge of the slots in `merging` */
     kv_slots merging;            /* the slots being purged; immutable while the purge runs */
     kv_rewrite rewrite;
-    unsigned views;       /* open views */
-    uint64_t view_epoch;  /* rises each time that a purge has rewritten its last file */
-    unsigned older_views; /* open views from before that moment, which may pin files with deleted text */
+    unsigned views;                    /* open views */
+    unsigned long_views;               /* those of them that pause a purge */
+    char damage[STORE_KV_DAMAGE_SIZE]; /* see store_kv_take_damage; empty if there is none */
+    uint64_t view_epoch;               /* rises each time that a purge has rewritten its last file */
+    unsigned older_views;              /* open views from before that moment, which may pin files with deleted text */
     uint64_t syncs;
     uint64_t log_syncs, log_sync_us; /* see store_kv_counts */
     mesh_err error;
@@ -204,8 +210,8 @@ mesh_slice store_kv_iter_key_leveldb(const leveldb_iterator_t *it);
 
 /* ---- background threads ---- */
 
-/* Starts a thread whose argument is kv. On failure, returns false and sets errno. */
-bool store_kv_start_thread(store_kv *kv, void *(*run)(void *), pthread_t *thread);
+/* Starts a thread. On failure, returns false and sets errno. */
+bool store_kv_start_thread(void *arg, void *(*run)(void *), pthread_t *thread);
 MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
 /* Stops the background threads after they finish their current writes. */
 void store_kv_stop_threads(store_kv *kv);
@@ -283,6 +289,14 @@ bool store_kv_purge_compact(store_kv *kv);
 
 void store_kv_queue_open(store_kv *kv);
 void store_kv_queue_close(store_kv *kv); /* call after the threads have exited */
+/* Starts to flush all queued rows, separately from later ones unless kv->sealed is in use. */
+void store_kv_queue_seal(store_kv *kv);
+uint64_t store_kv_queue_flushed(const store_kv *kv); /* the rows of all batches up to this ticket are in LevelDB */
+
+/* ---- kv_view.c ---- */
+
+/* Opens the views that wait for the rows that have been flushed. Call it before the next flush starts. */
+void store_kv_view_open_due(store_kv *kv);
 
 /* ---- kv_split_keys.c ---- */
 

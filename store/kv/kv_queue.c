@@ -4,7 +4,8 @@
  *
  * Rows accumulate in the write buffer (kv_part) named `filling`. When a flush is due and no other flush is in
  * progress, that buffer becomes `leaving` and is flushed as a whole, and a new buffer takes its place. LevelDB
- * therefore never holds a partial batch. */
+ * therefore never holds a partial batch. A view needs LevelDB to hold the rows up to one batch and no later ones. If a
+ * flush is in progress at that batch, `filling` waits as `sealed`. */
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -111,7 +112,7 @@ static void free_all(kv_pending *p)
 
 void store_kv_queue_close(store_kv *kv)
 {
-    kv_part *parts[] = { kv->filling, kv->leaving, kv->spare_part };
+    kv_part *parts[] = { kv->filling, kv->sealed, kv->leaving, kv->spare_part };
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (parts[i] != NULL) {
             free_all(parts[i]->batches);
@@ -150,15 +151,23 @@ static void settle_entries(store_kv *kv, uint64_t synced)
     }
 }
 
-static void send_part(store_kv *kv)
+static kv_part *take_filling(store_kv *kv)
 {
-    kv->leaving = kv->filling;
+    kv_part *part = kv->filling;
     kv->filling = part_new(kv);
     pthread_mutex_lock(&kv->lock);
-    kv->leaving->after = kv->queued;
-    kv->to_flush = kv->leaving;
     kv->held_until = 0;
     kv->flush_due = false;
+    pthread_mutex_unlock(&kv->lock);
+    return part;
+}
+
+static void send_part(store_kv *kv, kv_part *part)
+{
+    kv->leaving = part;
+    pthread_mutex_lock(&kv->lock);
+    part->after = kv->queued;
+    kv->to_flush = part;
     pthread_cond_signal(&kv->flush);
     pthread_mutex_unlock(&kv->lock);
 }
@@ -168,7 +177,7 @@ static void send_if_due(store_kv *kv, bool flush_due)
     const kv_part *part = kv->filling;
     if (kv->leaving == NULL && part->first != 0 &&
         (flush_due || part->bytes >= STORE_KV_HOLD_BYTES || kv->wanted >= part->first)) {
-        send_part(kv);
+        send_part(kv, take_filling(kv));
     }
 }
 
@@ -185,6 +194,11 @@ static void collect(store_kv *kv)
         kv->leaving->next = kv->left;
         kv->left = kv->leaving;
         kv->leaving = NULL;
+        store_kv_view_open_due(kv);
+    }
+    if (flushed && kv->sealed != NULL) {
+        send_part(kv, kv->sealed);
+        kv->sealed = NULL;
     }
     while (kv->left != NULL && kv->iterators == 0) {
         kv_part *part = kv->left;
@@ -199,11 +213,24 @@ static uint64_t logged(const store_kv *kv)
     return (kv->entries != NULL ? kv->entries->ticket : kv->next_ticket) - 1;
 }
 
+uint64_t store_kv_queue_flushed(const store_kv *kv)
+{
+    const kv_part *oldest = kv->leaving != NULL ? kv->leaving : kv->sealed != NULL ? kv->sealed : kv->filling;
+    return (oldest->first != 0 ? oldest->first : kv->next_ticket) - 1;
+}
+
 static uint64_t durable(const store_kv *kv)
 {
-    const kv_part *oldest = kv->leaving != NULL ? kv->leaving : kv->filling;
-    uint64_t rows = (oldest->first != 0 ? oldest->first : kv->next_ticket) - 1;
-    return mesh_min(rows, logged(kv));
+    return mesh_min(store_kv_queue_flushed(kv), logged(kv));
+}
+
+void store_kv_queue_seal(store_kv *kv)
+{
+    collect(kv);
+    store_kv_request_flush(kv, kv->next_ticket - 1);
+    if (kv->filling->first != 0 && kv->sealed == NULL) {
+        kv->sealed = take_filling(kv);
+    }
 }
 
 uint64_t store_kv_durable(store_kv *kv)

@@ -50,9 +50,12 @@ ssize_t store_kv_read_at(int fd, void *bytes, size_t size, off_t offset)
         const int error = errno;
         store_kv_fault_incomplete_read(fd, (uint64_t)offset + size);
         errno = error;
-    } else if (mesh_clock_us() - began >= SLOW_US) {
+        return n;
+    }
+    if (mesh_clock_us() - began >= SLOW_US) {
         slow_reads++;
     }
+    store_kv_fault_complete_read(fd, bytes, size);
     return n;
 }
 

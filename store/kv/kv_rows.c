@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "store/kv/key.h"
+#include "store/kv/kv.h"
 #include "store/kv/omap.h"
 
 void store_kv_rows_put(mesh_buf *rows, mesh_slice key, mesh_slice value)
@@ -53,4 +54,33 @@ mesh_err store_kv_rows_check(mesh_slice rows, mesh_slice after, mesh_slice *last
         *last_p = last;
     }
     return err == MESH_AGAIN ? MESH_OK : err;
+}
+
+typedef struct reading {
+    mesh_buf *rows;
+    size_t before, max_bytes;
+    bool is_full;
+} reading;
+
+static bool put_if_it_fits(void *arg, mesh_slice key, mesh_slice value)
+{
+    reading *r = arg;
+    const size_t used = r->rows->size - r->before;
+    r->is_full = used > 0 && used + STORE_KV_ROW_HEAD + key.size + value.size > r->max_bytes;
+    if (!r->is_full) {
+        store_kv_rows_put(r->rows, key, value);
+    }
+    return !r->is_full;
+}
+
+mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_bytes, mesh_buf *rows, bool *end_p)
+{
+    reading r = { .rows = rows, .before = rows->size, .max_bytes = max_bytes };
+    const mesh_err err = store_kv_view_scan(view, after, put_if_it_fits, &r);
+    if (err != MESH_OK) {
+        rows->size = r.before;
+        return err;
+    }
+    *end_p = !r.is_full;
+    return MESH_OK;
 }

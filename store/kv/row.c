@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "mesh/num.h"
+
 void *store_row_unpack(mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
 {
     ProtobufCMessage *row;
@@ -13,6 +15,9 @@ mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_buf *buffe
 {
     mesh_err err = store_kv_get(kv, store_key_slice(key), buffer);
     store_work_count(store_kv_work(kv), STORE_WORK_LOOKUP, buffer->size);
+    if (err == MESH_OK) {
+        store_row_note_read(store_kv_work(kv), store_key_slice(key));
+    }
     return err;
 }
 
@@ -22,5 +27,30 @@ mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessag
     mesh_err err = store_row_get_bytes(kv, key, buffer);
     void *row = err == MESH_OK ? store_row_unpack(mesh_buf_slice(buffer), desc, arena) : NULL;
     memcpy(row_p, &row, sizeof row);
-    return err == MESH_OK && row == NULL ? MESH_CORRUPT : err;
+    if (err == MESH_OK && row == NULL) {
+        store_row_note_undecodable(store_kv_work(kv));
+        return MESH_CORRUPT;
+    }
+    return err;
+}
+
+void store_row_note_read(store_work *work, mesh_slice key)
+{
+    work->last_read.size = mesh_min(key.size, STORE_KEY_MAX);
+    memcpy(work->last_read.data, key.data, work->last_read.size);
+}
+
+void store_row_note_undecodable(store_work *work)
+{
+    if (work->undecodable.size == 0) {
+        work->undecodable = work->last_read;
+    }
+}
+
+void store_row_take_bad_key(store_kv *kv, store_key *key)
+{
+    store_work *work = store_kv_work(kv);
+    store_row_note_undecodable(work);
+    *key = work->undecodable;
+    work->undecodable.size = 0;
 }

@@ -17,4 +17,11 @@ MESH_MUST mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_
 MESH_MUST mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc,
                                  mesh_arena *arena, mesh_buf *buffer, void *row_p);
 
+/* Every read of a row records its key, and a reader that has the key at hand reports a failure to decode it. */
+void store_row_note_read(store_work *work, mesh_slice key);
+void store_row_note_undecodable(store_work *work); /* concerns the last row that was read */
+/* Call after MESH_CORRUPT from a kv that has not failed. Sets *key to the first row that was reported as undecodable
+ * since the last call, or else to the last row that was read. */
+void store_row_take_bad_key(store_kv *kv, store_key *key);
+
 #endif

@@ -58,6 +58,9 @@ static bool read_row(store_scan *scan, unsigned units)
     scan->key = scan->valid ? store_kv_iter_key(scan->it) : (mesh_slice){ 0 };
     scan->value = scan->valid ? store_kv_iter_value(scan->it) : (mesh_slice){ 0 };
     store_work_count(scan->work, units, scan->value.size);
+    if (scan->valid) {
+        store_row_note_read(scan->work, scan->key);
+    }
     return scan->valid;
 }
 
@@ -111,7 +114,11 @@ bool store_scan_prev(store_scan *scan)
 void *store_scan_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
 {
     void *row = store_row_unpack(scan->value, desc, arena);
-    scan->corrupt = scan->corrupt || row == NULL;
+    if (row == NULL) {
+        scan->corrupt = true;
+        store_row_note_read(scan->work, scan->key);
+        store_row_note_undecodable(scan->work);
+    }
     return row;
 }
 

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "store/kv/key.h"
+
 #define STORE_WORK_TOKEN 200        /* units per token of the rate limit */
 #define STORE_WORK_BYTES 256        /* bytes read or written per unit */
 #define STORE_WORK_FORWARD_BYTES 40 /* bytes of forwarded text per unit, for validating and replicating it */
@@ -25,6 +27,8 @@
 typedef struct store_work {
     uint64_t done;   /* units so far */
     uint64_t queued; /* sum of the estimates so far */
+    /* For naming a row that cannot be decoded (store_row_take_bad_key). */
+    store_key last_read, undecodable;
 } store_work;
 
 /* Counts one operation on a row of this size. */

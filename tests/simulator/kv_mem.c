@@ -99,7 +99,8 @@ struct store_kv {
     uint64_t next_ticket, logged, durable;
     uint64_t wanted; /* sequence number of the newest write batch passed to store_kv_request_flush */
     mesh_err error;
-    unsigned iterators, views;
+    unsigned iterators, views, long_views;
+    bool met_damage; /* see store_kv_take_damage */
     store_work work;
     store_kv_counts counts;
     uint64_t timed_work; /* the part of work.done that sim_disk_take_loop_us has returned */
@@ -539,7 +540,7 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     sim_disk *disk = kv->disk;
     if (disk != NULL && disk->is_large) {
-        if (kv->views > 0) {
+        if (kv->long_views > 0) {
             disk->paused_polls++;
             return false;
         }

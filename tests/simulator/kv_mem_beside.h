@@ -6,18 +6,33 @@
 
 struct store_kv_view {
     store_kv *kv;
-    store_omap *rows; /* a copy of the durable rows */
+    store_omap *rows; /* a copy */
+    bool is_brief;
 };
 
-store_kv_view *store_kv_view_new(store_kv *kv)
+/* The view is idle at once, and so is it after each task. */
+store_kv_view *store_kv_view_begin(store_kv *kv, bool is_brief)
 {
     store_kv_view *view = mesh_alloc(sizeof *view);
     view->kv = kv;
+    view->is_brief = is_brief;
     kv->views++;
+    kv->long_views += is_brief ? 0 : 1;
+    view->rows = kv->disk != NULL ? current_rows(kv->disk) : store_omap_new(1);
+    store_kv_request_flush(kv, kv->next_ticket - 1);
+    return view;
+}
+
+store_kv_view *store_kv_view_new(store_kv *kv)
+{
     if (kv->disk != NULL) {
         (void)sim_disk_flush_all(kv->disk);
     }
-    view->rows = kv->disk != NULL ? durable_rows(kv->disk) : store_omap_new(1);
+    store_kv_view *view = store_kv_view_begin(kv, false);
+    if (kv->disk != NULL && kv->disk->newest != NULL) { /* the flush has failed */
+        map_destroy(&view->rows);
+        view->rows = durable_rows(kv->disk);
+    }
     return view;
 }
 
@@ -26,10 +41,28 @@ void store_kv_view_destroy(store_kv_view **view_p)
     store_kv_view *view = *view_p;
     if (view != NULL) {
         view->kv->views--;
+        view->kv->long_views -= view->is_brief ? 0 : 1;
         map_destroy(&view->rows);
         free(view);
         *view_p = NULL;
     }
+}
+
+bool store_kv_view_is_idle(store_kv_view *view)
+{
+    (void)view;
+    return true;
+}
+
+void store_kv_view_run(store_kv_view *view, store_kv_view_task *task, void *arg)
+{
+    task(view, arg);
+}
+
+static mesh_err meet_damage(const store_kv_view *view)
+{
+    view->kv->met_damage = true;
+    return MESH_CORRUPT;
 }
 
 static mesh_err view_error(const store_kv_view *view)
@@ -37,7 +70,7 @@ static mesh_err view_error(const store_kv_view *view)
     if (view->kv->disk == NULL) {
         return MESH_IO;
     }
-    return view->kv->disk->fail == MESH_CORRUPT ? MESH_CORRUPT : MESH_OK;
+    return view->kv->disk->fail == MESH_CORRUPT ? meet_damage(view) : MESH_OK;
 }
 
 mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out)
@@ -46,7 +79,7 @@ mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out)
     mesh_err err = view_error(view);
     const store_omap_node *node = store_omap_get(view->rows, key);
     if (err == MESH_OK && node != NULL && is_flipped(view->kv->disk, key)) {
-        return MESH_CORRUPT;
+        return meet_damage(view);
     }
     if (err == MESH_OK && node != NULL) {
         mesh_buf_put(out, node->value.data, node->value.size);
@@ -54,28 +87,42 @@ mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out)
     return err == MESH_OK && node == NULL ? MESH_NOT_FOUND : err;
 }
 
-mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_bytes, mesh_buf *rows, bool *end_p)
+mesh_err store_kv_view_scan(store_kv_view *view, mesh_slice after, store_kv_view_visit *visit, void *arg)
 {
     mesh_err err = view_error(view);
     if (err != MESH_OK) {
         return err;
     }
-    size_t before = rows->size;
-    const store_omap_node *n = store_omap_lower_bound(view->rows, after);
-    if (n != NULL && after.size > 0 && store_omap_compare(n->key, after) == 0) {
-        n = store_omap_next(n);
-    }
-    while (n != NULL && (rows->size == before ||
-                         rows->size - before + STORE_KV_ROW_HEAD + n->key.size + n->value.size <= max_bytes)) {
-        if (is_flipped(view->kv->disk, n->key)) {
-            rows->size = before;
-            return MESH_CORRUPT;
+    for (const store_omap_node *n = store_omap_lower_bound(view->rows, after); n != NULL; n = store_omap_next(n)) {
+        if (store_omap_compare(n->key, after) == 0) {
+            continue;
         }
-        store_kv_rows_put(rows, n->key, n->value);
-        n = store_omap_next(n);
+        if (is_flipped(view->kv->disk, n->key)) {
+            err = meet_damage(view);
+        } else if (!visit(arg, n->key, n->value)) {
+            break;
+        }
     }
-    *end_p = n == NULL;
-    return MESH_OK;
+    return err;
+}
+
+bool store_kv_take_damage(store_kv *kv, char what[STORE_KV_DAMAGE_SIZE])
+{
+    const bool found = kv->met_damage;
+    kv->met_damage = false;
+    snprintf(what, STORE_KV_DAMAGE_SIZE, "a simulated table file");
+    return found;
+}
+
+double store_kv_share_before(store_kv *kv, mesh_slice key)
+{
+    size_t before = 0, all = 0;
+    const store_omap_node *n = kv->disk != NULL ? store_omap_first(kv->disk->rows) : NULL;
+    for (; n != NULL; n = store_omap_next(n)) {
+        before += store_omap_compare(n->key, key) < 0;
+        all++;
+    }
+    return all > 0 ? (double)before / (double)all : 0;
 }
 
 /* ---- the incoming database ---- */

@@ -42,6 +42,17 @@ bool sim_disk_is_flipped(const sim_disk *disk)
     return disk->flipped.size > 0;
 }
 
+/* Returns a copy of all rows, including those that are not durable yet. */
+static store_omap *current_rows(const sim_disk *disk)
+{
+    store_omap *rows = store_omap_new(1);
+    for (const store_omap_node *n = store_omap_first(disk->rows); n != NULL; n = store_omap_next(n)) {
+        row *r = row_copy(row_of(n));
+        free(map_set(rows, row_key(r), r));
+    }
+    return rows;
+}
+
 /* Returns true if this is a Raft log batch that is durable although older batches are not. */
 static bool is_logged(const sim_disk *disk, const queued *q)
 {
@@ -51,11 +62,7 @@ static bool is_logged(const sim_disk *disk, const queued *q)
 /* Returns a copy of the rows as of the last sync, by undoing the queued batches in the copy, newest first. */
 static store_omap *durable_rows(const sim_disk *disk)
 {
-    store_omap *rows = store_omap_new(1);
-    for (const store_omap_node *n = store_omap_first(disk->rows); n != NULL; n = store_omap_next(n)) {
-        row *r = row_copy(row_of(n));
-        free(map_set(rows, row_key(r), r));
-    }
+    store_omap *rows = current_rows(disk);
     for (const queued *q = disk->newest; q != NULL; q = q->prev) {
         for (size_t i = is_logged(disk, q) ? 0 : q->count; i-- > 0;) {
             const row *some = q->undos[i].old != NULL ? q->undos[i].old : q->undos[i].now;

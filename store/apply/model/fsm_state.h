@@ -9,15 +9,16 @@
  * Each log entry is written as one atomic batch that includes the applied index. store/apply/message_types.c lists the
  * handler for each message type.
  *
- * Two kinds of failure must not be confused:
- * - A row is unreadable: a LevelDB checksum is wrong, a file is missing, or the bytes do not parse. This replica's disk
- *   is bad. fsm->error is set and nothing more is applied. The caller quarantines the data and fetches a snapshot from
- *   another replica.
+ * Three kinds of failure must not be confused:
+ * - The disk is bad: a LevelDB checksum is wrong, or a file is missing. fsm->error is set, and so is store_kv_error.
+ *   The caller quarantines the data and fetches a snapshot from another replica.
+ * - A row cannot be decoded. Only fsm->error is set. A bug may have written the row on every replica, so a quarantine
+ *   might not help; store/core/bad_rows.h describes what happens instead. Danger: such a row is not an absent one, and
+ *   a handler must not skip it, because it may be bad on this replica alone.
  * - A readable row references a chat entry that is missing. All replicas have the same rows, so the chat entry is
- *   missing on all of them. Danger: quarantining the data in this case would take down one replica after another.
- *   Instead, store_entry_log_missing counts the problem and logs it once, and processing continues. A request that
- *   needs the chat entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit
- *   the chat entry. The outcome depends only on the rows, so it is the same on every replica. */
+ *   missing on all of them. store_entry_log_missing counts the problem and logs it once, and processing continues. A
+ *   request that needs the chat entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and
+ *   deliveries omit the chat entry. The outcome depends only on the rows, so it is the same on every replica. */
 #ifndef STORE_FSM_STATE_H
 #define STORE_FSM_STATE_H
 

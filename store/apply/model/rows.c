@@ -41,6 +41,7 @@ struct store_rows {
      * from the CPU's cache. */
     mesh_table *transient;
     size_t hot_max;
+    bool is_dry;
     mesh_buf scratch; /* the last row that store_rows_get read from the key-value store */
     mesh_buf packed;
     row **dirty; /* rows written by the current log entry */
@@ -70,6 +71,11 @@ store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t h
 void store_rows_set_limit(store_rows *rows, size_t hot_max)
 {
     rows->hot_max = hot_max;
+}
+
+void store_rows_set_dry(store_rows *rows)
+{
+    rows->is_dry = true;
 }
 
 void store_rows_watch(store_rows *rows, store_rows_watcher *watcher, void *arg)
@@ -193,6 +199,7 @@ mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_s
     if (r != NULL) {
         *value = mesh_buf_slice(&r->value);
         store_work_count(store_kv_work(rows->kv), STORE_WORK_STEP, value->size);
+        store_row_note_read(store_kv_work(rows->kv), row_key(r));
         return r->removed ? MESH_NOT_FOUND : MESH_OK;
     }
     mesh_err err = store_row_get_bytes(rows->kv, key, &rows->scratch);
@@ -208,12 +215,21 @@ mesh_err store_rows_get(store_rows *rows, const store_key *key, bool hot, mesh_s
     return MESH_OK;
 }
 
+static void *unpack(const store_rows *rows, mesh_slice value, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
+{
+    void *stored = store_row_unpack(value, desc, arena);
+    if (stored == NULL) {
+        store_row_note_undecodable(store_kv_work(rows->kv));
+    }
+    return stored;
+}
+
 mesh_err store_rows_read(store_rows *rows, const store_key *key, const ProtobufCMessageDescriptor *desc,
                          mesh_arena *arena, void *row_p)
 {
     mesh_slice value;
     mesh_err err = store_rows_get(rows, key, false, &value);
-    void *stored = err == MESH_OK ? store_row_unpack(value, desc, arena) : NULL;
+    void *stored = err == MESH_OK ? unpack(rows, value, desc, arena) : NULL;
     memcpy(row_p, &stored, sizeof stored);
     return err == MESH_OK && stored == NULL ? MESH_CORRUPT : err;
 }
@@ -222,7 +238,7 @@ mesh_err store_rows_fill(store_rows *rows, const store_key *key, bool hot, mesh_
 {
     mesh_slice value;
     mesh_err err = store_rows_get(rows, key, hot, &value);
-    const void *stored = err == MESH_OK ? store_row_unpack(value, message->descriptor, arena) : NULL;
+    const void *stored = err == MESH_OK ? unpack(rows, value, message->descriptor, arena) : NULL;
     if (stored == NULL) {
         return err == MESH_NOT_FOUND ? MESH_OK : MESH_CORRUPT;
     }
@@ -350,7 +366,7 @@ uint64_t store_rows_commit(store_rows *rows)
     while (mesh_table_size(rows->table) > rows->hot_max) {
         row_release(rows, mesh_table_take(rows->table));
     }
-    if (store_kv_batch_rows(rows->batch) == 0) {
+    if (store_kv_batch_rows(rows->batch) == 0 || rows->is_dry) {
         return 0;
     }
     return store_kv_write(rows->kv, rows->batch, false);

@@ -17,6 +17,7 @@ typedef struct store_rows store_rows;
 store_rows *store_rows_new(store_kv *kv, const mesh_hash_key *hash_key, size_t hot_max);
 void store_rows_destroy(store_rows **rows_p);
 void store_rows_set_limit(store_rows *rows, size_t hot_max);
+void store_rows_set_dry(store_rows *rows); /* from now on, store_rows_commit writes nothing */
 /* From now on, store_rows_pack calls `watcher` before it writes a row that affects unread counts (tables 'u' and 'k').
  * The watcher may read and write other rows. Only a slot move bypasses the watcher, because it writes such rows without
  * store_rows_pack. */
