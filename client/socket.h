@@ -20,7 +20,7 @@
 typedef struct client_socket client_socket; /* the driver, which runs all sessions of one loop */
 typedef struct client_conn client_conn;     /* one session and its connection, if any */
 
-/* Creates the driver. `loop` must outlive it. `files` is the expected number of sockets. If it is 0, the driver writes
+/* Creates the driver. `loop` must outlive it. `files` is the highest number of sockets. If it is 0, the driver writes
  * nothing to standard error, which suits a library that runs one session inside another program. Returns MESH_IO if
  * libwebsockets cannot be initialized. */
 MESH_MUST mesh_err client_socket_new(uv_loop_t *loop, unsigned files, client_socket **cs_p);

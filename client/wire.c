@@ -23,7 +23,7 @@
 
 /* The size of the libwebsockets descriptor table, which would otherwise have a row for each possible descriptor. */
 #define EMBEDDED_FILES 16 /* if the client is embedded in another program */
-#define SPARE_FILES 256   /* otherwise, in addition to the expected sockets */
+#define SPARE_FILES 256   /* otherwise, in addition to the caller's sockets */
 /* Size in bytes of each chunk of an HTTP body. The same amount of buffer space is reserved for the request headers, not
  * counting the token. */
 #define CHUNK_BYTES 16384

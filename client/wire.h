@@ -46,7 +46,7 @@ typedef struct client_wire_handler {
 } client_wire_handler;
 
 /* Creates the libwebsockets context that all connections of a loop share. `loop` and `handler` are borrowed. `files` is
- * the expected number of sockets, as in client_socket_new. Returns MESH_IO if libwebsockets cannot be initialized. */
+ * the highest number of sockets, as in client_socket_new. Returns MESH_IO if libwebsockets cannot be initialized. */
 MESH_MUST mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_handler *handler,
                                     client_wires **wires_p);
 void client_wires_destroy(client_wires **wires_p); /* runs the loop briefly */

@@ -14,8 +14,8 @@ typedef struct edge_tls_tickets edge_tls_tickets;
 
 edge_tls_tickets *edge_tls_tickets_new(void);
 void edge_tls_tickets_destroy(edge_tls_tickets **tickets_p);
-/* Has a context use these keys, which must outlive its handshakes. Earlier tickets become invalid, so that no client
- * resumes a session of another certificate. */
+/* Has a context use these keys, which must outlive its handshakes. The tickets issued so far become invalid,
+ * because they belong to another certificate. */
 void edge_tls_tickets_attach(edge_tls_tickets *tickets, SSL_CTX *context);
 void edge_tls_tickets_rotate(edge_tls_tickets *tickets); /* creates a key, and erases the oldest */
 

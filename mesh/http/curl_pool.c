@@ -18,6 +18,7 @@
 typedef struct connection {
     uint64_t port;
     mesh_ms answered_at;
+    bool is_http1;
 } connection;
 
 typedef struct mesh_curl_generation {
@@ -35,6 +36,7 @@ struct mesh_curl_pool {
     int epoll;
     uint32_t last_id;
     mesh_ms renewable_at;
+    bool is_http1; /* of the last response */
 };
 
 /* ---- generations ---- */
@@ -98,17 +100,27 @@ static void note_response(mesh_curl_pool *pool, const mesh_curl_call *call, mesh
         c->port = port;
         mesh_table_put(pool->connections, mesh_table_u64(&c->port), c);
     }
+    long version = CURL_HTTP_VERSION_NONE;
+    curl_easy_getinfo(call->easy, CURLINFO_HTTP_VERSION, &version);
     c->answered_at = now;
+    c->is_http1 = pool->is_http1 = version < CURL_HTTP_VERSION_2_0;
 }
 
-/* Returns true if a call that has timed out was sent, and its connection has been silent since then. */
+/* Returns true if a call that has timed out was sent, and its connection has been silent since then. libcurl itself
+ * closes an HTTP/1.1 connection after a timeout. Only a response shows the version, so a connection without one is
+ * assumed to be like the last that had one. */
 static bool was_silent(const mesh_curl_pool *pool, const mesh_curl_call *call)
 {
     curl_off_t sent_after = 0;
+    long status = 0;
     curl_easy_getinfo(call->easy, CURLINFO_PRETRANSFER_TIME_T, &sent_after);
+    curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
+    if (sent_after == 0 || status != 0) {
+        return false;
+    }
     const uint64_t port = port_of(call);
     const connection *c = mesh_table_get(pool->connections, mesh_table_u64(&port));
-    return sent_after > 0 && (c == NULL || c->answered_at <= call->started_at);
+    return c != NULL ? !c->is_http1 && c->answered_at <= call->started_at : !pool->is_http1;
 }
 
 static void renew(mesh_curl_pool *pool, const mesh_curl_call *call, mesh_ms now)

@@ -4,9 +4,9 @@
  * balancer leads that connection to a hung instance, every call then fails, although a new connection would work.
  * libcurl cannot exclude a connection that is in use, so the pool starts a new multi handle, called a generation.
  *
- * A connection is silent if a call on it has timed out, and no other call on it has got a response in the meantime. New
- * calls then use a new generation. The old one closes its connections when its last call has ended, so a renewal
- * interrupts no call.
+ * An HTTP/2 connection is silent if a call on it has timed out, and no other call on it has got a response in the
+ * meantime. New calls then use a new generation. The old one closes its connections when its last call has ended, so a
+ * renewal interrupts no call.
  *
  * The pool never blocks. Call mesh_curl_pool_run when its descriptor is readable or its timeout has passed. */
 #ifndef MESH_CURL_POOL_H

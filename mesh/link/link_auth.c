@@ -28,7 +28,6 @@
 /* Limit on ZeroMQ sockets: 16 per node. Each peer that this node dials needs 6 of them, 3 for the link and 3 for
  * best-effort updates (mesh/link/hint_socket.h). The other 10 leave room for sockets that are still closing. */
 #define MAX_SOCKETS (16 * MESH_NODES_MAX)
-/* Desired limit on open files. A ZeroMQ socket uses one file descriptor, and its connection uses another. */
 #define KEYS_MAX (2 * MESH_NODES_MAX) /* a node has two keys during a rotation */
 #define SELF_TEST_MS 5000
 

@@ -1,5 +1,6 @@
 // An HTTP/2 connection to a backend hangs while new connections work. Calls must move to a new connection.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
@@ -90,12 +91,28 @@ describe('a hung connection', { concurrency: true }, () => {
     const { backend, server, held } = await startModerated(t, 5000);
     const old = backend.connections.at(-1);
     const stuck = send(server, 'stuck');
-    await sleep(3000);
+    await sleep(2500); // the second call then starts, and would time out, equally far from the renewal
     const slow = send(server, 'held');
+    await until('the second call has arrived', () => held.length > 0);
+    assert.equal(renewals(server), 0);
     await server.logged(/http_connections_renewed/);
     held[0]();
     assert.deepEqual([await stuck, await slow], [false, true]);
     await until('the old connection is closed', () => old.closed);
+  });
+
+  it('is not assumed with HTTP/1.1, which has one call per connection', async (t) => {
+    const backend = http.createServer(async (request, response) => {
+      if (!(await text(request)).includes('stuck')) response.end('{}');
+    });
+    await once(backend.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => backend.close().closeAllConnections());
+    const url = `http://127.0.0.1:${backend.address().port}`;
+    const server = await startWithHook(t, { url }, 'before_default = refuse', 'before_ms = 2000');
+    await until('moderation works', () => send(server));
+    assert.equal(await send(server, 'stuck'), false);
+    await until('moderation works again', () => send(server));
+    assert.equal(renewals(server), 0);
   });
 
   it('to an event webhook is replaced', async (t) => {

@@ -10,6 +10,7 @@
 #include "edge/auth/jwt.h"
 #include "mesh/loop.h"
 #include "mesh/rand.h"
+#include "mesh/system.h"
 
 #define FILES_MAX 64
 
@@ -82,7 +83,7 @@ static int play(player *p, talk_replay_conf *conf, const char **files, int n_fil
     mesh_ms start = mesh_clock_now().mono;
     p->loop = mesh_loop_new(turn, p);
     int code = 1;
-    if (client_socket_new(mesh_loop_uv(p->loop), 4096, &conf->socket) == MESH_OK) {
+    if (client_socket_new(mesh_loop_uv(p->loop), (unsigned)mesh_system_file_limit(), &conf->socket) == MESH_OK) {
         p->replay = talk_replay_new(conf, start);
         bool ok = true;
         for (int i = 0; i < n_files && ok; i++) {
