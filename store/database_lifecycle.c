@@ -124,6 +124,7 @@ static mesh_err open_core(store_database *d, mesh_time now, char *why)
     conf.peers = d->peers;
     conf.generations = &d->generations.known;
     conf.may_bootstrap = d->may_bootstrap = store_database_may_bootstrap(d);
+    conf.snapshot_source = d->snapshot_source;
     conf.stats = d->core_stats;
     conf.cold = store_cold_workers_conf(d->conf);
     return store_core_new(&conf, d->kv, now, &d->core, why, WHY_SIZE);
@@ -151,6 +152,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     mesh_stats_set(d->stats, STAT_MEMORY, options.memory);
     d->opens++;
+    d->is_halted = false;
     /* Called for its side effect: it deletes a sparse reserve file (store/reserve.h), which holds no disk space for
      * emergencies. check_space then recreates the file. */
     (void)store_reserve_load(d->path);
@@ -174,6 +176,9 @@ static int log_refused(const store_database *d, mesh_err err, const char *why)
     }
     if (err == MESH_CORRUPT) {
         next = "nothing was changed; restore a backup, or recover the data into a copy with: parley store salvage";
+    } else if (err == MESH_MALFORMED) {
+        next = "nothing was changed; if the shard runs on its other replicas, empty the directory; otherwise see "
+               "docs/operations/integrity.md";
     } else if (err == MESH_NOT_FOUND) {
         next = "nothing was changed; run the same parley restore again, or delete the directory to start without data";
     } else if (err == MESH_CONFLICT) {
@@ -333,13 +338,32 @@ static void stop_at_entry(store_database *d)
  * buffer of WHY_SIZE bytes. */
 static const char *describe_corruption(const store_database *d, char *why)
 {
-    return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a row cannot be read";
+    return store_kv_unreadable(d->path, why, WHY_SIZE) ? why : "a checksum is wrong, or a file is missing";
+}
+
+/* A shard's only store has no peers to wait for. */
+static void on_halt(store_database *d)
+{
+    drop_out(d);
+    d->is_halted = true;
+    if (d->alone) {
+        mesh_log(MESH_ERROR, "data_refused", "path=%s reason=%s next=%s", d->path,
+                 "a log entry needs a row that cannot be decoded; see apply_halted",
+                 "nothing was lost; see docs/operations/integrity.md");
+        fail(d, 2);
+    }
 }
 
 static void check_error(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE];
     mesh_err err = store_core_error(d->core);
+    if (store_core_is_halted(d->core)) {
+        if (!d->is_halted) {
+            on_halt(d);
+        }
+        return;
+    }
     if (err != MESH_OK) {
         drop_out(d);
     }
@@ -361,6 +385,24 @@ static void check_error(store_database *d, mesh_time now)
     }
 }
 
+/* Carries out the verdict STORE_QUARANTINE. */
+static void rebuild(store_database *d, mesh_time now)
+{
+    const char *source = store_core_snapshot_source(d->core);
+    const char *reason = "another replica reports that the data is stale";
+    if (store_core_is_stuck(d->core)) {
+        reason = "an operator rebuilds this outdated replica";
+    } else if (source != NULL) {
+        reason = "an operator rebuilds this replica";
+    } else if (store_core_is_halted(d->core)) {
+        reason = "a majority has applied an entry for which this replica has a bad row";
+    } else {
+        drop_out(d); /* in the other cases, it holds nothing that rests on stale rows */
+    }
+    snprintf(d->snapshot_source, sizeof d->snapshot_source, "%s", source != NULL ? source : "");
+    quarantine_and_reopen(d, now, reason);
+}
+
 /* Reopens, replaces or quarantines the database if the core asks for it (store_verdict). */
 static void check_verdict(store_database *d, mesh_time now)
 {
@@ -370,14 +412,7 @@ static void check_verdict(store_database *d, mesh_time now)
         return;
     }
     if (verdict == STORE_QUARANTINE) {
-        /* An outdated replica has queued nothing but its response to the operator. */
-        bool outdated = store_core_is_stuck(d->core);
-        if (!outdated) {
-            drop_out(d);
-        }
-        quarantine_and_reopen(d, now,
-                              outdated ? "an operator rebuilds this outdated replica"
-                                       : "another replica reports that the data is stale");
+        rebuild(d, now);
         return;
     }
     close_database(d);
@@ -401,6 +436,8 @@ static void check_lost(store_database *d)
         mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "data_rebuilt", "path=%s error=%s", d->path,
                  mesh_err_name(err));
         d->lost = false;
+        d->snapshot_source[0] = '\0';
+        store_core_forget_source(d->core);
         mesh_stats_set(d->stats, STAT_LOST, 0);
     }
 }

@@ -56,7 +56,9 @@ struct store_database {
     store_generation_file generations;
     uint64_t saved_changes; /* generations.known.changes at the last write of the file */
     bool save_failed;
-    bool may_bootstrap; /* as passed to the core */
+    bool is_halted;                               /* store_core_is_halted has been acted on */
+    char snapshot_source[MESH_NODE_NAME_MAX + 1]; /* as in store_core_conf, until the data is rebuilt */
+    bool may_bootstrap;                           /* as passed to the core */
     mesh_stats *stats;
     /* Metrics of the store_core. They are kept here because reopening the database creates a new store_core. */
     mesh_stats *core_stats;

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/conf/facts.h"
 #include "mesh/fault.h"
 #include "mesh/huge_pages.h"
 #include "mesh/link/link.h"
@@ -23,6 +24,7 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 #include "mesh/version.h"
+#include "store/core/row_check.h"
 #include "store/database.h"
 #include "store/kv/kv_read.h"
 
@@ -143,6 +145,16 @@ static void print_stats(void *arg, mesh_buf *out)
     serve *s = arg;
     store_database_print_stats(s->database, out);
     mesh_link_print_stats(s->link, s->node->name, out);
+}
+
+static void print_facts(void *arg, mesh_buf *out)
+{
+    const serve *s = arg;
+    const store_core *core = store_database_core(s->database);
+    mesh_facts_print(s->conf, s->conf, MESH_STORE, out);
+    if (core != NULL) {
+        store_row_check_print_facts(core, out);
+    }
 }
 
 static const char *missing(void *arg)
@@ -271,7 +283,7 @@ static void dial_peers(serve *s)
 static int start(serve *s)
 {
     static const mesh_link_handler handler = {
-        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
+        .message = on_message, .up = on_up, .down = on_down, .stats = print_stats, .facts = print_facts
     };
     mesh_peer_levels_init(&s->levels, s->conf, mesh_clock_now());
     if (strncmp(s->node->endpoint, "inproc://", 9) == 0) {

@@ -304,7 +304,8 @@ int cmd_cluster_rebuild_store(cmd_cluster *c, mesh_peer store)
     cmd_cluster_poll(c);
     const cmd_node_view *n = cmd_view_node(c->view, store);
     if (!n->outdated) {
-        return fail("rebuild-store", node->name, n->up ? "its data is not outdated" : "the store is down");
+        return fail("rebuild-store", node->name,
+                    n->up ? "its data is not outdated; to rebuild it all the same, add --from" : "the store is down");
     }
     if (leader_of(c, node->shard) == MESH_NO_PEER) {
         return fail("rebuild-store", node->name, "its shard has no leader to copy from; see `parley doctor`");

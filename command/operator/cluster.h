@@ -43,6 +43,10 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */
 /* Has an outdated store quarantine its data, and waits until it is a voter of the newest generation. */
 int cmd_cluster_rebuild_store(cmd_cluster *c, mesh_peer store);
+/* Makes `source` the leader, has any other store quarantine its data, and waits until it has the rows of `source`. */
+int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source);
+/* Replaces a message that cannot be decoded with a deleted one. */
+int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq);
 
 /* Raises the cluster to the level of this release, if every node runs it. Waits until the nodes use that level. */
 int cmd_cluster_finalize(cmd_cluster *c);

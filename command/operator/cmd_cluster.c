@@ -6,10 +6,11 @@
 #include "command/node/audit.h"
 #include "command/node/data.h"
 #include "command/operator/cluster.h"
+#include "command/operator/message_question.h"
 #include "mesh/num.h"
 
 typedef struct cluster_args { /* command-line arguments */
-    const char *dir, *json, *shard, *endpoint, *zone, *exec, *copy, *wait, *to, *count, *slots;
+    const char *dir, *json, *shard, *endpoint, *zone, *exec, *copy, *wait, *to, *count, *slots, *from;
     const char *words[3];
     int n; /* number of positional arguments after the subcommand */
 } cluster_args;
@@ -69,7 +70,28 @@ static int add_store(cmd_cluster *c, const cluster_args *g)
 static int rebuild_store(cmd_cluster *c, const cluster_args *g)
 {
     mesh_peer peer = cmd_cluster_node(c, g->words[1], MESH_STORE);
-    return peer != MESH_NO_PEER ? cmd_cluster_rebuild_store(c, peer) : no_node(g->words[1], "store");
+    if (peer == MESH_NO_PEER) {
+        return no_node(g->words[1], "store");
+    }
+    if (g->from == NULL) {
+        return cmd_cluster_rebuild_store(c, peer);
+    }
+    const mesh_peer source = cmd_cluster_node(c, g->from, MESH_STORE);
+    return source != MESH_NO_PEER ? cmd_cluster_rebuild_from(c, peer, source) : no_node(g->from, "store");
+}
+
+static int replace_message(cmd_cluster *c, const cluster_args *g)
+{
+    const cmd_message_options options = { .from = "", .at = "", .to = "", .chat = g->words[1], .seq = g->words[2] };
+    cmd_message_question message;
+    if (!cmd_message_question_parse(&options, "default", &message)) {
+        return cmd_args_fail("replace-message: %s", message.error);
+    }
+    if (!cmd_audit(g->dir, g->words[0], message.chat.s, "asked")) {
+        return 1;
+    }
+    return cmd_audit_end(g->dir, g->words[0], message.chat.s,
+                         cmd_cluster_replace_message(c, message.chat.s, message.seq));
 }
 
 static int reload(cmd_cluster *c, const cluster_args *g)
@@ -184,6 +206,7 @@ static const struct {
     { "remove-store", 1, 1, remove_store },
     { "add-store", 1, 1, add_store },
     { "rebuild-store", 1, 1, rebuild_store },
+    { "replace-message", 2, 2, replace_message },
     { "add-router", 1, 1, NULL },
     { "add-edge", 1, 1, NULL },
     { "add-push", 1, 1, NULL },
@@ -195,13 +218,13 @@ static const struct {
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 
-/* Checks that commands[i] can run on the cluster in dir. Only `status` and `finalize` work with the single-process
- * `parley serve`. Returns false after printing an error. */
+/* Checks that commands[i] can run on the cluster in dir. Only `status`, `finalize` and `replace-message` work with the
+ * single-process `parley serve`. Returns false after printing an error. */
 static bool fits(size_t i, const char *dir)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);
-    bool fits =
-        conf != NULL && (commands[i].run == status || commands[i].run == finalize || !mesh_conf_one_process(conf));
+    bool fits = conf != NULL && (commands[i].run == status || commands[i].run == finalize ||
+                                 commands[i].run == replace_message || !mesh_conf_one_process(conf));
     if (conf != NULL && !fits) {
         cmd_args_fail(
             "%s belongs to a single-process `parley serve`; `parley cluster %s` requires a multi-process cluster", dir,
@@ -248,6 +271,7 @@ int cmd_cluster_run(int argc, char **argv)
         { "to", "SHARD", "move-slots: destination shard", &g.to },
         { "count", "N", "move-slots: move N slots, taken from the shards that have the most", &g.count },
         { "slots", "A-B", "move-slots: move the slots in this range", &g.slots },
+        { "from", "NODE", "rebuild-store: copy the rows of this store, even if the other is not outdated", &g.from },
         { "exec", "CMD",
           "roll, rotate-keys: command that restarts the drained node {node} (default: rely on systemd or similar)",
           &g.exec },
@@ -259,16 +283,16 @@ int cmd_cluster_run(int argc, char **argv)
     };
     const cmd_args args = {
         "parley cluster status | drain NODE | transfer-leader SHARD [NODE] | remove-store NODE | add-store NODE | "
-        "rebuild-store NODE | add-router NODE | add-edge NODE | add-push NODE | reload | move-slots | roll | "
-        "rotate-keys | finalize "
-        "[options]",
+        "rebuild-store NODE | replace-message CHAT SEQ | add-router NODE | add-edge NODE | add-push NODE | reload | "
+        "move-slots | roll | rotate-keys | finalize [options]",
         "Inspects and administers a running cluster.\n"
         "status: show all nodes, shards and problems; exits with status 1 if there is a problem\n"
         "drain: make a node hand over its work and exit, as on SIGTERM\n"
         "transfer-leader: move a shard's leadership to NODE, or to the healthy follower with the longest log\n"
         "remove-store: remove a store from its shard's Raft group until add-store adds it back\n"
         "add-store: add a removed store back to its group; with --shard and --endpoint, add a new store to the config\n"
-        "rebuild-store: quarantine the data of an outdated store, and let it rejoin its shard\n"
+        "rebuild-store: quarantine the data of an outdated store, or with --from of any, and let it rejoin its shard\n"
+        "replace-message: replace a message that cannot be decoded with a deleted one\n"
         "add-router, add-edge, add-push: add a new node to the config\n"
         "reload: have all running nodes load the new nodes from their config file, without a restart\n"
         "move-slots: move users and chats to another shard, one slot at a time, without downtime\n"

@@ -303,6 +303,17 @@ cmd_operator_response cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh_
     return op->answer;
 }
 
+cmd_operator_response cmd_operator_operate(cmd_operator *op, mesh_peer store, Mesh__Operate *command)
+{
+    MESH_MSG(msg, OPERATE, operate, command);
+    op->answer = (cmd_operator_response){ .detail = "the node is unreachable" };
+    wait_for_links(op);
+    if (op->up[store]) {
+        send_and_wait(op, store, &msg);
+    }
+    return op->answer;
+}
+
 cmd_operator_response cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard)
 {
     Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;

@@ -45,6 +45,8 @@ typedef struct cmd_operator_facts {
 const cmd_operator_facts *cmd_operator_request_facts(cmd_operator *op);
 /* Sends a command to a node and waits for the response. Commands for an edge are relayed by a router. */
 cmd_operator_response cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp command, const char *node);
+/* Like cmd_operator_command, for a store and a command with further fields. */
+cmd_operator_response cmd_operator_operate(cmd_operator *op, mesh_peer store, Mesh__Operate *command);
 /* Requests a slot's move to `shard`. `leader` is the leader of the shard that currently owns the slot. */
 cmd_operator_response cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard);
 /* Tells a shard's leader that a complete backup of the shard started `age_ms` ago. */

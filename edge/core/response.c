@@ -283,6 +283,8 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
                                "`parley cluster finalize`" },
         { FAULT_DETAIL_COLD, "Older messages are in cold storage, which cannot be read now. Retry the same request." },
         { FAULT_DETAIL_FETCHING, "Older messages are being fetched from cold storage. Retry the same request." },
+        { FAULT_DETAIL_BAD_ROW,
+          "The request needs stored data that is damaged. Retry after the operator has repaired it." },
         { FAULT_DETAIL_SLOW, "This chat is in slow mode. Wait before you send another message." },
         { FAULT_DETAIL_POSTS, "This channel is receiving too many posts. Try again shortly." },
         { FAULT_DETAIL_BANS, "user: the chat has 10,000 bans and mutes, which is the limit" },

@@ -270,7 +270,7 @@ const mesh_setting mesh_conf_settings[] = {
         "precedence over store.forget_s. 0 means unlimited."),
     INT("store.check_days", STORE, 0, "7", 0, 365,
         "Period within which every replica reads and decodes all its rows, and compares them with the other replicas, "
-        "in days. With 0, only `parley cluster check` does that."),
+        "in days. With 0, only `parley doctor --check-rows` does that."),
     { "store.search_index", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
       "With on, stores keep an index that lets a search skip most messages. It takes at most 14 bytes per message. "
       "With off, they remove it." },

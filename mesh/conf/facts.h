@@ -11,7 +11,8 @@
  *   files_limit       the process's limit on open files
  *   files_needed      the limit that the node needs, apart from client sockets
  *
- * Edges add further facts (edge/facts.h). A reader ignores the names that it does not know. */
+ * Edges and stores add further facts (edge/facts.h, store/core/row_check.h). A reader ignores the names that it does
+ * not know. */
 #ifndef MESH_FACTS_H
 #define MESH_FACTS_H
 

@@ -190,7 +190,8 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
 void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_request *req = router_requests_find(core->requests, msg->corr);
-    bool refused = msg->body_case == MESH__MSG__BODY_FAULT &&
+    /* A bad row is a result: the store has handled the request, and a retry would meet the row again. */
+    bool refused = msg->body_case == MESH__MSG__BODY_FAULT && strcmp(msg->fault->detail, FAULT_DETAIL_BAD_ROW) != 0 &&
                    (msg->fault->code == FAULT_NOT_LEADER || msg->fault->code == FAULT_UNAVAILABLE);
     bool full = refused && router_leaders_full(core->leaders, from,
                                                msg->fault->code == FAULT_NOT_LEADER &&

@@ -32,6 +32,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
 #include "store/apply/prefetch.h"
+#include "store/apply/row_repair.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
@@ -287,6 +288,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     write_applied_row(fsm);
     fsm->ticket = store_rows_commit(fsm->rows);
     store_slot_evict(fsm);
+    store_row_repair_evict(fsm);
     store_fsm_evict(fsm);
     mesh_stats_add(fsm->stats, STORE_M_ENTRIES, 1);
     mesh_stats_add(fsm->stats, STORE_M_WORK, store_kv_work(fsm->kv)->done - work);

@@ -56,6 +56,7 @@
 #include "store/apply/read/read_tenant.h"
 #include "store/apply/read/read_tenant_names.h"
 #include "store/apply/read/search_criteria.h"
+#include "store/apply/row_repair.h"
 #include "store/apply/slot_cleanup.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_device.h"
@@ -68,6 +69,13 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
 #include "store/apply/validate.h"
+
+static void change_nothing(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    (void)fsm;
+    (void)msg;
+    (void)answer;
+}
 
 static bool always(const Mesh__Msg *msg)
 {
@@ -648,6 +656,11 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_V1_4 },
     [MESH__MSG__BODY_TENANT_INDEX_FILL] = {
         .apply = store_tenant_index_apply, .validate = store_tenant_index_validate, .level = STORE_GROUP_LEVEL_V1_4 },
+    [MESH__MSG__BODY_CHECK] = {
+        .apply = change_nothing, .validate = always, .level = STORE_GROUP_LEVEL_V1_5 },
+    [MESH__MSG__BODY_ROW_REPAIR] = {
+        .apply = store_row_repair_apply, .validate = store_row_repair_validate, .keyed = true,
+        .level = STORE_GROUP_LEVEL_V1_5 },
     [MESH__MSG__BODY_OWNER_ADOPT] = {
         .apply = store_ownership_adopt, .validate = store_ownership_validate, .level = STORE_GROUP_LEVEL_V1_1 },
     [MESH__MSG__BODY_EXPIRE] = {

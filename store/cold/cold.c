@@ -211,7 +211,7 @@ static void scan_waiting(store_cold *cold)
     store_scan scan = store_scan_resume(fsm->kv, STORE_TABLE_COLD_JOB, &cold->waiting_cursor, WAITING_STEP_ROWS);
     while (store_scan_next(&scan)) {
         mesh_arena_reset(fsm->row_arena);
-        const Store__ColdJobRow *job = store_scan_unpack(&scan, &store__cold_job_row__descriptor, fsm->row_arena);
+        const Store__ColdJobRow *job = store_scan_try_unpack(&scan, &store__cold_job_row__descriptor, fsm->row_arena);
         if (job != NULL && store_fsm_owns_id(fsm, job->chat)) {
             store_cold_fetch_want(cold->fetcher, job->chat, job->first_seq, STORE_COLD_WAITING_JOB, NULL);
             cold->waiting_seen++;

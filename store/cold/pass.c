@@ -230,6 +230,9 @@ static mesh_ms run_step(store_cold_pass *pass, store_pace *pace)
         }
         mesh_arena_reset(cx->arena);
         advance(pass);
+        if (store_fsm_recover(cx->fsm) && pass->visiting) {
+            store_cold_visit_fail(v, "a row cannot be decoded; run `parley doctor`");
+        }
         store_fsm_evict(cx->fsm);
     }
     return v->request.id != 0 ? v->request.deadline : pass->step_at;

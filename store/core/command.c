@@ -12,6 +12,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/core/jobs.h"
+#include "store/core/row_check.h"
 
 static void refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code, const char *detail)
 {
@@ -63,17 +64,67 @@ static void finalize(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
-/* The only command for a store that is not the leader. */
-static void rebuild(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+/* Responds with the reason of a refusal, or with success if it is NULL. */
+static void respond(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code, const char *refusal)
 {
     Mesh__Msg answer = MESH__MSG__INIT;
-    if (core->generation.outdated) {
-        core->verdict = STORE_QUARANTINE;
-        store_entry_respond_done(core->arena, &answer);
-        store_core_response(core, from, msg, msg->corr, &answer);
-    } else {
-        refuse(core, from, msg, FAULT_DENIED, "the store's data is not outdated");
+    if (refusal != NULL) {
+        refuse(core, to, msg, code, refusal);
+        return;
     }
+    store_entry_respond_done(core->arena, &answer);
+    store_core_response(core, to, msg, msg->corr, &answer);
+}
+
+/* Quarantines the data of a store that the shard can do without. Returns NULL, or the reason why it cannot. */
+static const char *rebuild(store_core *core, const char *source)
+{
+    if (!core->generation.outdated && source[0] == '\0') {
+        return "the store's data is not outdated";
+    }
+    if (source[0] != '\0' && (!is_store_here(core, source) || strcmp(source, core->name) == 0)) {
+        return "the source is not another store of this shard";
+    }
+    if (!core->generation.outdated && (core->cons == NULL || !store_group_others_can_elect(core->group, core->cons))) {
+        return "the other replicas that are up are no majority";
+    }
+    core->snapshot_source = mesh_conf_find(core->conf, source);
+    core->verdict = STORE_QUARANTINE;
+    return NULL;
+}
+
+/* Takes one step toward a log that an empty replica cannot replay. Returns true once it is reached. */
+static bool cut_log(store_core *core)
+{
+    if (store_consensus_first(core->cons) > 1) {
+        return true;
+    }
+    if (core->cut_first == 0) {
+        core->cut_first = store_consensus_rewrite_last(core->cons, 1);
+    } else {
+        (void)store_consensus_cut(core->cons, core->cut_first, core->safe_applied);
+    }
+    store_leader_log_noop(core);
+    store_kv_request_flush(core->kv, core->fsm->ticket);
+    return false;
+}
+
+/* Runs a command that repairs rows or prepares a rebuild. Returns false for any other. */
+static bool run_on_rows(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    const Mesh__Operate *command = msg->operate;
+    if (command->op == MESH__OPERATE_OP__OPERATE_REPLACE) {
+        const store_waiter waiter = { from, msg->corr, MESH_NEVER, 0 };
+        const char *refusal = store_bad_rows_replace(core, waiter, command->chat, command->seq);
+        if (refusal != NULL) {
+            refuse(core, from, msg, FAULT_DENIED, refusal);
+        }
+    } else if (command->op == MESH__OPERATE_OP__OPERATE_CUT_LOG) {
+        respond(core, from, msg, FAULT_BUSY, cut_log(core) ? NULL : "the log is being compacted");
+    } else {
+        return false;
+    }
+    return true;
 }
 
 void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
@@ -82,11 +133,19 @@ void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     Mesh__Msg answer = MESH__MSG__INIT;
     bool transfer = command->op == MESH__OPERATE_OP__OPERATE_TRANSFER;
     if (command->op == MESH__OPERATE_OP__OPERATE_REBUILD) {
-        rebuild(core, from, msg);
+        respond(core, from, msg, FAULT_DENIED, rebuild(core, command->source));
         return;
     }
-    if (!core->leads || !core->ready) {
+    if (command->op == MESH__OPERATE_OP__OPERATE_CHECK && !store_core_is_halted(core) &&
+        store_row_check_request(core)) {
+        respond(core, from, msg, FAULT_NONE, NULL);
+        return;
+    }
+    if (!core->leads || !core->ready || store_core_is_halted(core)) {
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
+        return;
+    }
+    if (run_on_rows(core, from, msg)) {
         return;
     }
     if (command->op == MESH__OPERATE_OP__OPERATE_FINALIZE) {
@@ -211,6 +270,7 @@ void store_core_print_group(const store_core *core, mesh_buf *out)
     print_times(core, out);
     store_archiving_print(core, out);
     store_jobs_print(core, out);
+    store_row_check_print_metrics(core, out);
     print_members(core, out);
     print_slots(core, out);
     print_map(core, out);

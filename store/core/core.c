@@ -16,6 +16,7 @@
  *   - A router that goes down gets no response. Its request stays in the log, and a retry is deduplicated. */
 #include "store/core/core.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
@@ -29,6 +30,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/slot_rows.h"
 #include "store/core/core_state.h"
+#include "store/core/row_check.h"
+#include "store/integrity/row_format.h"
 
 /* Try to compact the log each time this many additional entries have become removable. */
 #define TRIM_EVERY 64
@@ -42,6 +45,7 @@ void store_core_nodes_added(store_core *core, mesh_time now, mesh_out *out)
     core->fsm->sharded = mesh_conf_shards(core->conf) > 1;
     if (mesh_ring_nodes_added(core->fsm->ring)) {
         store_outbox_ring(core->outbox, now, out);
+        (void)store_bad_rows_collect(core);
     }
 }
 
@@ -90,6 +94,10 @@ uint32_t store_core_cluster_level(const store_core *core)
 
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
 {
+    if (store_core_is_halted(core)) {
+        core->up[peer] = boot != 0 ? boot : 1;
+        store_group_up(core->group, peer, boot);
+    }
     if (store_core_error(core) != MESH_OK) {
         return;
     }
@@ -121,6 +129,7 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
     mesh_arena_reset(core->arena);
     store_core_notify_router(core, peer);
     store_outbox_up(core->outbox, peer, now, out);
+    (void)store_bad_rows_collect(core);
     core->out = NULL;
 }
 
@@ -246,6 +255,7 @@ static mesh_ms turn_consensus(store_core *core)
     store_group_set_stalled(core->group, core->disk.is_stalled);
     store_consensus_step(core->cons, core->now);
     store_leader_check(core);
+    (void)store_bad_rows_collect(core);
     store_generation_review(core);
     if (store_core_error(core) != MESH_OK || core->generation.outdated) {
         return MESH_NEVER;
@@ -257,6 +267,7 @@ static mesh_ms turn_consensus(store_core *core)
         store_handover_turn(core);
     }
     mesh_ms next = store_purge_turn(core);
+    next = mesh_earlier(next, store_row_check_turn(core));
     next = mesh_earlier(next, store_leader_turn(core));
     store_leader_check(core);
     trim_log(core);
@@ -265,11 +276,16 @@ static mesh_ms turn_consensus(store_core *core)
 
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
 {
-    if (store_core_error(core) != MESH_OK || core->verdict != STORE_CONTINUE) {
+    if (core->verdict != STORE_CONTINUE || (store_core_error(core) != MESH_OK && !store_core_is_halted(core))) {
         return MESH_NEVER;
     }
     core->now = now;
     core->out = out;
+    if (store_core_is_halted(core)) {
+        const mesh_ms next = store_bad_rows_halted_turn(core);
+        core->out = NULL;
+        return next;
+    }
     if (core->leases != NULL) {
         store_leases_tick(core->leases, now);
     }
@@ -278,10 +294,14 @@ mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
     if (core->cons != NULL) {
         next = turn_consensus(core);
     }
-    if (!core->generation.outdated) {
+    if (store_core_is_halted(core)) {
+        next = now.mono;
+    } else if (!core->generation.outdated) {
         next = mesh_earlier(next, store_snapshot_turn(core));
+        store_group_set_applied(core->group, store_core_is_halted(core) ? 0 : core->fsm->applied);
         next = mesh_earlier(next, store_group_send(core->group, core->cons, now, out));
     }
+    (void)store_bad_rows_collect(core);
     store_overload_next_phase(&core->overload);
     store_core_set_link_delay(core, 0);
     core->out = NULL;
@@ -336,9 +356,30 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->group = store_group_new(core->conf, core->self, conf->lost);
     store_group_set_bootstrap(core->group, conf->may_bootstrap);
     core->retain = store_log_retention_new(core->conf, core->self);
+    core->snapshot_source =
+        conf->snapshot_source != NULL ? mesh_conf_find(core->conf, conf->snapshot_source) : MESH_NO_PEER;
+    store_findings_open(&core->findings, kv, mesh_conf_node(core->conf, core->self)->shard);
+    core->check = store_check_new(core->conf, core->self, &core->findings, now);
     core->archiving.since_wall = now.wall;
     core->forget_ms = mesh_conf_int(core->conf, "store.forget_s") * 1000;
     return core;
+}
+
+/* Returns MESH_MALFORMED in place of MESH_CORRUPT if the disk is fine, so that the caller keeps the data. */
+static mesh_err load_fsm(store_core *core, uint32_t shard, char *why, size_t why_size)
+{
+    const mesh_err err = store_fsm_new(core->conf, shard, core->kv, core->stats, &core->fsm, why, why_size);
+    if (err != MESH_CORRUPT || store_kv_error(core->kv) != MESH_OK) {
+        return err;
+    }
+    store_key key;
+    store_row_take_bad_key(core->kv, &key);
+    if (key.size == 0 || key.data[0] == 0) {
+        return err; /* a bug would not spoil a row that is local to the replica */
+    }
+    store_row_format_describe(store_key_slice(&key), &core->scratch);
+    snprintf(why, why_size, "a row cannot be decoded: %.*s", (int)core->scratch.size, (const char *)core->scratch.data);
+    return MESH_MALFORMED;
 }
 
 mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now, store_core **core_p, char *why,
@@ -351,7 +392,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
                                      .boot = mesh_rand_next(&core->rand),
                                      .rate = (uint64_t)mesh_conf_int(core->conf, "store.copy_mib_s") << 20 };
     core->transfer = store_transfer_new(&transfer, kv);
-    mesh_err err = store_fsm_new(core->conf, shard, kv, core->stats, &core->fsm, why, why_size);
+    mesh_err err = load_fsm(core, shard, why, why_size);
     if (err == MESH_OK) {
         core->fsm->pacing.clock = conf->clock;
         store_cache_limits_set(core->fsm, conf->options.memory);
@@ -370,8 +411,9 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         err = store_generation_open(core, conf);
         err = err == MESH_OK ? begin_or_wait(core, why, why_size) : err;
     }
-    if (err == MESH_OK) {
+    if (err == MESH_OK && !store_core_is_halted(core)) {
         store_leader_check(core);
+        store_findings_review(&core->findings); /* a salvage may have removed a row */
         err = store_core_error(core);
     }
     if (err != MESH_OK) {
@@ -395,6 +437,9 @@ void store_core_destroy(store_core **core_p)
     if (core->fetch != NULL) {
         store_fetch_destroy(&core->fetch);
     }
+    store_check_destroy(&core->check);
+    store_findings_close(&core->findings);
+    mesh_buf_fini(&core->bad_rows.refused);
     store_transfer_destroy(&core->transfer);
     store_group_destroy(&core->group);
     store_log_retention_destroy(&core->retain);
@@ -489,6 +534,9 @@ bool store_core_is_stuck(const store_core *core)
 
 const char *store_core_blocks_rollout(const store_core *core)
 {
+    if (store_core_is_halted(core)) {
+        return "halted by a bad row";
+    }
     if (!store_core_votes(core) || !store_consensus_follows(core->cons) ||
         store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT) {
         return "not yet a voter that has caught up";
@@ -514,6 +562,21 @@ mesh_err store_core_error(const store_core *core)
         err = core->fsm->error;
     }
     return err != MESH_OK ? err : core->error;
+}
+
+bool store_core_is_halted(const store_core *core)
+{
+    return core->bad_rows.halted_index != 0 && store_kv_error(core->kv) == MESH_OK;
+}
+
+const char *store_core_snapshot_source(const store_core *core)
+{
+    return core->snapshot_source != MESH_NO_PEER ? mesh_conf_node(core->conf, core->snapshot_source)->name : NULL;
+}
+
+void store_core_forget_source(store_core *core)
+{
+    core->snapshot_source = MESH_NO_PEER;
 }
 
 bool store_core_quiet(const store_core *core)
@@ -548,7 +611,7 @@ static void count(store_core *core)
         mesh_stats_set(core->stats, STORE_M_FAILED_ELECTIONS, store_consensus_failed_elections(core->cons));
         mesh_stats_set(core->stats, STORE_M_TERM, store_consensus_term(core->cons));
         mesh_stats_set(core->stats, STORE_M_VOTERS, store_consensus_voters(core->cons));
-        mesh_stats_set(core->stats, STORE_M_VOTES, store_group_votes(core->cons) ? 1 : 0);
+        mesh_stats_set(core->stats, STORE_M_VOTES, store_group_votes(core->cons) && !store_core_is_halted(core));
         mesh_stats_set(core->stats, STORE_M_LAST, store_consensus_last_index(core->cons));
         mesh_stats_set(core->stats, STORE_M_LEVEL, core->fsm->level);
         mesh_stats_set(core->stats, STORE_M_LOG_BYTES, store_consensus_log_written(core->cons));

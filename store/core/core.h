@@ -20,6 +20,7 @@
  *   - The batch is full, or the request is shed under overload (store/core/overload.h): FAULT_BUSY.
  *   - Free disk space is below the watermark: writes get FAULT_DISK_FULL, and leadership moves to a replica with
  *     more space.
+ *   - A row cannot be decoded: see store/core/bad_rows.h.
  *   - The kv has failed: store_core_error returns the error, and the core stops responding. The owner must also
  *     discard the output queued since the last turn, because it may be based on rows that could not be read. */
 #ifndef STORE_CORE_H
@@ -57,7 +58,8 @@ typedef struct store_core_conf {
     /* The best known history of each shard, which the core adds to (store/core/generation.h). Borrowed, so that it
      * survives the database. NULL for a core outside a cluster; otherwise `peers` must be set too. */
     mesh_generations *generations;
-    bool may_bootstrap; /* an operator lets this store found its shard again, if no replica has data */
+    bool may_bootstrap;          /* an operator lets this store found its shard again, if no replica has data */
+    const char *snapshot_source; /* the only store to fetch a snapshot from; NULL or empty for any */
     store_cold_conf cold;
     store_clock clock; /* for bounding the work of a turn (store/core/overload.h) */
 } store_core_conf;
@@ -69,13 +71,15 @@ typedef enum store_verdict {
     STORE_REOPEN_LATER, /* reopen after a delay, because the disk could not store a snapshot */
     /* A fetched snapshot is complete: close the database, replace it with store_kv_switch, and reopen it. */
     STORE_SWITCH,
-    /* A peer has shown that the data is stale: close the database, call store_kv_quarantine, and reopen it. */
+    /* The data is stale, or only this replica has a bad row, or an operator asks for it: close the database, call
+       store_kv_quarantine, and reopen it. */
     STORE_QUARANTINE
 } store_verdict;
 
 /* Starts a core on an open kv, which must outlive the core. Loads the stored state and applies the log entries that the
- * state does not include yet. On error, `why` contains the reason. Errors: MESH_CORRUPT; MESH_CONFLICT for another
- * cluster's data; MESH_UNSUPPORTED for data written by a later version; kv's own error if kv has failed. */
+ * state does not include yet. On error, `why` contains the reason. Errors: MESH_CORRUPT; MESH_MALFORMED if one of
+ * the shard's own rows cannot be decoded; MESH_CONFLICT for another cluster's data; MESH_UNSUPPORTED for data written
+ * by a later version; kv's own error if kv has failed. */
 MESH_MUST mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now, store_core **core_p,
                                   char *why, size_t why_size);
 void store_core_destroy(store_core **core_p);
@@ -119,6 +123,11 @@ void store_core_set_space(store_core *core, bool enough);
 /* Sets how many bytes removals may use while there is not enough space (store/core/low_disk.h). The default is 0. */
 void store_core_set_spare(store_core *core, uint64_t bytes);
 mesh_err store_core_error(const store_core *core); /* MESH_OK, or the error that stopped the core */
+/* Returns true if that error is a log entry that needs a bad row. The owner then discards the queued output once, keeps
+ * the data, and goes on calling the core, which may ask for a quarantine later. */
+bool store_core_is_halted(const store_core *core);
+const char *store_core_snapshot_source(const store_core *core); /* to pass on after a quarantine; NULL for any */
+void store_core_forget_source(store_core *core);                /* call once the data is rebuilt */
 /* Returns true if the process can stop: no write or read is pending and no leadership transfer remains. */
 bool store_core_quiet(const store_core *core);
 mesh_stats *store_core_stats(store_core *core); /* the result is borrowed from the core */

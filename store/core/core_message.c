@@ -23,6 +23,7 @@
 #include "store/apply/user/totals.h"
 #include "store/core/core_state.h"
 #include "store/core/core_tenants.h"
+#include "store/integrity/dry_run.h"
 
 /* Minimum interval between leader announcements to a router that still sends requests for an earlier Raft term. */
 #define REANNOUNCE_MS 100
@@ -196,7 +197,13 @@ static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *
         return;
     }
     if (fault == FAULT_NONE) {
-        store_leader_batch(core, waiter, msg, log_form(core, msg, packed));
+        store_dry_run_preload(core->fsm, msg);
+        packed = log_form(core, msg, packed);
+    }
+    if (fault == FAULT_NONE && store_bad_rows_collect(core)) { /* the checks above could not read a row */
+        store_bad_rows_refuse(core, from, msg, msg->corr);
+    } else if (fault == FAULT_NONE) {
+        store_leader_batch(core, waiter, msg, packed);
         store_allowance_reserve(core->allowance, msg, core->now.mono);
     } else {
         mesh_stats_add(core->stats, STORE_M_SPACE_REFUSED, fault == FAULT_DISK_FULL ? 1 : 0);
@@ -284,6 +291,7 @@ static void run_request(store_core *core, const store_request *request)
 {
     const Mesh__Msg *msg = request->msg;
     mesh_arena_reset(core->arena);
+    (void)store_bad_rows_collect(core); /* what a prediction has met is no failure of this request */
     if (store_generation_in_doubt(core)) {
         store_core_refuse(core, request->from, msg, FAULT_UNAVAILABLE);
     } else if (stored_elsewhere(core, msg)) {
@@ -390,6 +398,8 @@ static void from_replica(store_core *core, mesh_peer from, const Mesh__Msg *msg)
               : !store_group_may_receive(core->group, core->cons, from, msg->raft)
                   ? MESH_STALE
                   : store_consensus_receive(core->cons, msg->raft, core->now);
+    } else if (msg->body_case == MESH__MSG__BODY_CHECK_RESULT) {
+        err = store_check_receive(core->check, from, msg->check_result);
     } else {
         err = store_snapshot_message(core, from, msg);
     }
@@ -406,7 +416,7 @@ static void on_reports(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     store_reports_read(core->fsm, core->arena, msg->reports_read, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
-    /* The read may have found a corrupt row, which makes the database unusable. Check the leader state again. */
+    /* The read may have found a wrong checksum, which makes the database unusable. Check the leader state again. */
     store_leader_check(core);
 }
 
@@ -434,17 +444,10 @@ static void on_hooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg
     }
 }
 
-void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
-                        mesh_out *out)
+static void dispatch(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
-    if (store_core_error(core) != MESH_OK || core->verdict != STORE_CONTINUE) {
-        return;
-    }
-    core->now = now;
-    core->out = out;
-    mesh_arena_reset(core->arena);
     if (core->leases != NULL) {
-        store_leases_tick(core->leases, now);
+        store_leases_tick(core->leases, core->now);
     }
     bool is_replica = store_transfer_is_replica(core->conf, core->self, from);
     if (msg->body_case == MESH__MSG__BODY_GENERATIONS &&
@@ -481,10 +484,27 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
         store_archiving_serve(core, from, msg);
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && store_transfer_handles(msg)) {
         store_transfer_set_era(core->transfer, core->fsm->era);
-        store_transfer_message(core->transfer, from, msg, now, out);
+        store_transfer_message(core->transfer, from, msg, core->now, core->out);
     } else {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
+    }
+}
+
+void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
+                        mesh_out *out)
+{
+    if (core->verdict != STORE_CONTINUE) {
+        return;
+    }
+    core->now = now;
+    core->out = out;
+    mesh_arena_reset(core->arena);
+    if (store_core_is_halted(core)) {
+        store_bad_rows_halted_message(core, from, msg);
+    } else if (store_core_error(core) == MESH_OK) {
+        dispatch(core, from, msg, packed);
+        (void)store_bad_rows_collect(core);
     }
     core->out = NULL;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/log.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
@@ -13,6 +14,9 @@
 
 void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr, Mesh__Msg *answer)
 {
+    if (core->fsm->error != MESH_OK && store_bad_rows_collect(core)) {
+        store_entry_respond_detail(core->arena, answer, FAULT_UNAVAILABLE, FAULT_DETAIL_BAD_ROW);
+    }
     if (answer->body_case == MESH__MSG__BODY_FAULT) {
         store_metrics_fault(core->stats, answer->fault->code);
     }
@@ -41,7 +45,7 @@ void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mes
         store_group_node(store_consensus_leader_address(core->cons), leader);
         /* Suggest a leader only if it is another store. Raft may still name this replica if its leadership has just
          * ended or it is not ready to serve yet. */
-        if (strcmp(leader, core->name) != 0) {
+        if (strcmp(leader, core->name) != 0 && !store_core_is_halted(core)) {
             fault.leader = leader;
         }
     }

@@ -9,6 +9,7 @@
 #include "store/consensus/consensus.h"
 #include "store/core/allowance.h"
 #include "store/core/archiving.h"
+#include "store/core/bad_rows.h"
 #include "store/core/batch.h"
 #include "store/core/core.h"
 #include "store/core/disk_health.h"
@@ -21,6 +22,7 @@
 #include "store/core/overload.h"
 #include "store/core/purge.h"
 #include "store/core/warming.h"
+#include "store/integrity/check.h"
 #include "store/leader/channel_passes.h"
 #include "store/leader/due_schedule.h"
 #include "store/leader/leases.h"
@@ -95,6 +97,11 @@ struct store_core {
     bool new_era_applied;
     mesh_ms forget_ms; /* time limit for purging deleted text (store.forget_s) */
     store_purge_state purge;
+    store_findings findings;
+    store_bad_rows bad_rows;
+    store_check *check;
+    mesh_peer snapshot_source; /* as in store_core_conf, or as an operator has just asked for */
+    uint64_t cut_first;        /* the entry at which an operator has the log start; 0 if none */
     mesh_err error;
     mesh_buf scratch;
     /* leader state; leader.c resets all of it when leadership changes */
@@ -180,7 +187,7 @@ void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg 
 mesh_ms store_core_webhooks_turn(store_core *core); /* returns the next deadline */
 
 /* ---- leader.c ---- */
-/* Adds msg, which `packed` encodes, to the batch. */
+/* Adds msg, which `packed` encodes, to the batch, unless it needs a bad row (store/core/bad_rows.h). */
 void store_leader_batch(store_core *core, store_waiter waiter, const Mesh__Msg *msg, mesh_slice packed);
 void store_leader_log(store_core *core, const Mesh__Msg *msg); /* adds an internal message to the batch */
 void store_leader_log_noop(store_core *core);                  /* adds a no-op message */

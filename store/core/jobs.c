@@ -8,6 +8,7 @@ void store_jobs_print(const store_core *core, mesh_buf *out)
 {
     mesh_job_timing timings[MESH_JOBS] = { 0 };
     timings[MESH_JOB_PURGE] = (mesh_job_timing){ mesh_job_round_ms(&core->purge.rounds), core->forget_ms };
+    timings[MESH_JOB_ROW_CHECK] = store_check_timing(core->check, core->now);
     if (core->archiving.reported) {
         timings[MESH_JOB_ARCHIVE_BASE] =
             (mesh_job_timing){ store_transfer_base_ms(core->transfer, core->now.mono), MESH_JOB_DAY_MS };

@@ -14,6 +14,7 @@
 #include "mesh/msg/tenant_table.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/common/entry.h"
 #include "store/apply/common/search_journal.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
@@ -28,6 +29,13 @@
 
 void store_leader_batch(store_core *core, store_waiter waiter, const Mesh__Msg *msg, mesh_slice packed)
 {
+    if (store_bad_rows_block(core, msg, packed)) {
+        store_bad_rows_refuse(core, waiter.from, msg, waiter.corr);
+        if (waiter.from == MESH_NO_PEER) {
+            mesh_frame_put_packed(&core->bad_rows.refused, packed);
+        }
+        return;
+    }
     /* This includes the levels without a journal, because the level can rise before the entry is applied. */
     const bool limits_journal = core->fsm->level < STORE_GROUP_LEVEL_V1_5;
     store_batch_put(core->batch, waiter, packed, limits_journal ? store_search_journal_bound(msg) : 0);
@@ -114,6 +122,9 @@ static void reset(store_core *core)
     core->ring_logged = 0;
     core->hooks_logged_level = 0;
     core->done_since = MESH_NEVER;
+    core->cut_first = 0;
+    mesh_buf_clear(&core->bad_rows.refused);
+    store_check_leadership_changed(core->check);
     core->due = (store_due_schedule){ 0 };
     core->tenant_indexer = (store_tenant_indexer){ 0 };
     core->passes = (store_channel_passes){ 0 };
@@ -196,18 +207,27 @@ static void log_opening(store_core *core)
     }
 }
 
-static void become_ready(store_core *core)
+/* Loads the pending deliveries from their rows. */
+static void restart_outbox(store_core *core)
 {
-    core->ready = true;
+    store_outbox_destroy(&core->outbox);
+    core->outbox = store_outbox_new(core->fsm);
+    core->done_since = MESH_NEVER;
     core->error = store_outbox_start(core->outbox);
-    store_slot_move_applied(core->slot_move); /* resume any slot migration that an earlier leader started */
-    store_pusher_scan(core->pusher);
-    store_webhooks_scan(core->hooks);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] != 0 && mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_ROUTER && core->out != NULL) {
             store_outbox_up(core->outbox, (mesh_peer)i, core->now, core->out);
         }
     }
+}
+
+static void become_ready(store_core *core)
+{
+    core->ready = true;
+    restart_outbox(core);
+    store_slot_move_applied(core->slot_move); /* resume any slot migration that an earlier leader started */
+    store_pusher_scan(core->pusher);
+    store_webhooks_scan(core->hooks);
     if (core->leases != NULL) {
         store_leases_start(core->leases, core->now);
     }
@@ -216,21 +236,12 @@ static void become_ready(store_core *core)
 
 /* ---- committed entries ---- */
 
-static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
+/* Tells the job that has logged msg that it need not wait for it any longer. */
+static void resume_job(store_core *core, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    store_core *core = arg;
-    if (core->applying == NULL) {
-        return;
-    }
     store_cold_after_write(core->cold, core->now, msg, answer);
     if (answer->body_case == MESH__MSG__BODY_OWNER_VERDICT) {
         store_generation_on_claim(core, msg->owner_check, answer->owner_verdict->state);
-    }
-    if (at < core->applying->n) {
-        store_waiter w = core->applying->waiters[at];
-        store_allowance_charge(core->allowance, msg, core->fsm->entry.message_work, core->now.mono);
-        store_core_watchers(core, w.from);
-        store_core_response(core, w.from, msg, w.corr, answer);
     }
     if (msg->body_case == MESH__MSG__BODY_SLOT_GONE || msg->body_case == MESH__MSG__BODY_SLOT_OWED ||
         msg->body_case == MESH__MSG__BODY_SLOT_MOVE) {
@@ -265,6 +276,27 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     }
     if (msg->body_case == MESH__MSG__BODY_RING_SET || msg->body_case == MESH__MSG__BODY_RING) {
         core->ring_pending = false;
+    }
+}
+
+static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    store_core *core = arg;
+    if (msg->body_case == MESH__MSG__BODY_CHECK) {
+        store_check_applying(core->check, msg->check);
+    }
+    if (msg->body_case == MESH__MSG__BODY_ROW_REPAIR) {
+        store_findings_remove_row(&core->findings, (mesh_slice){ msg->row_repair->key.data, msg->row_repair->key.len });
+    }
+    if (core->applying == NULL) {
+        return;
+    }
+    resume_job(core, msg, answer);
+    if (at < core->applying->n) {
+        store_waiter w = core->applying->waiters[at];
+        store_allowance_charge(core->allowance, msg, core->fsm->entry.message_work, core->now.mono);
+        store_core_watchers(core, w.from);
+        store_core_response(core, w.from, msg, w.corr, answer);
     }
 }
 
@@ -305,6 +337,11 @@ static void applied_own(store_core *core, uint64_t index)
     if (core->fsm->entry.pass_scheduled || core->fsm->entry.slots_changed || core->fsm->entry.ring_changed) {
         store_channel_passes_wake(&core->passes);
     }
+    if (core->fsm->entry.repaired != NULL) { /* deliveries and notifications may have waited for the message */
+        restart_outbox(core);
+        store_pusher_scan(core->pusher);
+        store_webhooks_scan(core->hooks);
+    }
     if (core->fsm->entry.ring_changed) {
         store_core_notify_routers(core);
         store_outbox_ring(core->outbox, core->now, core->out);
@@ -314,6 +351,7 @@ static void applied_own(store_core *core, uint64_t index)
 void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own)
 {
     store_core *core = arg;
+    (void)store_bad_rows_collect(core);
     if (store_core_error(core) != MESH_OK) {
         return;
     }
@@ -322,6 +360,11 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
     const uint64_t tenants_digest = mesh_tenant_table_digest(core->fsm->tenant_table);
     const uint64_t began_us = store_clock_us(core->overload.clock);
     mesh_err err = store_fsm_apply(core->fsm, index, term, payload, on_answer, core);
+    if (err == MESH_OK) {
+        store_check_applied(core->check, index);
+    } else {
+        store_bad_rows_halt(core, index, payload);
+    }
     if (core->applying != NULL) {
         store_batch_entry *entry = core->applying;
         if (err == MESH_OK) {
@@ -332,6 +375,7 @@ void store_leader_committed(void *arg, uint64_t index, uint64_t term, mesh_slice
         }
         core->applying = NULL;
         store_batch_done(core->batch, entry);
+        (void)store_bad_rows_collect(core);
     }
     if (core->cons != NULL) {
         store_consensus_note_apply(core->cons, (mesh_ms)((store_clock_us(core->overload.clock) - began_us) / 1000));
@@ -353,7 +397,7 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring)
     store_leader_log(core, &msg);
 }
 
-static void log_ring(store_core *core)
+static mesh_ms log_ring(store_core *core)
 {
     Mesh__RingSet set;
     mesh_arena_reset(core->arena);
@@ -363,15 +407,17 @@ static void log_ring(store_core *core)
         store_leader_log(core, &msg);
         core->ring_pending = true;
     }
+    return core->leases != NULL && !core->ring_pending ? store_leases_deadline(core->leases) : MESH_NEVER;
 }
 
-static void log_move(store_core *core)
+static mesh_ms log_move(store_core *core)
 {
     Mesh__Msg msg;
     mesh_arena_reset(core->arena);
     if (store_slot_move_next(core->slot_move, store_outbox_items(core->outbox), core->arena, &msg)) {
         store_leader_log(core, &msg);
     }
+    return store_slot_move_turn(core->slot_move, core->up, core->now, core->out);
 }
 
 /* Continues the scan for expired messages. */
@@ -463,17 +509,17 @@ static mesh_ms log_sweep(store_core *core)
 
 /* Deletes fully delivered outbox rows by adding an OutboxDone message to the Raft log. The message waits up to
  * DONE_WAIT_MS for other writes with which it can share a log entry. */
-static void log_done(store_core *core)
+static mesh_ms log_done(store_core *core)
 {
     uint64_t indexes[STORE_ENTRY_OPS];
     if (store_outbox_done(core->outbox) == 0) {
-        return;
+        return MESH_NEVER;
     }
     if (core->done_since == MESH_NEVER) {
         core->done_since = core->now.mono;
     }
     if (!store_batch_waits(core->batch) && core->now.mono < core->done_since + DONE_WAIT_MS) {
-        return;
+        return core->done_since + DONE_WAIT_MS;
     }
     Mesh__OutboxDone done = MESH__OUTBOX_DONE__INIT;
     done.n_items = store_outbox_take_done(core->outbox, indexes, STORE_ENTRY_OPS);
@@ -481,7 +527,63 @@ static void log_done(store_core *core)
     MESH_MSG(msg, OUTBOX_DONE, outbox_done, &done);
     store_leader_log(core, &msg);
     core->done_since = store_outbox_done(core->outbox) > 0 ? core->now.mono : MESH_NEVER;
+    return core->done_since != MESH_NEVER ? core->done_since + DONE_WAIT_MS : MESH_NEVER;
 }
+
+static mesh_ms deliver(store_core *core)
+{
+    return store_outbox_turn(core->outbox, core->now, core->out);
+}
+
+static mesh_ms log_cold(store_core *core)
+{
+    return store_cold_turn(core->cold, core->now, core->enough_space);
+}
+
+/* Lets the jobs go on whose messages were not logged because of a bad row. They try again, so they pause first. */
+static mesh_ms resume_refused(store_core *core)
+{
+    store_bad_rows *b = &core->bad_rows;
+    if (b->refused.size == 0 || core->now.mono < b->retry_at) {
+        return b->refused.size == 0 ? MESH_NEVER : b->retry_at;
+    }
+    b->retry_at = core->now.mono + STORE_BAD_ROWS_RETRY_MS;
+    mesh_buf refused = b->refused;
+    b->refused = (mesh_buf){ 0 };
+    mesh_arena *arena = mesh_arena_new();
+    for (size_t at = 0, size; at < refused.size; at += 4 + size) {
+        ProtobufCMessage *msg;
+        Mesh__Msg answer = MESH__MSG__INIT;
+        size = mesh_get_u32le(refused.data + at);
+        store_entry_respond_detail(arena, &answer, FAULT_UNAVAILABLE, FAULT_DETAIL_BAD_ROW);
+        if (mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ refused.data + at + 4, size }, arena, &msg) ==
+            MESH_OK) {
+            resume_job(core, (const Mesh__Msg *)msg, &answer);
+        }
+    }
+    mesh_arena_destroy(&arena);
+    mesh_buf_fini(&refused);
+    return core->now.mono;
+}
+
+/* The background jobs of a ready leader. Each returns its next deadline. */
+static mesh_ms (*const jobs[])(store_core *core) = {
+    deliver,
+    log_ring,
+    log_move,
+    log_done,
+    store_core_push_turn,
+    store_core_webhooks_turn,
+    log_expired,
+    log_sweep,
+    log_due,
+    log_passes,
+    log_search_filters,
+    log_tenant_index,
+    log_cold,
+    store_bad_rows_repair,
+    resume_refused,
+};
 
 /* Drops the requests that timed out while in the batch, and returns true if there is still an entry to submit.
  * Committing a timed-out request would be wasted work, because its sender is no longer waiting. A dropped request is
@@ -545,26 +647,11 @@ mesh_ms store_leader_turn(store_core *core)
         store_held_turn(core->held);
         store_overload_next_phase(&core->overload);
         store_overload_pace(core);
-        next = mesh_earlier(next, store_outbox_turn(core->outbox, core->now, core->out));
-        log_ring(core);
-        log_move(core);
-        next = mesh_earlier(next, store_slot_move_turn(core->slot_move, core->up, core->now, core->out));
-        log_done(core);
-        next = mesh_earlier(next, store_core_push_turn(core));
-        next = mesh_earlier(next, store_core_webhooks_turn(core));
-        next = mesh_earlier(next, log_expired(core));
-        next = mesh_earlier(next, log_sweep(core));
-        next = mesh_earlier(next, log_due(core));
-        next = mesh_earlier(next, log_passes(core));
-        next = mesh_earlier(next, log_search_filters(core));
-        next = mesh_earlier(next, log_tenant_index(core));
-        next = mesh_earlier(next, store_cold_turn(core->cold, core->now, core->enough_space));
-        if (core->done_since != MESH_NEVER) {
-            next = mesh_earlier(next, core->done_since + DONE_WAIT_MS);
+        for (size_t i = 0; i < sizeof jobs / sizeof *jobs; i++) {
+            (void)store_bad_rows_collect(core); /* a bad row must not stop the next job too */
+            next = mesh_earlier(next, jobs[i](core));
         }
-        if (core->leases != NULL && !core->ring_pending) {
-            next = mesh_earlier(next, store_leases_deadline(core->leases));
-        }
+        (void)store_bad_rows_collect(core);
     }
     submit(core);
     if (gathers(core) && (store_batch_waits(core->batch) || store_leader_reads_unstamped(&core->reads))) {

@@ -25,6 +25,10 @@ static size_t sources(const store_core *core, const char *leader_address, mesh_p
     mesh_peer last = MESH_NO_PEER;
     char leader[MESH_NODE_NAME_MAX + 1];
     store_group_node(leader_address, leader);
+    if (core->snapshot_source != MESH_NO_PEER) {
+        peers[0] = core->snapshot_source;
+        return 1;
+    }
     for (size_t i = 0; i < n_stores; i++) {
         if (stores[i] == core->self) {
             continue;

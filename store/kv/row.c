@@ -34,6 +34,18 @@ mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessag
     return err;
 }
 
+uint64_t store_row_put_local(store_kv *kv, const store_key *key, const void *message)
+{
+    mesh_buf value = { 0 };
+    store_kv_batch *batch = store_kv_batch_new();
+    mesh_wire_pack(message, &value);
+    store_kv_batch_put(batch, store_key_slice(key), mesh_buf_slice(&value));
+    const uint64_t ticket = store_kv_write(kv, batch, false);
+    store_kv_batch_destroy(&batch);
+    mesh_buf_fini(&value);
+    return ticket;
+}
+
 void store_row_note_read(store_work *work, mesh_slice key)
 {
     work->last_read.size = mesh_min(key.size, STORE_KEY_MAX);

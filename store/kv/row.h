@@ -16,6 +16,8 @@ MESH_MUST mesh_err store_row_get_bytes(store_kv *kv, const store_key *key, mesh_
  * MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_row_get(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc,
                                  mesh_arena *arena, mesh_buf *buffer, void *row_p);
+/* Queues a row that is local to the replica, without waiting for the disk. Returns the ticket of the write. */
+uint64_t store_row_put_local(store_kv *kv, const store_key *key, const void *message);
 
 /* Every read of a row records its key, and a reader that has the key at hand reports a failure to decode it. */
 void store_row_note_read(store_work *work, mesh_slice key);

@@ -111,14 +111,20 @@ bool store_scan_prev(store_scan *scan)
     return read_row(scan, STORE_WORK_STEP);
 }
 
-void *store_scan_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
+void *store_scan_try_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
 {
     void *row = store_row_unpack(scan->value, desc, arena);
     if (row == NULL) {
-        scan->corrupt = true;
         store_row_note_read(scan->work, scan->key);
         store_row_note_undecodable(scan->work);
     }
+    return row;
+}
+
+void *store_scan_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena)
+{
+    void *row = store_scan_try_unpack(scan, desc, arena);
+    scan->corrupt = scan->corrupt || row == NULL;
     return row;
 }
 

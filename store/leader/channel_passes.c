@@ -14,7 +14,7 @@ static mesh_ms wait_of(store_fsm *fsm, mesh_arena *arena, mesh_slice value, mesh
 {
     const Store__PassRow *row = store_row_unpack(value, &store__pass_row__descriptor, arena);
     if (row == NULL) {
-        fsm->error = MESH_CORRUPT;
+        store_row_note_undecodable(store_kv_work(fsm->kv));
         return STORE_NOTICE_PASS_EVERY_MS;
     }
     uint64_t start = row->start_ms, wall = (uint64_t)now.wall;

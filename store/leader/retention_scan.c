@@ -100,7 +100,9 @@ typedef struct found {
 static void *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh_slice value)
 {
     void *row = store_row_unpack(value, desc, f->arena);
-    f->e->fsm->error = row != NULL ? f->e->fsm->error : MESH_CORRUPT;
+    if (row == NULL) {
+        store_row_note_undecodable(store_kv_work(f->e->fsm->kv)); /* the scan goes on, so the next read would hide it */
+    }
     return row;
 }
 

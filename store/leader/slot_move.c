@@ -236,6 +236,7 @@ static void send_rows(store_slot_move *slot_move, mesh_time now, mesh_out *out)
     }
     if (err != MESH_OK) {
         fsm->error = MESH_CORRUPT;
+        slot_move->due = now.mono + STORE_SLOT_MOVE_TRY_MS;
         return;
     }
     part.slot = slot_move->slot;

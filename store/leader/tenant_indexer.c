@@ -67,8 +67,8 @@ bool store_tenant_indexer_turn(store_tenant_indexer *x, store_fsm *fsm, mesh_tim
     }
     fill->next = copy_bytes(arena, &position);
     x->next_step = now.mono + store_pace_pause_ms(&pace, STEP_PAUSE_MS);
-    x->is_waiting = true;
-    return fsm->error == MESH_OK;
+    x->is_waiting = fsm->error == MESH_OK;
+    return x->is_waiting;
 }
 
 void store_tenant_indexer_applied(store_tenant_indexer *x)

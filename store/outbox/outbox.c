@@ -18,8 +18,9 @@
 /* ---- items of a newly applied entry ---- */
 
 /* Subtracts an item that has no recipients from the count of pending items (the backlog). */
-static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row, size_t position)
+static void skip_if_no_recipients(store_outbox *ob, store_outbox_row *row, size_t position)
 {
+    store_outbox_keep_if_bad(ob, row, row->index << STORE_OUTBOX_ROW_SHIFT | position);
     ob->backlog -= row->routes[position] == 0 ? 1 : 0;
 }
 
@@ -85,16 +86,15 @@ void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_
 mesh_err store_outbox_start(store_outbox *ob)
 {
     store_scan scan = store_scan_table(ob->fsm->kv, STORE_TABLE_OUTBOX);
-    mesh_err err = MESH_OK;
-    while (store_scan_next(&scan) && err == MESH_OK) {
+    while (store_scan_next(&scan)) {
         const Store__OutboxRow *row;
-        err = store_outbox_unpack(ob, store_key_number(scan.key), scan.value, &row);
-        if (err == MESH_OK) {
+        /* A row that cannot be decoded stays as it is. */
+        if (store_outbox_unpack(ob, store_key_number(scan.key), scan.value, &row) == MESH_OK) {
             ob->backlog += row->n_items;
             ob->unread++;
         }
     }
-    err = store_scan_close(&scan, err);
+    const mesh_err err = store_scan_close(&scan, MESH_OK);
     store_outbox_routes_start(ob);
     ob->started = err == MESH_OK;
     return err;
@@ -169,8 +169,8 @@ static bool load(store_outbox *ob)
         const Store__OutboxRow *stored;
         uint64_t index = store_key_number(scan.key);
         if (store_outbox_unpack(ob, index, scan.value, &stored) != MESH_OK) {
-            ob->fsm->error = MESH_CORRUPT;
-            break;
+            store_scan_next(&scan); /* store_outbox_start has not counted it */
+            continue;
         }
         ob->next_row = index;
         if (load_row(ob, index, stored, &left)) {

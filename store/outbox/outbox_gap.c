@@ -125,7 +125,7 @@ static bool fill(store_outbox *ob, const store_delivery *d, lagging *who, size_t
         Mesh__Recipient *to = who[i].recipient;
         *(to->update_only ? &to->span_end : &to->prev) = who[i].have;
     }
-    return lowest_next(who, n, d->seq) == d->seq;
+    return lowest_next(who, n, d->seq) == d->seq && ob->fsm->error == MESH_OK;
 }
 
 void store_outbox_fill(store_outbox *ob, store_delivery *d, const Mesh__Delivered *delivered, bool again, mesh_time now,

@@ -234,6 +234,7 @@ static void send_item(store_outbox *ob, size_t which, uint64_t id, mesh_time now
     store_outbox_part part = { 0 };
     mesh_arena_reset(ob->arena);
     const store_share *share = item != NULL ? store_outbox_again(ob, item, which, &part, &entry) : NULL;
+    store_outbox_keep_if_bad(ob, row, id);
     if (share != NULL) {
         store_outbox_send(ob, share, row, id, part, entry, 0, now, out);
     } else {

@@ -64,6 +64,13 @@ void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id)
     }
 }
 
+void store_outbox_keep_if_bad(store_outbox *ob, store_outbox_row *row, uint64_t id)
+{
+    if (ob->fsm->error != MESH_OK && store_fsm_recover(ob->fsm)) {
+        store_outbox_hold(row, id);
+    }
+}
+
 /* ---- database reads ---- */
 
 mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value, const Store__OutboxRow **row_p)
@@ -71,6 +78,7 @@ mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value,
     mesh_arena_reset(ob->row_arena);
     ob->read_row = store_row_unpack(value, &store__outbox_row__descriptor, ob->row_arena);
     if (ob->read_row == NULL) {
+        store_row_note_undecodable(store_kv_work(ob->fsm->kv));
         return MESH_CORRUPT;
     }
     ob->read_index = index;
@@ -86,7 +94,7 @@ const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id)
     if (row == NULL || ob->read_index != index) {
         store_key key;
         store_key_outbox(&key, index);
-        if (store_kv_get(ob->fsm->kv, store_key_slice(&key), &ob->value) != MESH_OK ||
+        if (store_row_get_bytes(ob->fsm->kv, &key, &ob->value) != MESH_OK ||
             store_outbox_unpack(ob, index, mesh_buf_slice(&ob->value), &row) != MESH_OK) {
             ob->fsm->error = MESH_CORRUPT;
             return NULL;

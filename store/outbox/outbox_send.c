@@ -172,6 +172,7 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
     Mesh__Entry *entry;
     const size_t first = d->part.first;
     const store_share *share = item != NULL ? store_outbox_again(ob, item, d->route, &d->part, &entry) : NULL;
+    store_outbox_keep_if_bad(ob, d->row, d->key.item);
     if (d->part.first != first) { /* the recipients of that part have moved to other routes */
         renumber(ob, d);
     }

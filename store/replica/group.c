@@ -134,6 +134,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     r->state = msg->state;
     r->raft_id = msg->raft_id;
     r->term = msg->term;
+    r->applied = msg->applied;
     for (size_t i = 0; i < MESH_REPLICAS_MAX; i++) {
         r->boots[i] = msg->n_boots == group->n && i < group->n ? msg->boots[i] : 0;
     }
@@ -149,6 +150,11 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
         group->sent = false;
     }
     return MESH_OK;
+}
+
+void store_group_set_applied(store_group *group, uint64_t index)
+{
+    group->applied = index;
 }
 
 void store_group_set_bootstrap(store_group *group, bool allowed)
@@ -412,16 +418,21 @@ uint64_t store_group_best_successor(const store_group *group, const store_consen
     return found;
 }
 
-bool store_group_others_can_elect(const store_group *group, const store_consensus *cons)
+bool store_group_majority_applied(const store_group *group, const store_consensus *cons, uint64_t index)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
     const size_t n = members(cons, list);
     unsigned votes = 0;
     for (const replica *r = group->replicas; r < group->replicas + group->n; r++) {
         const store_replica_role *member = r->up && r->known ? member_of(list, n, r->raft_id) : NULL;
-        votes += member != NULL && member->role == STORE_VOTER && !r->disk_stalled;
+        votes += member != NULL && member->role == STORE_VOTER && !r->disk_stalled && r->applied >= index;
     }
     return 2 * votes > store_consensus_voters(cons);
+}
+
+bool store_group_others_can_elect(const store_group *group, const store_consensus *cons)
+{
+    return store_group_majority_applied(group, cons, 0);
 }
 
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX])

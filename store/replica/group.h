@@ -106,6 +106,8 @@ char *store_group_node(const char *address, char out[MESH_NODE_NAME_MAX + 1]);
 void store_group_set_space(store_group *group, bool enough);
 /* Sets whether the local disk has stalled, and reports it likewise. */
 void store_group_set_stalled(store_group *group, bool stalled);
+/* Sets the last applied log entry. It is reported with the next status, but causes none. */
+void store_group_set_applied(store_group *group, uint64_t index);
 /* Sets whether any router has a link to this store, and reports it likewise. */
 void store_group_set_routed(store_group *group, bool has_router);
 /* Returns true if no router reaches this store, although one reaches another store of the shard. As the leader, it
@@ -163,6 +165,9 @@ uint64_t store_group_best_successor(const store_group *group, const store_consen
 uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
 /* Returns true if a majority of the voters is up with a working disk, not counting this replica. */
 bool store_group_others_can_elect(const store_group *group, const store_consensus *cons);
+/* Returns true if a majority of the voters has reported that it has applied this entry, not counting this replica. */
+bool store_group_majority_applied(const store_group *group, const store_consensus *cons, uint64_t index);
+void store_group_ask_status(store_group *group, const store_consensus *cons, mesh_out *out); /* of every peer */
 /* Lists the other stores that are up and have reported their status. Returns their number. */
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX]);
 

@@ -15,7 +15,7 @@ typedef struct replica { /* the last known status of another store of the shard 
     bool lost, low_space, disk_stalled, bootstrap;
     bool no_router, has_router; /* both are false for a release that does not report its routers */
     Mesh__ReplicaState state;
-    uint64_t raft_id, term;
+    uint64_t raft_id, term, applied;
     uint64_t boots[MESH_REPLICAS_MAX]; /* see Replica.boots */
     mesh_ms next_notice_at;            /* earliest time to tell the peer again that it is not a member */
     /* When the link to this peer came up, or 0 if not recorded yet. Measured in this process's running time
@@ -36,6 +36,7 @@ struct store_group {
     bool disk_stalled;    /* see store/core/disk_health.h */
     bool no_router;       /* this replica has no link to any router */
     bool bootstrap;       /* see store_group_set_bootstrap */
+    uint64_t applied;     /* see store_group_set_applied */
     /* The next four fields track the status messages that this replica sends. */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;

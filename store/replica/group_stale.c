@@ -44,6 +44,7 @@ static void describe(const store_group *group, const store_consensus *cons, stat
     self->low_space = group->low_space;
     self->disk_stalled = group->disk_stalled;
     self->no_router = group->no_router;
+    self->applied = group->applied;
     self->bootstrap = group->bootstrap && cons == NULL;
     for (self->boots = s->boots; self->n_boots < group->n; self->n_boots++) {
         s->boots[self->n_boots] = group->replicas[self->n_boots].boot;
@@ -78,6 +79,16 @@ void group_send_status(const store_group *group, const store_consensus *cons, si
     s.replica.no_vote = spare_of(group, cons, at);
     MESH_MSG(msg, REPLICA, replica, &s.replica);
     mesh_out_put(out, group->peers[at], &msg);
+}
+
+void store_group_ask_status(store_group *group, const store_consensus *cons, mesh_out *out)
+{
+    for (size_t i = 0; i < group->n; i++) {
+        if (group->replicas[i].up) {
+            group->replicas[i].doubted = true;
+            group_send_status(group, cons, i, 0, out);
+        }
+    }
 }
 
 /* Returns true if this replica is the leader and some replica's confirmed index (see store_confirmed) has grown since

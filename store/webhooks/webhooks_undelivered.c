@@ -17,7 +17,7 @@ static const char *due_chat(const store_webhooks *h, const store_webhook *hook, 
     if (store_webhooks_kind_of(key) != STORE_WEBHOOK_QUEUE_DUE || strcmp(name, hook->name) != 0) {
         return NULL;
     }
-    const Mesh__HookNews *row = store_scan_unpack(scan, &mesh__hook_news__descriptor, h->fsm->arena);
+    const Mesh__HookNews *row = store_scan_try_unpack(scan, &mesh__hook_news__descriptor, h->fsm->arena);
     return row != NULL && store_webhook_queue_is_due(hook, row->ts_ms, (uint64_t)now.wall) ? chat : NULL;
 }
 

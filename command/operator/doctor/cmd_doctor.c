@@ -4,6 +4,7 @@
 #include "command/node/args.h"
 #include "command/operator/cold_request.h"
 #include "command/operator/doctor/diagnosis.h"
+#include "command/operator/doctor/row_pass.h"
 #include "command/operator/view.h"
 #include "mesh/conf/facts.h"
 #include "mesh/loop.h"
@@ -58,21 +59,23 @@ static cmd_severity diagnose(cmd_operator *op, bool json)
 
 int cmd_doctor_run(int argc, char **argv)
 {
-    const char *dir = "data", *json = NULL, *strict = NULL;
+    const char *dir = "data", *json = NULL, *strict = NULL, *check_rows = NULL;
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
         { "strict", NULL,
           "exit with status 1 on warnings too, except for disk reads, jobs, paths, slow nodes and web app", &strict },
+        { "check-rows", NULL, "first have every replica read and compare all its rows, and show the progress",
+          &check_rows },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
         .usage = "parley doctor [options]",
         .about =
             "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
-            "directory, damaged attachments, an overdue backup, a lagging or damaged archive, cold storage failures,\n"
-            "late background jobs, low file limits, slow disks, clock skew, expiring certificates and a web app of\n"
-            "another version. Exits with status 1 if it finds a problem.",
+            "directory, damaged or differing rows, damaged attachments, an overdue backup, a lagging or damaged\n"
+            "archive, cold storage failures, late background jobs, low file limits, slow disks, clock skew, expiring\n"
+            "certificates and a web app of another version. Exits with status 1 if it finds a problem.",
         .options = options,
     };
     int code;
@@ -81,7 +84,8 @@ int cmd_doctor_run(int argc, char **argv)
     }
     mesh_loop_signals();
     cmd_operator *op = cmd_operator_open(dir);
-    code = op == NULL || diagnose(op, json != NULL) >= (strict != NULL ? CMD_WARNING : CMD_PROBLEM);
+    const bool is_checked = op == NULL || check_rows == NULL || cmd_row_pass_run(op);
+    code = op == NULL || diagnose(op, json != NULL) >= (strict != NULL ? CMD_WARNING : CMD_PROBLEM) || !is_checked;
     cmd_operator_close(&op);
     return code;
 }

@@ -185,6 +185,7 @@ static const struct {
 } checks[] = {
     { "cluster", check_cluster, "all nodes are up and run the same version" },
     { "recovery", cmd_check_recovery, NULL },
+    { "rows", cmd_check_rows, NULL },
     { "settings", cmd_check_settings, "the nodes agree on their settings" },
     { "keys", cmd_check_keys, "the key files are readable and equal on all nodes that use them" },
     { "paths", cmd_check_paths, NULL },

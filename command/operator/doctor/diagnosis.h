@@ -73,6 +73,8 @@ void cmd_check_backup(cmd_diagnosis *d);
 void cmd_check_jobs(cmd_diagnosis *d);
 /* check_recovery.c */
 void cmd_check_recovery(cmd_diagnosis *d);
+/* check_rows.c */
+void cmd_check_rows(cmd_diagnosis *d);
 /* check_hosts.c */
 void cmd_check_file_limits(cmd_diagnosis *d);
 void cmd_check_fsync(cmd_diagnosis *d);

@@ -41,6 +41,7 @@ size_t store_search_journal_bound(const Mesh__Msg *msg)
         return FILLED + 1;
     case MESH__MSG__BODY_DUE:
     case MESH__MSG__BODY_SEARCH_FILTER:
+    case MESH__MSG__BODY_ROW_REPAIR:
         return FILLED + CHANGED;
     case MESH__MSG__BODY_COLD_RECALL: /* a lost block changes the blocks of its first and last entry */
         return 2 * CHANGED;

@@ -51,7 +51,7 @@ Store__KeyringDevice *store_keyring_dehydrated(const store_keyring *ring)
 
 /* ---- the rows of a set ---- */
 
-static const ProtobufCMessageDescriptor *descriptor_of(store_keyring_kind kind)
+const ProtobufCMessageDescriptor *store_keyring_descriptor(store_keyring_kind kind)
 {
     switch (kind) {
     case STORE_KEYRING_EVICTED:
@@ -75,7 +75,7 @@ void *store_keyring_get(const store_keyring *ring, uint64_t set, store_keyring_k
 {
     store_key key;
     store_key_keyring_row(&key, ring->slot, ring->user, set, (char)kind, number);
-    return store_row_load(ring->fsm, &key, descriptor_of(kind), ring->arena);
+    return store_row_load(ring->fsm, &key, store_keyring_descriptor(kind), ring->arena);
 }
 
 void store_keyring_put(const store_keyring *ring, uint64_t set, store_keyring_kind kind, uint64_t number,

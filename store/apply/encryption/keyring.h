@@ -29,6 +29,8 @@ typedef enum store_keyring_kind {
     STORE_KEYRING_UPLOADS = 'u'   /* UploadsRow */
 } store_keyring_kind;
 
+const ProtobufCMessageDescriptor *store_keyring_descriptor(store_keyring_kind kind);
+
 /* How the keyring's user relates to the caller of a request. All fields are false for the user's own requests, and
  * below STORE_GROUP_LEVEL_V1_1. */
 typedef struct store_keyring_caller {

@@ -26,6 +26,16 @@ bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan)
     return !scan->valid;
 }
 
+bool store_fsm_recover(store_fsm *fsm)
+{
+    if (fsm->error != MESH_CORRUPT || store_kv_error(fsm->kv) != MESH_OK) {
+        return false;
+    }
+    store_row_note_undecodable(store_kv_work(fsm->kv));
+    fsm->error = MESH_OK;
+    return true;
+}
+
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot)
 {
     switch (fsm->slots[slot].state) {

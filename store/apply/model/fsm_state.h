@@ -154,6 +154,7 @@ typedef struct store_fsm_entry {
     struct store_cold_op *cold_ops;                 /* offloads and recalls; store/apply/apply_cold.h */
     struct store_search_block *search_blocks;       /* blocks to index; store/apply/common/search_index.h */
     struct store_followed_added *followed;          /* newly followed threads; store/apply/user/followed.c */
+    struct store_row_repaired *repaired;            /* replaced messages; store/apply/row_repair.h */
     bool cold_job_added;                            /* a job has started to wait for a recall */
     /* This log entry's usage of the limits STORE_NOTICE_WORK and STORE_NOTICE_BYTES (store/apply/common/notice.h). */
     size_t notice_work, notice_bytes;
@@ -265,6 +266,10 @@ void *store_row_load(store_fsm *fsm, const store_key *key, const ProtobufCMessag
 Mesh__Entry *store_fsm_unpack_logged(const store_fsm *fsm, mesh_slice value, mesh_arena *arena);
 /* Closes the scan, and sets fsm->error if it failed. Returns true if no rows remain. */
 bool store_fsm_close_scan(store_fsm *fsm, store_scan *scan);
+
+/* Clears fsm->error and returns true if its cause is a row that cannot be decoded. The row's key then waits for
+ * store_row_take_bad_key. Call it only outside a log entry, and drop any result that rests on the failed read. */
+bool store_fsm_recover(store_fsm *fsm);
 
 /* Returns the units of work done and queued so far (store/kv/work.h). */
 uint64_t store_fsm_work(const store_fsm *fsm);

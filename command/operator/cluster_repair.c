@@ -1,0 +1,117 @@
+/* The `parley cluster` subcommands that act on the findings of the row check: rebuild-store --from and
+ * replace-message. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "command/node/args.h"
+#include "command/operator/cluster.h"
+#include "command/operator/metrics.h"
+#include "mesh/fault.h"
+#include "mesh/loop.h"
+#include "mesh/version.h"
+
+#define RETRY_MS 200
+
+static int fail(const char *what, const char *subject, const char *why)
+{
+    cmd_args_fail("%s: %s: %s", subject, what, why[0] != '\0' ? why : "refused");
+    return 1;
+}
+
+static bool is_over(mesh_ms end)
+{
+    return mesh_clock_now().mono >= end || mesh_loop_stopping();
+}
+
+/* An older store ignores the new commands, so they would only time out. */
+static bool knows_commands(const cmd_cluster *c, mesh_peer store)
+{
+    return cmd_view_node(c->view, store)->supported_level >= STORE_GROUP_LEVEL_V1_5;
+}
+
+/* Repeats a command while the store is busy. */
+static cmd_operator_response insist(cmd_cluster *c, mesh_peer store, Mesh__Operate *command)
+{
+    const mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
+    cmd_operator_response answer = cmd_operator_operate(c->op, store, command);
+    while (answer.answered && !answer.done && answer.code == FAULT_BUSY && !is_over(end)) {
+        cmd_operator_sleep(c->op, RETRY_MS);
+        answer = cmd_operator_operate(c->op, store, command);
+    }
+    return answer;
+}
+
+static uint64_t metric_of(cmd_cluster *c, mesh_peer store, const char *name)
+{
+    return cmd_metrics_sum(cmd_operator_poll(c->op)[store], name, NULL);
+}
+
+/* Waits until the store has set its data aside and has got it back, which can take hours. */
+static bool await_rebuild(cmd_cluster *c, mesh_peer store, uint64_t quarantines)
+{
+    const mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
+    while (metric_of(c, store, "parley_store_quarantines_total") <= quarantines) {
+        if (is_over(end)) {
+            return false;
+        }
+        cmd_operator_sleep(c->op, RETRY_MS);
+    }
+    printf("%s has moved its old data to a quarantine directory\n", mesh_conf_node(c->conf, store)->name);
+    (void)fflush(stdout);
+    while (metric_of(c, store, "parley_store_lost") == 1 && !mesh_loop_stopping()) {
+        cmd_operator_sleep(c->op, RETRY_MS);
+    }
+    return true;
+}
+
+int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source)
+{
+    const mesh_node_conf *node = mesh_conf_node(c->conf, store), *from = mesh_conf_node(c->conf, source);
+    if (source == store || from->shard != node->shard) {
+        return fail("rebuild-store", node->name, "--from must name another store of its shard");
+    }
+    cmd_cluster_poll(c);
+    if (!knows_commands(c, store) || !knows_commands(c, source)) {
+        return fail("rebuild-store", node->name, "both stores must be up and run this release");
+    }
+    if (cmd_cluster_transfer(c, node->shard, from->name) != 0) {
+        return 1;
+    }
+    /* An empty replica would otherwise replay a young shard's whole log, instead of copying the source's rows. */
+    Mesh__Operate command = MESH__OPERATE__INIT;
+    command.op = MESH__OPERATE_OP__OPERATE_CUT_LOG;
+    cmd_operator_response answer = insist(c, source, &command);
+    const uint64_t quarantines = metric_of(c, store, "parley_store_quarantines_total");
+    if (answer.done) {
+        command.op = MESH__OPERATE_OP__OPERATE_REBUILD;
+        command.source = (char *)(uintptr_t)from->name;
+        answer = insist(c, store, &command);
+    }
+    if (!answer.done) {
+        return fail("rebuild-store", node->name, answer.detail);
+    }
+    if (!await_rebuild(c, store, quarantines)) {
+        return fail("rebuild-store", node->name, "timed out; see the store's log");
+    }
+    return cmd_cluster_add_store(c, store);
+}
+
+int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq)
+{
+    cmd_cluster_poll(c);
+    const uint32_t shard = cmd_view_shard_of(c->view, mesh_id_slot(mesh_conf_hash_key(c->conf), chat));
+    const mesh_peer leader = shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(c->view, shard)->leader : MESH_NO_PEER;
+    if (leader == MESH_NO_PEER || !knows_commands(c, leader)) {
+        return fail("replace-message", chat, "its shard has no leader that runs this release");
+    }
+    Mesh__Operate command = MESH__OPERATE__INIT;
+    command.op = MESH__OPERATE_OP__OPERATE_REPLACE;
+    command.chat = (char *)(uintptr_t)chat;
+    command.seq = seq;
+    const cmd_operator_response answer = insist(c, leader, &command);
+    if (!answer.done) {
+        return fail("replace-message", chat, answer.detail);
+    }
+    printf("message %" PRIu64 " of %s is now a deleted message\n", seq, chat);
+    return 0;
+}

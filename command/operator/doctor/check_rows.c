@@ -1,0 +1,89 @@
+/* The check of `parley doctor` that reports what the stores have found in their rows (store/core/row_check.h). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "command/operator/doctor/diagnosis.h"
+
+#define SEE "See \"%s\" in docs/operations/integrity.md."
+#define NAME_SIZE 32
+
+typedef struct line {
+    int size;
+    const char *text;
+} line;
+
+/* Unlike cmd_diagnosis_text, this does not shorten a long key. */
+static line line_of(const char *facts, const char *name)
+{
+    const char *text = cmd_diagnosis_find(facts, name);
+    return text != NULL ? (line){ (int)strcspn(text, "\n"), text } : (line){ 0, "" };
+}
+
+static line numbered_line(const char *facts, const char *name, size_t i)
+{
+    char full[NAME_SIZE];
+    snprintf(full, sizeof full, "%s.%zu", name, i);
+    return line_of(facts, full);
+}
+
+static void check_replica(cmd_diagnosis *d, const char *node, const char *facts)
+{
+    line l = line_of(facts, "halted_row");
+    if (l.size > 0) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "%s has halted at log entry %" PRId64 ", which needs a bad row: %.*s. " SEE,
+                          node, cmd_diagnosis_number(facts, "halted_index"), l.size, l.text, "A shard has halted");
+    }
+    l = line_of(facts, "damage");
+    if (l.size > 0) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "%s has a damaged table file: %.*s. " SEE, node, l.size, l.text,
+                          "A damaged file");
+    }
+    size_t n = 0;
+    for (; (l = numbered_line(facts, "bad_row", n)).size > 0; n++) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "%s cannot decode a row: %.*s. " SEE, node, l.size, l.text, "A bad row");
+    }
+    const int64_t more = cmd_diagnosis_number(facts, "bad_rows") - (int64_t)n;
+    if (more > 0) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "%s has %" PRId64 " more bad rows; see bad_row in its log.", node, more);
+    }
+}
+
+static void check_shard(cmd_diagnosis *d, uint32_t shard, const char *facts)
+{
+    line l;
+    for (size_t i = 0; (l = numbered_line(facts, "difference", i)).size > 0; i++) {
+        cmd_diagnosis_add(d, CMD_PROBLEM, "The replicas of shard %u differ in %.*s. " SEE, shard, l.size, l.text,
+                          "Replicas differ");
+    }
+    const int64_t skipped = cmd_diagnosis_number(facts, "check_skipped");
+    if (skipped > 0) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "The row check of shard %u has compared %" PRId64 " of its ranges without all replicas. Run "
+                          "`parley doctor --check-rows` when all are healthy.",
+                          shard, skipped);
+        d->advisories++;
+    }
+}
+
+void cmd_check_rows(cmd_diagnosis *d)
+{
+    const size_t before = d->counts[CMD_PROBLEM];
+    int64_t oldest_ms = INT64_MAX;
+    bool all_compare = true;
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        const char *facts = d->in->facts[i].text;
+        check_replica(d, cmd_diagnosis_node(d, i), facts);
+        if (cmd_diagnosis_number(facts, "check_drives") == 1) {
+            const int64_t finished_ms = cmd_diagnosis_number(facts, "check_finished_ms");
+            check_shard(d, mesh_conf_node(d->in->conf, (mesh_peer)i)->shard, facts);
+            oldest_ms = finished_ms < oldest_ms ? finished_ms : oldest_ms;
+            all_compare = all_compare && cmd_diagnosis_number(facts, "check_compares") == 1;
+        }
+    }
+    char date[CMD_DATE_SIZE];
+    if (d->counts[CMD_PROBLEM] == before && oldest_ms > 0 && oldest_ms < INT64_MAX) {
+        cmd_diagnosis_add(d, CMD_OK, "all rows were %s by %s", all_compare ? "read and compared" : "read",
+                          cmd_diagnosis_date((uint64_t)oldest_ms / 1000, date));
+    }
+}

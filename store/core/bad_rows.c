@@ -1,0 +1,172 @@
+/* Records bad rows, keeps the writes that need them out of the log, and runs a halted replica. */
+#include "store/core/bad_rows.h"
+
+#include <inttypes.h>
+
+#include "mesh/log.h"
+#include "mesh/version.h"
+#include "store/apply/common/entry.h"
+#include "store/apply/row_repair.h"
+#include "store/core/core_state.h"
+#include "store/integrity/dry_run.h"
+#include "store/integrity/row_format.h"
+
+bool store_bad_rows_collect(store_core *core)
+{
+    if (store_core_is_halted(core)) {
+        return false;
+    }
+    const bool recovered = core->fsm->error != MESH_OK && store_fsm_recover(core->fsm);
+    if (store_kv_work(core->kv)->undecodable.size > 0) {
+        store_key key;
+        store_row_take_bad_key(core->kv, &key);
+        store_findings_add_row(&core->findings, store_key_slice(&key));
+    }
+    return recovered;
+}
+
+bool store_bad_rows_block(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
+{
+    (void)store_bad_rows_collect(core);
+    const bool fails = store_dry_run_fails(core->fsm, &core->findings, msg, packed, core->now.wall);
+    (void)store_bad_rows_collect(core); /* the trial may have met another one */
+    return fails;
+}
+
+void store_bad_rows_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr)
+{
+    Mesh__Msg answer = MESH__MSG__INIT;
+    store_entry_respond_detail(core->arena, &answer, FAULT_UNAVAILABLE, FAULT_DETAIL_BAD_ROW);
+    store_core_response(core, to, msg, corr, &answer);
+}
+
+/* ---- repairs ---- */
+
+static void log_repair(store_core *core, store_waiter waiter, store_key *key, const char *owner,
+                       ProtobufCBinaryData message)
+{
+    Mesh__RowRepair repair = MESH__ROW_REPAIR__INIT;
+    repair.key = (ProtobufCBinaryData){ key->size, key->data };
+    repair.message = message;
+    MESH_MSG(msg, ROW_REPAIR, row_repair, &repair);
+    msg.key = (char *)(uintptr_t)owner;
+    mesh_buf_clear(&core->scratch);
+    mesh_wire_pack(&msg, &core->scratch);
+    store_leader_batch(core, waiter, &msg, mesh_buf_slice(&core->scratch));
+}
+
+mesh_ms store_bad_rows_repair(store_core *core)
+{
+    store_bad_rows *b = &core->bad_rows;
+    const size_t n = core->findings.n_rows;
+    if (n == 0 || core->fsm->level < STORE_GROUP_LEVEL_V1_5) {
+        return MESH_NEVER;
+    }
+    if (core->now.mono < b->repair_at) {
+        return b->repair_at;
+    }
+    b->repair_at = core->now.mono + STORE_BAD_ROWS_REPAIR_MS;
+    for (size_t i = 0; i < n; i++) {
+        mesh_qid owner;
+        store_key key = core->findings.rows[b->next_repair++ % n];
+        if (store_row_repair_is_derived(store_key_slice(&key)) &&
+            store_row_format_owner(store_key_slice(&key), &owner) && store_fsm_owns_id(core->fsm, owner.s)) {
+            log_repair(core, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, &key, owner.s,
+                       (ProtobufCBinaryData){ 0 });
+            break;
+        }
+    }
+    return b->repair_at;
+}
+
+const char *store_bad_rows_replace(store_core *core, store_waiter waiter, const char *chat, uint64_t seq)
+{
+    if (core->fsm->level < STORE_GROUP_LEVEL_V1_5) {
+        return "this needs level 15; run `parley cluster finalize` first";
+    }
+    if (!mesh_qid_chat_valid(chat) || !store_fsm_owns_id(core->fsm, chat)) {
+        return "this shard does not store the chat";
+    }
+    store_key key;
+    store_key_entry(&key, mesh_id_slot(core->fsm->hash_key, chat), chat, seq);
+    if (store_kv_get(core->kv, store_key_slice(&key), &core->scratch) != MESH_OK) {
+        return "the shard's leader has no such message";
+    }
+    if (store_row_format_is_valid(store_key_slice(&key), mesh_buf_slice(&core->scratch), core->arena)) {
+        return "the message is intact on the shard's leader";
+    }
+    log_repair(core, waiter, &key, chat,
+               store_row_repair_message(core->fsm, chat, seq, (uint64_t)core->now.wall, core->arena));
+    return NULL;
+}
+
+/* ---- a halted replica ---- */
+
+/* The senders will repeat the entry's requests, and the recovered shard must then try each of them first. */
+static void note_slots(store_core *core, mesh_slice payload)
+{
+    mesh_frame_reader reader;
+    Mesh__Msg *msg;
+    mesh_arena *arena = mesh_arena_new();
+    mesh_err err =
+        payload.size > STORE_STAMP_SIZE
+            ? mesh_frame_open(&reader, (mesh_slice){ payload.data + STORE_STAMP_SIZE, payload.size - STORE_STAMP_SIZE })
+            : MESH_MALFORMED;
+    while (err == MESH_OK && (err = mesh_frame_next(&reader, arena, &msg, NULL)) == MESH_OK) {
+        if (msg->key[0] != '\0') {
+            store_findings_set_halted(&core->findings, mesh_id_slot(core->fsm->hash_key, msg->key));
+        }
+    }
+    mesh_arena_destroy(&arena);
+}
+
+void store_bad_rows_halt(store_core *core, uint64_t index, mesh_slice payload)
+{
+    store_bad_rows *b = &core->bad_rows;
+    if (core->fsm->error != MESH_CORRUPT || store_kv_error(core->kv) != MESH_OK) {
+        return;
+    }
+    b->halted_index = index;
+    store_row_take_bad_key(core->kv, &b->halted_row);
+    store_findings_add_row(&core->findings, store_key_slice(&b->halted_row));
+    note_slots(core, payload);
+    /* This also writes the rows of all earlier entries. */
+    store_kv_request_flush(core->kv, store_findings_save(&core->findings));
+    store_group_set_stalled(core->group, true);
+
+    mesh_buf text = { 0 };
+    store_row_format_describe(store_key_slice(&b->halted_row), &text);
+    mesh_buf_put(&text, "", 1);
+    mesh_log(MESH_ERROR, "apply_halted", "shard=%u index=%" PRIu64 " row=%s next=%s", core->fsm->shard, index,
+             (const char *)text.data,
+             "the data is kept; this replica is rebuilt if a majority applies the entry; otherwise see "
+             "docs/operations/integrity.md");
+    mesh_buf_fini(&text);
+}
+
+void store_bad_rows_halted_message(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+{
+    const mesh_role role = mesh_conf_node(core->conf, from)->role;
+    if (msg->body_case == MESH__MSG__BODY_REPLICA) {
+        (void)!store_group_receive(core->group, from, msg->replica);
+    } else if (role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_OPERATE) {
+        store_core_command(core, from, msg);
+    } else if (role != MESH_STORE) {
+        store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
+    }
+}
+
+mesh_ms store_bad_rows_halted_turn(store_core *core)
+{
+    store_bad_rows *b = &core->bad_rows;
+    if (core->leads) {
+        store_leader_end(core);
+    }
+    if (store_group_majority_applied(core->group, core->cons, b->halted_index)) {
+        core->verdict = STORE_QUARANTINE;
+    } else if (core->now.mono >= b->ask_at) {
+        b->ask_at = core->now.mono + STORE_BAD_ROWS_ASK_MS;
+        store_group_ask_status(core->group, core->cons, core->out);
+    }
+    return b->ask_at;
+}

@@ -1,0 +1,49 @@
+/* What a replica does about rows that it cannot decode. A bug writes the same bad row on every replica, so unlike a
+ * wrong checksum, such a row is no reason to give up the data.
+ *
+ *   - A read that meets one fails with FAULT_DETAIL_BAD_ROW, and a background job goes on without it. The row joins the
+ *     replica's findings (store/integrity/findings.h).
+ *   - The leader does not log a write that needs a known bad row (store/integrity/dry_run.h).
+ *   - The leader has derived rows rebuilt, and an operator can have a message replaced (store/apply/row_repair.h).
+ *   - If a log entry meets one all the same, the replica halts. It must neither skip nor reject the entry, because the
+ *     row may be intact elsewhere. It keeps its data, serves nothing, and asks its peers how far they are. If a
+ * majority has applied the entry, it quarantines its data and is rebuilt. Otherwise an operator has to act. */
+#ifndef STORE_BAD_ROWS_H
+#define STORE_BAD_ROWS_H
+
+#include "store/core/batch.h"
+#include "store/core/core.h"
+#include "store/integrity/findings.h"
+
+#define STORE_BAD_ROWS_RETRY_MS 100   /* the pause of a background job whose message was not logged */
+#define STORE_BAD_ROWS_REPAIR_MS 1000 /* between two repairs of derived rows */
+#define STORE_BAD_ROWS_ASK_MS 1000    /* between the questions of a halted replica */
+
+typedef struct store_bad_rows {
+    /* The leader's own messages that were not logged, as a frame without its version. */
+    mesh_buf refused;
+    mesh_ms retry_at, repair_at;
+    size_t next_repair;    /* a position in the findings */
+    uint64_t halted_index; /* the entry that cannot be applied; 0 unless the replica has halted */
+    store_key halted_row;
+    mesh_ms ask_at;
+} store_bad_rows;
+
+/* Call after anything that reads rows outside a log entry. Records any bad row that it has met. Returns true if that
+ * had set fsm->error, which is then cleared. */
+bool store_bad_rows_collect(store_core *core);
+/* Returns true if the leader must not log msg, which `packed` encodes. */
+bool store_bad_rows_block(store_core *core, const Mesh__Msg *msg, mesh_slice packed);
+void store_bad_rows_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr);
+/* Logs the repair of a derived row, if one is due. Call it on a ready leader. Returns the next deadline. */
+mesh_ms store_bad_rows_repair(store_core *core);
+/* Logs the replacement of a message, which `waiter` gets the response to. Returns NULL, or the reason why it cannot. */
+const char *store_bad_rows_replace(store_core *core, store_waiter waiter, const char *chat, uint64_t seq);
+
+/* Call if store_fsm_apply has failed. Halts the replica if the cause is not its disk. */
+void store_bad_rows_halt(store_core *core, uint64_t index, mesh_slice payload);
+/* These two functions replace store_core_message and store_core_turn while the replica is halted. */
+void store_bad_rows_halted_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
+mesh_ms store_bad_rows_halted_turn(store_core *core);
+
+#endif

@@ -1,0 +1,121 @@
+/* Applies one message to a second state machine, which reads the same rows and writes none. */
+#include "store/integrity/dry_run.h"
+
+#include <string.h>
+
+#include "mesh/version.h"
+#include "store/apply/fsm.h"
+#include "store/apply/model/metrics.h"
+#include "store/integrity/row_format.h"
+
+#define WHY_SIZE 256
+
+static mesh_err preload_chat(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    store_chat *chat;
+    mesh_err err = store_chats_get(fsm->chats, msg->key, &chat);
+    if (err == MESH_OK &&
+        (msg->body_case == MESH__MSG__BODY_CHANGE || msg->body_case == MESH__MSG__BODY_CHANGE_JUDGED)) {
+        store_key key;
+        Mesh__Entry *target;
+        store_key_entry(&key, chat->slot, chat->id, msg->change->seq);
+        mesh_arena_reset(fsm->row_arena);
+        err = store_rows_read(fsm->rows, &key, &mesh__entry__descriptor, fsm->row_arena, &target);
+    }
+    return err;
+}
+
+static mesh_err preload_user(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    store_user *user;
+    const mesh_err err = store_users_get(fsm->users, msg->key, &user);
+    return err == MESH_OK && msg->body_case == MESH__MSG__BODY_ATTACH ? store_users_load_devices(fsm->users, user)
+                                                                      : err;
+}
+
+void store_dry_run_preload(store_fsm *fsm, const Mesh__Msg *msg)
+{
+    if (msg->key[0] == '\0' || msg->body_case == MESH__MSG__BODY_APPEND) {
+        return;
+    }
+    const mesh_err err = mesh_qid_chat_valid(msg->key) ? preload_chat(fsm, msg) : preload_user(fsm, msg);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        fsm->error = MESH_CORRUPT;
+    }
+}
+
+/* Returns true if one ID is a user's, and the other is a chat in that user's list. */
+static bool are_related(store_fsm *fsm, const char *a, const char *b)
+{
+    const bool a_is_chat = mesh_qid_chat_valid(a);
+    if (a_is_chat == mesh_qid_chat_valid(b)) {
+        return false;
+    }
+    const char *user = a_is_chat ? b : a, *chat = a_is_chat ? a : b;
+    const store_chat *cached = store_chats_cached(fsm->chats, chat);
+    store_key key;
+    store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, chat);
+    return (cached != NULL && store_chat_member(cached, user) != NULL) ||
+           store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_NOT_FOUND;
+}
+
+static bool is_suspect(store_fsm *fsm, const store_findings *findings, const Mesh__Msg *msg, mesh_slice packed)
+{
+    const bool has_key = msg->key[0] != '\0';
+    if (has_key && store_findings_is_halted(findings, mesh_id_slot(fsm->hash_key, msg->key))) {
+        return true;
+    }
+    mesh_qid owner, previous = { 0 };
+    for (size_t i = 0; i < findings->n_rows; i++) {
+        if (!store_row_format_owner(store_key_slice(&findings->rows[i]), &owner) || strcmp(owner.s, previous.s) == 0) {
+            continue;
+        }
+        if (memmem(packed.data, packed.size, owner.s, strlen(owner.s)) != NULL ||
+            (has_key && are_related(fsm, msg->key, owner.s))) {
+            return true;
+        }
+        previous = owner;
+    }
+    return false;
+}
+
+static void ignore_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    (void)arg;
+    (void)at;
+    (void)msg;
+    (void)answer;
+}
+
+static mesh_err try_message(const store_fsm *fsm, mesh_slice packed, mesh_ms wall)
+{
+    uint8_t head[STORE_STAMP_SIZE + 1] = { [STORE_STAMP_SIZE] = MESH_FRAME_VERSION };
+    mesh_put_u32le(head, (uint32_t)wall);
+    mesh_put_u32le(head + 4, (uint32_t)((uint64_t)wall >> 32));
+    mesh_buf payload = { 0 };
+    mesh_buf_put(&payload, head, sizeof head);
+    mesh_frame_put_packed(&payload, packed);
+
+    char why[WHY_SIZE];
+    store_fsm *trial = NULL;
+    mesh_stats *stats = store_metrics_new();
+    mesh_err err = store_fsm_new(fsm->conf, fsm->shard, fsm->kv, stats, &trial, why, sizeof why);
+    if (err == MESH_OK) {
+        store_rows_set_dry(trial->rows);
+        err = store_fsm_apply(trial, trial->applied + 1, trial->term, mesh_buf_slice(&payload), ignore_response, NULL);
+    }
+    if (err == MESH_CORRUPT) {
+        store_row_note_undecodable(store_kv_work(fsm->kv));
+    }
+    store_fsm_destroy(&trial);
+    mesh_stats_destroy(&stats);
+    mesh_buf_fini(&payload);
+    return err;
+}
+
+bool store_dry_run_fails(store_fsm *fsm, const store_findings *findings, const Mesh__Msg *msg, mesh_slice packed,
+                         mesh_ms wall)
+{
+    return findings->n_rows > 0 && is_suspect(fsm, findings, msg, packed) &&
+           try_message(fsm, packed, wall) == MESH_CORRUPT;
+}

@@ -1,0 +1,37 @@
+/* What one replica knows to be wrong with its own data: rows that cannot be decoded, and a damaged table file. The
+ * findings are stored in a row that is local to the replica, so they survive a restart and a salvage, but not a
+ * rebuild. */
+#ifndef STORE_FINDINGS_H
+#define STORE_FINDINGS_H
+
+#include "store/kv/row.h"
+
+#define STORE_FINDINGS_ROWS 256 /* beyond this, a new bad row replaces the oldest */
+
+typedef struct store_findings {
+    store_kv *kv; /* borrowed */
+    uint32_t shard;
+    store_key *rows; /* the bad rows, oldest first */
+    size_t n_rows;
+    char damage[STORE_KV_DAMAGE_SIZE]; /* empty if no damage is known */
+    /* A bitmap of the slots that the requests of a halting log entry addressed (store/core/bad_rows.h). */
+    uint8_t halted_slots[MESH_SLOTS / 8];
+} store_findings;
+
+void store_findings_open(store_findings *findings, store_kv *kv, uint32_t shard);
+void store_findings_close(store_findings *findings);
+
+/* The next four functions log what is new, and queue the stored row. */
+void store_findings_add_row(store_findings *findings, mesh_slice key);
+void store_findings_remove_row(store_findings *findings, mesh_slice key);
+void store_findings_set_damage(store_findings *findings, const char *damage); /* "" ends it */
+/* Removes the rows that are gone or can be decoded again. */
+void store_findings_review(store_findings *findings);
+
+bool store_findings_has_row(const store_findings *findings, mesh_slice key);
+/* Set all slots of an entry, and then call store_findings_save, which returns the ticket of the write. */
+void store_findings_set_halted(store_findings *findings, mesh_slot slot);
+bool store_findings_is_halted(const store_findings *findings, mesh_slot slot);
+uint64_t store_findings_save(const store_findings *findings);
+
+#endif
