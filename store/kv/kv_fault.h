@@ -1,5 +1,5 @@
 /* Handles database files that the disk cannot read. Private to store/kv/, except for store_kv_unreadable
- * (store/kv/kv.h).
+ * (store/kv/kv.h), and for salvage, which names a damaged file.
  *
  * If a block of an SSTable cannot be read, because the disk is failing or the file was truncated, it is not safe to
  * continue: LevelDB's iterators would skip its rows. The process therefore writes the SSTable's name to stderr and to
