@@ -112,12 +112,15 @@ static void warn_if_replicated(const mesh_conf *conf)
 
 static int salvage(const char *const words[2], store_salvage_replica *replica, FILE *acks)
 {
+    if (!replica->conf && (replica->before != 0 || replica->n_drop > 0)) {
+        return cmd_args_fail("--before and --drop-row need the cluster config; specify it with --conf");
+    }
     if (!replica->conf) {
         fputs("warning: without the cluster config, the tail of the log is not applied, so messages that exist only "
               "there\n"
               "are reported as missing. The store applies it when it starts on the copy.\n",
               stderr);
-    } else {
+    } else if (replica->before == 0 && replica->n_drop == 0) {
         warn_if_replicated(replica->conf);
     }
     mesh_buf last_line = { 0 };
@@ -142,9 +145,67 @@ static int salvage(const char *const words[2], store_salvage_replica *replica, F
     return err == MESH_OK ? 0 : 1;
 }
 
+static bool parse_key(const char *hex, store_key *key)
+{
+    const size_t digits = strlen(hex);
+    if (digits == 0 || digits % 2 != 0 || digits > 2 * STORE_KEY_MAX ||
+        strspn(hex, "0123456789abcdefABCDEF") != digits) {
+        cmd_args_fail("--drop-row: \"%s\" is not a key of 1 to %d bytes in hexadecimal", hex, (int)STORE_KEY_MAX);
+        return false;
+    }
+    key->size = digits / 2;
+    for (size_t i = 0; i < key->size; i++) {
+        const char pair[] = { hex[2 * i], hex[2 * i + 1], '\0' };
+        key->data[i] = (uint8_t)strtoul(pair, NULL, 16);
+    }
+    return true;
+}
+
+/* Appends a store_key to `keys` for each item of `list`, which may be NULL. Returns false after printing an error. */
+static bool parse_keys(const char *list, mesh_buf *keys)
+{
+    char *copy = list != NULL ? mesh_strdup(list) : NULL;
+    bool is_valid = true;
+    for (char *rest = copy; rest != NULL && is_valid;) {
+        store_key key = { 0 };
+        is_valid = parse_key(cmd_args_next_item(&rest), &key);
+        mesh_buf_put(keys, &key, sizeof key);
+    }
+    free(copy);
+    return is_valid;
+}
+
+/* Reads the files that the options name, and runs the salvage. Returns the exit status. */
+static int salvage_with_files(const char *const words[2], store_salvage_replica replica, const char *conf_path,
+                              const char *acks_path)
+{
+    FILE *acks = NULL;
+    mesh_buf text = { 0 };
+    if (acks_path &&
+        (mesh_text_file_read(acks_path, SIZE_MAX, &text) != MESH_OK || !(acks = fmemopen(text.data, text.size, "r")))) {
+        mesh_buf_fini(&text);
+        return cmd_args_fail("%s: %s", acks_path, mesh_permission_strerror(acks_path));
+    }
+    mesh_conf *conf = find_conf(conf_path, words[0]);
+    replica.conf = conf;
+    cmd_account_begin(words[1]);
+    cmd_account_limit_reads(words[0]);
+    int code = salvage(words, &replica, acks);
+    if (code == 0 && !cmd_account_hand_over(words[1], words[0])) {
+        cmd_args_fail("cannot give %s the owner of %s: %s", words[1], words[0], strerror(errno));
+        code = 1;
+    }
+    mesh_conf_destroy(&conf);
+    if (acks) {
+        fclose(acks);
+    }
+    mesh_buf_fini(&text);
+    return code;
+}
+
 int cmd_salvage_run(int argc, char **argv)
 {
-    const char *acks_path = NULL, *conf_path = NULL, *node = NULL, *unproven = "keep";
+    const char *acks_path = NULL, *conf_path = NULL, *node = NULL, *unproven = "keep", *before = NULL, *drop = NULL;
     const char *words[2];
     const cmd_option options[] = {
         { "acks", "FILE", "externally recorded list of acknowledged messages to look for, one `chat seq` per line",
@@ -156,10 +217,13 @@ int cmd_salvage_run(int argc, char **argv)
         { "unproven", "keep|cut",
           "in a replicated shard, keep or drop log entries that may not have been committed (default: keep)",
           &unproven },
+        { "before", "INDEX", "discard this log entry, which no store could apply, and all later ones", &before },
+        { "drop-row", "HEXKEY",
+          "delete this row from the copy before its log is applied; separate several keys by commas", &drop },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {
-        "parley store salvage FROM TO [--acks FILE] [--unproven keep|cut]",
+        "parley store salvage FROM TO [--acks FILE] [--unproven keep|cut] [--before INDEX] [--drop-row HEXKEY]",
         "Copies the directory FROM of a stopped store to TO, truncates an incomplete last record in the copy, and\n"
         "reports acknowledged messages that are missing. FROM is not modified. Use it when all replicas of a shard "
         "are\n"
@@ -177,29 +241,20 @@ int cmd_salvage_run(int argc, char **argv)
     if (strcmp(unproven, "keep") != 0 && strcmp(unproven, "cut") != 0) {
         return cmd_args_fail("--unproven must be keep or cut, not %s", unproven);
     }
-    FILE *acks = NULL;
-    mesh_buf text = { 0 };
-    if (acks_path &&
-        (mesh_text_file_read(acks_path, SIZE_MAX, &text) != MESH_OK || !(acks = fmemopen(text.data, text.size, "r")))) {
-        mesh_buf_fini(&text);
-        return cmd_args_fail("%s: %s", acks_path, mesh_permission_strerror(acks_path));
+    store_salvage_replica replica = { .node = node, .from = words[0], .cut = strcmp(unproven, "cut") == 0 };
+    if (before != NULL && replica.cut) {
+        return cmd_args_fail("--before applies all earlier entries, so it cannot be combined with --unproven cut");
     }
-    mesh_conf *conf = find_conf(conf_path, words[0]);
-    store_salvage_replica replica = {
-        .conf = conf, .node = node, .from = words[0], .cut = strcmp(unproven, "cut") == 0
-    };
-    cmd_account_begin(words[1]);
-    cmd_account_limit_reads(words[0]);
-    code = salvage(words, &replica, acks);
-    if (code == 0 && !cmd_account_hand_over(words[1], words[0])) {
-        cmd_args_fail("cannot give %s the owner of %s: %s", words[1], words[0], strerror(errno));
-        code = 1;
+    int64_t index;
+    mesh_buf keys = { 0 };
+    code = CMD_EXIT_USAGE;
+    if (cmd_args_int("before", before, 0, 1, INT64_MAX, &index) && parse_keys(drop, &keys)) {
+        replica.before = (uint64_t)index;
+        replica.drop = (const store_key *)(const void *)keys.data;
+        replica.n_drop = keys.size / sizeof(store_key);
+        code = salvage_with_files(words, replica, conf_path, acks_path);
     }
-    mesh_conf_destroy(&conf);
-    if (acks) {
-        fclose(acks);
-    }
-    mesh_buf_fini(&text);
+    mesh_buf_fini(&keys);
     return code;
 }
 

@@ -17,6 +17,7 @@
 #include "mesh/rand.h"
 #include "store/core/lost_tail.h"
 #include "store/kv/kv.h"
+#include "store/kv/kv_fault.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_log.h"
 #include "store/kv/kv_records.h"
@@ -138,15 +139,60 @@ static mesh_err repair(const char *path, bool *lost_tail_p, FILE *report)
     return err;
 }
 
+static void refuse_table(FILE *report, const char *what)
+{
+    fprintf(report, "refused: a table file is damaged: %s. Salvage cannot repair it; restore a backup\n", what);
+}
+
+/* An open reads some rows, and LevelDB's error for a damaged block does not name its file. Repeats an open that has
+ * failed, and returns true if it meets such a file. */
+static bool find_table_that_fails_open(const char *path, store_kv_options options, char file[STORE_KV_DAMAGE_SIZE])
+{
+    char why[256];
+    store_kv *kv = NULL;
+    options.read_only = true;
+    store_kv_fault_tolerate(true);
+    (void)!store_kv_open(path, &options, &kv, why, sizeof why);
+    const bool found = store_kv_fault_damaged_file(file, STORE_KV_DAMAGE_SIZE);
+    store_kv_fault_tolerate(false);
+    store_kv_close(&kv);
+    return found;
+}
+
 static mesh_err open_copy(const char *path, store_kv_log_damage *damage, store_kv **kv_p, FILE *report)
 {
-    char why[PATH_MAX_HERE + 256];
+    char why[PATH_MAX_HERE + 256], file[STORE_KV_DAMAGE_SIZE];
     store_kv_options options = {
         .write_buffer = 64u << 20, .block_cache = 64u << 20, .max_open_files = 500, .log_damage = damage
     };
     mesh_err err = store_kv_open(path, &options, kv_p, why, sizeof why);
-    if (err != MESH_OK) {
+    if (err == MESH_CORRUPT && find_table_that_fails_open(path, options, file)) {
+        refuse_table(report, file);
+    } else if (err != MESH_OK) {
         fprintf(report, "refused: %s\n", why);
+    }
+    return err;
+}
+
+static bool next_row(void *arg, mesh_slice key, mesh_slice value)
+{
+    (void)arg;
+    (void)key;
+    (void)value;
+    return true;
+}
+
+/* Reads every row through a view, because only a view can name a damaged table file. */
+static mesh_err verify_tables(store_kv *kv, const char *path, FILE *report)
+{
+    char what[STORE_KV_DAMAGE_SIZE];
+    store_kv_view *view = store_kv_view_new(kv);
+    const mesh_err err = store_kv_view_scan(view, (mesh_slice){ 0 }, next_row, NULL);
+    store_kv_view_destroy(&view);
+    if (err != MESH_OK && store_kv_take_damage(kv, what)) {
+        refuse_table(report, what);
+    } else if (err != MESH_OK) {
+        fprintf(report, "refused: %s: the rows cannot be read: %s\n", path, mesh_err_name(err));
     }
     return err;
 }
@@ -163,6 +209,9 @@ static mesh_err inspect_copy(const char *path, bool replays, bool *lost_tail_p, 
         fprintf(report, "damaged: %s\n", damage.why);
     }
     *lost_tail_p = *lost_tail_p || damage.at_end || (err == MESH_OK && store_lost_tail_noted(kv));
+    if (err == MESH_OK) {
+        err = verify_tables(kv, path, report);
+    }
     store_kv_close(&kv);
     return err;
 }
@@ -219,7 +268,7 @@ static mesh_err check_copy(const char *from, const char *path, bool replayed, bo
 mesh_err store_salvage_run(const char *from, const char *to, store_salvage_replay *replay, void *arg, FILE *acks,
                            FILE *report)
 {
-    char why[512] = "";
+    char why[512 + 2 * STORE_KEY_MAX] = "";
     bool lost_tail = false;
     mesh_err err = copy_database(from, to, report);
     err = err == MESH_OK ? repair(to, &lost_tail, report) : err;

@@ -10,6 +10,7 @@
 
 #include "mesh/conf/conf.h"
 #include "mesh/err.h"
+#include "store/kv/key.h"
 #include "store/kv/kv.h"
 
 /* A callback that applies the remaining Raft log entries to the copied database in `path`. */
@@ -19,21 +20,26 @@ typedef struct store_salvage_replica {
     const mesh_conf *conf; /* the cluster's config; borrowed */
     /* The store's name. If NULL, it is read from the copy or, failing that, derived from the path `from`. */
     const char *node;
-    const char *from; /* a path whose last component starts with the store's name; may be NULL */
-    bool cut;         /* discard possibly uncommitted entries instead of applying them */
-    FILE *report;     /* receives one line per finding and action; may be NULL */
+    const char *from;      /* a path whose last component starts with the store's name; may be NULL */
+    bool cut;              /* discard possibly uncommitted entries instead of applying them */
+    FILE *report;          /* receives one line per finding and action; may be NULL */
+    uint64_t before;       /* if not 0, discard this log entry and all later ones, even if they are committed */
+    const store_key *drop; /* rows to delete before the log is applied; borrowed; no key is empty */
+    size_t n_drop;
 } store_salvage_replica;
 
 /* A store_salvage_replay callback. `arg` is a store_salvage_replica, and `path` holds the copy of its database.
- *   1. Applies the Raft log entries that are known to be committed. If the replica was the only voter, that is all
- *      of them. Any later entries are applied too, unless the `cut` field is set.
+ *   1. Deletes the rows `drop`, and applies the Raft log entries that are known to be committed. If the replica was the
+ *      only voter, that is all of them. Any later entries are applied too, unless the `cut` field is set. No entry from
+ *      `before` on is applied.
  *   2. Turns the copy into a new single-voter group with a new Raft ID and no log. The shard's other stores must
  *      start empty; they then join the group and fetch a snapshot.
  *   3. Runs the store's logic (store/core/core.h) on the copy until it becomes the leader.
  *   4. Makes the shard reject routers that have an outdated ring (store_salvage_raise_epoch).
  * Errors: as store_core_new; MESH_MALFORMED if the store is not in the config or cannot be identified; MESH_CONFLICT if
  * node belongs to a different shard than the copy; MESH_CORRUPT if the log has a gap, an entry cannot be applied or the
- * copy has no rows; MESH_IO if the log could not be applied. */
+ * copy has no rows; MESH_IO if the log could not be applied; MESH_MALFORMED if `before` is no unapplied entry of the
+ * log, or `drop` has a replica's own row or a chat's last message; MESH_NOT_FOUND if a row of `drop` does not exist. */
 MESH_MUST mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, size_t why_size);
 /* Like store_salvage_replay_replica, but arg is only a const mesh_conf. For tests. */
 MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *why, size_t why_size);
@@ -41,7 +47,8 @@ MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *
 /* Creates a usable copy of a database:
  *   1. Copies the files from `from`, which is only read and must not be open, to `to`, which must not exist.
  *   2. Truncates a torn record at the end of the copy's newest log file.
- *   3. Opens the copy with all checks. If `replay` is not NULL, calls it.
+ *   3. Opens the copy with all checks, and verifies the checksums of its tables.
+ *      If `replay` is not NULL, calls it.
  *   4. Checks that the Raft log, the chats and the inboxes have no gaps, and that every referenced entry exists. The
  *      optional file `acks` lists acknowledged messages, which must also exist, as lines "chat seq". A chat ID
  *      without a tenant means default/chat.
@@ -50,7 +57,8 @@ MESH_MUST mesh_err store_salvage_replay_core(void *arg, const char *path, char *
  *
  * Writes one line to `report` for each missing entry: "missing chat=… seq=…" or "missing user=… inbox_seq=…". The
  * last line is "salvaged: N rows, M missing". If the end of the log is lost and `acks` is NULL, M is "an unknown
- * number".
+ * number". A row that cannot be decoded is kept, and reported as "undecodable: table=… key=…". It is an error only if
+ * a store needs it to start, or to apply a log entry.
  *
  * Only two kinds of damage can be repaired: a torn last write, and damage to Raft log entries that were already
  * applied. Errors: MESH_CORRUPT for any other damage (`report` names the file and offset, and the copy is left as it

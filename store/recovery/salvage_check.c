@@ -24,6 +24,7 @@
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 #include "store/kv/scan.h"
+#include "store/recovery/salvage_rows.h"
 
 #define MISSING_PER_GAP_MAX 10000 /* maximum report lines per gap; further missing entries are only counted */
 
@@ -148,7 +149,9 @@ typedef struct row_key { /* a parsed row key; id and second point into a copy of
 typedef mesh_err row_fn(checker *c, const row_key *key, const ProtobufCMessage *row);
 
 /* Calls fn for each row of a table, in key order. A key consists of the table byte, the slot and an ID, optionally
- * followed by 0x00 and a number or further fields. Outbox keys consist of the table byte and a number. */
+ * followed by 0x00 and a number or further fields. Outbox keys consist of the table byte and a number.
+ *
+ * If there is a `desc`, rows that cannot be decoded are reported instead. fn may then be NULL. */
 static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescriptor *desc, row_fn *fn)
 {
     mesh_buf key = { 0 };
@@ -157,9 +160,10 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
     while (store_scan_next(&scan) && err == MESH_OK) {
         mesh_slice k = scan.key;
         if (k.size < STORE_KEY_SLOT) {
-            snprintf(c->why, c->why_size, "a key of table %c is too short", table);
-            err = MESH_CORRUPT;
-            break;
+            if (desc != NULL) {
+                store_salvage_rows_report_undecodable(k, c->report);
+            }
+            continue;
         }
         if (table != STORE_TABLE_OUTBOX && c->moving[(k.data[1] << 8 | k.data[2]) % MESH_SLOTS]) {
             continue;
@@ -175,11 +179,10 @@ static mesh_err each_row(checker *c, char table, const ProtobufCMessageDescripto
                           .number = k.size >= 8 ? store_key_number(k) : 0 };
         mesh_arena_reset(c->arena);
         const ProtobufCMessage *row = desc != NULL ? store_row_unpack(scan.value, desc, c->arena) : NULL;
-        if (desc == NULL || row != NULL) {
+        if (desc != NULL && row == NULL) {
+            store_salvage_rows_report_undecodable(k, c->report);
+        } else if (fn != NULL) {
             err = fn(c, &parts, row);
-        } else {
-            snprintf(c->why, c->why_size, "a row of table %c cannot be read", table);
-            err = MESH_CORRUPT;
         }
     }
     mesh_err status = store_scan_close(&scan, MESH_OK);
@@ -419,11 +422,14 @@ mesh_err store_salvage_check(store_kv *kv, FILE *acks, FILE *report, salvage_tot
         { STORE_TABLE_COLD_BLOCK, NULL, note_chat },
         { STORE_TABLE_COLD_BLOCK, &store__cold_block_row__descriptor, check_entry },
         { STORE_TABLE_ENTRY, NULL, check_entry },
+        { STORE_TABLE_ENTRY, &mesh__entry__descriptor, NULL },
         { STORE_TABLE_DEDUPE, &store__dedupe_row__descriptor, check_dedupe },
         { STORE_TABLE_INBOX, &mesh__entry__descriptor, check_inbox },
         { STORE_TABLE_USER_CHAT, &store__user_chat_row__descriptor, check_user_chat },
         { STORE_TABLE_DEVICE, &store__device_row__descriptor, check_device },
         { STORE_TABLE_STATE, &mesh__state_item__descriptor, check_state },
+        { STORE_TABLE_FOLLOWERS, &store__followers_row__descriptor, NULL },
+        { STORE_TABLE_FOLLOWED, &mesh__thread_state__descriptor, NULL },
         { STORE_TABLE_OUTBOX, &store__outbox_row__descriptor, check_outbox },
         { STORE_TABLE_MOVED_DELIVERY, &store__outbox_row__descriptor, check_outbox },
     };

@@ -19,6 +19,7 @@
 #include "store/consensus/consensus.h"
 #include "store/core/core.h"
 #include "store/recovery/salvage.h"
+#include "store/recovery/salvage_rows.h"
 #include "store/recovery/salvage_single.h"
 #include "store/refound.h"
 #include "store/replica/group.h"
@@ -141,6 +142,9 @@ static mesh_err lead(const mesh_conf *conf, mesh_peer self, store_kv *kv, char *
         }
         mesh_out_destroy(&out);
     }
+    if (err == MESH_CORRUPT) {
+        store_salvage_rows_explain(kv, why, why_size);
+    }
     store_core_destroy(&core);
     return err;
 }
@@ -178,9 +182,14 @@ mesh_err store_salvage_replay_replica(void *arg, const char *path, char *why, si
         snprintf(why, why_size, "%s", damage.why);
     }
     err = err == MESH_OK ? find_self(r, &summary, &self, why, why_size) : err;
+    if (err == MESH_OK) {
+        err = store_salvage_rows_drop(kv, r->drop, r->n_drop, r->report, why, why_size);
+    }
     err = err == MESH_OK ? store_salvage_single(r, self, &summary, kv, why, why_size) : err;
     err = err == MESH_OK ? lead(conf, self, kv, why, why_size) : err;
-    err = err == MESH_OK ? raise_epoch(r, mesh_conf_node(conf, self)->shard, summary.alone, kv, why, why_size) : err;
+    if (err == MESH_OK) {
+        err = raise_epoch(r, mesh_conf_node(conf, self)->shard, summary.alone && r->before == 0, kv, why, why_size);
+    }
     store_kv_close(&kv);
     return err;
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "store/recovery/restore_threads.h"
+#include "store/recovery/salvage_rows.h"
 #include "store/refound.h"
 
 static void report_all(const store_salvage_replica *r, const char *node, uint32_t shard,
@@ -37,6 +38,24 @@ static mesh_err check_threads(store_kv *kv, store_kv_batch *batch, uint64_t *ind
     return err;
 }
 
+/* Shortens the log that `kept` describes, so that it ends before the entry `before`. */
+static mesh_err end_before(uint64_t before, store_raft_summary *kept, char *why, size_t why_size)
+{
+    if (before <= kept->applied) {
+        snprintf(why, why_size, "--before %" PRIu64 ": this store has already applied the entries up to %" PRIu64,
+                 before, kept->applied);
+        return MESH_MALFORMED;
+    }
+    if (before > kept->last) {
+        snprintf(why, why_size,
+                 "--before %" PRIu64 ": this store's log ends at %" PRIu64 "; use a store that has that entry", before,
+                 kept->last);
+        return MESH_MALFORMED;
+    }
+    kept->last = before - 1;
+    return MESH_OK;
+}
+
 mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_raft_summary *summary,
                               store_kv *kv, char *why, size_t why_size)
 {
@@ -46,10 +65,21 @@ mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, co
         snprintf(why, why_size, "this replica had just joined its group and had not received any data yet");
         return MESH_CORRUPT;
     }
+    store_raft_summary kept = *summary;
+    mesh_err err = r->before != 0 ? end_before(r->before, &kept, why, why_size) : MESH_OK;
+    if (err != MESH_OK) {
+        return err;
+    }
     store_refound_repair *repair = mesh_conf_shards(r->conf) > 1 ? check_threads : NULL;
-    mesh_err err = store_refound(r->conf, self, summary, r->cut, repair, kv, &n, why, why_size);
+    err = store_refound(r->conf, self, &kept, r->cut, repair, kv, &n, why, why_size);
+    if (err == MESH_CORRUPT) {
+        store_salvage_rows_explain(kv, why, why_size);
+    }
     if (err == MESH_OK && !summary->alone) {
         report_all(r, node->name, node->shard, summary, &n);
+    }
+    if (err == MESH_OK && r->before != 0 && r->report != NULL) {
+        fprintf(r->report, "discarded: entries %" PRIu64 " to %" PRIu64 " of the log\n", r->before, summary->last);
     }
     return err;
 }

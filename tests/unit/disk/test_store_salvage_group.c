@@ -299,6 +299,39 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
     trio_destroy(t);
 }
 
+TEST(before_applies_the_earlier_entries_and_discards_the_others)
+{
+    trio *t = make_trio();
+    size_t leader = trio_leader(t), follower = (leader + 1) % TRIO;
+    trio_stop(t, (leader + 2) % TRIO);
+    t->deaf[follower][leader] = true;
+    uint64_t applied = trio_stat(t, follower, STORE_M_APPLIED);
+    for (unsigned i = 0; i < 3; i++) { /* one log entry per message */
+        trio_send(t, leader);
+        trio_turn(t);
+        trio_turn(t);
+    }
+    assert_int_equal(trio_stat(t, follower, STORE_M_LAST), applied + 3);
+    trio_stop(t, leader);
+    trio_stop(t, follower);
+
+    replica.before = applied;
+    assert_int_equal(salvage_replica(store_at(follower), false), MESH_MALFORMED);
+    salvage_fixture_expect_report("has already applied the entries up to ");
+    replica.before = applied + 4;
+    assert_int_equal(salvage_replica(store_at(follower), false), MESH_MALFORMED);
+    salvage_fixture_expect_report("this store's log ends at ");
+    for (unsigned kept = 0; kept < 3; kept++) {
+        replica.before = applied + 1 + kept;
+        assert_int_equal(salvage_replica(store_at(follower), false), MESH_OK);
+        salvage_fixture_expect_report("discarded: entries ");
+        assert_int_equal(messages_in(salvage_fixture_at_root("to")), ACKED_MESSAGES + kept);
+    }
+    t->deaf[follower][leader] = false;
+    rejoin(t, follower);
+    trio_destroy(t);
+}
+
 /* The database contains only the Raft data, as if the machine had crashed before the state machine wrote any row.
  * Salvage can still prove that the early log entries are committed, because a leader appends a Raft configuration only
  * after the previous one is committed. */

@@ -1,0 +1,114 @@
+/* Implements --drop-row of `parley store salvage`, and names the rows that are candidates for it. */
+#include "store/recovery/salvage_rows.h"
+
+#include <string.h>
+
+#include "mesh/num.h"
+#include "store/kv/scan.h"
+
+typedef struct hex_key {
+    char text[2 * STORE_KEY_MAX + 1];
+} hex_key;
+
+static hex_key hex_of(mesh_slice key)
+{
+    hex_key hex = { "" };
+    for (size_t i = 0; i < mesh_min(key.size, STORE_KEY_MAX); i++) {
+        snprintf(hex.text + 2 * i, 3, "%02x", key.data[i]);
+    }
+    return hex;
+}
+
+void store_salvage_rows_report_undecodable(mesh_slice key, FILE *report)
+{
+    fprintf(report, "undecodable: table=%c key=%s\n", key.data[0], hex_of(key).text);
+}
+
+void store_salvage_rows_explain(store_kv *kv, char *why, size_t why_size)
+{
+    const bool is_certain = store_kv_work(kv)->undecodable.size > 0;
+    const size_t used = strlen(why);
+    store_key key;
+    store_row_take_bad_key(kv, &key);
+    if (store_kv_error(kv) == MESH_OK && key.size > 0 && key.data[0] != 0) {
+        snprintf(why + used, why_size - used, "; %s: table=%c key=%s (see --before and --drop-row)",
+                 is_certain ? "this row cannot be decoded" : "this row was read last", key.data[0],
+                 hex_of(store_key_slice(&key)).text);
+    }
+}
+
+/* A chat's next seq follows from the key of its last message (store/apply/model/chat.c). */
+static mesh_err is_last_message(store_kv *kv, const store_key *key, bool *is_last_p)
+{
+    *is_last_p = false;
+    if (key->data[0] != STORE_TABLE_ENTRY || key->size <= STORE_KEY_SLOT + sizeof(uint64_t)) {
+        return MESH_OK;
+    }
+    store_key chat = *key;
+    uint64_t last;
+    chat.size -= sizeof(uint64_t);
+    const mesh_err err = store_scan_last_number(kv, &chat, &last);
+    *is_last_p = last == store_key_number(store_key_slice(key));
+    return err;
+}
+
+static mesh_err check_droppable(store_kv *kv, const store_key *key, char *why, size_t why_size)
+{
+    const hex_key hex = hex_of(store_key_slice(key));
+    if (key->data[0] == 0) {
+        snprintf(why, why_size, "row %s is the replica's own state, and cannot be dropped", hex.text);
+        return MESH_MALFORMED;
+    }
+    mesh_buf value = { 0 };
+    bool is_last = false;
+    mesh_err err = store_row_get_bytes(kv, key, &value);
+    mesh_buf_fini(&value);
+    if (err == MESH_OK) {
+        err = is_last_message(kv, key, &is_last);
+    }
+    if (err != MESH_OK) {
+        snprintf(why, why_size, "row %s %s", hex.text, err == MESH_NOT_FOUND ? "does not exist" : "cannot be read");
+        return err;
+    }
+    if (is_last) {
+        snprintf(why, why_size,
+                 "row %s is the last message of its chat, whose seq would be reused; keep it, and run "
+                 "`parley cluster replace-message` once the store is running",
+                 hex.text);
+        return MESH_MALFORMED;
+    }
+    return MESH_OK;
+}
+
+static mesh_err delete_rows(store_kv *kv, const store_key *keys, size_t n)
+{
+    store_kv_batch *batch = store_kv_batch_new();
+    for (size_t i = 0; i < n; i++) {
+        store_kv_batch_delete(batch, store_key_slice(&keys[i]));
+    }
+    store_kv_batch_needs_purge(batch);
+    const mesh_err err = store_kv_wait(kv, store_kv_write(kv, batch, true));
+    store_kv_batch_destroy(&batch);
+    return err;
+}
+
+mesh_err store_salvage_rows_drop(store_kv *kv, const store_key *keys, size_t n, FILE *report, char *why,
+                                 size_t why_size)
+{
+    mesh_err err = MESH_OK;
+    for (size_t i = 0; i < n && err == MESH_OK; i++) {
+        err = check_droppable(kv, &keys[i], why, why_size);
+    }
+    if (err != MESH_OK || n == 0) {
+        return err;
+    }
+    err = delete_rows(kv, keys, n);
+    if (err != MESH_OK) {
+        snprintf(why, why_size, "the rows cannot be dropped: %s", mesh_err_name(err));
+        return err;
+    }
+    for (size_t i = 0; i < n && report != NULL; i++) {
+        fprintf(report, "dropped: table=%c key=%s\n", keys[i].data[0], hex_of(store_key_slice(&keys[i])).text);
+    }
+    return MESH_OK;
+}
