@@ -20,6 +20,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Cluster, parley, until } from '../lib/cluster.mjs';
 import { Load } from '../lib/load.mjs';
+import { readRows } from '../lib/rows.mjs';
 
 let cluster, load, store, good;
 
@@ -186,6 +187,26 @@ async function badInside(kind, part, copy) {
 // applied, see damaged_log.test.mjs.
 test('a corrupt LevelDB record followed by valid ones is rejected by the store and by salvage', async () => {
   await badInside('.log', 1 / 100, join(cluster.data, 'copy3'));
+});
+
+test('--drop-row deletes a list of rows, and invalid options are rejected', () => {
+  restore();
+  const copy = join(cluster.data, 'copy4');
+  const run = (...options) => spawnSync(parley, ['store', 'salvage', store, copy, ...options], { encoding: 'utf8' });
+  for (const list of ['6', '6g', '64,', '64'.repeat(1000)])
+    assert.match(run('--drop-row', list).stderr, /is not a key of 1 to \d+ bytes in hexadecimal/);
+  assert.match(run('--before', '0').stderr, /--before/);
+  assert.match(run('--before', '5', '--unproven', 'cut').stderr, /cannot be combined/);
+
+  const keys = [...readRows(store).keys()].filter((key) => key[0] === 'd').slice(0, 2);
+  const { status, stdout, stderr } = run(
+    '--drop-row',
+    keys.map((key) => Buffer.from(key, 'latin1').toString('hex')).join(),
+  );
+  assert.equal(status, 0, stdout + stderr);
+  assert.equal(stdout.match(/^dropped: table=d key=64/gm).length, 2);
+  const rows = readRows(copy);
+  assert.ok(keys.every((key) => !rows.has(key)));
 });
 
 test('the intact files contain every acknowledged message, and the cluster shuts down cleanly', async () => {

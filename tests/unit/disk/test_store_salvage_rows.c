@@ -4,6 +4,7 @@
 #include "mesh/hmac.h"
 #include "mesh/rand.h"
 #include "store/kv/scan.h"
+#include "store/recovery/restore_threads.h"
 #include "tests/fixtures/disk/salvage.h"
 
 #define MESSAGES 3
@@ -119,6 +120,23 @@ TEST(undecodable_rows_are_kept_and_reported)
         assert_true(copy_has_garbage(&keys[i]));
     }
     assert_true(copy_has_garbage(&findings));
+    trio_destroy(t);
+}
+
+/* Only a salvage of one of several shards runs this step. */
+TEST(undecodable_thread_rows_do_not_fail_the_repair_of_threads)
+{
+    trio *t = make_follower();
+    store_key key;
+    store_key_inbox(&key, 1, "default/cy", 1);
+    key.data[0] = STORE_TABLE_FOLLOWED;
+    plant_garbage(&key);
+    restore_shard shard = { .kv = open_at(source), .extra = store_kv_batch_new() };
+    assert_int_equal(restore_threads_rejoin(&shard), MESH_OK);
+    store_kv_batch_destroy(&shard.extra);
+    store_kv_close(&shard.kv);
+    assert_int_equal(salvage((store_salvage_replica){ .conf = t->conf }), MESH_OK);
+    expect_row("undecodable", &key);
     trio_destroy(t);
 }
 
