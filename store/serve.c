@@ -25,6 +25,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 #include "store/core/row_check.h"
+#include "store/crash_log.h"
 #include "store/database.h"
 #include "store/kv/kv_read.h"
 
@@ -321,6 +322,7 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     if (!is_inproc(s)) { /* the store has the process to itself */
         mesh_huge_pages_begin(&s->heap);
     }
+    store_crash_log_start();
     s->loop = mesh_loop_new(turn, s);
     int status = start(s);
     if (status == 0) {
@@ -334,6 +336,7 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     mesh_link_destroy(&s->link);
     store_database_destroy(&s->database);
     mesh_loop_destroy(&s->loop);
+    store_crash_log_stop();
     free(s);
     return status;
 }

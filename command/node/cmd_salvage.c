@@ -14,6 +14,7 @@
 #include "mesh/file.h"
 #include "mesh/permission.h"
 #include "mesh/text_file.h"
+#include "store/crash_log.h"
 #include "store/generation_file.h"
 #include "store/recovery/salvage.h"
 
@@ -129,8 +130,10 @@ static int salvage(const char *const words[2], store_salvage_replica *replica, F
         abort(); /* like mesh_alloc */
     }
     (void)setvbuf(replica->report, NULL, _IOLBF, 0);
+    store_crash_log_start();
     mesh_err err = store_salvage_run(words[0], words[1], replica->conf ? store_salvage_replay_replica : NULL, replica,
                                      acks, replica->report);
+    store_crash_log_stop();
     (void)fclose(replica->report);
     if (err == MESH_OK) {
         print_salvage_steps(words, replica->conf);

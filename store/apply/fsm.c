@@ -27,6 +27,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/identity.h"
+#include "store/apply/in_progress.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/admin.h"
 #include "store/apply/model/metrics.h"
@@ -188,6 +189,8 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
     for (size_t at = 0; (msg = next_message(fsm, &ahead)) != NULL; at++) {
         const store_message_type *type = store_message_type_of(msg);
         Mesh__Msg answer = MESH__MSG__INIT;
+        store_in_progress_now.request = msg;
+        store_in_progress_now.is_in_request = true;
         if (at + more + store_message_type_extra_count(msg) >= STORE_ENTRY_OPS) {
             return MESH_CORRUPT;
         }
@@ -217,6 +220,7 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
         mesh_stats_add(fsm->stats, STORE_M_OPS, 1);
         answered(arg, at, msg, &answer);
         store_cold_miss_clear(fsm);
+        store_in_progress_now.is_in_request = false;
     }
     return ahead.err == MESH_AGAIN ? MESH_OK : MESH_CORRUPT;
 }
@@ -238,8 +242,8 @@ static void settle(store_fsm *fsm)
     }
 }
 
-mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
-                         store_fsm_on_response *answered, void *arg)
+static mesh_err apply_entry(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
+                            store_fsm_on_response *answered, void *arg)
 {
     if (fsm->error != MESH_OK) {
         return fsm->error;
@@ -295,8 +299,18 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     return MESH_OK;
 }
 
+mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
+                         store_fsm_on_response *answered, void *arg)
+{
+    store_in_progress_now.index = index;
+    const mesh_err err = apply_entry(fsm, index, term, payload, answered, arg);
+    store_in_progress_now = (store_in_progress){ 0 };
+    return err;
+}
+
 void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer)
 {
+    store_in_progress_now = (store_in_progress){ .request = msg, .is_in_request = true };
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     fsm->read_ms = now_ms;
     store_cold_miss_clear(fsm);
@@ -315,4 +329,5 @@ void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uin
     } else {
         store_entry_respond_elsewhere(arena, answer);
     }
+    store_in_progress_now = (store_in_progress){ 0 };
 }
