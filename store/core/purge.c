@@ -7,6 +7,7 @@
 
 #define RETRY_MS 1000 /* retry delay for a step that is not possible yet */
 #define PAUSE_FACTOR 3
+#define IDLE_SNAPSHOT_MS 60000 /* the longest that a compaction waits for a snapshot transfer that has stalled */
 
 static bool log_has_deleted_text(const store_core *core)
 {
@@ -112,14 +113,17 @@ static mesh_ms merge(store_core *core, mesh_ms step)
     return f->merging || f->wants_merge ? f->merge_at : MESH_NEVER;
 }
 
-/* A snapshot that is opened during a compaction would pause it. */
-static void limit_archiver(store_core *core)
+/* An open snapshot pauses a compaction. One is due during most of a long rebuild, which must survive a short stall. */
+static void limit_snapshots(store_core *core)
 {
     store_transfer_admission admission = STORE_TRANSFER_ADMIT_ALL;
+    mesh_ms idle_timeout = STORE_TRANSFER_IDLE_MS;
     if (core->purge.merging) {
         admission = core->now.mono < core->purge.base_until ? STORE_TRANSFER_ADMIT_OPEN : STORE_TRANSFER_ADMIT_NONE;
+        idle_timeout = mesh_earlier(core->forget_ms / STORE_PURGE_STEPS / 2, IDLE_SNAPSHOT_MS);
     }
     store_transfer_admit_archiver(core->transfer, admission);
+    store_transfer_set_idle_timeout(core->transfer, mesh_later(idle_timeout, STORE_TRANSFER_IDLE_MIN_MS));
 }
 
 /* A replica can cut its log only at an applied entry that follows the last membership change. Raft's own entries are
@@ -148,7 +152,7 @@ mesh_ms store_purge_turn(store_core *core)
                                   .log_clean_at = f->log_clean_at,
                                   .tables_clean_at = f->tables_clean_at,
                                   .rounds = f->rounds };
-        limit_archiver(core);
+        limit_snapshots(core);
         return MESH_NEVER;
     }
     f->due = f->due == MESH_NEVER ? now + step : f->due;
@@ -156,7 +160,7 @@ mesh_ms store_purge_turn(store_core *core)
         f->due = now + (f->first == 0 ? renew(core, step) : cut(core, step));
     }
     const mesh_ms merge_at = merge(core, step);
-    limit_archiver(core);
+    limit_snapshots(core);
     return mesh_earlier(f->due, merge_at);
 }
 

@@ -34,18 +34,28 @@ static const uint32_t moves[] = {
     [FETCH_FAILED] = 0, /* the local disk failed */
 };
 
+typedef struct source {
+    mesh_peer peer;
+    unsigned sessions; /* how often it has delivered a first chunk */
+    bool is_damaged;
+} source;
+
 struct store_fetch {
     store_fetch_conf conf; /* owns a copy of conf.path */
-    mesh_peer peers[STORE_FETCH_PEERS];
-    size_t n, at;    /* peers[at] is the current source */
+    source sources[STORE_FETCH_PEERS];
+    size_t n, at;    /* sources[at] is the current source */
     size_t refusals; /* peers that have failed since the last valid chunk */
     uint64_t wanted;
     mesh_rand rand;
     fetch_state state;
     mesh_err error;
-    mesh_ms deadline; /* when the request times out, or the backoff ends */
-    unsigned tries;   /* requests sent for this chunk */
-    uint64_t corr;    /* correlation ID, shared by all retries */
+    mesh_ms deadline;                            /* when the request times out, or the backoff ends */
+    unsigned tries;                              /* requests sent for this chunk */
+    uint64_t corr;                               /* correlation ID, shared by all requests of a session */
+    uint32_t window;                             /* the most chunks in flight that the sender supports; 0 means 1 */
+    mesh_ms recent_until[STORE_TRANSFER_WINDOW]; /* when each of the latest chunks stops widening the window */
+    mesh_ms began_at;                            /* of the session */
+    mesh_ms ran_ms;                              /* from then until its latest chunk */
     /* transfer progress */
     uint64_t session;                   /* 0 until the sender assigns one */
     uint64_t chunk;                     /* number of the chunk being requested */
@@ -60,6 +70,11 @@ static void move(store_fetch *fetch, fetch_state to)
 {
     assert((moves[fetch->state] & TO(to)) != 0);
     fetch->state = to;
+}
+
+static mesh_peer current_peer(const store_fetch *fetch)
+{
+    return fetch->sources[fetch->at].peer;
 }
 
 static void fail(store_fetch *fetch, mesh_err err)
@@ -94,7 +109,7 @@ static void open_empty(store_fetch *fetch)
 
 static void put_note(const store_fetch *fetch, mesh_buf *note)
 {
-    const char *name = mesh_conf_node(fetch->conf.conf, fetch->peers[fetch->at])->name;
+    const char *name = mesh_conf_node(fetch->conf.conf, current_peer(fetch))->name;
     *mesh_buf_grow(note, 1) = STORE_FETCH_VERSION;
     mesh_put_u64be(mesh_buf_grow(note, 8), fetch->session);
     mesh_put_u64be(mesh_buf_grow(note, 8), fetch->chunk);
@@ -112,7 +127,7 @@ static bool resume_from_note(store_fetch *fetch, mesh_slice note)
         return false;
     }
     for (size_t i = 0; i < fetch->n; i++) {
-        const char *name = mesh_conf_node(fetch->conf.conf, fetch->peers[i])->name;
+        const char *name = mesh_conf_node(fetch->conf.conf, fetch->sources[i].peer)->name;
         if (strlen(name) == note.size - NOTE_HEAD && memcmp(name, note.data + NOTE_HEAD, strlen(name)) == 0) {
             fetch->at = i;
             fetch->session = mesh_get_u64be(note.data + 1);
@@ -127,7 +142,7 @@ static bool resume_from_note(store_fetch *fetch, mesh_slice note)
 
 /* ---- requests ---- */
 
-static void new_request(store_fetch *fetch, mesh_time now)
+static void new_corr(store_fetch *fetch, mesh_time now)
 {
     fetch->tries = 0;
     fetch->corr = mesh_rand_next(&fetch->rand);
@@ -143,9 +158,12 @@ static void begin(store_fetch *fetch, mesh_time now)
     fetch->index = 0;
     fetch->tail_end = 0;
     memset(fetch->digest, 0, sizeof fetch->digest);
+    fetch->window = 0;
+    fetch->began_at = now.mono;
+    fetch->ran_ms = 0;
     fetch->counts.begun++;
     open_empty(fetch);
-    new_request(fetch, now);
+    new_corr(fetch, now);
 }
 
 static void end_session(const store_fetch *fetch, mesh_out *out)
@@ -154,7 +172,7 @@ static void end_session(const store_fetch *fetch, mesh_out *out)
         Mesh__StateDone done = MESH__STATE_DONE__INIT;
         done.session = fetch->session;
         MESH_MSG(msg, STATE_DONE, state_done, &done);
-        mesh_out_put(out, fetch->peers[fetch->at], &msg);
+        mesh_out_put(out, current_peer(fetch), &msg);
     }
 }
 
@@ -176,13 +194,22 @@ static void next_peer(store_fetch *fetch, mesh_time now, mesh_out *out)
 void store_fetch_offer(store_fetch *fetch, mesh_peer peer)
 {
     for (size_t i = 0; i < fetch->n; i++) {
-        if (fetch->peers[i] == peer) {
+        if (fetch->sources[i].peer == peer) {
             return;
         }
     }
     if (fetch->n < STORE_FETCH_PEERS) {
-        fetch->peers[fetch->n++] = peer;
+        fetch->sources[fetch->n++].peer = peer;
     }
+}
+
+static uint32_t window(const store_fetch *fetch, mesh_time now)
+{
+    uint32_t chunks = 1;
+    for (size_t i = 0; i < STORE_TRANSFER_WINDOW; i++) {
+        chunks += now.mono < fetch->recent_until[i];
+    }
+    return (uint32_t)mesh_min(chunks, mesh_max(fetch->window, 1));
 }
 
 static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
@@ -190,13 +217,14 @@ static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
     const mesh_conf *conf = fetch->conf.conf;
     Mesh__StateAsk ask = MESH__STATE_ASK__INIT;
     ask.cluster = (char *)(uintptr_t)mesh_conf_str(conf, "cluster.name");
-    ask.shard = mesh_conf_node(conf, fetch->peers[fetch->at])->shard;
+    ask.shard = mesh_conf_node(conf, current_peer(fetch))->shard;
     ask.session = fetch->session;
     ask.wanted = fetch->wanted;
     ask.chunk = fetch->chunk;
+    ask.window = window(fetch, now);
     MESH_MSG(msg, STATE_ASK, state_ask, &ask);
     msg.corr = fetch->corr;
-    mesh_out_put(out, fetch->peers[fetch->at], &msg);
+    mesh_out_put(out, current_peer(fetch), &msg);
     fetch->tries++;
     fetch->counts.requests++;
     fetch->deadline = now.mono + STORE_FETCH_TIMEOUT_MS;
@@ -209,15 +237,22 @@ store_fetch *store_fetch_new(const store_fetch_conf *conf, const mesh_peer *peer
     store_fetch *fetch = mesh_alloc(sizeof *fetch);
     fetch->conf = *conf;
     fetch->conf.path = mesh_strdup(conf->path);
-    memcpy(fetch->peers, peers, n * sizeof *peers);
-    fetch->n = n;
+    if (conf->patience_ms == 0) {
+        fetch->conf.patience_ms = STORE_TRANSFER_IDLE_MS;
+    }
+    for (size_t i = 0; i < n; i++) {
+        store_fetch_offer(fetch, peers[i]);
+    }
     fetch->wanted = wanted;
     fetch->rand.state = conf->seed;
     fetch->state = FETCH_REQUESTING;
     mesh_err err = open_incoming(fetch);
     if (err == MESH_OK && resume_from_note(fetch, store_kv_incoming_note(fetch->in))) {
         fetch->counts.resumed = 1;
-        new_request(fetch, now);
+        /* The session's age is unknown, so it counts as old. */
+        fetch->ran_ms = fetch->conf.patience_ms;
+        fetch->began_at = now.mono - fetch->ran_ms;
+        new_corr(fetch, now);
         if (fetch->chunk == 0) {
             move(fetch, FETCH_COMPLETE);
         }
@@ -241,13 +276,20 @@ void store_fetch_destroy(store_fetch **fetch_p)
     }
 }
 
+/* Counts requests instead of time, so that a pause of this process is not blamed on the peer. */
+static bool has_waited_enough(const store_fetch *fetch)
+{
+    const mesh_ms patience = mesh_earlier(fetch->ran_ms, fetch->conf.patience_ms);
+    return fetch->tries >= STORE_FETCH_TRIES && (mesh_ms)fetch->tries * STORE_FETCH_TIMEOUT_MS >= patience;
+}
+
 mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out)
 {
     if (fetch->state == FETCH_BACKOFF && now.mono >= fetch->deadline) {
         move(fetch, FETCH_REQUESTING);
         begin(fetch, now);
     }
-    if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline && fetch->tries >= STORE_FETCH_TRIES) {
+    if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline && has_waited_enough(fetch)) {
         next_peer(fetch, now, out);
     }
     if (fetch->state == FETCH_REQUESTING && now.mono >= fetch->deadline) {
@@ -282,7 +324,7 @@ static bool is_sum(ProtobufCBinaryData bytes, const uint8_t sum[STORE_TRANSFER_S
     return bytes.len == STORE_TRANSFER_SUM && memcmp(bytes.data, sum, STORE_TRANSFER_SUM) == 0;
 }
 
-/* Checks that this is the requested chunk and that it is intact. Writes the running digest, including this chunk, to
+/* Checks that the next chunk belongs to the session and is intact. Writes the running digest, including this chunk, to
  * digest. */
 static bool chunk_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk, uint8_t digest[STORE_TRANSFER_SUM])
 {
@@ -291,8 +333,22 @@ static bool chunk_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk,
     memcpy(digest, fetch->digest, STORE_TRANSFER_SUM);
     store_transfer_chain(digest, sum);
     return is_sum(chunk->sum, sum) && (!chunk->last || is_sum(chunk->digest, digest)) && chunk->session != 0 &&
-           chunk->chunk == fetch->chunk && (fetch->session == 0 || chunk->session == fetch->session) &&
+           (fetch->session == 0 || chunk->session == fetch->session) &&
            (fetch->chunk == 1 || chunk->index == fetch->index) && rows_valid(fetch, chunk);
+}
+
+static void count_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now)
+{
+    source *from = &fetch->sources[fetch->at];
+    from->sessions += chunk->chunk == 1;
+    fetch->refusals = 0;
+    fetch->tries = 0;
+    fetch->window = chunk->window;
+    fetch->recent_until[chunk->chunk % STORE_TRANSFER_WINDOW] = now.mono + STORE_FETCH_QUEUE_MS;
+    fetch->ran_ms = now.mono - fetch->began_at;
+    fetch->counts.chunks++;
+    fetch->counts.repeated += from->sessions > 2;
+    fetch->counts.bytes += chunk->rows.len;
 }
 
 static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
@@ -315,21 +371,21 @@ static void put_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_ti
         fail(fetch, err);
         return;
     }
-    fetch->refusals = 0;
-    fetch->counts.chunks++;
-    fetch->counts.bytes += chunk->rows.len;
+    count_chunk(fetch, chunk, now);
     if (chunk->last) {
         end_session(fetch, out);
         move(fetch, FETCH_COMPLETE);
         return;
     }
-    new_request(fetch, now);
     send_request(fetch, now, out);
 }
 
 static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_time now, mesh_out *out)
 {
     uint8_t digest[STORE_TRANSFER_SUM];
+    if (chunk->chunk != fetch->chunk) {
+        return; /* It is a duplicate, or follows a lost chunk. The retry after the timeout gets it again. */
+    }
     if (!chunk_valid(fetch, chunk, digest)) {
         fetch->counts.rows_bad++;
         next_peer(fetch, now, out);
@@ -347,6 +403,9 @@ static void on_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_tim
 static void on_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now, mesh_out *out)
 {
     bool lost = fault->code == FAULT_NOT_FOUND && fetch->session != 0;
+    if (fault->code == FAULT_UNAVAILABLE && strcmp(fault->detail, STORE_TRANSFER_DAMAGED) == 0) {
+        fetch->sources[fetch->at].is_damaged = true;
+    }
     /* After a fault, the peer has no open session for this receiver, so there is none to close. */
     fetch->session = 0;
     if (lost) {
@@ -365,7 +424,7 @@ bool store_fetch_handles(const store_fetch *fetch, const Mesh__Msg *msg)
 void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
     assert(msg->body_case == MESH__MSG__BODY_STATE_CHUNK || msg->body_case == MESH__MSG__BODY_FAULT);
-    if (fetch->state != FETCH_REQUESTING || from != fetch->peers[fetch->at] || msg->corr != fetch->corr ||
+    if (fetch->state != FETCH_REQUESTING || from != current_peer(fetch) || msg->corr != fetch->corr ||
         fetch->tries == 0) {
         return;
     }
@@ -420,6 +479,16 @@ mesh_err store_fetch_finish(store_fetch *fetch, store_kv_batch *extra)
     fetch->error = err;
     move(fetch, FETCH_FINISHED);
     return err;
+}
+
+bool store_fetch_is_damaged(const store_fetch *fetch, mesh_peer peer)
+{
+    for (size_t i = 0; i < fetch->n; i++) {
+        if (fetch->sources[i].peer == peer) {
+            return fetch->sources[i].is_damaged;
+        }
+    }
+    return false;
 }
 
 store_fetch_counts store_fetch_counted(const store_fetch *fetch)

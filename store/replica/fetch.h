@@ -1,11 +1,15 @@
 /* The receiving side of a snapshot transfer. It fetches the rows of another replica of the shard, chunk by chunk, into
  * the incoming database (<path>/incoming, store/kv/kv.h). The sending side is store/replica/transfer.h.
  *
- * One chunk is requested at a time. It is verified and written to disk together with a progress note before the next
- * one is requested. A receiver that restarts resumes from this note, provided that the sender still has the session.
+ * Each chunk is verified and written to disk together with a progress note before it is acknowledged. A receiver that
+ * restarts resumes from this note, provided that the sender still has the session.
+ *
+ * The receiver allows one chunk more in flight than has arrived in the last STORE_FETCH_QUEUE_MS. That fills a fast
+ * link with a long round trip, but does not make other messages wait behind many chunks on a slow one.
  *
  * Failure handling:
- *   - No response: retry after STORE_FETCH_TIMEOUT_MS. After STORE_FETCH_TRIES requests, try the next peer.
+ *   - No response: retry after STORE_FETCH_TIMEOUT_MS. After STORE_FETCH_TRIES requests, try the next peer. That
+ *     discards the progress, so first wait for as long as the session has run, up to store_fetch_conf.patience_ms.
  *   - The peer rejects the request, or its rows are too old: try the next peer.
  *   - The peer has restarted and lost the session: start over with the same peer.
  *   - A checksum, the digest or the rows are invalid: count the error and start over with the next peer.
@@ -23,6 +27,7 @@
 #define STORE_FETCH_TRIES 5
 #define STORE_FETCH_BACKOFF_MS 1000
 #define STORE_FETCH_PEERS 16
+#define STORE_FETCH_QUEUE_MS 500
 
 typedef struct store_fetch store_fetch;
 
@@ -32,10 +37,12 @@ typedef struct store_fetch_conf {
     const char *path;         /* directory of the live database; the string is copied */
     store_kv_options options; /* for the incoming database */
     uint64_t seed;            /* seeds the correlation IDs; must differ between processes */
+    mesh_ms patience_ms;      /* the longest wait for a silent peer; 0 means STORE_TRANSFER_IDLE_MS */
 } store_fetch_conf;
 
 typedef struct store_fetch_counts {
     uint64_t chunks, bytes; /* chunks written to disk, and the size of their rows */
+    uint64_t repeated;      /* those of `chunks` whose peer had already started over more than once */
     uint64_t rows_bad;      /* invalid chunks */
     uint64_t requests;      /* requests sent */
     uint64_t begun;         /* times that the fetch started from the first chunk */
@@ -79,6 +86,8 @@ void store_fetch_tail_put(store_fetch *fetch, mesh_slice key, mesh_slice value, 
  * The caller then closes the live database, calls store_kv_switch and reopens the database. Any write to the live
  * database after this call is lost in the switch. Errors: as store_kv_incoming_finish. */
 MESH_MUST mesh_err store_fetch_finish(store_fetch *fetch, store_kv_batch *extra);
+/* Returns true if peer has refused because one of its table files is damaged. */
+bool store_fetch_is_damaged(const store_fetch *fetch, mesh_peer peer);
 store_fetch_counts store_fetch_counted(const store_fetch *fetch);
 
 #endif

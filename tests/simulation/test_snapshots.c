@@ -213,7 +213,8 @@ TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
     mesh_ms begun = sim_now(s);
     for (unsigned i = 1; i <= 6; i++) {
         write_until_copied(s, ann, behind, i * 270000);
-        sim_lose(s, behind, NULL, MESH__MSG__BODY_STATE_CHUNK, STORE_FETCH_TRIES - 1);
+        /* The chunks that are in flight together cost only one timeout. */
+        sim_lose(s, behind, NULL, MESH__MSG__BODY_STATE_CHUNK, STORE_FETCH_TRIES);
     }
     keep_writing(s, ann, behind, 1000, 60000);
     assert_true(sim_now(s) - begun > STORE_TRANSFER_GRACE_MS + 10000);

@@ -13,6 +13,7 @@
 #include "tests/fixtures/disk/restore.h"
 #include "tests/fixtures/shell.h"
 #include "tests/fixtures/test.h"
+#include <poll.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -118,8 +119,8 @@ static void deliver_messages(pull *p, mesh_out *out, bool to_store)
     }
 }
 
-/* Downloads the rows of shard 1 to `path` as the node `who`. Stops when the download is complete, or after 100
- * steps. */
+/* Downloads the rows of shard 1 to `path` as the node `who`. Stops when the download is complete, or at the first
+ * fault. */
 static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, unsigned *faults)
 {
     pull p = { .conf = restore_fixture_make_conf(KEY, 2, 1), .now = { .mono = 1000 } };
@@ -138,10 +139,15 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
     p.arena = mesh_arena_new();
     p.transfer = store_transfer_new(&gives, restore_fixture_to[1].kv);
     p.fetch = store_fetch_new(&gets, &p.store, 1, wanted, p.now);
-    for (unsigned i = 0; i < 100 && store_fetch_state(p.fetch) == MESH_AGAIN; i++, p.now.mono++) {
+    for (; p.faults == 0 && store_fetch_state(p.fetch) == MESH_AGAIN; p.now.mono++) {
         (void)store_fetch_turn(p.fetch, p.now, p.asks);
         deliver_messages(&p, p.asks, true);
-        (void)store_transfer_turn(p.transfer, p.now, p.answers);
+        store_kv *kv = restore_fixture_to[1].kv;
+        store_kv_fd_clear(kv);
+        if (store_transfer_turn(p.transfer, p.now, p.answers) > p.now.mono && mesh_out_bytes(p.answers) == 0) {
+            /* Another thread reads the rows, and must wake the event loop. */
+            assert_int_equal(poll(&(struct pollfd){ .fd = store_kv_fd(kv), .events = POLLIN }, 1, 60000), 1);
+        }
         /* the store does not retain its Raft log for a backup */
         assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE);
         deliver_messages(&p, p.answers, false);

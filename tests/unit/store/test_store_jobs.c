@@ -76,6 +76,26 @@ TEST(purge_that_a_backup_has_paused_counts_from_its_start)
     fixture_destroy(r);
 }
 
+TEST(only_a_due_purge_ends_an_idle_snapshot_early)
+{
+    harness *r = fixture_ready();
+    request_first_chunk(r);
+    jump(r, 2 * MINUTE_MS);
+    assert_true(store_transfer_has_view(r->core->transfer));
+    sim_disk_purge_for_ever(r->disk);
+    while (!r->core->purge.merging) {
+        request_first_chunk(r);
+        jump(r, MINUTE_MS / 2);
+    }
+    request_first_chunk(r);
+    fixture_run(r);
+    jump(r, MINUTE_MS - 1000);
+    assert_true(store_transfer_has_view(r->core->transfer));
+    jump(r, 1000);
+    assert_false(store_transfer_has_view(r->core->transfer));
+    fixture_destroy(r);
+}
+
 TEST(retention_scan_follows_its_setting)
 {
     harness *r = fixture_ready();

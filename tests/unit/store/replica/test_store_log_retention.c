@@ -267,6 +267,7 @@ TEST(counters_outlive_a_core)
         MESH_MSG(msg, STATE_ASK, state_ask, &ask);
         msg.corr = i + 1;
         store_core_message(core, S2, &msg, (mesh_slice){ (const uint8_t *)"", 0 }, w->now, w->out);
+        (void)store_core_turn(core, w->now, w->out);
         mesh_stats_add(stats, STORE_M_COPIES, 1);
         mesh_stats_set(stats, STORE_M_VOTES, 1);
         store_core_destroy(&core);

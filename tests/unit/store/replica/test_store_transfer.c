@@ -69,6 +69,7 @@ TEST(transfer_completes_on_a_faulty_network)
         w->twice = 100;
         w->spoil = 15;
         w->delay = 300;
+        w->reorders = seed % 2 == 0;
         w->writes = true;
         snapshot_fetch_begin(w, 3, peers, 3);
         if (snapshot_run_fetch(w, 3, 3600000) != MESH_OK) {
@@ -175,6 +176,146 @@ TEST(transfer_restarts_if_its_session_has_expired)
     assert_int_equal(store_fetch_counted(n->fetch).resumed, 1);
     assert_int_equal(store_fetch_counted(n->fetch).begun, 1);
     snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
+}
+
+/* Adds 40 MB to the snapshot of store 0. */
+static void enlarge(net *w)
+{
+    static uint8_t value[100000];
+    store_kv_batch *batch = store_kv_batch_new();
+    for (int i = 0; i < 400; i++) {
+        char key[16];
+        snprintf(key, sizeof key, "x/%04d", i);
+        store_kv_batch_put(batch, text(key), (mesh_slice){ value, sizeof value });
+    }
+    assert_int_equal(store_kv_wait(w->nodes[0].kv, store_kv_write(w->nodes[0].kv, batch, true)), MESH_OK);
+    store_kv_batch_destroy(&batch);
+}
+
+static void limit_rate(net *w, uint64_t rate)
+{
+    w->rate = rate;
+    snapshot_node_close(&w->nodes[0]);
+    snapshot_node_open(w, 0);
+}
+
+TEST(window_fills_a_link_with_a_long_round_trip)
+{
+    net *w = snapshot_net_new(16, 1);
+    mesh_peer peers[] = { 0 };
+    w->latency = 35;
+    enlarge(w);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 1, 2000), MESH_OK); /* 20 MB/s in simulated time */
+    assert_int_equal(w->most_in_flight, STORE_TRANSFER_WINDOW);
+    assert_int_equal(store_transfer_counted(w->nodes[0].transfer).retransmitted, 0);
+    snapshot_net_destroy(w);
+}
+
+TEST(window_stays_small_while_chunks_arrive_slowly)
+{
+    net *w = snapshot_net_new(17, 1);
+    mesh_peer peers[] = { 0 };
+    w->latency = 500;
+    enlarge(w);
+    limit_rate(w, 500000);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_run_chunks(w, 1, 30);
+    assert_in_range(w->most_in_flight, 2, 4);
+    snapshot_net_destroy(w);
+}
+
+TEST(peer_without_a_window_gets_or_sends_one_chunk_at_a_time)
+{
+    for (int is_sender_old = 0; is_sender_old < 2; is_sender_old++) {
+        net *w = snapshot_net_new(18, 1);
+        mesh_peer peers[] = { 0 };
+        w->hides_asked_window = !is_sender_old;
+        w->hides_chunk_window = is_sender_old;
+        w->lose = w->twice = 100;
+        snapshot_fetch_begin(w, 1, peers, 1);
+        assert_int_equal(snapshot_run_fetch(w, 1, 60000), MESH_OK);
+        assert_int_equal(w->most_in_flight, 1);
+        assert_int_equal(store_fetch_counted(w->nodes[1].fetch).begun, 1);
+        snapshot_finish_and_check(w, 1);
+        snapshot_net_destroy(w);
+    }
+}
+
+static void pause_node(net *w, size_t i, mesh_ms ms)
+{
+    w->nodes[i].down = true;
+    snapshot_run_for(w, ms);
+    w->nodes[i].down = false;
+    w->nodes[i].next = 0;
+}
+
+/* The transfer has run for about 100 s before the pause, and another source is available. */
+TEST(transfer_survives_a_pause_of_either_side)
+{
+    for (size_t paused = 0; paused <= 2; paused += 2) {
+        net *w = snapshot_net_new(19, 2);
+        mesh_peer peers[] = { 0, 1 };
+        enlarge(w);
+        limit_rate(w, STORE_TRANSFER_RATE_MIN);
+        snapshot_fetch_begin(w, 2, peers, 2);
+        snapshot_run_for(w, 100000);
+        pause_node(w, paused, 90000);
+        assert_int_equal(snapshot_run_fetch(w, 2, 100000), MESH_OK);
+        assert_int_equal(store_fetch_counted(w->nodes[2].fetch).begun, 1);
+        snapshot_net_destroy(w);
+    }
+}
+
+TEST(receiver_waits_for_a_silent_sender_only_as_long_as_its_patience)
+{
+    net *w = snapshot_net_new(20, 2);
+    mesh_peer peers[] = { 0, 1 };
+    enlarge(w);
+    limit_rate(w, STORE_TRANSFER_RATE_MIN);
+    const store_fetch_conf conf = { .conf = w->conf, .self = 2, .path = w->nodes[2].path, .patience_ms = 30000 };
+    w->nodes[2].fetch = store_fetch_new(&conf, peers, 2, WANTED, w->now);
+    snapshot_run_for(w, 100000);
+    w->nodes[0].down = true;
+    assert_int_equal(snapshot_run_fetch(w, 2, 28000), MESH_AGAIN);
+    assert_int_equal(snapshot_run_fetch(w, 2, 4000), MESH_OK);
+    snapshot_net_destroy(w);
+}
+
+TEST(new_receiver_ends_the_session_that_is_idle_longest)
+{
+    net *w = snapshot_net_new(21, 1);
+    mesh_peer peers[] = { 0 };
+    for (size_t i = 1; i <= 2; i++) {
+        snapshot_fetch_begin(w, i, peers, 1);
+        snapshot_run_chunks(w, i, 2);
+        pause_node(w, i, 1000);
+        w->nodes[i].down = true;
+    }
+    snapshot_fetch_begin(w, 3, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 3, STORE_TRANSFER_IDLE_MIN_MS - 2100), MESH_AGAIN);
+    assert_int_equal(snapshot_run_fetch(w, 3, 2000), MESH_OK);
+    for (size_t i = 1; i <= 2; i++) {
+        pause_node(w, i, 1000);
+        assert_int_equal(snapshot_run_fetch(w, i, 5000), MESH_OK);
+        assert_int_equal(store_fetch_counted(w->nodes[i].fetch).begun, i == 1 ? 2 : 1);
+    }
+    snapshot_net_destroy(w);
+}
+
+TEST(chunks_count_as_repeated_from_the_second_restart_of_a_source)
+{
+    net *w = snapshot_net_new(22, 1);
+    mesh_peer peers[] = { 0 };
+    w->hides_chunk_window = true;
+    snapshot_fetch_begin(w, 1, peers, 1);
+    for (uint64_t session = 1; session <= 3; session++) {
+        snapshot_run_chunks(w, 1, 4 * session);
+        assert_int_equal(store_fetch_counted(w->nodes[1].fetch).repeated, session == 3 ? 4 : 0);
+        snapshot_node_close(&w->nodes[0]);
+        snapshot_node_open(w, 0);
+    }
     snapshot_net_destroy(w);
 }
 

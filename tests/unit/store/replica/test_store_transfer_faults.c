@@ -72,6 +72,28 @@ TEST(fetch_skips_unusable_peers)
     snapshot_net_destroy(w);
 }
 
+TEST(damaged_sender_says_so_and_refuses_new_sessions_for_a_while)
+{
+    net *w = snapshot_net_new(16, 2);
+    mesh_peer peers[] = { 0, 1 };
+    sim_disk_flip_row(w->nodes[0].disk, text("m/0200"));
+    snapshot_fetch_begin(w, 2, peers, 2);
+    assert_int_equal(snapshot_run_fetch(w, 2, 1000), MESH_OK);
+    assert_true(store_fetch_is_damaged(w->nodes[2].fetch, 0));
+    assert_false(store_fetch_is_damaged(w->nodes[2].fetch, 1));
+    snapshot_finish_and_check(w, 2);
+
+    char what[STORE_KV_DAMAGE_SIZE];
+    assert_true(store_kv_take_damage(w->nodes[0].kv, what));
+    snapshot_fetch_begin(w, 3, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 3, STORE_TRANSFER_DAMAGED_MS - 1000), MESH_AGAIN);
+    assert_true(store_fetch_is_damaged(w->nodes[3].fetch, 0));
+    assert_false(store_kv_take_damage(w->nodes[0].kv, what)); /* it has not read the file again */
+    snapshot_run_for(w, 3000);
+    assert_true(store_kv_take_damage(w->nodes[0].kv, what));
+    snapshot_net_destroy(w);
+}
+
 TEST(fetch_waits_for_a_peer_to_catch_up)
 {
     net *w = snapshot_net_new(11, 1);
