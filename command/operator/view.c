@@ -65,6 +65,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->voters = (unsigned)cmd_metrics_sum(text, "parley_store_voters", NULL);
         at = text;
         n->votes = !cmd_metrics_next(&at, "parley_store_votes", &sample) || sample.value != 0;
+        n->copies = cmd_metrics_sum(text, "parley_store_copy_index", NULL) != 0;
         n->failed_elections = (unsigned)cmd_metrics_sum(text, "parley_store_failed_elections", NULL);
         n->term = cmd_metrics_sum(text, "parley_store_term", NULL);
         n->last = cmd_metrics_sum(text, "parley_store_last_index", NULL);
@@ -89,6 +90,13 @@ static bool is_better(cmd_member_role role, cmd_member_role than)
     return rank[role] > rank[than];
 }
 
+/* The leader lists the previous replica of an emptied store as a voter until the new one has caught up. Only the store
+ * itself can tell that this vote no longer exists. */
+static bool has_lost_vote(const cmd_node_view *n)
+{
+    return n->open && !n->votes && !n->leader && !n->outdated;
+}
+
 static void read_members(cmd_view *view, uint32_t shard, const char *text)
 {
     cmd_sample sample;
@@ -97,6 +105,10 @@ static void read_members(cmd_view *view, uint32_t shard, const char *text)
         char name[64], role[16];
         mesh_peer peer = mesh_conf_find(view->conf, cmd_metrics_label(&sample, "member", name, sizeof name));
         cmd_member_role is = role_named(cmd_metrics_label(&sample, "role", role, sizeof role));
+        if (is == CMD_VOTER && peer != MESH_NO_PEER && has_lost_vote(&view->nodes[peer])) {
+            is = CMD_STANDBY;
+            sample.value = view->nodes[peer].last;
+        }
         view->shards[shard].voters += is == CMD_VOTER;
         if (peer == MESH_NO_PEER || view->nodes[peer].node->role != MESH_STORE ||
             !is_better(is, view->nodes[peer].role)) {
@@ -294,6 +306,8 @@ static void check_member(cmd_view *view, const cmd_node_view *n)
     default:
         if (n->up && n->lag > CMD_VIEW_LAG_MAX) {
             add_problem(view, true, "%s is %" PRIu64 " entries behind", name, n->lag);
+        } else if (n->copies) {
+            add_problem(view, true, "%s is receiving a snapshot, and cannot vote until it is complete", name);
         }
     }
 }

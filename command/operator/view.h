@@ -45,6 +45,7 @@ typedef struct cmd_node_view {
     uint64_t generation; /* of its data; 0 if it has none, or if its release reports none */
     unsigned voters;     /* in its own Raft configuration */
     bool votes;          /* it is one of these voters, and has current data */
+    bool copies;         /* it is receiving a snapshot */
     unsigned failed_elections;
     cmd_member_role role;
     uint64_t term, last, commit;

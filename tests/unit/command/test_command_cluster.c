@@ -365,6 +365,27 @@ TEST(store_listed_twice_is_reported_once)
     world_destroy(w);
 }
 
+TEST(emptied_store_is_no_voter_although_its_previous_replica_is_listed)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    line(w, STORE1, "parley_store_member_index{node=\"x\",member=\"store3\",role=\"standby\"} 0\n");
+    *strstr(w->texts[STORE3], "parley_store_last_index") = '\0';
+    line(w, STORE3, "parley_store_votes{node=\"x\"} 0\n");
+    expect(w, "store3 is not yet a voter in shard 0: 100 entries behind", 1);
+    assert_non_null(strstr(text_of(w, cmd_view_text), "2 of 3 voters"));
+    world_destroy(w);
+}
+
+TEST(voter_that_receives_a_snapshot_is_a_problem)
+{
+    world *w = world_new();
+    put_leader(w, STORE1, voters, all_there);
+    line(w, STORE3, "parley_store_copy_index{node=\"x\"} 100\n");
+    expect(w, "store3 is receiving a snapshot, and cannot vote until it is complete", 1);
+    world_destroy(w);
+}
+
 TEST(leader_with_the_higher_term_wins)
 {
     world *w = world_new();
