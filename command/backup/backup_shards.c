@@ -20,7 +20,7 @@
 
 #define LEADER_MS 30000        /* timeout for a shard to have a leader; long enough for an election */
 #define POLL_MS 300            /* poll interval while waiting for a leader */
-#define CHUNK_TIMEOUT_MS 60000 /* The backup fails if no chunk arrives for this long. */
+#define CHUNK_TIMEOUT_MS 60000 /* The backup fails if no chunk, or only repeated ones, arrive for this long. */
 #define WHY_SIZE 5000
 #define WRITE_BUFFER (16u << 20)
 #define EXIT_NO_SPACE 2 /* of a worker that cmd_backup_space_allows has stopped */
@@ -33,9 +33,12 @@ typedef struct worker {
     const mesh_conf *conf;    /* borrowed from op */
     const char *const *texts; /* the last metrics poll */
     mesh_peer leader;
-    uint64_t applied; /* the leader's applied index; 0 if the shard has no leader */
-    mesh_ms until;    /* deadline for receiving the next chunk of rows */
-    uint64_t chunks;
+    uint64_t applied;          /* the leader's applied index; 0 if the shard has no leader */
+    mesh_ms until;             /* deadline for receiving the next chunk of rows */
+    store_fetch_counts counts; /* as of the latest turn */
+    mesh_peer sources[MESH_REPLICAS_MAX];
+    size_t n_sources, n_damaged;
+    bool is_damaged[MESH_REPLICAS_MAX]; /* parallel to sources */
     store_fetch *fetch;
 } worker;
 
@@ -104,31 +107,56 @@ static bool has_space(const worker *w)
                                    mesh_min(store_fetch_counted(w->fetch).bytes, WRITE_BUFFER));
 }
 
+static void warn_of_damage(worker *w)
+{
+    for (size_t i = 0; i < w->n_sources; i++) {
+        if (!w->is_damaged[i] && store_fetch_is_damaged(w->fetch, w->sources[i])) {
+            w->is_damaged[i] = true;
+            w->n_damaged++;
+            fprintf(stderr, "warning: shard %zu: %s has a damaged table file; %s\n", w->shard,
+                    mesh_conf_node(w->conf, w->sources[i])->name,
+                    w->n_damaged < w->n_sources ? "the backup continues with another replica"
+                                                : "no other source is left");
+        }
+    }
+}
+
 static bool turn(void *arg, mesh_time now, mesh_out *out)
 {
     worker *w = arg;
     (void)store_fetch_turn(w->fetch, now, out);
-    uint64_t chunks = store_fetch_counted(w->fetch).chunks;
-    if (chunks != w->chunks) {
-        w->chunks = chunks;
+    warn_of_damage(w);
+    const store_fetch_counts before = w->counts;
+    w->counts = store_fetch_counted(w->fetch);
+    if (w->counts.chunks - w->counts.repeated != before.chunks - before.repeated) {
         w->until = now.mono + CHUNK_TIMEOUT_MS;
-        if (!has_space(w)) {
-            return false;
-        }
     }
-    return store_fetch_state(w->fetch) == MESH_AGAIN && now.mono < w->until;
+    if (w->counts.chunks != before.chunks && !has_space(w)) {
+        return false;
+    }
+    return store_fetch_state(w->fetch) == MESH_AGAIN && now.mono < w->until && w->n_damaged < w->n_sources;
+}
+
+static const char *why_incomplete(const worker *w)
+{
+    if (w->n_damaged == w->n_sources) {
+        return "a table file is damaged on every store that was asked; run parley doctor";
+    }
+    if (w->counts.repeated > 0) {
+        return "timed out, because the transfer keeps starting over; see the logs of the stores";
+    }
+    return "timed out waiting for data; the stores are lagging, busy or down";
 }
 
 static bool fetch(worker *w)
 {
     char why[WHY_SIZE] = "";
-    mesh_peer peers[MESH_REPLICAS_MAX];
     wait_for_leader(w);
     if (w->applied == 0) {
         return fail(w, "the shard has no leader", "");
     }
-    size_t found = sources(w, peers);
-    if (found == 0) {
+    w->n_sources = sources(w, w->sources);
+    if (w->n_sources == 0) {
         return fail(w, "the store given by --from does not respond", "");
     }
     store_fetch_conf conf = {
@@ -137,8 +165,9 @@ static bool fetch(worker *w)
         .path = store_backup_path(w->path, w->plan->dir, w->shard),
         .options = { .write_buffer = WRITE_BUFFER, .block_cache = 4u << 20, .max_open_files = 500 },
         .seed = mesh_rand_seed(),
+        .patience_ms = CHUNK_TIMEOUT_MS / 2, /* leaves time to try the other stores */
     };
-    w->fetch = store_fetch_new(&conf, peers, found, w->applied, mesh_clock_now());
+    w->fetch = store_fetch_new(&conf, w->sources, w->n_sources, w->applied, mesh_clock_now());
     w->until = mesh_clock_now().mono + CHUNK_TIMEOUT_MS;
     cmd_operator_run(w->op, &(cmd_operator_task){ on_message, turn, w });
     if (w->plan->space->is_exhausted) {
@@ -151,7 +180,7 @@ static bool fetch(worker *w)
     store_kv_batch_destroy(&nothing);
     store_fetch_destroy(&w->fetch);
     if (err == MESH_AGAIN) {
-        return fail(w, "timed out waiting for data; the stores are lagging, busy or down", "");
+        return fail(w, why_incomplete(w), "");
     }
     err = err == MESH_OK ? store_kv_switch(w->path, why, sizeof why) : err;
     return err == MESH_OK || fail(w, "cannot write the backup: ", why[0] != '\0' ? why : mesh_err_name(err));
