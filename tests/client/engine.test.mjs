@@ -1,6 +1,7 @@
 // Scenario tests for the engine of one device, with a fake server and a virtual clock.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { padded } from '../../web/client/messages.js';
 import { PLAIN, plainTest, SELECTED } from './lib/clients.mjs';
 import { Device } from './lib/device.mjs';
 import { Server } from './lib/server.mjs';
@@ -494,7 +495,7 @@ test('the search index is built in idle time before the first search', async () 
   const engine = await bob.start();
   await world.run(800);
   assert.equal(pieces, 1);
-  for (const seq of [300, 1190]) edit(server, seq, `new ${seq}`); // message 300 is already indexed; 1190 is not
+  for (const seq of [300, 1190]) edit(server, seq, `new ${seq}`); // message 1190 is already indexed; 300 is not
   await world.run(5000);
   assert.ok(pieces > 2);
   const { range } = bob.rows;
@@ -507,6 +508,38 @@ test('the search index is built in idle time before the first search', async () 
     [await find('new'), await find('text 300'), await find('text 1190'), await find('text 1200')],
     [[1190, 300], [], [], [1200]],
   );
+});
+
+test('a start indexes only the recent messages, and a search still finds the oldest', async () => {
+  const { world, bob, engine: first } = await begin();
+  const { last } = first.context.cache.get('d:ann.bob');
+  bob.crash();
+  const rowOf = (chat, seq, body) => [`m/${chat}/${padded(seq)}`, { ...last, chat, seq, body, tsMs: seq }];
+  const put = Array.from({ length: 30000 }, (_, i) => rowOf(last.chat, 1000001 + i, `common ${i}`));
+  put.push(rowOf(last.chat, 5, 'rare, behind a gap'), rowOf('g:viewed', 7, 'rare, outside the chat list'));
+  put.push([`c/${last.chat}`, { ...first.context.cache.get(last.chat), from: 1000001, head: 1030000 }]);
+  await world.during(bob.rows.write({ put }));
+  let reads = 0;
+  const { range } = bob.rows;
+  bob.rows.range = async (from, ...rest) => {
+    const rows = await range.call(bob.rows, from, ...rest);
+    if (from.startsWith('m/')) reads += rows.length;
+    return rows;
+  };
+  bob.idle = () => new Promise((done) => world.set(done, 1));
+  const engine = await bob.start();
+  const find = async (words) => (await world.during(engine.search(words, { limit: 2 }))).map(({ seq }) => seq);
+  await world.run(10000);
+  assert.deepEqual(await find('common'), [1030000, 1029999]);
+  assert.ok(reads < 11000, `${reads} rows were read`);
+  assert.deepEqual(await find('rare'), [7, 5]);
+
+  reads = 0;
+  assert.deepEqual([await find('common 0'), reads], [[1000001], 0]);
+  await world.run(120000); // the older rows leave the index
+  reads = 0;
+  assert.deepEqual(await find('common 0'), [1000001]);
+  assert.ok(reads > 19000, `${reads} rows were read`);
 });
 
 test('searchOlder pages through the history on the server', async () => {

@@ -160,7 +160,7 @@ export class Engine {
 
   /** Loads the persisted state and starts connecting. */
   async start() {
-    const { rows, clock, newId, encryption, threads } = this.#options;
+    const { rows, clock, newId, encryption, threads, idle } = this.#options;
     for (const part of this.#observers) await part.load?.();
     const [device = newId(), attempt, cursor = null, me = newMe(), failedAt = '', skewMs = 0] = await rows.get(
       ['device', 'attempt', 'cursor', 'me', 'failed', 'skew'].map((key) => `k/${key}`),
@@ -184,7 +184,7 @@ export class Engine {
     const token = () => this.#tenant.fetchToken();
     this.#driver = new ConnectionDriver(session, { ...this.#options, token, act: (action) => this.#act(action) });
     this.#updateSession((session, now) => session.connect(now));
-    this.#buildIndex();
+    if (idle) this.#messages.index.start(idle, clock);
   }
 
   /** Runs a method for a Client. @param {string} method @param {any[]} args */
@@ -243,17 +243,6 @@ export class Engine {
       const end = restrictionEnd(this.#cache.get(id));
       if (end <= this.#expiry.now) this.#cache.edit(id).restriction = undefined;
       else this.#expiry.schedule(end);
-    }
-  }
-
-  // Builds the search index in idle time, so that the first search does not have to wait for it.
-  async #buildIndex() {
-    const { idle } = this.#options;
-    try {
-      for (let isComplete = !idle; !isComplete && !this.#isClosed; isComplete = await this.#messages.extendIndex())
-        await idle?.();
-    } catch {
-      return; // the storage was closed
     }
   }
 
@@ -341,6 +330,7 @@ export class Engine {
     this.#driver?.close();
     this.#mutations.close();
     this.#listing.close();
+    this.#messages.index.close();
     this.#expiry.close();
     this.#channels.close();
     this.context.cipher.close?.();

@@ -20,7 +20,7 @@ import {
 } from './chats.js';
 import { withoutCleared } from './cleared.js';
 import { deadlineOf, withoutExpired } from './expiry.js';
-import { Search } from './search.js';
+import { SearchIndex } from './search_index.js';
 
 /**
  * @typedef {import('./internal.js').StoredMessage} StoredMessage
@@ -30,8 +30,6 @@ import { Search } from './search.js';
  */
 
 const SLACK = 1.25; // a chat is trimmed to #keep entries when it grows to SLACK times that number
-const INDEX_BATCH = 5000; // rows indexed per batch while a search is waiting
-const IDLE_INDEX_BATCH = 500; // rows indexed per batch in idle time; this takes a few ms
 
 /** @param {number} n */
 export const padded = (n) => String(n).padStart(16, '0');
@@ -121,6 +119,7 @@ export class Messages {
   onChanged = () => {};
   /** @type {typeof import('./threads/timeline.js').annotate | undefined} */
   annotate;
+  index;
   #rows;
   #cache;
   #me;
@@ -129,11 +128,6 @@ export class Messages {
   /** @type {Map<string, {chat: string, asOf: number}>} The rows that a page has changed, until an event reports them. */
   #unreported = new Map();
   #lastErased = ''; // the last erased user whose name #erase() removed from all chats
-  /**
-   * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
-   * @type {{texts: Search, next: string} | null}
-   */
-  #index = null;
   /** @type {Promise<unknown>} The tail of the queue that serializes read-modify-write operations. */
   #last = Promise.resolve();
 
@@ -150,6 +144,7 @@ export class Messages {
     this.#rows = rows;
     this.#cache = cache;
     this.#me = me;
+    this.index = new SearchIndex(rows, cache, rowOf, this.serialize.bind(this));
   }
 
   /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
@@ -423,11 +418,8 @@ export class Messages {
       this.#schedule(timer.ms);
     }
     await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()], purge });
-    if (!this.#index) return;
-    const { texts, next } = this.#index;
-    if (clear.length > 0)
-      this.#index = null; // Rows are rarely deleted, so discard the whole index. The next search rebuilds it.
-    else for (const [key, value] of put) if (key.startsWith('m/') && (!next || key < next)) putText(texts, value);
+    if (clear.length > 0) this.index.discard();
+    else for (const [key, value] of put) if (key.startsWith('m/')) this.index.put(value);
   }
 
   /**
@@ -438,7 +430,7 @@ export class Messages {
     return this.serialize(async () => {
       const clear = /** @type {[string, string][]} */ (['m', 'q', 'c'].map((table) => [`${table}/`, `${table}0`]));
       await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()] });
-      this.#index = null;
+      this.index.discard();
     });
   }
 
@@ -608,26 +600,7 @@ export class Messages {
 
   /** @param {string} words @param {import('./search.js').Options} [options] */
   async search(words, options) {
-    while (this.#index?.next !== '') await this.extendIndex(INDEX_BATCH);
-    return this.get(this.#index?.texts.find(words, options) ?? []);
-  }
-
-  /**
-   * Adds the next batch of rows to the search index.
-   * @param {number} [batchSize] The batch size in rows.
-   * @returns {Promise<boolean>} True if the index is complete.
-   */
-  extendIndex(batchSize = IDLE_INDEX_BATCH) {
-    return this.serialize(async () => {
-      this.#index ??= { texts: new Search(), next: 'm/' };
-      const index = this.#index;
-      if (!index.next) return true;
-      const rows = await this.#rows.range(index.next, 'm0', batchSize);
-      for (const row of rows) putText(index.texts, row);
-      const last = rows.length < batchSize ? undefined : rows[rows.length - 1];
-      index.next = last ? `${rowOf(last.chat, last.seq)}\0` : '';
-      return !last;
-    });
+    return this.get(await this.index.find(words, options));
   }
 }
 
@@ -644,9 +617,4 @@ async function affectedBy({ chat, kind, thread, refSeq }, changes) {
   const root = thread ? [thread] : [];
   const keyOf = (/** @type {number} */ reply) => quoteOf(chat, refSeq, reply);
   return [refSeq, ...root, ...(await changes.range(keyOf(0), quoteOf(chat, refSeq + 1, 0), keyOf))];
-}
-
-/** @param {Search} texts @param {StoredMessage} message */
-function putText(texts, message) {
-  if (message.kind === 'text') texts.put(message);
 }

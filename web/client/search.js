@@ -79,6 +79,11 @@ export class Search {
     this.#places.set(key, place);
   }
 
+  /** Returns the time of a message that find() has returned. @param {{chat: string, seq: number}} found */
+  timeOf({ chat, seq }) {
+    return this.#places.get(`${chat} ${seq}`)?.ts ?? 0;
+  }
+
   clear() {
     this.#blocks = [];
     this.#places.clear();
