@@ -91,6 +91,12 @@ bench-network: $(B)/parley page
 	scripts/npm-install.sh tests/web
 	PARLEY=$(B)/parley node tests/bench/web_app.mjs
 
+# Compares the web app's start with 45,000 and 450,000 stored messages.
+bench-web-storage: $(B)/parley page
+	scripts/npm-install.sh tests/web
+	PARLEY=$(B)/parley node tests/bench/web_storage.mjs
+.PHONY: bench-web-storage
+
 $(B)/tests/capacity/capacity: $(B)/tests/capacity/capacity.o $(SIM_O) $(B)/libserver.a
 	$(LINK) $(LDLIBS)
 
