@@ -44,6 +44,8 @@ export default {
   triesSoon: 'Die Verbindung wird automatisch wiederhergestellt.',
   triesIn: (seconds) => (seconds > 0 ? `Neuer Versuch in ${seconds} s` : 'Verbinden…'),
   sentLater: 'Nachrichten werden gesendet, sobald du wieder online bist.',
+  storageFailed:
+    'Der Speicher dieses Geräts ist voll oder nicht verfügbar. Nicht gesendete Nachrichten können verloren gehen, und verschlüsselte Chats können pausieren. Gib Speicherplatz frei.',
   noConnection: 'Keine Verbindung.',
   notLoaded: 'Diese Funktion konnte nicht geladen werden. Lade die Seite neu.',
   upgraded: 'Eine neue Version ist verfügbar.',

@@ -43,6 +43,8 @@ export default {
   triesSoon: 'Reconnecting automatically.',
   triesIn: (/** @type {number} */ seconds) => (seconds > 0 ? `Retrying in ${seconds} s` : 'Reconnecting…'),
   sentLater: 'Messages will be sent when you’re back online.',
+  storageFailed:
+    'This device’s storage is full or unavailable. Unsent messages may be lost, and encrypted chats may pause. Free up some space.',
   noConnection: 'No connection.',
   notLoaded: 'Couldn’t load this feature. Reload the page.',
   upgraded: 'A new version is available.',

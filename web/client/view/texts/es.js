@@ -55,6 +55,8 @@ export default {
   triesSoon: 'Se reconectará automáticamente.',
   triesIn: (seconds) => (seconds > 0 ? `Nuevo intento en ${seconds} s` : 'Reconectando…'),
   sentLater: 'Los mensajes se enviarán cuando vuelvas a tener conexión.',
+  storageFailed:
+    'El almacenamiento de este dispositivo está lleno o no está disponible. Los mensajes sin enviar pueden perderse y los chats cifrados pueden pausarse. Libera espacio.',
   noConnection: 'Sin conexión.',
   notLoaded: 'No se pudo cargar esta función. Recarga la página.',
   upgraded: 'Hay una nueva versión disponible.',

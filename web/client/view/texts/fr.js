@@ -51,6 +51,8 @@ export default {
   triesSoon: 'Reconnexion automatique.',
   triesIn: (seconds) => (seconds > 0 ? `Nouvel essai dans ${seconds} s` : 'Reconnexion…'),
   sentLater: 'Les messages seront envoyés au retour de la connexion.',
+  storageFailed:
+    'Le stockage de cet appareil est plein ou indisponible. Les messages non envoyés peuvent être perdus et les discussions chiffrées suspendues. Libérez de l’espace.',
   noConnection: 'Pas de connexion.',
   notLoaded: 'Impossible de charger cette fonctionnalité. Rechargez la page.',
   upgraded: 'Une nouvelle version est disponible.',

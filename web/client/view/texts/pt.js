@@ -42,6 +42,8 @@ export default {
   triesSoon: 'A reconexão é automática.',
   triesIn: (seconds) => (seconds > 0 ? `Nova tentativa em ${seconds} s` : 'Reconectando…'),
   sentLater: 'As mensagens serão enviadas quando a conexão voltar.',
+  storageFailed:
+    'O armazenamento deste dispositivo está cheio ou indisponível. As mensagens não enviadas podem ser perdidas e as conversas criptografadas podem ser pausadas. Libere espaço.',
   noConnection: 'Sem conexão.',
   notLoaded: 'Não foi possível carregar este recurso. Recarregue a página.',
   upgraded: 'Há uma nova versão disponível.',

@@ -38,6 +38,7 @@ export default {
   triesSoon: '将自动重新连接。',
   triesIn: (seconds) => (seconds > 0 ? `${seconds} 秒后重试` : '正在重新连接…'),
   sentLater: '消息将在恢复连接后发送。',
+  storageFailed: '此设备的存储空间已满或不可用。未发送的消息可能会丢失，加密聊天可能会暂停。请释放一些空间。',
   noConnection: '没有连接。',
   notLoaded: '无法加载此功能。请重新加载页面。',
   upgraded: '有新版本可用。',
