@@ -31,6 +31,7 @@ test('a new leader tab receives the messages that the previous leader still emit
         tab: name,
         emit,
         context: { tenant: {} },
+        connection: {},
         snapshot: () => ({ connection: {} }),
         screen() {},
         expectRival() {},
@@ -38,7 +39,7 @@ test('a new leader tab receives the messages that the previous leader still emit
         finish: async () => {},
         close: async () => {},
       };
-      engine.check = async () => void (engine !== engines.at(-1) && broken(new Error('replaced')));
+      engine.check = async () => void (engine !== engines.at(-1) && broken(false));
       engines.push(engine);
       return engine;
     };

@@ -11,6 +11,7 @@ import { chromium } from 'playwright-core';
 import { Client as RawClient } from '../lib/client.mjs';
 import { until } from '../lib/cluster.mjs';
 import { countTransactions, freeze } from '../lib/freeze.mjs';
+import { limitQuota } from '../lib/quota.mjs';
 import { Real } from './lib/real.mjs';
 
 const PLAIN = 'chat.test'; // a host name for plain HTTP, which only the test's browser resolves
@@ -527,6 +528,99 @@ tabTest('the browser example in the README shows, paginates and sends messages',
   await until('the message is shown as deleted', async () => (await lines()).at(-2) === 'cat: deleted');
   assert.deepEqual(problems, []);
   await cat.close();
+});
+
+const isInMemory = (page) => page.evaluate(() => Boolean(client.connection.storageError));
+
+// Opens two tabs, and moves their engine into memory with a message that the storage refuses.
+async function openTabsOnFullDisk({ real, host, context, bob, openTab }) {
+  await context.addInitScript(countTransactions);
+  const quota = await limitQuota(await context.newPage(), `http://${host}:${real.port}`);
+  const [one, two] = [await openTab(), await openTab()];
+  const { chat } = await send(one, 'stored');
+  await quota.fill();
+  await bob.send({ chat, body: 'refused' });
+  for (const page of [one, two]) await until('the tab reports the failure', () => isInMemory(page));
+  await until('the message arrives', async () => (await told(two)).includes('refused'));
+  return { quota, one, two, chat };
+}
+
+both('the leader keeps its tabs through a full disk, and each gets a message once', async (fixture) => {
+  const { quota, one, two, chat } = await openTabsOnFullDisk(fixture);
+  await send(two, 'from memory');
+  await quota.free();
+  await until('the tab is back', async () => !(await isInMemory(two)));
+  await fixture.bob.send({ chat, body: 'stored again' });
+  const all = ['stored', 'refused', 'from memory', 'stored again'];
+  for (const page of [one, two]) {
+    await until('the message arrives', async () => (await told(page)).includes('stored again'));
+    assert.deepEqual([await told(page), page.problems], [all, []]);
+  }
+  assert.equal(two.sockets, 0);
+});
+
+both(
+  'a tab that was frozen in memory leaves the storage to the new leader, and passes on its work',
+  async (fixture) => {
+    const { quota, one, two, chat } = await openTabsOnFullDisk(fixture);
+    const three = await fixture.openTab();
+    await one.evaluate(() => {
+      const { send } = WebSocket.prototype;
+      WebSocket.prototype.send = function (text) {
+        if (!text.includes('only in memory')) send.call(this, text);
+      };
+    });
+    await three.evaluate((chat) => void client.send({ chat, body: 'only in memory' }), chat);
+    await until('the message is queued', () => two.evaluate(() => client.pending.length === 1));
+    await three.close(); // it cannot repeat its call
+    const resume = await freeze(one);
+    await quota.free();
+    await two.bringToFront();
+    await until('the other tab takes over', () => two.sockets > 0);
+    await send(two, 'awake');
+    await resume();
+    await until('the message is sent', () => fixture.bob.told.includes('only in memory'));
+    for (const page of [one, two])
+      await until('the tab is live', () =>
+        page.evaluate(() => client.connection.live && !client.connection.storageError),
+      );
+    assert.deepEqual([...one.problems, ...two.problems], []);
+  },
+);
+
+tabTest('a retry does not recreate a deleted database', async ({ openTab, bob }) => {
+  const page = await openTab();
+  const { chat } = await send(page, 'stored');
+  const names = () => page.evaluate(async () => (await indexedDB.databases()).map(({ name }) => name));
+  await page.evaluate(
+    (name) => {
+      indexedDB.deleteDatabase(name);
+      const { open } = indexedDB;
+      window.retries = 0;
+      indexedDB.open = (...args) => ++window.retries && open.apply(indexedDB, args);
+    },
+    (await names())[0],
+  );
+  await until('the database is deleted', async () => (await names()).length === 0);
+  await bob.send({ chat, body: 'refused' });
+  await until('the second retry has begun', () => page.evaluate(() => window.retries > 1));
+  assert.deepEqual([await names(), await isInMemory(page)], [[], true]);
+});
+
+tabTest('erase() deletes a database that has failed to open', async ({ openTab }) => {
+  const page = await openTab();
+  await send(page, 'stored');
+  const [chats, databases] = await page.evaluate(async () => {
+    await client.close();
+    indexedDB.open = () => {
+      throw new DOMException('an internal error', 'UnknownError');
+    };
+    await client.connect();
+    const { length } = client.chats;
+    await client.erase();
+    return [length, await indexedDB.databases()];
+  });
+  assert.deepEqual([chats, databases], [0, []]);
 });
 
 tabTest('a storage that fails to open is reported, and the client works in memory', async ({ openTab }) => {

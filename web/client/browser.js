@@ -2,7 +2,7 @@
 import { BaseClient } from './client.js';
 import { report } from './errors.js';
 import { newId } from './id.js';
-import { IndexedRows } from './storage/indexeddb.js';
+import { eraseUnopened, IndexedRows } from './storage/indexeddb.js';
 import { MemoryRows } from './storage/memory.js';
 import { OwnRows } from './storage/own.js';
 import { sendLegacyOutbox } from './storage/tab.js';
@@ -29,7 +29,7 @@ const browser = {
     } catch (error) {
       if (storage) report(error);
       // A private window may block storage. The client then works in memory until the page is closed.
-      return new MemoryRows();
+      return storage ? new MemoryRows() : Object.assign(new MemoryRows(), { erase: () => eraseUnopened(name) });
     }
   },
   sendLegacyOutbox,

@@ -15,7 +15,7 @@ import { Listeners } from './listeners.js';
 import { RequestMethods } from './request_methods.js';
 import { SeenConversions } from './seen_conversions.js';
 import { emitState, emptyState } from './state.js';
-import { MemoryRows } from './storage/memory.js';
+import { RESTART, StorageKeeper } from './storage/keeper.js';
 import { writeStream } from './streams/writer.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
 import { checkAborted, unlessAborted } from './transfer.js';
@@ -113,11 +113,13 @@ export class BaseClient extends RequestMethods {
   #lastEmitted = new Map();
   /** @type {import('./internal.js').Screen} */
   #screen = { activity: isPage() ? activityOfPage() : 'inactive', open: [], watch: [] };
-  /**
-   * Rows recovered from a storage that has failed. If set, the client continues in memory, starting with these rows.
-   * @type {import('./internal.js').Put[] | null}
-   */
-  #rescued = null;
+  #storage = new StorageKeeper({
+    open: () => this.#platform.rows(this.#storageName, this.#options),
+    readFiles: async (rows, items) => this.#platform.readFiles?.(rows, items) ?? [],
+    warn: (error) => this.#listeners.warn(error),
+  });
+  /** @type {Set<string> | undefined} Set after a failure of the storage: the chats that have had messages since. */
+  #unstoredChats;
 
   /** @param {Options} options @param {Platform} platform */
   constructor(options, platform) {
@@ -285,14 +287,8 @@ export class BaseClient extends RequestMethods {
   /** @type {import('./tabs.js').Owner['start']} */
   async #start(emit, broken) {
     const { url, user, token, name, keep, region } = this.#options;
-    /** @type {import('./internal.js').Rows} */
-    let rows;
-    if (this.#rescued) {
-      rows = new MemoryRows();
-      await rows.write({ put: this.#rescued });
-    } else {
-      rows = await this.#platform.rows(this.#storageName, this.#options);
-    }
+    const storage = this.#storage;
+    const rows = await storage.open();
     const { createEngine = (options) => new Engine(options) } = this.#platform;
     const engine = createEngine({
       url,
@@ -301,20 +297,23 @@ export class BaseClient extends RequestMethods {
       name,
       rows,
       emit,
-      keep: keep ?? (rows.constructor === MemoryRows ? KEEP_IN_MEMORY : KEEP),
+      keep: keep ?? (storage.isInMemory ? KEEP_IN_MEMORY : KEEP),
       open: region === undefined ? this.#platform.open : withEdges(this.#platform.open, region),
       clock: CLOCK,
       random: Math.random,
       newId: this.#platform.newId,
       randomBytes: this.#platform.randomBytes,
       idle: this.#platform.idle,
-      broken: async (error) => {
+      broken: (error) => {
         if ('isFinal' in error) return this.#fail({ name: error.name, message: error.message, code: 0 });
-        if (error.name !== 'replaced') {
-          this.#rescued = await engine.rescue();
-          this.#listeners.warn(error);
-        }
-        broken(error);
+        const keepsStorage = error.name !== 'replaced';
+        if (keepsStorage && error !== RESTART) storage.failed(error);
+        broken(keepsStorage);
+      },
+      storageError: storage.error && { name: 'storage', message: storage.error.message || storage.error.name, code: 0 },
+      inherit: (work) => {
+        storage.unmerged.push(...work);
+        setTimeout(() => engine.context.failed(RESTART)); // after the response
       },
       isProgram: !isPage(),
       tenantOption: this.#options.tenant,
@@ -323,9 +322,12 @@ export class BaseClient extends RequestMethods {
       threads: /** @type {any} */ (this.#options.threads),
       copyFile: (from, file, where) => this.#attachments.copy(from, file, where),
     });
+    rows.onError = engine.context.failed;
+    const wasStored = !storage.error;
     try {
       await engine.start();
     } catch (error) {
+      if (wasStored && storage.error) return engine.close(true).then(() => this.#start(emit, broken));
       await rows.close().catch(() => {}); // release the storage for the next attempt
       throw error;
     }
@@ -409,6 +411,29 @@ export class BaseClient extends RequestMethods {
     this.#onEvent('threads', threads);
     this.#onEvent('connection', connection);
     for (const { id } of cleared) this.#emit('gap', { chat: id });
+    this.#handOverWork();
+  }
+
+  /** Passes the work that this tab could not store to the tab that has replaced it as the leader. */
+  #handOverWork() {
+    const { isOpen, unmerged } = this.#storage;
+    if (isOpen || unmerged.length === 0) return;
+    const work = unmerged.splice(0);
+    this.#call('inherit', work).catch(() => unmerged.push(...work)); // release 1.4.0 lacks the method
+  }
+
+  /**
+   * An engine that returns to the storage receives messages again, without events. It can also decrypt again. Once it has
+   * caught up, the application must therefore reload those chats.
+   * @param {import('./index.js').Connection} connection
+   */
+  #followStorage({ storageError, live }) {
+    if (storageError) this.#unstoredChats ??= new Set();
+    const unstored = this.#unstoredChats;
+    if (!unstored || storageError || !live) return;
+    this.#unstoredChats = undefined;
+    for (const { id, encrypted } of this.#chats.values())
+      if (encrypted || unstored.has(id)) this.#emit('gap', { chat: id });
   }
 
   /** @type {import('./internal.js').Emit} */
@@ -417,7 +442,10 @@ export class BaseClient extends RequestMethods {
     if (event === 'tenant' || event === 'erased') {
       this.storageTenant = value?.tenant;
       this.tenantRefusal = value?.refusal;
-      if (event === 'erased') this.#stop(true);
+      if (event === 'erased') {
+        this.#storage.unmerged = [];
+        this.#stop(true);
+      }
       return;
     }
     if (event === 'skew') {
@@ -454,9 +482,11 @@ export class BaseClient extends RequestMethods {
     if (event === 'message') {
       if (value.seq <= (this.#lastEmitted.get(value.chat) ?? 0)) return;
       this.#lastEmitted.set(value.chat, value.seq);
+      this.#unstoredChats?.add(value.chat);
     }
     const listening = this.#emit(event, event === 'reset' ? undefined : detail);
     for (const { id } of cleared) this.#emit('gap', { chat: id });
+    if (event === 'connection') this.#followStorage(value);
     return listening;
   }
 

@@ -267,19 +267,9 @@ export class Engine {
     };
   }
 
-  /**
-   * Returns the rows that a new engine needs to continue as this device after the storage has failed.
-   * @returns {Promise<import('./internal.js').Put[]>}
-   */
-  async rescue() {
-    const keys = ['k/device', 'k/attempt'];
-    const values = await this.#options.rows.get(keys).catch(() => []);
-    return [
-      ...((await this.context.uploads?.rescue()) ?? []),
-      ...keys.map((key, i) => /** @type {import('./internal.js').Put} */ ([key, values[i]])),
-      ...this.#mutations.rows,
-      ...this.#observers.flatMap((part) => part.rows ?? []),
-    ];
+  /** Takes over the work that a former leader tab could not store. @param {import('./storage/work.js').Changes[]} work */
+  inherit(work) {
+    this.#options.inherit?.(work);
   }
 
   /** Prepares for close(): waits until the running listener has finished and pending mutations have a response. */
@@ -323,8 +313,11 @@ export class Engine {
     await this.#within(Math.max(0, end - this.#options.clock.now()), this.#mutations.settled());
   }
 
-  /** Stops the engine, so that another one can take over. Unsent mutations stay in storage. */
-  async close() {
+  /**
+   * Stops the engine, so that another one can take over. Unsent mutations stay in storage.
+   * @param {boolean} [keepsStorage] True if the same Client starts the next engine.
+   */
+  async close(keepsStorage = false) {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#driver?.close();
@@ -338,7 +331,7 @@ export class Engine {
     this.#delivery.close();
     for (const part of this.#observers) part.close?.();
     this.#calls.close();
-    await this.#options.rows.close();
+    if (!keepsStorage) await this.#options.rows.close();
   }
 
   // ---- the session ----
@@ -405,6 +398,8 @@ export class Engine {
         this.#rivals--;
         return this.#updateSession((session, now) => session.connect(now));
       }
+      // Without a working storage, check() cannot detect the other tab.
+      if (this.#options.storageError && !this.#options.isProgram) return this.#break(new ParleyError(error));
     }
     if (state !== 'online') this.#hints.lost();
     if (state !== 'online') this.#channels.lost();
@@ -412,11 +407,13 @@ export class Engine {
     if (state === 'offline')
       this.#failures = !error || TRANSPORT_ERRORS.has(error.name) ? this.#failures + 1 : ALL_TRANSPORTS_TRIED;
     if (state === 'closed' || this.#failures >= ALL_TRANSPORTS_TRIED) this.#cancelWait();
+    const { storageError } = this.#options;
     this.#connection = {
       state,
       live: false,
       ...(state === 'online' && { device: this.#device }),
       ...(error && { error }),
+      ...(storageError && { storageError }),
       ...(state === 'offline' && { retryAtMs: this.#options.clock.wall() + waitMs }),
     };
     // `online` is reported later, together with the data from the `welcome` frame.
@@ -465,7 +462,7 @@ export class Engine {
   }
 
   /**
-   * Writes to storage. A failure stops this engine, and client.js continues with a new one in memory.
+   * Writes to storage. A failure stops this engine, and the next one runs in memory (storage/keeper.js).
    * @param {import('./internal.js').Batch} batch
    */
   async #persist(batch) {
@@ -477,7 +474,7 @@ export class Engine {
   }
   /** @param {unknown} error */
   #break(error) {
-    if (this.#isClosed || this.#isBroken) return;
+    if (this.#isClosed || this.#isErased || this.#isBroken) return;
     this.#isBroken = true;
     this.#options.broken(error instanceof Error ? error : new Error(String(error)));
   }

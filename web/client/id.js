@@ -32,3 +32,6 @@ export function newMessageId(wallMs, randomBytes = defaultBytes) {
   const time = Array.from({ length: 10 }, (_, i) => wallMs / 32 ** (9 - i));
   return [...time, ...randomBytes(16)].map((digit) => BASE32[digit & 31]).join('');
 }
+
+/** Identifies the place of a draft that only this device has. @param {{chat?: string, to?: string, thread?: number}} place */
+export const draftKeyOf = ({ chat, to, thread = 0 }) => (chat ? `chat/${thread}/${chat}` : `to/${to}`);

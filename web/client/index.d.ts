@@ -123,6 +123,8 @@ export interface Connection {
   retryAtMs?: number;
   /** Why the connection is offline or closed, if the server or your token callback gave a reason. */
   error?: ErrorData;
+  /** Set while the local storage fails, as on a full disk. The client then works in memory, and retries the storage. */
+  storageError?: ErrorData;
   /** While closed: true if `erase()`, in any tab, has deleted the stored data. */
   erased?: boolean;
 }

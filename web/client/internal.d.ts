@@ -95,6 +95,8 @@ export interface Batch {
   put?: Put[];
   /** The values that this or an earlier batch replaced must also leave the disk soon. */
   purge?: boolean;
+  /** A refusal of this write is no failure of the storage. */
+  isOptional?: boolean;
 }
 /** An ordered key-value store. Values are never modified in place. */
 export interface Rows {
@@ -105,6 +107,8 @@ export interface Rows {
   range(from: string, to: string, limit?: number): Promise<Json[]>;
   /** Applies `clear`, then `put`, atomically and after all earlier writes. Resolves when the write is durable. */
   write(batch: Batch): Promise<void>;
+  /** Accepts writes again after a failure. Rejects with `replaced` if another tab has taken over. */
+  reopen?(): Promise<void>;
   close(): Promise<void>;
   erase(): Promise<void>;
 }
@@ -308,7 +312,7 @@ export interface Call extends Promised {
 /** The callbacks that client.js gives to tabs.js. */
 export interface EngineOwner {
   /** Creates an engine, which calls `broken` when it must be replaced. */
-  start: (emit: Emit, broken: OnError) => Promise<Engine>;
+  start: (emit: Emit, broken: (keepsStorage: boolean) => void) => Promise<Engine>;
   /** Receives a full snapshot. */
   begin: (snapshot: Snapshot) => void;
   /** Receives each event. */
@@ -317,6 +321,12 @@ export interface EngineOwner {
   refuse: (error: ErrorData) => void;
   /** Absent if the engine's name already has the tenant. */
   token?: GetToken;
+}
+/** The callbacks that client.js gives to storage/keeper.js. */
+export interface StorageOwner {
+  open: () => Promise<Rows>;
+  readFiles: NonNullable<Platform['readFiles']>;
+  warn: OnError;
 }
 /** The functions that differ between browsers and Node. */
 export interface Platform {
@@ -338,6 +348,8 @@ export interface Platform {
   /** Where the offline client keeps the bytes of files, instead of in rows. */
   disk?: Disk;
   rows: (name: string, options: Options) => Promise<Rows>;
+  /** Returns the rows of the files that these items still have to upload. */
+  readFiles?: (rows: Rows, items: OutboxItem[]) => Promise<Put[]>;
   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
 }
 
@@ -423,8 +435,6 @@ export interface OptionalParts {
 export interface Observer {
   /** Runs before the engine loads its own rows. */
   load?(): Promise<void>;
-  /** What a new engine needs after the storage has failed. */
-  readonly rows?: Put[];
   /** Runs before the `connection` event. */
   connected?(connection: Connection): void;
   /** Runs after the application has seen a change of the connection, of the outbox or of these chats. */
@@ -524,6 +534,9 @@ export interface EngineOptions {
   emit: Emit;
   /** Called when the storage fails. */
   broken: OnError;
+  /** Set if `rows` only stand in for a storage that has failed. */
+  storageError?: ErrorData;
+  inherit?: (work: import('./storage/work.js').Changes[]) => void;
   /** Resolves when the page is idle. */
   idle?: () => Promise<void>;
   /** True outside browsers, where no user sees the connection state. */

@@ -117,10 +117,6 @@ export class Mutations {
       return { ...item, ...(delay && { delay }) };
     });
   }
-  /** The rows of all items that the server has not confirmed. */
-  get rows() {
-    return this.items.filter((item) => !item.sent).map((item) => rowOf(item, item));
-  }
 
   /** Returns the seq up to which a chat is cleared, with the queued requests. @param {string} chat */
   clearedSeq(chat) {
@@ -698,9 +694,15 @@ export class Mutations {
   /** @param {OutboxItem} item @param {(result: Promised) => void} how */
   #settle(item, how) {
     this.#context.conversions.ended(item);
+    const result = this.#takeResult(item);
+    if (result) how(result);
+  }
+
+  /** @param {OutboxItem} item */
+  #takeResult(item) {
     const result = this.#results.get(identityOf(item));
     this.#results.delete(identityOf(item));
-    if (result) how(result);
+    return result;
   }
 
   /** @param {OutboxItem} item */
@@ -749,10 +751,11 @@ export class Mutations {
       return !this.#isClosed && this.cancel(id);
     }
     this.outbox.remove(item);
+    // If the write fails, close() must not reject this promise, because the Client would then repeat the request.
+    const result = this.#takeResult(item);
     await this.#context.persist({ put: this.#endRows(item) });
-    this.#settle(item, ({ fail }) =>
-      fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })),
-    );
+    this.#context.conversions.ended(item);
+    result?.fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' }));
     this.#touch(item);
     this.notify();
     this.send();

@@ -27,6 +27,9 @@ const FORWARDED = new Set(['message', 'changed']);
 const tenantIn = ({ tenant, connection: { server } }) =>
   tenant ?? { tenant: server?.tenant ?? (server?.features?.includes('push_secret') ? 'default' : undefined) };
 
+/** Returns true if a call on an engine that has been replaced must be repeated. @param {any} [error] Its error. */
+const mustRepeat = (error) => Boolean(error) && error.name !== 'cancelled';
+
 /** Runs an engine that is not shared, as in Node. */
 export class LocalEngine {
   #owner;
@@ -34,6 +37,8 @@ export class LocalEngine {
   #engine = null;
   #isClosed = false;
   #waiting = 0; // calls waiting for an engine
+  /** @type {Promise<void> | undefined} */
+  #restarting;
   /** @type {Resolve} */
   #begun = () => {};
   /**
@@ -49,7 +54,7 @@ export class LocalEngine {
   }
   async start() {
     try {
-      await this.#start();
+      if (!this.#isClosed) await this.#start();
     } catch (error) {
       this.#isClosed = true;
       throw error;
@@ -59,17 +64,24 @@ export class LocalEngine {
   }
   async #start() {
     const { start, take, begin } = this.#owner;
-    if (this.#isClosed) return;
-    const engine = await start(take, () => (this.#ready = this.#restart()));
+    /** @type {boolean | undefined} Set if the engine breaks. */
+    let keepsStorage;
+    const engine = await start(take, (keeps) => {
+      keepsStorage = keeps;
+      this.#replace(keeps);
+    });
     if (this.#isClosed) return engine.close();
     this.#engine = engine;
     begin(engine.snapshot());
+    if (keepsStorage !== undefined) this.#replace(keepsStorage);
   }
-  async #restart() {
+  /** @param {boolean} keepsStorage */
+  #replace(keepsStorage) {
     const engine = this.#engine;
+    if (!engine) return;
     this.#engine = null;
-    await engine?.close().catch(() => {});
-    await this.#start();
+    const closed = engine.close(keepsStorage).catch(() => {});
+    this.#ready = this.#restarting = closed.then(() => this.#start());
   }
   /**
    * Calls an engine method. If the engine is replaced during the call, the call is repeated on the new one.
@@ -82,7 +94,7 @@ export class LocalEngine {
     try {
       if (engine) return await engine.call(method, args);
     } catch (error) {
-      if (engine === this.#engine || this.#isClosed) throw error;
+      if (engine === this.#engine || this.#isClosed || !mustRepeat(error)) throw error;
     }
     this.#waiting++;
     await this.#ready;
@@ -95,9 +107,10 @@ export class LocalEngine {
    * @param {boolean} isErased
    */
   async stop(isErased) {
-    if (this.#waiting > 0) await this.#ready;
+    if (this.#waiting > 0 || (this.#restarting && !this.#engine)) await this.#ready.catch(() => {});
     this.#isClosed = true;
     if (!isErased) await this.#engine?.finish();
+    if (this.#restarting && !this.#engine) await this.#restarting.catch(() => {}); // it releases the storage
     await this.#engine?.close();
     this.#engine = null;
   }
@@ -119,6 +132,9 @@ export class SharedEngine {
   #isStealing = false;
   #isTakingOver = false; // from the decision to steal the lock until this tab's engine runs
   #release = () => {};
+  #term = 0; // counts how often this tab has stepped down
+  /** @type {Promise<void> | undefined} */
+  #restarting;
   #leave = () => {};
   /** @type {Resolve} */
   #begun = () => {};
@@ -208,7 +224,7 @@ export class SharedEngine {
     this.#lockRequest.abort();
     const engine = this.#engine;
     this.#engine = null;
-    await engine?.close();
+    await (engine?.close() ?? this.#restarting);
     for (let ms = 0; isErased && this.#others.size > 0 && ms < LEADER_TIMEOUT_MS; ms += PAUSE_MS) await sleep();
     this.#release();
     if (!engine) this.#channel.postMessage({ bye: this.#tab });
@@ -244,15 +260,26 @@ export class SharedEngine {
   async #lead(isStolen) {
     if (this.#isClosed) return;
     const held = new Promise((/** @type {Resolve} */ done) => (this.#release = done));
+    await this.#run(isStolen);
+    return held;
+  }
+
+  /** @param {boolean} isStolen */
+  async #run(isStolen, term = this.#term) {
     const { start, begin, take } = this.#owner;
+    /** @type {boolean | undefined} Set if the engine breaks. */
+    let keepsStorage;
     const engine = await start(
       (event, detail) => {
         if (!this.#isClosed) this.#channel.postMessage({ event, detail });
         return take(event, detail);
       },
-      () => this.#stepDown(),
+      (keeps) => {
+        keepsStorage = keeps;
+        this.#replace(keeps);
+      },
     );
-    if (this.#isClosed) return engine.close();
+    if (this.#isClosed || term !== this.#term) return engine.close();
     if (isStolen) engine.expectRival();
     this.#engine = engine;
     this.#isTakingOver = false;
@@ -261,14 +288,28 @@ export class SharedEngine {
     this.#begun();
     this.#channel.postMessage({ leader: this.#tab });
     for (const n of this.#calls.keys()) this.#send(n);
-    return held;
+    if (keepsStorage !== undefined) this.#replace(keepsStorage);
+  }
+
+  /** @param {boolean} keepsStorage If so, this tab also keeps the lock, because only its memory may have unsent work. */
+  #replace(keepsStorage) {
+    const [engine, term] = [this.#engine, this.#term];
+    if (!engine) return;
+    if (!keepsStorage) return void this.#stepDown();
+    this.#engine = null;
+    this.#leaderSeenAt = performance.now();
+    this.#restarting = engine
+      .close(true)
+      .then(() => this.#run(false, term))
+      .catch(() => void this.#stepDown());
   }
 
   async #stepDown() {
+    this.#term++;
     const engine = this.#engine;
     if (engine) this.#isAdmitted = !engine.context.tenant.refusal;
     this.#engine = null;
-    await engine?.close().catch(() => {});
+    await (engine?.close().catch(() => {}) ?? this.#restarting);
     this.#release();
     this.#leaderSeenAt = performance.now();
     this.#greet();
@@ -324,7 +365,7 @@ export class SharedEngine {
     if (!this.#engine) return this.#channel.postMessage({ call: n, tab: this.#tab, method, args });
     const engine = this.#engine;
     const result = await invoke(engine, method, args);
-    if (engine === this.#engine || !result.error) this.#settle(n, result);
+    if (engine === this.#engine || !mustRepeat(result.error)) this.#settle(n, result);
   }
 
   /** @param {number} n @param {{value?: any, error?: import('./index.js').ErrorData}} result */
@@ -367,6 +408,7 @@ export class SharedEngine {
    * @param {any} message
    */
   async #serve(engine, { leader, hello, bye, tick, call, tab, method, args }) {
+    if (leader && engine.connection.storageError) return this.#stepDown(); // it cannot check the fencing token
     if (leader) {
       engine.expectRival();
       return engine.check();
@@ -381,8 +423,10 @@ export class SharedEngine {
       return this.#monitor(hello);
     }
     if (!call) return;
+    const term = this.#term;
     const result = await invoke(engine, method, args);
-    if (this.#engine === engine) this.#channel.postMessage({ to: tab, n: call, result });
+    const isFinal = this.#engine === engine || (term === this.#term && !this.#isClosed && !mustRepeat(result.error));
+    if (isFinal) this.#channel.postMessage({ to: tab, n: call, result });
   }
 
   /**

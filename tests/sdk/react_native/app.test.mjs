@@ -1,8 +1,9 @@
 // The example of docs/clients/react-native.md, bundled with Metro, against a real server.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -14,6 +15,7 @@ import { sqliteStorage } from '../../../web/client/react-native/sqlite.js';
 import { Real } from '../../client/lib/real.mjs';
 import { apnsSettings } from '../../lib/apns.mjs';
 import { tempDir, until } from '../../lib/cluster.mjs';
+import { mountTmpfs, noMounts } from '../../lib/mounts.mjs';
 import { bundle } from './bundle.mjs';
 import { bytesOf, expoSqlite, Phone } from './phone.mjs';
 
@@ -33,7 +35,7 @@ after(async () => {
 });
 
 async function launch(t, user, options) {
-  const phone = new Phone(code, folder, options);
+  const phone = new Phone(code, options?.folder ?? folder, options);
   t.after(() => phone.kill());
   const client = await phone.app.logIn(real.wsUrl, user, () => real.token(user));
   const screen = phone.app.render(client);
@@ -407,6 +409,30 @@ test('a fenced client that is online sends no message, and connect() takes the d
   await old.client.send({ to: 'bob', body: 'back' });
   await until('the other one has closed', () => newer.client.connection.state === 'closed');
   assert.equal(newer.client.connection.error.name, 'storage');
+});
+
+test('a full disk loses no message, and does not prevent a logout', { skip: noMounts }, async (t) => {
+  const small = tempDir('small');
+  mountTmpfs(small, 4);
+  t.after(() => execFileSync('umount', ['-l', small]));
+  const filler = join(small, 'filler');
+  async function fillUntilRefused({ client }, body) {
+    assert.throws(() => writeFileSync(filler, Buffer.alloc(5 << 20)), { code: 'ENOSPC' });
+    client.send({ to: 'bob', body });
+    await until('the client works in memory', () => client.connection.storageError);
+  }
+  const first = await launch(t, 'ula', { isOnline: false, folder: small });
+  await fillUntilRefused(first, 'refused');
+  rmSync(filler);
+  await until('the client uses its storage', () => !first.client.connection.storageError);
+  first.phone.kill();
+
+  const second = await launch(t, 'ula', { folder: small });
+  await until('the message arrives', () => bob.directWith('ula')?.last?.body === 'refused');
+  await fillUntilRefused(second, 'from memory');
+  await until('the message arrives', () => bob.directWith('ula').last.body === 'from memory');
+  assert.equal(await second.client.logout(), 'done');
+  for (const name of readdirSync(small)) assert.ok(!readFileSync(join(small, name)).includes('refused'), name);
 });
 
 test('the rows of a failed write are not part of the next one', async () => {

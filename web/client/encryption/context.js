@@ -14,6 +14,7 @@ export function cipherContext(context, login, options) {
     options,
     login,
     store: rows.database && `${rows.database} keys `,
+    isPaused: Boolean(rows.database && context.storageError),
     conversions,
     isConverting: (chat) => conversions().some(({ fields }) => fields.chat === chat),
     stall: (n) => mutations.stall?.(n), // an engine of release 1.2.0 or earlier lacks it

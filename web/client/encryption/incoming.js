@@ -108,6 +108,7 @@ export class Incoming {
    */
   async #open(messages) {
     const keyring = this.#keyring;
+    if (this.#context.isPaused) return messages.map(() => ({ reason: 'waiting' }));
     this.#loading ??= succeedsWithin(this.#context.clock, LOAD_WAIT_MS, keyring.loaded());
     await this.#loading;
     const results = await keyring.decrypt(messages);

@@ -63,6 +63,8 @@ export interface CipherContext
   login: string;
   /** The prefix of the library's IndexedDB names. Without it, the keys stay in memory. */
   store?: string;
+  /** The storage of the keys has failed. The device must not start, because it could not record what it uses. */
+  isPaused?: boolean;
   /** The outbox's requests to encrypt or to create an encrypted chat. Absent before release 1.2. */
   conversions?(): OutboxItem[];
   /** True if the outbox has a request to encrypt this chat. */

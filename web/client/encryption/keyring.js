@@ -1,7 +1,7 @@
 // Supervises the device for the engine: starts it, calls it one method at a time, keeps it in step with the server, and
 // retries after failures.
 import { backoff } from '../backoff.js';
-import { ParleyError } from '../errors.js';
+import { isFull, ParleyError } from '../errors.js';
 import { recoveryKeySource } from './deadline.js';
 import { recoveryKeyOf } from './random.js';
 import { startThread } from './thread.js';
@@ -53,7 +53,7 @@ export class Keyring {
   }
 
   start() {
-    if (this.#isStarted) return;
+    if (this.#isStarted || this.#context.isPaused) return;
     this.#isStarted = true;
     this.update();
   }
@@ -116,7 +116,9 @@ export class Keyring {
   }
 
   /** @param {ParleyError} error */
-  #retry({ name, message, code = 0 }) {
+  #retry(error) {
+    const { name, message, code = 0 } = error;
+    this.#reportIfFull(error);
     if (this.#isClosed) return;
     if (name === 'crashed') this.#stop();
     if (name !== 'stale_device') this.#setStatus({ ...this.status, error: { name, message, code } });
@@ -124,6 +126,11 @@ export class Keyring {
     this.#needsCheck = true;
     this.#timer = this.#context.clock.set(() => this.check(), backoff(this.#failures, RETRY_BASE_MS, RETRY_CAP_MS));
     this.#timer?.unref?.();
+  }
+
+  /** The library's databases share the quota of the engine's. @param {unknown} error */
+  #reportIfFull(error) {
+    if (isFull(error)) this.#context.failed(error);
   }
 
   /** @template T @param {() => Promise<T>} work */
@@ -150,6 +157,7 @@ export class Keyring {
         return await work((await this.#open()).device);
       } catch (error) {
         const { name } = /** @type {Error} */ (error);
+        this.#reportIfFull(error);
         if (name === 'crashed') this.#stop();
         if (/^(stale_device|crashed|offline)$/.test(name)) this.check();
         throw error;

@@ -15,7 +15,7 @@ import {
 } from '../arguments.js';
 import { BaseClient } from '../client.js';
 import { noOption } from '../encrypted.js';
-import { toChunks } from './copies.js';
+import { readCopies, toChunks } from './copies.js';
 import { createEngine } from './engine.js';
 import { LocalDrafts } from './local_drafts.js';
 import { Logouts } from './logout.js';
@@ -87,6 +87,7 @@ export class OfflineClient extends BaseClient {
     const { adaptEngine = (given) => given } = platform;
     super(options, {
       ...platform,
+      readFiles: readCopies,
       createEngine: (given) => createEngine({ ...adaptEngine(given), ...added, pendingInList }),
     });
     this.#encryption = /** @type {import('../encryption/internal.js').Provider | undefined} */ (options.encryption);

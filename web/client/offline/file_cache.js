@@ -266,6 +266,7 @@ export class FileCache {
 
   /** A full storage costs the file, and does not stop the engine. @param {CachedFile} file @param {import('../internal.js').Put[]} put */
   #write(file, put) {
-    if (!this.#isClosed && this.has(file)) return this.#context.rows.write({ put }).catch(() => this.#release(file));
+    if (this.#isClosed || !this.has(file)) return;
+    return this.#context.rows.write({ put, isOptional: true }).catch(() => this.#release(file));
   }
 }

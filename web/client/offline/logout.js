@@ -3,6 +3,7 @@ import { httpUrlOf } from '../address.js';
 import { backoff } from '../backoff.js';
 import { CLOCK } from '../client.js';
 import { ConnectionDriver } from '../connection.js';
+import { isFull } from '../errors.js';
 import { Session } from '../session.js';
 import { mismatch, tenantOf } from '../tenant.js';
 import { ALL_TRANSPORTS_TRIED } from '../transport/fallback.js';
@@ -93,6 +94,12 @@ async function unregister(login, open) {
   return hasTime && (await removeByToken(login, open)) === 'done' ? 'done' : 'pending';
 }
 
+/** @param {unknown} error @returns {Login[]} */
+function ignoreFull(error) {
+  if (!isFull(error)) throw error;
+  return [];
+}
+
 /** Returns false for a login that has never registered. @param {Login} login */
 const mayBeRegistered = ({ secret, covered }) => Boolean(secret) || !covered;
 
@@ -114,13 +121,24 @@ export class Logouts {
     this.#open = open;
   }
 
-  /** Replaces the user's data with the login, in one write. No engine may run. @param {Login} login */
-  begin(login) {
+  /**
+   * Replaces the user's data with the login, in one write. No engine may run. A full storage is erased first.
+   * @param {Login} login @param {Pick<Rows, 'erase'>} closed The last engine's rows.
+   */
+  async begin(login, closed) {
     this.#unfinished.set(login.device, login);
-    return this.#withRows(async (rows) => {
-      const put = [...(await loginsIn(rows)), login].map((one) => rowOf(one, one));
-      await rows.write({ clear: [['', '~']], put, purge: true });
-    });
+    const replace = () =>
+      this.#withRows(async (rows) => {
+        const put = [...(await loginsIn(rows)), ...this.#unfinished.values()].map((one) => rowOf(one, one));
+        await rows.write({ clear: [['', '~']], put, purge: true });
+      });
+    try {
+      await replace();
+    } catch (error) {
+      if (!isFull(error)) throw error;
+      await closed.erase();
+      await replace().catch(ignoreFull); // the logout then continues only in this process
+    }
   }
 
   /**
@@ -130,7 +148,7 @@ export class Logouts {
    *   ones of the user on the same server.
    */
   async finish(rows, current) {
-    for (const login of await this.#update([], rows)) this.#unfinished.set(login.device, login);
+    for (const login of await this.#update([], rows).catch(ignoreFull)) this.#unfinished.set(login.device, login);
     /** @type {Put[]} */
     const put = [];
     const attempts = [...this.#unfinished.values()].map(async (login) => {

@@ -39,9 +39,9 @@ export class Methods {
   logout() {
     const { url, user, logouts, emit } = this.#options;
     return this.#engine.erase(async ({ login }) => {
-      const { registration, tenant } = this.#context;
+      const { registration, tenant, rows } = this.#context;
       this.#options.disk?.erase();
-      await logouts.begin({ url, user, storageTenant: tenant.name, ...login, ...registration.removal });
+      await logouts.begin({ url, user, storageTenant: tenant.name, ...login, ...registration.removal }, rows);
       emitState(emit, emptyState());
     });
   }

@@ -41,10 +41,6 @@ export class PushActions {
     this.#lastAction = this.#actions.at(-1)?.n ?? 0;
   }
 
-  get rows() {
-    return this.#actions.map((action) => rowOf(action, action));
-  }
-
   /** The replies that are not in the outbox yet. */
   get pending() {
     const replies = this.#actions.filter((action) => action.type === 'send' && !this.#hasMoved(action));

@@ -5,17 +5,7 @@ import { checkFileSize } from '../encryption/file_rules.js';
 import { isOffline, ParleyError } from '../errors.js';
 import { rowOf } from '../mutations.js';
 import { DENIED, isTemporary, PART_STORED, sendRest, sleep, STORED, StoredOffset, TusFallback } from '../transfer.js';
-import {
-  checkedSize,
-  copiesOf,
-  extractCopies,
-  filesOf,
-  fromChunks,
-  keysOf,
-  readChunks,
-  readCopies,
-  toChunks,
-} from './copies.js';
+import { checkedSize, copiesOf, extractCopies, filesOf, fromChunks, keysOf, readChunks, toChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').LocalFile} LocalFile
@@ -93,11 +83,6 @@ export class Uploads {
         .flatMap((copy) => keysOf(copy))
         .map((key) => /** @type {[string, undefined]} */ ([key, undefined]));
     });
-  }
-
-  /** Returns the rows of all files, as far as a failed storage still has them. */
-  rescue() {
-    return readCopies(this.#context.rows, this.#context.mutations.items).catch(() => []);
   }
 
   /** Returns true if all files are uploaded. Otherwise makes an attempt when possible. @param {OutboxItem} item */

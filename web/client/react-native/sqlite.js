@@ -105,6 +105,11 @@ class SqliteFile {
     queueMicrotask(this.#onRebuilt);
   }
 
+  /** Deletes the file. A deletion of its rows would need room for a journal. */
+  erase() {
+    return this.#folder.delete(this.#name);
+  }
+
   #deleteCopy() {
     return this.#folder.delete(this.#copy).catch(() => {}); // there is usually none
   }
@@ -119,5 +124,5 @@ export function sqliteStorage(sqlite, name, { directory, onRebuilt } = {}) {
     throw new TypeError(`sqliteStorage: directory must be a path or a file URL, got ${directory}`);
   const warn = () => console.warn(`parley: ${name} was damaged and has been rebuilt; unsent changes may be lost`);
   const file = new SqliteFile(folderOf(sqlite, directory), name, onRebuilt ?? warn);
-  return () => file.open();
+  return Object.assign(() => file.open(), { erase: () => file.erase() });
 }

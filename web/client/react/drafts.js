@@ -6,6 +6,7 @@
 // stores each change of a local draft, because a phone can stop an app before any timer fires. It deletes that copy
 // once its outbox has the draft: a later start would save the copy again, over a newer draft from another device.
 import { isConversion } from '../conversions.js';
+import { draftKeyOf as keyOf } from '../id.js';
 
 /**
  * @typedef {import('../index.js').Client} Client
@@ -20,9 +21,6 @@ const DRAFT_MAX = 4000; // the server's limit, in characters
 
 /** @param {string} text */
 const isTooLong = (text) => text.length > DRAFT_MAX && [...text].length > DRAFT_MAX;
-
-/** @param {Place} place */
-const keyOf = ({ chat, to, thread = 0 }) => (chat ? `chat/${thread}/${chat}` : `to/${to}`);
 
 /** Returns what stays local after the client has taken a draft. @param {LocalDraft} draft */
 const remainderOf = (draft) => (draft.replyTo && !draft.text ? { ...draft, isSaved: true } : undefined);

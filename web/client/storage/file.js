@@ -77,6 +77,12 @@ export class FileRows extends MemoryRows {
     });
   }
 
+  /** Stores the refused writes too, which are already part of the rows in memory. */
+  async reopen() {
+    await this.#writing;
+    await this.#compact();
+  }
+
   #purge() {
     clearTimeout(this.#purgeTimer);
     this.#purgeTimer = undefined;
@@ -115,12 +121,18 @@ export class FileRows extends MemoryRows {
     const file = await open(temporary, 'a', 0o600);
     const rows = [...this.values];
     let bytes = 0;
-    for (let i = 0; i < rows.length; i += PIECE_ROWS) {
-      const line = `${JSON.stringify({ put: rows.slice(i, i + PIECE_ROWS) })}\n`;
-      bytes += Buffer.byteLength(line);
-      await file.appendFile(line);
+    try {
+      for (let i = 0; i < rows.length; i += PIECE_ROWS) {
+        const line = `${JSON.stringify({ put: rows.slice(i, i + PIECE_ROWS) })}\n`;
+        bytes += Buffer.byteLength(line);
+        await file.appendFile(line);
+      }
+      await file.datasync();
+    } catch (error) {
+      await file.close();
+      await rm(temporary, { force: true }); // it would fill the rest of the disk
+      throw error;
     }
-    await file.datasync();
     await rename(temporary, this.#path);
     const folder = await open(dirname(this.#path));
     await folder.sync().finally(() => folder.close());

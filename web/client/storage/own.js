@@ -1,10 +1,11 @@
 // Adapter for a custom storage (the `storage` option). It serializes all calls, checks that the storage belongs to the
 // user, and rejects writes from a tab that another tab has replaced. The custom storage needs none of this logic.
+import { isFull } from '../errors.js';
 
 /**
  * @typedef {import('../internal.js').Rows} Rows
  * @typedef {import('../index.js').Storage} Storage
- * @typedef {() => Storage | Promise<Storage>} Open
+ * @typedef {(() => Storage | Promise<Storage>) & {erase?: () => Promise<void>}} Open `erase` needs no free space.
  */
 
 const OWNER = 'k/user';
@@ -16,6 +17,8 @@ export class OwnRows {
   #open;
   #storage;
   #fence;
+  /** @type {unknown} Later writes fail with it until reopen(), because they may depend on the refused one. */
+  #refusal;
   /** @type {Promise<unknown>} */
   #last = Promise.resolve();
 
@@ -68,10 +71,11 @@ export class OwnRows {
     return this.#serialize(() => this.#storage.range(from, to, limit));
   }
   /** @param {import('../internal.js').Batch} batch */
-  write({ clear = [], put = [] }) {
+  write({ clear = [], put = [], isOptional }) {
     return this.#serialize(async () => {
       const [writer] = this.#fence ? await this.#storage.get([WRITER]) : [''];
       if (writer !== this.#fence) throw Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
+      if (this.#refusal) throw this.#refusal;
       const rows = [...new Map(put)];
       const gone = rows
         .filter(([, value]) => value === undefined)
@@ -79,8 +83,19 @@ export class OwnRows {
         // covers no other key.
         .map(([key]) => /** @type {[string, string]} */ ([key, `${key} `]));
       const batch = { clear: [...clear, ...gone], put: rows.filter(([, value]) => value !== undefined) };
-      if (batch.clear.length + batch.put.length > 0) await this.#storage.write(batch);
+      try {
+        if (batch.clear.length + batch.put.length > 0) await this.#storage.write(batch);
+      } catch (error) {
+        if (!isOptional) this.#refusal = error;
+        throw error;
+      }
     });
+  }
+  /** It keeps the connection, because a new one would take the storage from a newer client. */
+  async reopen() {
+    const [owner] = await this.get([OWNER]);
+    if (!owner) throw new Error('the storage has been erased');
+    this.#refusal = undefined;
   }
   close() {
     return this.#serialize(async () => void (await this.#storage.close()));
@@ -88,8 +103,16 @@ export class OwnRows {
 
   /** Deletes all rows. Call it after close(). */
   async erase() {
-    const storage = await this.#open();
-    await storage.write({ clear: [ALL], put: [] });
-    await storage.close();
+    try {
+      const storage = await this.#open();
+      try {
+        await storage.write({ clear: [ALL], put: [] });
+      } finally {
+        await storage.close();
+      }
+    } catch (error) {
+      if (!isFull(error) || !this.#open.erase) throw error;
+      await this.#open.erase();
+    }
   }
 }

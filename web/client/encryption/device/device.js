@@ -1,6 +1,6 @@
 // The life of an encryption device: its registration, unlocking, replacement and removal. In a browser, it runs in a
 // worker. Call one method at a time, except for decrypt().
-import { isOffline, ParleyError } from '../../errors.js';
+import { isFull, isOffline, ParleyError } from '../../errors.js';
 import { matrix } from '../libraries.js';
 import { newRecoveryKey, randomText } from '../random.js';
 import { deleteStores } from '../stores.js';
@@ -34,6 +34,11 @@ const locked = () => new ParleyError({ name: 'locked', message: 'this device is 
  * @param {OwnDirectory} own @param {Secrets | undefined} before @param {Secrets} after
  */
 const clearsBackup = (own, before, after) => Boolean(own.sealed) && !(before?.sealed && after.sealed);
+
+/** A store that lacks only room must not be replaced. @param {unknown} error */
+function ignoreDamage(error) {
+  if (isFull(error)) throw error;
+}
 
 export class Device {
   #host;
@@ -85,7 +90,7 @@ export class Device {
     await this.#wanted.load();
     if (!store || !this.#state.device) return;
     await this.#context.save({}); // fails in a tab that is no longer the leader
-    const olm = await this.#openOlm(this.#state.device).catch(() => {}); // check() replaces a damaged store
+    const olm = await this.#openOlm(this.#state.device).catch(ignoreDamage); // check() replaces a damaged store
     if (olm) this.#use(olm);
   }
 
@@ -158,7 +163,7 @@ export class Device {
   async #openInterrupted({ devices }) {
     const published = devices.find(({ id }) => id === this.#state.next?.device && id !== this.#state.device);
     if (!published || !this.#context.store) return;
-    const olm = await this.#openOlm(published.id).catch(() => {});
+    const olm = await this.#openOlm(published.id).catch(ignoreDamage);
     if (!olm || !published.keys?.includes(olm.key)) return olm?.machine.close();
     this.#use(olm);
     await this.#context.save({ device: olm.id, key: olm.key, era: undefined });
