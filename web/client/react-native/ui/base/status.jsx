@@ -27,6 +27,22 @@ export function useIsDisconnected({ state, error }) {
 }
 
 export function Status() {
+  return (
+    <>
+      <NetworkStatus />
+      <StorageStatus />
+    </>
+  );
+}
+
+function StorageStatus() {
+  const t = useTexts();
+  const { storageError } = useConnection();
+  useAnnouncement(storageError ? t.storageFailed : '');
+  return storageError ? <Notice text={t.storageFailed} /> : null;
+}
+
+function NetworkStatus() {
   const t = useTexts();
   const { scale } = useTheme();
   const connection = useConnection();
@@ -39,10 +55,15 @@ export function Status() {
 
   // A closed client does not reconnect. In large text, the second sentence would cover several messages.
   const isBrief = state === 'closed' || scale >= LARGE_SCALE;
+  return <Notice text={isBrief ? reason : `${reason} ${t.sentLater}`} />;
+}
+
+/** @param {{text: string}} props */
+function Notice({ text }) {
   return (
     <View role="status">
       <Backdrop name="surface">
-        <Banner icon="alert" text={isBrief ? reason : `${reason} ${t.sentLater}`} />
+        <Banner icon="alert" text={text} />
       </Backdrop>
     </View>
   );
