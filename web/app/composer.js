@@ -60,7 +60,7 @@ function save(model, chat) {
     model.changed();
   };
   model.client.saveDraft(chat, draft.text, draft.replyTo || undefined, model.conversions.options).then(
-    () => end(true),
+    () => end(!(model.client.connection.storageError && model.client.chat(chat)?.encrypted)), // it may be only in memory
     () => end(false),
   );
 }
@@ -76,7 +76,7 @@ function keepDrafts(/** @type {Model} */ model) {
   const { client, drafts } = model;
   for (const chat of drafts.saving) {
     const last = client.pending.findLast(({ type, fields }) => type === 'draft' && fields.chat === chat);
-    drafts.onUnload(chat, last?.fields);
+    drafts.onUnload(chat, client.connection.storageError ? undefined : last?.fields);
   }
   for (const chat of model.state(State).saveTimers.keys()) drafts.persist(chat);
 }
