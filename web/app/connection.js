@@ -85,11 +85,17 @@ function offlineReason(/** @type {Model} */ model) {
   return error?.code ? errorMessage(error, '') : '';
 }
 
-/**
- * Renders the offline notice at the top of the window. The app has no other offline notice. The retry countdown is
- * hidden from screen readers, which would otherwise announce it every second.
- */
-export function offlineNote(/** @type {Model} */ model) {
+/** Renders the notices at the top of the window: that the app is offline, and that its storage has failed. */
+export const offlineNote = (/** @type {Model} */ model) => [networkNote(model), storageNote(model)];
+
+/** @param {Model} model */
+function storageNote({ client }) {
+  if (!client.connection.storageError) return nothing;
+  return html`<p id="storage-failed" class="offline" role="alert">${t.storageFailed}</p>`;
+}
+
+/** The retry countdown is hidden from screen readers, which would otherwise announce it every second. */
+function networkNote(/** @type {Model} */ model) {
   const { state, retryAtMs = 0 } = model.client.connection;
   const words = offlineReason(model) || (model.wasOffline ? t.noConnection : '');
   if (!words) return nothing;

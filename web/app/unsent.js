@@ -18,6 +18,8 @@ export class Unsent {
   kept = new Set();
   order = new SendOrder();
   #model;
+  /** @type {Set<string>} IDs of the queued messages that are saved here, because the client's storage has failed. */
+  #unstored = new Set();
 
   /** @param {import('./view_model.js').Model} model */
   constructor(model) {
@@ -28,11 +30,25 @@ export class Unsent {
   start() {
     this.#load();
     this.#model.listen('pending', (queued) => {
-      for (const { id } of queued) this.#forget(id);
+      this.#followOutbox();
       this.items = this.items.filter(({ id }) => !queued.some((item) => item.id === id));
       this.#model.changed();
     });
+    this.#model.listen('connection', () => this.#followOutbox());
     globalThis.addEventListener?.('storage', (event) => this.#onStorageEvent(event), { signal: this.#model.signal });
+  }
+  /** Keeps a queued message only while the client cannot store it. localStorage has its own quota. */
+  #followOutbox() {
+    const { client, conversions } = this.#model;
+    const { storageError, state, erased } = client.connection;
+    if (state === 'closed' && !erased && this.#unstored.size > 0) return; // they wait for the next login
+    const unstored = storageError ? client.pending.filter(({ type, sent }) => type === 'send' && !sent) : [];
+    const before = this.#unstored;
+    this.#unstored = new Set(unstored.map(({ id }) => id));
+    for (const id of [...before, ...client.pending.map(({ id }) => id)]) if (!this.#unstored.has(id)) this.#forget(id);
+    for (const { id, type, fields, atMs, error } of unstored)
+      if (error || !before.has(id))
+        this.save({ id, type, fields, atMs, error, isPrivate: Boolean(conversions.stateOf(fields)) });
   }
   /** Removes a rejected message that the user has discarded or sent in another tab. @param {StorageEvent} event */
   #onStorageEvent({ key, newValue }) {

@@ -37,6 +37,7 @@ export class Recovery {
 
   async refresh() {
     this.#model.changed();
+    if (this.#keys.state === 'loading') return; // the key stays known while the storage has failed
     const [key = '', own] =
       this.#keys.state === 'ready'
         ? await Promise.all([this.#keys.recoveryKey(), this.#keys.identity(this.#model.me)])
@@ -47,7 +48,11 @@ export class Recovery {
 
   /** True if this browser may have the only copy of the recovery key. */
   get isUnsaved() {
-    return this.key !== '' && browserStorage.getItem(this.#savedName) !== this.identity;
+    const saved = browserStorage.getItem(this.#savedName);
+    return this.key ? saved !== this.identity : this.#isUnreadable && saved === null;
+  }
+  get #isUnreadable() {
+    return Boolean(this.#model.client.connection.storageError);
   }
 
   /** Forgets the key on logout. */
@@ -62,13 +67,14 @@ export class Recovery {
     if (!isSecureContext) return { text: t.encryptionNeedsHttps };
     if (!this.#keys.enabled) return { text: t.encryptionUnavailable };
     if (state === 'locked') return { text: t.lockedNotice, action: t.unlock, run: () => this.unlock() };
-    if (this.isUnsaved) return { text: t.saveKeyNotice, action: t.showKey, run: () => this.show() };
+    if (this.key && this.isUnsaved) return { text: t.saveKeyNotice, action: t.showKey, run: () => this.show() };
     return error && error.name !== 'offline' ? { text: t.encryptionFailed(errorMessage(error)) } : undefined;
   }
 
   async show() {
     await this.refresh(); // another tab may have replaced the key
     const { key, identity } = this;
+    if (!key && this.#isUnreadable) showToast(this.#model, t.storageFailed);
     if (!key) return;
     const content = html`${keyText(key)}<div>${button(this.#model, t.copyKey, () => copy(this.#model, key))}
       ${button(this.#model, t.downloadKey, () => download('parley-recovery-key.txt', `${key}\n`))}</div>`;

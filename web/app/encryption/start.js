@@ -15,6 +15,17 @@ export function startEncryption(model) {
     model.listen('keysDropped', ({ chats, reset }) => !reset && chats.length > 0 && showToast(model, t.keysDropped));
   } catch {} // a page's own client of release 1.0.0 rejects this event
   model.onChange(() => model.hasEncryptedChat && load());
+  if (!model.isEmbedded) persistKeys(model); // a page that embeds the elements decides that for its own origin
+}
+
+/** Asks the browser not to evict the keys. Not before it has any, because Firefox asks the user. @param {Model} model */
+function persistKeys(model) {
+  let hasAsked = false;
+  model.listen('encryption', ({ state }) => {
+    if (state !== 'ready' || hasAsked) return;
+    hasAsked = true;
+    navigator.storage?.persist?.().catch(() => {});
+  });
 }
 
 /**
