@@ -95,7 +95,7 @@ const SELECTIONS = {
 };
 
 const NATIVE_SDKS = ['dart', 'kotlin', 'swift', 'python', 'crypto'];
-const PHONES_ONLY = /^sdk\/(live|lifecycle|encryption|old_encryption|threads_phones|react_native\/app)$/;
+const PHONES_ONLY = /^sdk\/(live|lifecycle|full_disk|encryption|old_encryption|threads_phones|react_native\/app)$/;
 
 /** Returns false for a file that tests only other SDKs than these. @param {string} name @param {string[]} sdks */
 function suitsSdks(name, sdks) {
