@@ -1,7 +1,8 @@
 // The sections of the group panel on how long messages last. Like the panel, they load on demand.
-import { canSetTimer, labelOf, openTimerMenu } from './disappearing.js';
+import { canSetTimer, labelOf } from './disappearing.js';
 import { html, nothing } from './lit.js';
-import { canSetRetention, daysOf, openRetentionMenu } from './retention.js';
+import { daysOf, openRetentionMenu, openTimerMenu } from './lifetime_menus.js';
+import { canSetRetention } from './retention.js';
 import { t } from '../client/view/texts.js';
 
 /** @typedef {import('./view_model.js').Model} Model */

@@ -3,21 +3,22 @@ import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/open_search.js';
 import { openThread, threadModule } from './threads/start.js';
-import { canSetTimer, openTimerMenu } from './disappearing.js';
+import { canSetTimer } from './disappearing.js';
 import { encryptionItem } from './encryption/start.js';
-import { canSetRetention, openRetentionMenu } from './retention.js';
+import { canSetRetention } from './retention.js';
 import { html } from './lit.js';
 import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
 import { clearItem, openProfile, peopleItems } from './people.js';
 import { pollViews } from './polls/start.js';
-import { closeIfForMessage, openConfirm, openMenu, openPrompt } from './popup.js';
+import { closeIfForMessage, openConfirm, openMenu } from './popup.js';
 import { isPermitted } from '../client/view/roles.js';
 import { loadPart, showError, showToast } from './text.js';
+import { importModule, OnDemand } from './text/on_demand.js';
 import { hasReactors, moreReactionsItem, userLists } from './text/reactions.js';
 import { t } from '../client/view/texts.js';
 import { errorMessage, formatFullTime, textOf } from '../client/view/format.js';
-import { hasReacted, hasThread, messageActions, muteEndMs, REASON_MAX } from '../client/view/actions.js';
+import { hasReacted, hasThread, messageActions, muteEndMs } from '../client/view/actions.js';
 import { isMuted, isUnread } from '../client/view/chat_list.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -28,6 +29,11 @@ import { isMuted, isUnread } from '../client/view/chat_list.js';
 const PREVIEW_MAX = 140; // maximum characters of a message to show in the "forward" confirmation dialog
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
+
+/** @type {OnDemand<typeof import('./report.js')>} */
+const reportModule = new OnDemand((query) => importModule(() => import('./report.js'), query));
+/** @type {OnDemand<typeof import('./lifetime_menus.js')>} */
+const lifetimeMenus = new OnDemand((query) => importModule(() => import('./lifetime_menus.js'), query));
 
 // ---- message menu ----
 
@@ -126,26 +132,6 @@ function remove(model, chat, message, at) {
     may.deleteForMe && { label: t.deleteForMe, run: run(true), isDanger: true },
     may.deleteForAll && { label: t.deleteForAll, run: run(), isDanger: true },
   ]);
-}
-
-/**
- * @param {Model} model
- * @param {Message} message
- * @param {Element} at
- */
-function report(model, { chat, seq, encrypted }, at) {
-  const send = (/** @type {string} */ reason) =>
-    model.client.report(chat, seq, reason).then(
-      () => showToast(model, t.reported),
-      (error) => showError(model, error),
-    );
-  const note = () => (encrypted ? t.reportReveals : '');
-  openPrompt(
-    model,
-    { at, title: t.reportTo },
-    { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX, note },
-    send,
-  );
 }
 
 /**
@@ -251,7 +237,12 @@ function messageItems(model, chat, message, at) {
         icon: 'user',
         run: () => openProfile(model, chat, message.sender, at),
       },
-    may.report && { id: 'report', label: t.report, icon: 'flag', run: () => report(model, message, at) },
+    may.report && {
+      id: 'report',
+      label: t.report,
+      icon: 'flag',
+      run: async () => (await loadPart(model, reportModule))?.openReportPrompt(model, message, at),
+    },
     (may.deleteForMe || may.deleteForAll) && {
       id: 'delete',
       label: t.delete,
@@ -339,14 +330,14 @@ function chatItems(model, chat, at) {
         id: 'retention',
         label: t.keepAsk,
         icon: 'history',
-        run: () => openRetentionMenu(model, chat, at),
+        run: async () => (await loadPart(model, lifetimeMenus))?.openRetentionMenu(model, chat, at),
       },
     chat.kind === 'direct' &&
       canSetTimer(model, chat) && {
         id: 'disappearing',
         label: `${t.disappearing}…`,
         icon: 'timer',
-        run: () => openTimerMenu(model, chat, at),
+        run: async () => (await loadPart(model, lifetimeMenus))?.openTimerMenu(model, chat, at),
       },
     encryptionItem(model, chat),
     {
