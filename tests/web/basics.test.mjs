@@ -137,7 +137,7 @@ test("above a phone's keyboard, the bars give their room to the messages", async
   t.after(() => context.close());
   await openChat(phone, 'Team');
   const bars = (state) =>
-    Promise.all(['#topic', '#pinned', '.thread-bar'].map((bar) => phone.locator(bar).waitFor({ state })));
+    Promise.all(['#pinned', '.thread-bar'].map((bar) => phone.locator(bar).waitFor({ state })));
   await bars('visible');
   await phone.locator('.listing').waitFor();
   await phone.tap('#text');

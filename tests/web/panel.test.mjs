@@ -397,7 +397,7 @@ test("the header and the panel show a chat's topic as plain text", async () => {
   await openChat(page, 'Releases');
   assert.equal(await page.locator('#topic').textContent(), topic);
   const [line, menu] = await Promise.all(['#topic', '#chat-menu'].map((id) => page.locator(id).boundingBox()));
-  assert.ok(line.x >= 0 && line.x + line.width <= 320 && line.y >= menu.y + menu.height, JSON.stringify(line));
+  assert.ok(line.x >= 0 && line.x + line.width <= menu.x && line.y < menu.y + menu.height, JSON.stringify(line));
   assert.deepEqual(await findings(page), []);
 
   await page.click('#about-group');

@@ -98,7 +98,7 @@ function head(model, chat) {
         ? html`<button id="about-group" type="button" aria-expanded=${model.panel === 'group'}
       @click=${() => openPanel(model, model.panel === 'group' ? '' : 'group')}>${name}</button>`
         : name
-    }</h2><span id="chat-detail" class="state ${style}" role="status">${detail(model, chat)}</span></div></slot>
+    }</h2><div class="subtitle"><span id="chat-detail" class="state ${style}" role="status">${detail(model, chat)}</span><slot name="topic"></slot></div></div></slot>
     ${lockSign(chat)}
     <button id="find-here" ?hidden=${!model.has('search') || isRemoved(model, 'search', chat)} class="quiet" type="button" title=${t.search} aria-label=${t.searchHere} @click=${() => openSearch(model, true)}>${icon('search')}</button>
     <button id="chat-menu" ?hidden=${actionsOf(model, chat).length === 0} class="quiet" type="button" title=${t.options} aria-label=${t.chatOptions} aria-haspopup="menu"
@@ -183,7 +183,7 @@ function conversation(model) {
     return html`<div id="conversation" class="conversation empty">${model.isEmbedded ? nowPlaying(model) : nothing}<slot name="empty"><p class="nothing">${t.chooseChat}</p></slot></div>`;
   }
   return html`<div id="conversation" class="conversation" data-drop=${t.dropHere} @click=${(/** @type {Event} */ e) => onClick(model, e)}>
-    ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}${pinned(model, chat)}${threadBar(model)}
+    ${model.has('header') ? head(model, chat) : nothing}${nowPlaying(model)}<div class="strips">${pinned(model, chat)}${threadBar(model)}</div>
     <div class="reading"><div id="messages" part="messages" class="messages ${layoutOf(chat)}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded && !chat.pending} @scroll=${() => onScroll(model)}>${model.isMissing ? olderMissing() : nothing}${timeline.isPaused ? earlierButton(model) : nothing}${canRead(model, chat) ? messageList(model, chat) : nothing}${model.isEndMissing ? newerMissing() : nothing}${model.isEmbedded && isEmpty(model, chat) ? html`<slot name="empty"></slot>` : nothing}</div>
     ${!timeline.isLoaded && (timeline.isLoading || model.isMoving) ? spinner() : nothing}
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest} ${icon('arrow-down')}</button></div>

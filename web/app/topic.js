@@ -16,12 +16,10 @@ function textAt(chat, key) {
   return typeof value === 'string' ? sanitizeName(value) : '';
 }
 
-/** Returns one line for a slot of the chat's header. @param {Chat | undefined} chat */
+/** Returns the topic for its slot in the header's status line. @param {Chat | undefined} chat */
 export function topicLine(chat) {
   const topic = textAt(chat, 'topic');
-  return topic
-    ? html`<p id="topic" class="topic" slot="header-actions" dir="auto" title=${topic}>${topic}</p>`
-    : nothing;
+  return topic ? html`<p id="topic" class="topic" slot="topic" title=${topic}><bdi>${topic}</bdi></p>` : nothing;
 }
 
 /** Renders the info panel's button. @param {import('./view_model.js').Model} model @param {Chat} chat */
