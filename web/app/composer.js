@@ -2,6 +2,7 @@
 // cannot post, a bar with the reason replaces it (see people.js).
 import { typeIn } from '../client/open_chats.js';
 import { secondsLeft, slowModeNote } from './channels/slow_mode.js';
+import { composerMenuButton } from './composer_menu.js';
 import { timerNote } from './disappearing.js';
 import { conversionNote } from './encryption/start.js';
 import { thumbnail } from './media/attachments.js';
@@ -353,7 +354,7 @@ export function composer(model, chat) {
   const files = model.edits.has(chat.id) ? nothing : chosenFiles(model, { chat: chat.id });
   return html`${conversionNote(model, chat)}${timerNote(chat)}${slowModeNote(model, chat)}${banner(model, chat)}${files}${suggestionList(model)}
     <form id="composer" class="composer" part="composer" @submit=${send} @mousedown=${keepFocus}>
-      ${attachButton(model, chat.id)}
+      ${composerMenuButton(model)}${attachButton(model, chat.id)}
       <textarea id="text" part="input" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId(model) ?? nothing} dir="auto"
         .value=${live(text)} @input=${(/** @type {Event} */ e) => typed(model, chat, e)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(model, chat, e)} @blur=${() => closeSuggestions(model)}
         @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(model, chat.id, e)}></textarea><slot name="composer-actions"></slot>

@@ -102,9 +102,8 @@ export async function pickEmoji(model, at, onPick) {
   else showToast(model, model.client.connection.live ? t.notLoaded : t.emojiNotLoaded);
 }
 
-/** @param {Model} model @param {Event} e */
-function insertEmoji(model, e) {
-  const button = /** @type {Element} */ (e.currentTarget);
+/** @param {Model} model @param {Element} button A control of the composer. */
+export function insertEmoji(model, button) {
   const box = button.closest('form')?.querySelector('textarea');
   pickEmoji(model, button, (emoji) => {
     if (!box?.isConnected) return;
@@ -117,4 +116,4 @@ export const emojiButton = (
   /** @type {Model} */ model,
   id = 'emoji',
 ) => html`<button id=${id} class="quiet" type="button" title=${t.emoji} aria-label=${t.emoji}
-  aria-haspopup="dialog" @click=${(/** @type {Event} */ e) => insertEmoji(model, e)}>${icon('smile')}</button>`;
+  aria-haspopup="dialog" @click=${(/** @type {Event} */ e) => insertEmoji(model, /** @type {Element} */ (e.currentTarget))}>${icon('smile')}</button>`;

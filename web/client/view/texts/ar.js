@@ -290,6 +290,7 @@ export default {
   nextFile: 'التالي',
   position: (n, total) => `${n} من ${total}`,
   sendFiles: 'إرفاق ملفات',
+  addToMessage: 'إضافة إلى الرسالة',
   dropHere: 'أفلت الملفات هنا لإرفاقها',
   leaveOut: (name) => `إزالة ${name}`,
   fileKinds: {

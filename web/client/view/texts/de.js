@@ -272,6 +272,7 @@ export default {
   nextFile: 'Weiter',
   position: (n, total) => `${n} von ${total}`,
   sendFiles: 'Dateien anhängen',
+  addToMessage: 'Zur Nachricht hinzufügen',
   dropHere: 'Dateien zum Anhängen hier ablegen',
   leaveOut: (name) => `${name} entfernen`,
   fileKinds: {

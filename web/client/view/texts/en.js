@@ -262,6 +262,7 @@ export default {
   nextFile: 'Next',
   position: (/** @type {number} */ n, /** @type {number} */ total) => `${n} of ${total}`,
   sendFiles: 'Attach files',
+  addToMessage: 'Add to message',
   dropHere: 'Drop files here to attach them',
   leaveOut: (/** @type {string} */ name) => `Remove ${name}`,
   fileKinds: {

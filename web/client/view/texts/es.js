@@ -281,6 +281,7 @@ export default {
   nextFile: 'Siguiente',
   position: (n, total) => `${n} de ${total}`,
   sendFiles: 'Adjuntar archivos',
+  addToMessage: 'Añadir al mensaje',
   dropHere: 'Suelta aquí los archivos para adjuntarlos',
   leaveOut: (name) => `Quitar ${name}`,
   fileKinds: {

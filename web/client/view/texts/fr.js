@@ -271,6 +271,7 @@ export default {
   nextFile: 'Suivant',
   position: (n, total) => `${n} sur ${total}`,
   sendFiles: 'Joindre des fichiers',
+  addToMessage: 'Ajouter au message',
   dropHere: 'Déposez des fichiers ici pour les joindre',
   leaveOut: (name) => `Retirer ${name}`,
   fileKinds: {

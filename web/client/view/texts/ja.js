@@ -258,6 +258,7 @@ export default {
   nextFile: '次へ',
   position: (n, total) => `${n} / ${total}`,
   sendFiles: 'ファイルを添付',
+  addToMessage: 'メッセージに追加',
   dropHere: 'ここにファイルをドロップして添付',
   leaveOut: (name) => `${name}を削除`,
   fileKinds: {

@@ -269,6 +269,7 @@ export default {
   nextFile: 'Próximo',
   position: (n, total) => `${n} de ${total}`,
   sendFiles: 'Anexar arquivos',
+  addToMessage: 'Adicionar à mensagem',
   dropHere: 'Solte os arquivos aqui para anexá-los',
   leaveOut: (name) => `Remover ${name}`,
   fileKinds: {

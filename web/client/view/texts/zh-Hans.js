@@ -256,6 +256,7 @@ export default {
   nextFile: '下一个',
   position: (n, total) => `${n} / ${total}`,
   sendFiles: '添加附件',
+  addToMessage: '添加到消息',
   dropHere: '将文件拖放到此处以添加附件',
   leaveOut: (name) => `移除 ${name}`,
   fileKinds: { 'image/*': '图片', 'video/*': '视频', 'audio/*': '音频', 'application/pdf': 'PDF', 'text/*': '文本' },
