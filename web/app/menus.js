@@ -465,7 +465,7 @@ function listenForLongPress(model) {
 }
 
 /**
- * Moves the focus between messages with the arrow keys. Tab skips the messages.
+ * Moves the focus between messages and their photos with the arrow keys. Tab skips both.
  * @param {Model} model
  * @param {KeyboardEvent} e
  */
@@ -473,7 +473,7 @@ function moveInMessages(model, e) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[e.key];
   const box = closest(e.target, '.messages');
   if (!step || !box) return;
-  const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more')]);
+  const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more, .attachment[tabindex]')]);
   const now = buttons.indexOf(/** @type {HTMLElement} */ (model.dom.focused));
   // If the list got the focus from a mouse click, let the arrow keys scroll it instead of moving the focus.
   if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return;

@@ -17,7 +17,7 @@ import { displaySize, extensionOf, isImage, isOwn, withThumbnails } from '../../
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
 /** @typedef {import('../../client/index.js').Message} Message */
 
-const NEAR = '600px'; // images within this distance of the viewport are loaded
+const NEAR = '600px'; // images within this distance of their list's visible part are loaded
 const RETRY_MS = 5000; // first retry delay for an image; doubles on each failure
 const RETRY_MAX_MS = 300000; // upper limit of the retry delay
 const BLOB_MS = 60000;
@@ -125,10 +125,12 @@ function one(model, pair, at) {
   if (isExternal(file)) return externalFile(model, file);
   const controls = at && isPlayable(model, file) && player(model, file, at);
   if (controls) return controls;
-  const inside = isInline(model, pair, at) ? picture(model, file, small ?? file, at) : card(file);
+  const isPhoto = isInline(model, pair, at);
+  const inside = isPhoto ? picture(model, file, small ?? file, at) : card(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const [verb, run] = isPicture(model, file) ? [t.open, view] : [t.save, save];
-  return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => run(model, file, at).catch((error) => showError(model, error))}><span class="said">${verb} </span>${inside}</button>`;
+  // Like the messages, photos are reached with the arrow keys.
+  return html`<button class="attachment" type="button" tabindex=${isPhoto ? -1 : nothing} title="${verb} ${file.name ?? ''}" @click=${() => run(model, file, at).catch((error) => showError(model, error))}><span class="said">${verb} </span>${inside}</button>`;
 }
 
 const isExternal = (/** @type {Attachment} */ { ref }) => /^https?:\/\//i.test(ref);
@@ -153,7 +155,7 @@ function externalFile(model, file) {
   const inside = isHere
     ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">`
     : html`${card({ ...file, name: file.name || file.ref })}<span class="host" dir="ltr">${hostOf(file.ref)}</span>`;
-  return html`<a class="attachment" href=${file.ref} target="_blank" rel="noopener noreferrer">${inside}</a>`;
+  return html`<a class="attachment" href=${file.ref} tabindex=${isHere ? -1 : nothing} target="_blank" rel="noopener noreferrer">${inside}</a>`;
 }
 
 /**
@@ -306,21 +308,36 @@ async function load(model, element, failed) {
   }
 }
 
-/** Loads each observed element when it comes near the viewport. */
-class Watcher extends (globalThis.IntersectionObserver ?? Object) {
+/** Loads each observed element when it comes near the visible part of its list. */
+class Watcher {
+  /**
+   * A list clips its content before the viewport's margin applies, so each list is the root of its own observer.
+   * @type {WeakMap<Element | Document, IntersectionObserver>}
+   */
+  #observers = new WeakMap();
+  #model;
+
   /** @param {Model} model */
   constructor(model) {
-    super(
-      (entries, observer) => {
-        for (const { target } of entries.filter(({ isIntersecting }) => isIntersecting)) {
-          observer.unobserve(target);
-          load(model, /** @type {Loadable} */ (target));
-        }
-      },
-      { rootMargin: NEAR },
-    );
-    model.onClose(() => this.disconnect());
+    this.#model = model;
   }
+
+  /** @param {Element} element */
+  observe(element) {
+    const root = element.closest('.messages, .inside') ?? document;
+    const observer = this.#observers.get(root) ?? new IntersectionObserver(this.#onChange, { root, rootMargin: NEAR });
+    this.#observers.set(root, observer);
+    observer.observe(element);
+  }
+
+  /** @type {IntersectionObserverCallback} */
+  #onChange = (entries, observer) => {
+    if (this.#model.signal.aborted) return observer.disconnect();
+    for (const { target } of entries.filter(({ isIntersecting }) => isIntersecting)) {
+      observer.unobserve(target);
+      load(this.#model, /** @type {Loadable} */ (target));
+    }
+  };
 }
 
 /** Starts lazy loading for new images and players. Call it after each render. */
