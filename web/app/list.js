@@ -43,8 +43,8 @@ class State {
 /** @param {Model} model @param {Chat} chat */
 function preview(model, chat) {
   const draft = chat.id === model.openId ? '' : model.drafts.get(chat).text;
-  const { text, sender, isDraft } = previewOf(model, chat, draft, lastVisible(model, chat));
-  if (isDraft) return html`<em>${t.draft}</em> ${text}`;
+  const { text, sender, isDraft, isRejected } = previewOf(model, chat, draft, lastVisible(model, chat));
+  if (isDraft || isRejected) return html`<em>${isDraft ? t.draft : t.notSent}</em> ${text}`;
   return sender ? withSender(sender, text) : text;
 }
 
@@ -98,6 +98,7 @@ function rowDeps(model, chat) {
     openId === chat.id,
     openId === chat.id || drafts.get(chat).text,
     waits,
+    waits?.error,
     hasThreadDraft(model, chat),
     isMuted(chat),
   ];

@@ -88,7 +88,8 @@ function originalOf(model, { seq = 0, sender, body, deleted }) {
 function quoted(model, quote) {
   const { seq, body, deleted, expiresMs, sender } = quote;
   const original = originalOf(model, quote);
-  const text = textOf({ body, deleted, expiresMs, contentType: original?.contentType, ...(!body && original) });
+  const { contentType, poll } = original ?? {};
+  const text = textOf({ body, deleted, expiresMs, contentType, poll, ...(!body && original) });
   return html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}>${thumbnail(model, original)}<span class="who">${sender ? authorLabel(model.names, model.me, quote) : t.reply}</span><span
   class="quoted" dir="auto">${text || '…'}</span></button>`;
 }

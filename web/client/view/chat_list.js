@@ -1,6 +1,6 @@
 // Which chats the list shows, in which order, and what their rows say.
 import { isDeletedFromList } from './deleted_chats.js';
-import { authorLabel, describe } from './format.js';
+import { authorLabel, describe, textOf } from './format.js';
 import { t } from './texts.js';
 
 /** @typedef {import('../index.js').Chat} Chat */
@@ -56,18 +56,21 @@ export function inOrder({ client }, chats) {
 }
 
 /**
- * Returns the second line of a chat's row. A view shows `sender`, or `t.draft`, before the text.
+ * Returns the second line of a chat's row. A view shows `sender`, `t.draft` or `t.notSent` before the text.
  * @param {Pick<Viewer, 'client' | 'me' | 'names'>} viewer
  * @param {Chat} chat
  * @param {string} draft
  * @param {import('../index.js').Message | null} [last] `chat.last`, unless that message is `hidden`.
- * @returns {{text: string, sender?: string, isDraft?: boolean}}
+ * @returns {{text: string, sender?: string, isDraft?: boolean, isRejected?: boolean}}
  */
 export function previewOf({ client, me, names }, chat, draft, last) {
   if (chat.request) return { text: chat.kind === 'direct' ? t.wantsToTalk : t.invites };
   if (draft) return { text: draft, isDraft: true };
   const unsent = client.pending.findLast((item) => isChatSend(item) && item.fields.chat === chat.id);
-  if (unsent) return { text: unsent.fields.body ?? t.aForwarded, sender: t.You };
+  if (unsent) {
+    const text = unsent.fields.forward ? t.aForwarded : textOf(unsent.fields);
+    return unsent.error ? { text, isRejected: true } : { text, sender: t.You };
+  }
   if (!last) return { text: chat.unavailable && !chat.last ? t.notAvailable : '' };
   const text = describe(last, names, me, chat.channel);
   if (last.kind !== 'text' || (chat.kind === 'direct' && last.sender !== me)) return { text };

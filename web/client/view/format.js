@@ -1,4 +1,5 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
+import { isImage } from './media/attachments.js';
 import { voiceOf } from './media/metadata.js';
 import { aliasOf, sanitizeName } from './names.js';
 import { intl, localTime } from './runtime.js';
@@ -192,19 +193,25 @@ export function formatSize(bytes) {
   }).format(value);
 }
 
-/** @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments' | 'metadata' | 'undecryptable' | 'stream' | 'contentType'>} message */
-export function textOf({ deleted, expiresMs, body, attachments = [], undecryptable, stream, metadata, contentType }) {
-  if (stream === 'open' && !deleted) return t.stream.open;
-  if (deleted && expiresMs) return t.disappeared;
-  if (undecryptable && !deleted) return t.undecryptable[undecryptable];
-  if (!deleted && !body && voiceOf({ metadata, attachments })) return t.voiceMessage;
-  return deleted
-    ? t.deleted
-    : plainText(body ?? '', contentType, stream) ||
-        attachments
-          .filter(({ preview }) => !preview)
-          .map(({ name, ref }) => sanitizeName(name ?? '') || ref)
-          .join(', ');
+/** A camera's file name says nothing. @param {import('../index.js').Attachment} file */
+const fileLabel = (file) => (isImage(file) ? t.picture : sanitizeName(file.name ?? '') || file.ref);
+
+// A quote can end anywhere in a poll's options, so this looks only for the first of them.
+const POLL_OPTIONS = /\n1\ufe0f?\u20e3.*/s;
+
+/**
+ * Returns a message as plain text, for previews and quotes.
+ * @param {Pick<Message, 'body' | 'deleted' | 'expiresMs' | 'attachments' | 'metadata' | 'undecryptable' | 'stream' | 'contentType' | 'poll'>} message
+ */
+export function textOf(message) {
+  const { deleted, expiresMs, body, attachments = [], undecryptable, stream, contentType, poll } = message;
+  if (deleted) return expiresMs ? t.disappeared : t.deleted;
+  if (stream === 'open') return t.stream.open;
+  if (undecryptable) return t.undecryptable[undecryptable];
+  if (!body && voiceOf(message)) return t.voiceMessage;
+  if (body && poll) return `📊 ${plainText(body.replace(POLL_OPTIONS, ''), contentType)}`;
+  const labels = new Set(attachments.filter(({ preview }) => !preview).map(fileLabel));
+  return plainText(body ?? '', contentType, stream) || [...labels].join(', ');
 }
 
 /**

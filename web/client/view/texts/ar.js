@@ -92,6 +92,7 @@ export default {
   wantsToTalk: 'طلب مراسلة',
   invites: 'دعوة إلى مجموعة',
   draft: 'مسودة:',
+  notSent: 'لم تُرسل:',
   threadDraft: 'مسودة في سلسلة',
   aForwarded: 'رسالة محوّلة',
   notAvailable: 'غير متاحة مؤقتًا',

@@ -66,6 +66,7 @@ export default {
   wantsToTalk: 'Nachrichtenanfrage',
   invites: 'Gruppeneinladung',
   draft: 'Entwurf:',
+  notSent: 'Nicht gesendet:',
   threadDraft: 'Entwurf in einem Thread',
   aForwarded: 'Weitergeleitete Nachricht',
   notAvailable: 'Vorübergehend nicht verfügbar',

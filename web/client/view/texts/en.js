@@ -64,6 +64,7 @@ export default {
   wantsToTalk: 'Message request',
   invites: 'Group invitation',
   draft: 'Draft:',
+  notSent: 'Not sent:',
   threadDraft: 'Draft in a thread',
   aForwarded: 'Forwarded message',
   notAvailable: 'Temporarily unavailable',

@@ -76,6 +76,7 @@ export default {
   wantsToTalk: 'Solicitud de mensaje',
   invites: 'Invitación a un grupo',
   draft: 'Borrador:',
+  notSent: 'No enviado:',
   threadDraft: 'Borrador en un hilo',
   aForwarded: 'Mensaje reenviado',
   notAvailable: 'No disponible temporalmente',

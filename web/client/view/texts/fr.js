@@ -73,6 +73,7 @@ export default {
   wantsToTalk: 'Demande de message',
   invites: 'Invitation à un groupe',
   draft: 'Brouillon\u00a0:',
+  notSent: 'Non envoyé\u00a0:',
   threadDraft: 'Brouillon dans un fil',
   aForwarded: 'Message transféré',
   notAvailable: 'Temporairement indisponible',

@@ -60,6 +60,7 @@ export default {
   wantsToTalk: 'メッセージリクエスト',
   invites: 'グループへの招待',
   draft: '下書き：',
+  notSent: '未送信：',
   threadDraft: 'スレッドに下書きあり',
   aForwarded: '転送されたメッセージ',
   notAvailable: '一時的に利用できません',

@@ -63,6 +63,7 @@ export default {
   wantsToTalk: 'Solicitação de mensagem',
   invites: 'Convite para grupo',
   draft: 'Rascunho:',
+  notSent: 'Não enviada:',
   threadDraft: 'Rascunho em um tópico',
   aForwarded: 'Mensagem encaminhada',
   notAvailable: 'Temporariamente indisponível',

@@ -58,6 +58,7 @@ export default {
   wantsToTalk: '消息请求',
   invites: '群组邀请',
   draft: '草稿：',
+  notSent: '未发送：',
   threadDraft: '话题中有草稿',
   aForwarded: '转发的消息',
   notAvailable: '暂时不可用',

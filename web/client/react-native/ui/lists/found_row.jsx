@@ -3,6 +3,7 @@ import { marks } from '../../../index.js';
 import { useChat } from '../../../react/index.js';
 import { truncate } from '../../../text.js';
 import { authorLabel, textOf } from '../../../view/format.js';
+import { withThumbnails } from '../../../view/media/attachments.js';
 import { titleOf } from '../../../view/titles.js';
 import { UserAvatar } from '../base/avatars.jsx';
 import { useTexts, useTheme } from '../contexts.js';
@@ -19,7 +20,7 @@ function excerptOf(message, words) {
   const texts = [
     textOf(message),
     message.body ?? '',
-    ...(message.attachments ?? []).map((file) => textOf({ attachments: [file] })),
+    ...withThumbnails(message.attachments ?? []).map(({ file }) => file.name),
   ];
   const text = inOneLine(texts.find((one) => marks(one, words).length > 0) ?? texts[0]);
   const [[start] = [0]] = marks(text, words);

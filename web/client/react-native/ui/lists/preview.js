@@ -5,7 +5,6 @@ import { previewOf } from '../../../view/chat_list.js';
 import { findMessage } from '../../../view/find_message.js';
 import { textOf } from '../../../view/format.js';
 import { markOf } from '../../../view/marks.js';
-import { isImage } from '../../../view/media/attachments.js';
 import { RepeatedLoad } from '../../../view/retry.js';
 import { useFeature, useTexts } from '../contexts.js';
 import { useRowViewer } from './row_viewer.js';
@@ -56,13 +55,10 @@ function useLastVisible({ id, last }) {
   return found.before === before ? found.message : undefined;
 }
 
-/** A camera's file name says nothing. @param {AllTexts} t @param {Pick<Message, 'body' | 'attachments'>} message */
-const photoText = (t, { body, attachments }) => (!body && attachments?.[0] && isImage(attachments[0]) ? t.picture : '');
-
 /** @param {AllTexts} t @param {Pending} pending @returns {Preview} */
 function pendingPreview(t, { fields, files, error, sent }) {
   const message = { ...fields, attachments: files?.map((file) => ({ ...file, ref: '' })) ?? fields.attachments };
-  const text = fields.forward ? t.aForwarded : photoText(t, message) || textOf(message);
+  const text = fields.forward ? t.aForwarded : textOf(message);
   if (error) return { text, sender: t.You };
   return { text, sender: t.You, mark: sent ? 'sent' : 'sending' };
 }
@@ -77,8 +73,6 @@ export function usePreview(chat) {
   if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage);
 
   const preview = previewOf({ ...viewer, client: WITHOUT_OUTBOX }, chat, draft, last);
-  if (chat.request || draft || last?.kind !== 'text' || last.deleted) return preview;
-  const text = photoText(t, last) || preview.text;
-  if (last.sender !== viewer.me) return { ...preview, text };
-  return { ...preview, text, mark: hasReceipts ? markOf(chat, last) : 'sent' };
+  if (chat.request || draft || last?.kind !== 'text' || last.deleted || last.sender !== viewer.me) return preview;
+  return { ...preview, mark: hasReceipts ? markOf(chat, last) : 'sent' };
 }
