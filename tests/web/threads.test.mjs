@@ -56,7 +56,7 @@ test('a reply stays in its thread, unless it is also sent to the chat or is a qu
   const seq = await reply(chat, root, 'Oops');
   await see('.thread-link', '3 replies');
   await as('bob', 'message.delete', { chat, seq, client_msg_id: randomUUID() });
-  await see('.thread-link:has(time)', '2 replies');
+  await see('.thread-link[title*="Last: "]', '2 replies');
   assert.deepEqual(await findings(page), []);
 
   await choose(page, 'Plan', 'Reply');

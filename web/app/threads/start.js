@@ -79,8 +79,9 @@ export function threadSummary(model, chat, root) {
   if (!(count || draft) || !model.has('threads') || (!hasThreads && isRemoved(model, 'thread', chat, root)))
     return undefined;
   const lastMs = hasThreads && root.lastReplyMs;
-  return html`<button class="thread-link" type="button" title=${t.allReplies} @click=${() => openThread(model, root.seq)}>${icon('message-square-text')}<b>${t.replyCount(count)}</b>
-    ${draft ? draftSign() : nothing}${threadBadges(model.followed(root.seq))} ${lastMs ? html`<time>${t.lastReply(formatTimestamp(lastMs))}</time>` : nothing}</button>`;
+  const title = lastMs ? `${t.allReplies} · ${t.lastReply(formatTimestamp(lastMs))}` : t.allReplies;
+  return html`<button class="thread-link" type="button" title=${title} @click=${() => openThread(model, root.seq)}>${icon('message-square-text')}<b>${t.replyCount(count)}</b>
+    ${draft ? draftSign() : nothing}${threadBadges(model.followed(root.seq))}</button>`;
 }
 
 /** Returns the threads with unread replies, newest first. @param {Model} model @param {string} [id] Only this chat's. */
