@@ -56,14 +56,18 @@ function vote(model, message, poll, index) {
   toggleVote(model.client, message, index).catch((error) => showClientError(model, error));
 }
 
-/** @param {Poll['options'][number]} option @param {() => void} [toggle] Absent if the user cannot vote. */
-function optionButton({ text, count, share, mine, canToggle }, toggle) {
+/**
+ * @param {Poll['options'][number]} option
+ * @param {boolean} isSingle
+ * @param {() => void} [toggle] Absent if the user cannot vote.
+ */
+function optionButton({ text, count, share, mine, canToggle }, isSingle, toggle) {
   const label = text.length > SHOWN_MAX ? `${truncate(text, SHOWN_MAX)}…` : text;
-  const percent = share.toLocaleString(locale, { style: 'percent' });
+  const percent = isSingle ? [share.toLocaleString(locale, { style: 'percent' })] : [];
   // The message list is a live region, which would announce every vote.
-  return html`<button type="button" role="checkbox" aria-checked=${mine} aria-disabled=${!toggle || !canToggle} aria-label="${label}, ${t.votes(count)}, ${percent}" aria-live="off" @click=${toggle}>
+  return html`<button type="button" role="checkbox" aria-checked=${mine} aria-disabled=${!toggle || !canToggle} aria-label=${[label, t.votes(count), ...percent].join(', ')} aria-live="off" @click=${toggle}>
     <span class="poll-mark">${mine ? icon('check') : nothing}</span><bdi dir="auto">${label}</bdi>
-    <span class="poll-count">${count > 0 ? `${count.toLocaleString(locale)} · ${percent}` : ''}</span><span class="poll-bar" .style=${`--share: ${share}`}></span></button>`;
+    <span class="poll-count">${count > 0 ? [count.toLocaleString(locale), ...percent].join(' · ') : ''}</span><span class="poll-bar" .style=${`--share: ${share}`}></span></button>`;
 }
 
 /**
@@ -80,7 +84,7 @@ export function pollParts(model, content, message) {
   model.state(PollUpdates).renderAt(untilMs);
   const isVoter = message && canVote(model, message);
   const buttons = options.map((option, i) =>
-    optionButton(option, isVoter ? () => vote(model, message, poll, i) : undefined),
+    optionButton(option, choices === 1, isVoter ? () => vote(model, message, poll, i) : undefined),
   );
   const instruction = choices > 1 ? t.pollChoose(choices) : t.poll.chooseOne;
   const hasDate = new Date(untilMs).getTime() > 0; // a sender can name a time beyond the range of Date

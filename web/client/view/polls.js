@@ -49,6 +49,9 @@ function optionIndex(text) {
 /**
  * Returns undefined if the message is not a poll, or if its body does not end with its options, for example because
  * moderation has rewritten it. Show it as text with reactions in that case.
+ *
+ * An option's `share` is the length of its bar. With one choice, it is the share of the voters. With several, the number
+ * of voters is unknown, so it is relative to the leading option, and no percentage to show.
  * @param {Pick<Message, 'body' | 'poll' | 'reactions'>} message
  */
 export function readPoll({ body = '', poll, reactions = [] }, nowMs = Date.now()) {
@@ -61,7 +64,9 @@ export function readPoll({ body = '', poll, reactions = [] }, nowMs = Date.now()
   const untilMs = poll.untilMs ?? 0;
   const hasEnded = untilMs > 0 && nowMs >= untilMs;
   const tallies = lines.map((_, i) => reactions.find(({ reaction }) => optionIndex(reaction) === i));
-  const votes = tallies.reduce((sum, tally) => sum + (tally?.count ?? 0), 0);
+  const counts = tallies.map((tally) => tally?.count ?? 0);
+  const votes = counts.reduce((sum, count) => sum + count);
+  const whole = choices === 1 ? votes : Math.max(...counts);
   const canAdd = choices === 1 || tallies.filter((tally) => tally?.mine).length < choices;
   const options = lines.map((line, i) => {
     const { count = 0, mine = false } = tallies[i] ?? {};
@@ -69,7 +74,7 @@ export function readPoll({ body = '', poll, reactions = [] }, nowMs = Date.now()
       emoji: POLL_EMOJI[i],
       text: line.replace(OPTION_START, '').trim(),
       count,
-      share: votes > 0 ? count / votes : 0,
+      share: whole > 0 ? count / whole : 0,
       mine,
       canToggle: !hasEnded && (mine || canAdd),
     };

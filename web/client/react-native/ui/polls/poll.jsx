@@ -42,12 +42,12 @@ function Option({ option: { text, count, share, mine, canToggle }, isSingle, ...
   const t = useTexts();
   const { shade, strong } = useTheme();
   const label = text.length > SHOWN_MAX ? `${truncate(text, SHOWN_MAX)}…` : text;
-  const percent = share.toLocaleString(locale, { style: 'percent' });
+  const percent = isSingle ? [share.toLocaleString(locale, { style: 'percent' })] : [];
   return (
     <Touchable
       {...props}
       role="checkbox"
-      aria-label={`${label}, ${t.votes(count)}, ${percent}`}
+      aria-label={[label, t.votes(count), ...percent].join(', ')}
       aria-checked={mine}
       style={styles.option}
     >
