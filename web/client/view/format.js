@@ -292,6 +292,22 @@ export const restrictionText = ({ restriction }) =>
 const WITHOUT_REASON = /^The message was rejected by moderation\.$/; // the server's text if the webhook gives none
 const END_OF_BAN = /\d{4}-\S+Z/; // only the message has it
 
+/** The causes of `invalid` and `denied` that are no fault of the user's input. Only the server's message names them. */
+const CAUSES = /** @type {const} */ ([
+  ['reports', /open reports/],
+  ['reported', /already reported/],
+  ['votes', /no further vote/],
+  ['pollEnded', /poll has ended/],
+  ['reactions', /reactions per/],
+  ['limit', /which is the limit/],
+]);
+
+/** @param {{name: string, message: string}} error */
+function causeText({ name, message }) {
+  const cause = CAUSES.find(([, pattern]) => pattern.test(message));
+  return cause && (name === 'invalid' || name === 'denied') ? t.causes[cause[0]] : undefined;
+}
+
 /**
  * Returns the text that the user sees. The messages of the server and the SDK are for developers, except for a
  * moderation webhook's reason. An application's own error, which has no code, keeps its message.
@@ -300,7 +316,8 @@ const END_OF_BAN = /\d{4}-\S+Z/; // only the message has it
  */
 export function errorMessage(error, otherwise = t.otherProblem) {
   const { name, message, code } = error;
-  const text = restrictionText(error) ?? /** @type {Record<string, string | undefined>} */ (t.problems)[name];
+  const text =
+    restrictionText(error) ?? causeText(error) ?? /** @type {Record<string, string | undefined>} */ (t.problems)[name];
   if (text !== undefined) return text;
   if (name === 'banned') return t.accountBanned(untilText(Date.parse(END_OF_BAN.exec(message)?.[0] ?? '')));
   if (name === 'refused' && code) return WITHOUT_REASON.test(message) ? t.rejectedByModeration : message;

@@ -352,6 +352,14 @@ export default {
     storage: 'Der Speicher dieses Geräts ist voll oder nicht verfügbar.',
   },
   otherProblem: 'Etwas ist schiefgelaufen. Versuche es erneut.',
+  causes: {
+    reports: 'Zu viele Meldungen warten auf Prüfung. Versuche es später erneut.',
+    reported: 'Diese Nachricht wurde bereits gemeldet.',
+    votes: 'Du hast bereits abgestimmt. Entferne zuerst eine Stimme.',
+    pollEnded: 'Diese Umfrage ist beendet.',
+    reactions: 'Du kannst dieser Nachricht keine weiteren Reaktionen hinzufügen.',
+    limit: 'Die Höchstzahl ist erreicht.',
+  },
   rejectedByModeration: 'Das wurde von der Moderation abgelehnt.',
   accountBanned: (end) => `Dein Konto ist${end} gesperrt.`,
 

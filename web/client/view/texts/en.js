@@ -346,6 +346,14 @@ export default {
     storage: 'This device’s storage is full or unavailable.',
   },
   otherProblem: 'Something went wrong. Try again.',
+  causes: {
+    reports: 'Too many reports are waiting for review. Try again later.',
+    reported: 'This message has already been reported.',
+    votes: 'You have already voted. Remove a vote first.',
+    pollEnded: 'This poll has ended.',
+    reactions: 'You can’t add more reactions to this message.',
+    limit: 'The maximum number has been reached.',
+  },
   rejectedByModeration: 'This was rejected by moderation.',
   accountBanned: (/** @type {string} */ end) => `Your account is banned${end}.`,
 

@@ -360,6 +360,14 @@ export default {
     storage: 'El almacenamiento de este dispositivo está lleno o no está disponible.',
   },
   otherProblem: 'Algo salió mal. Inténtalo de nuevo.',
+  causes: {
+    reports: 'Hay demasiadas denuncias pendientes de revisión. Inténtalo más tarde.',
+    reported: 'Este mensaje ya se ha denunciado.',
+    votes: 'Ya has votado. Quita un voto primero.',
+    pollEnded: 'Esta encuesta ha finalizado.',
+    reactions: 'No puedes añadir más reacciones a este mensaje.',
+    limit: 'Se ha alcanzado el número máximo.',
+  },
   rejectedByModeration: 'La moderación rechazó este contenido.',
   accountBanned: (end) => `Tu cuenta está vetada${end}.`,
 

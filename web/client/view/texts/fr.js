@@ -353,6 +353,14 @@ export default {
     storage: 'Le stockage de cet appareil est plein ou indisponible.',
   },
   otherProblem: 'Une erreur s’est produite. Réessayez.',
+  causes: {
+    reports: 'Trop de signalements sont en attente d’examen. Réessayez plus tard.',
+    reported: 'Ce message a déjà été signalé.',
+    votes: 'Vous avez déjà voté. Retirez d’abord un vote.',
+    pollEnded: 'Ce sondage est terminé.',
+    reactions: 'Vous ne pouvez plus ajouter de réaction à ce message.',
+    limit: 'Le nombre maximal est atteint.',
+  },
   rejectedByModeration: 'Ce contenu a été refusé par la modération.',
   accountBanned: (end) => `Votre compte est banni${end}.`,
 

@@ -348,6 +348,14 @@ export default {
     storage: 'O armazenamento deste dispositivo está cheio ou indisponível.',
   },
   otherProblem: 'Algo deu errado. Tente de novo.',
+  causes: {
+    reports: 'Há muitas denúncias aguardando análise. Tente novamente mais tarde.',
+    reported: 'Esta mensagem já foi denunciada.',
+    votes: 'Você já votou. Remova um voto primeiro.',
+    pollEnded: 'Esta enquete foi encerrada.',
+    reactions: 'Você não pode adicionar mais reações a esta mensagem.',
+    limit: 'O número máximo foi atingido.',
+  },
   rejectedByModeration: 'A moderação recusou este conteúdo.',
   accountBanned: (end) => `Sua conta está banida${end}.`,
 

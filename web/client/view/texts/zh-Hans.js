@@ -322,6 +322,14 @@ export default {
     storage: '此设备的存储空间已满或不可用。',
   },
   otherProblem: '出了点问题。请重试。',
+  causes: {
+    reports: '待审核的举报过多，请稍后再试。',
+    reported: '此消息已被举报。',
+    votes: '你已投过票，请先撤回一票。',
+    pollEnded: '此投票已结束。',
+    reactions: '无法再为此消息添加回应。',
+    limit: '已达到数量上限。',
+  },
   rejectedByModeration: '此内容未通过审核。',
   accountBanned: (end) => `你的账号已被封禁${end && `，${end.trim()}`}。`,
 
