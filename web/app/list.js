@@ -156,6 +156,24 @@ function moved(model, e) {
   model.state(RowWindow).include(to);
   queueMicrotask(() => model.dom.all(`#chats [aria-posinset="${to + 1}"] button`)[0]?.focus()); // after the render
 }
+
+/**
+ * Opens the next or the previous chat of the current view, and continues at the other end of the list.
+ * @param {Model} model
+ * @param {1 | -1} step
+ * @param {(chat: Chat) => boolean} isWanted
+ */
+export function openNextChat(model, step, isWanted) {
+  const { shown } = model.state(State);
+  const ordered = step > 0 ? shown : [...shown].reverse();
+  const now = ordered.findIndex(({ id }) => id === model.openId);
+  const next = ordered.find((chat, i) => i > now && isWanted(chat)) ?? ordered.slice(0, now + 1).find(isWanted);
+  if (!next || next.id === model.openId) return;
+  openChat(model, next.id);
+  model.state(RowWindow).include(shown.indexOf(next));
+  queueMicrotask(() => model.dom.all('#chats .open')[0]?.scrollIntoView({ block: 'nearest' })); // after the render
+}
+
 /** @param {Model} model @param {string} [id] */
 function setFocused(model, id = '') {
   model.state(State).focused = id;

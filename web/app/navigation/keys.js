@@ -1,5 +1,10 @@
-// Keys that work anywhere in the app: Ctrl+K opens the chat switcher, and typed or pasted text goes to the composer.
+// Keys that work anywhere in the app: those that switch chats, and the one that lists all keys. Typed or pasted text goes
+// to the composer.
+import { isMuted, isUnread } from '../../client/view/chat_list.js';
+import { openNextChat } from '../list.js';
 import { model } from '../model.js';
+import { isComposing } from '../text/keys.js';
+import { openKeyList } from './key_list.js';
 import { openSwitcher } from './switcher.js';
 
 const TAKES_KEYS = 'textarea, select, input:not([type=checkbox], [type=radio], [type=range]), [contenteditable]';
@@ -26,6 +31,25 @@ function entersText(e) {
   return /^(\S|Dead|Process)$/u.test(e.key);
 }
 
+/** Many layouts need Shift for the slash, and some have none. @param {KeyboardEvent} e */
+const isKeyListKey = (e) =>
+  (e.ctrlKey || e.metaKey) &&
+  !e.altKey &&
+  (e.key === '/' || (e.code?.toLowerCase() === 'slash' && !/^[ -~]$/.test(e.key)));
+
+/**
+ * Handles Alt with Up or Down, which with Shift skips to an unread chat. It runs before the lists' own arrow keys.
+ * @param {KeyboardEvent} e
+ */
+function switchChat(e) {
+  if (!e.altKey || e.ctrlKey || e.metaKey || !/^Arrow(Up|Down)$/.test(e.key) || isComposing(e)) return;
+  const isSelect = /** @type {Element} */ (e.composedPath()[0]).matches?.('select'); // these keys open it
+  if (isSelect || !model.dom.byId('app') || document.querySelector('dialog[open]')) return;
+  e.preventDefault();
+  e.stopPropagation();
+  openNextChat(model, e.key === 'ArrowDown' ? 1 : -1, (chat) => !e.shiftKey || (isUnread(chat) && !isMuted(chat)));
+}
+
 /** @param {KeyboardEvent} e */
 function pressed(e) {
   if (e.defaultPrevented || !model.dom.byId('app')) return;
@@ -35,6 +59,10 @@ function pressed(e) {
     else if (!document.querySelector('dialog[open]:not(#popup)')) openSwitcher();
     return;
   }
+  if (isKeyListKey(e) && !document.querySelector('dialog[open]')) {
+    e.preventDefault();
+    return openKeyList();
+  }
   const target = /** @type {Element} */ (e.composedPath()[0]);
   if (!entersText(e) || target.matches?.(TAKES_KEYS) || document.querySelector('dialog[open]')) return;
   // Moving the focus is enough, because the browser types the character into whichever element has the focus after this
@@ -43,6 +71,7 @@ function pressed(e) {
 }
 
 export function startKeys() {
+  addEventListener('keydown', switchChat, { capture: true });
   addEventListener('keydown', pressed);
   for (const type of /** @type {const} */ (['pointerdown', 'focusin']))
     model.dom.on(type, (e) => {

@@ -6,6 +6,7 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { logOut } from '../login.js';
 import { model } from '../model.js';
+import { openKeyList } from '../navigation/key_list.js';
 import { stopNotifying } from '../notify.js';
 import { openList, openMenu, openPrompt } from '../popup.js';
 import { hasStorage } from '../storage.js';
@@ -119,6 +120,7 @@ const openProfileMenu = (at) =>
       icon: 'check-check',
       run: () => model.client.readAll().catch((error) => showError(model, error)),
     },
+    matchMedia('(any-pointer: fine)').matches && { label: t.shortcuts.title, icon: 'keyboard', run: openKeyList },
     { label: t.logOut, icon: 'log-out', run: () => leave(at) },
   ]);
 
