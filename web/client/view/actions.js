@@ -1,5 +1,5 @@
 // What the user may do with a message or a chat. Each kind of app builds its own menus from these decisions.
-import { readPoll } from './polls.js';
+import { splitPoll } from './poll_text.js';
 import { restrictionOf } from './posting.js';
 import { isAdminOrOwner, isEditable, isPermitted } from './roles.js';
 
@@ -64,7 +64,7 @@ export function messageActions(viewer, chat, message) {
   const isMine = message.sender === viewer.me;
   const canPost = !restrictionOf(viewer, chat);
   return {
-    react: canReact(viewer, chat) && !readPoll(message),
+    react: canReact(viewer, chat) && !splitPoll(message),
     reply: viewer.has('replies') && canPost,
     copy: Boolean(message.body),
     edit: isMine && !message.forwarded && isEditable(chat, message) && isPermitted(chat, 'post'),

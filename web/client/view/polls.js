@@ -1,16 +1,15 @@
 // Composes and reads polls. The body has the question and one line per option, and a vote is the option's emoji as a
 // reaction (docs/guides/polls.md).
+import { OPTION_START, OPTIONS_MAX, optionIndex, splitPoll } from './poll_text.js';
 
 /** @typedef {import('../index.js').Client} Client */
 /** @typedef {import('../index.js').Message} Message */
 /** @typedef {{question: string, options: string[], choices?: number, untilMs?: number}} PollDraft */
 
+export { OPTIONS_MAX };
 export const OPTIONS_MIN = 2;
-export const OPTIONS_MAX = 10;
 export const CHOICES_MAX = 3;
 export const POLL_EMOJI = [...Array.from('123456789', (digit) => `${digit}\ufe0f\u20e3`), '\u{1f51f}'];
-
-const OPTION_START = /^(?:([1-9])\ufe0f?\u20e3|\u{1f51f}\ufe0f?)/u;
 
 /** Returns true also while the server is unknown, so that a poll can be written offline. @param {Client} client */
 export const supportsPolls = (client) => client.connection.server?.features?.includes('polls') ?? true;
@@ -40,12 +39,6 @@ export function composePoll(draft) {
   };
 }
 
-/** Returns the index of the option with whose emoji the text starts, or -1. @param {string} text */
-function optionIndex(text) {
-  const match = OPTION_START.exec(text);
-  return match ? Number(match[1] ?? OPTIONS_MAX) - 1 : -1;
-}
-
 /**
  * Returns undefined if the message is not a poll, or if its body does not end with its options, for example because
  * moderation has rewritten it. Show it as text with reactions in that case.
@@ -54,12 +47,11 @@ function optionIndex(text) {
  * of voters is unknown, so it is relative to the leading option, and no percentage to show.
  * @param {Pick<Message, 'body' | 'poll' | 'reactions'>} message
  */
-export function readPoll({ body = '', poll, reactions = [] }, nowMs = Date.now()) {
-  if (!poll) return undefined;
-  const question = body.trimEnd().split('\n');
-  const lines = question.splice(-poll.options);
-  if (lines.length !== poll.options || lines.some((line, i) => optionIndex(line) !== i)) return undefined;
+export function readPoll({ body, poll, reactions = [] }, nowMs = Date.now()) {
+  const parts = splitPoll({ body, poll });
+  if (!poll || !parts) return undefined;
 
+  const { question, lines } = parts;
   const choices = poll.choices || 1;
   const untilMs = poll.untilMs ?? 0;
   const hasEnded = untilMs > 0 && nowMs >= untilMs;
@@ -79,7 +71,7 @@ export function readPoll({ body = '', poll, reactions = [] }, nowMs = Date.now()
       canToggle: !hasEnded && (mine || canAdd),
     };
   });
-  return { question: question.join('\n').trim(), choices, untilMs, hasEnded, votes, options };
+  return { question, choices, untilMs, hasEnded, votes, options };
 }
 
 /**
