@@ -12,13 +12,12 @@ import { draftRoots, openRoot, openThread, threadBadges, unreadThreads } from '.
 /** @typedef {import('../view_model.js').Model} Model */
 
 const STYLES = `
-.thread-bar { display: flex; align-items: center; gap: .4rem; color: var(--link); }
+.thread-bar { color: var(--link); }
 #pinned:not([hidden]) + .thread-bar { flex: 0 1 auto; max-width: 55%; border-inline-start: 1px solid var(--line); }
-@container (width < 30rem) { #pinned:not([hidden]) + .thread-bar .newest { display: none; } }
+@container (width < 30em) { #pinned:not([hidden]) + .thread-bar .newest { display: none; } }
 .thread-bar b { font-weight: 600; }
-.thread-bar .count { overflow: hidden; text-overflow: ellipsis; }
 .thread-bar .badge { flex: none; }
-.thread-bar .newest { overflow: hidden; text-overflow: ellipsis; color: var(--soft); }
+.thread-bar .newest { color: var(--soft); }
 .thread-bar em { color: var(--bad); font-style: normal; }
 .popup:has(.active-threads) { width: 22rem; }
 .active-threads { padding: 0 0 .3rem; }
@@ -38,7 +37,7 @@ function unreadBar(model) {
   const mentioned = unread.find(({ mentions }) => mentions);
   const first = mentioned ?? (model.isEmbedded && unread[0]);
   if (!first) return undefined;
-  return html`<button id="unread-threads" class="pinned thread-bar" type="button" @click=${() => openThread(model, first.thread)}>${icon('message-square-text')} <span class="count">${t.unreadThreads(unread.length)}</span> ${threadBadges({ mentions: first.mentions })}</button>`;
+  return html`<button id="unread-threads" class="pinned thread-bar" type="button" @click=${() => openThread(model, first.thread)}>${icon('message-square-text')} <span>${t.unreadThreads(unread.length)}</span> ${threadBadges({ mentions: first.mentions })}</button>`;
 }
 
 /** @param {Model} model @param {import('./active.js').Item} item */
