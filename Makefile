@@ -146,6 +146,7 @@ $(B)/%.o: %.c | $(PROTO_H)
 
 $(B)/command/operator/cmd_console.o: $(wildcard web/console/*) web/app/theme.css web/app/style.css web/app/icon.svg
 $(B)/edge/openapi/openapi_descriptions.o: $(B)/proto/client_descriptions.h
+$(B)/command/node/demo.o: command/node/demo_photo.jpg
 $(B)/command/size/costs.o: command/size/costs.json
 
 # The commit that `parley version` and the status commands show. Set it yourself when building outside a Git clone.

@@ -1,7 +1,6 @@
 /* `parley serve`: runs every role in one process, one thread each, connected by inproc links. The first start creates
  * the data directory. The command exits on SIGTERM or when any role stops. */
 #include <errno.h>
-#include <limits.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -16,10 +15,11 @@
 #include "command/node/archive_child.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "command/node/demo.h"
+#include "command/node/greeting.h"
 #include "command/node/local.h"
 #include "command/node/paths.h"
 #include "command/node/roles.h"
-#include "command/node/upgrade.h"
 #include "edge/serve.h"
 #include "mesh/file.h"
 #include "mesh/link/link.h"
@@ -27,7 +27,6 @@
 #include "mesh/log_writer.h"
 #include "mesh/loop.h"
 #include "mesh/thread.h"
-#include "mesh/version.h"
 #include "store/serve.h"
 
 #define START_MS 30000
@@ -55,61 +54,6 @@ static void *run(void *arg)
     atomic_store(&t->has_ended, true);
     mesh_loop_stop_all(); /* Stop all other roles too, because they cannot work without this one. */
     return NULL;
-}
-
-/* With only a provider's key set, the server verifies tokens but cannot create any. */
-static bool can_sign(const mesh_conf *conf)
-{
-    return mesh_conf_str(conf, "edge.token_key_file")[0] != '\0';
-}
-
-static void print_demo(const char *dir, const char *page, int port, const char *parley, const char *data)
-{
-    static const char log[] = "tests/data/ubuntu-irc/2004-12-25.train-c.txt"; /* exists only in the source tree */
-    char *ann = cmd_data_code(dir, "ann", "Ann");
-    char *bob = cmd_data_code(dir, "bob", "Bob");
-    printf("or use a one-time login link, valid for 24 hours:\n"
-           "  ann   %s#code=%s\n"
-           "  bob   %s#code=%s\n\n"
-           "next, in other terminals:\n"
-           "  %s chat --user ann --port %d --data %s\n"
-           "  %s chat --user bob --port %d --data %s\n",
-           page, ann ? ann : "", page, bob ? bob : "", parley, port, data, parley, port, data);
-    if (access(log, R_OK) == 0) {
-        printf("  %s replay %s --port %d --data %s\n", parley, log, port, data);
-    }
-    free(ann);
-    free(bob);
-}
-
-static void print_banner(const char *dir, const mesh_conf *conf)
-{
-    const client_url edge = cmd_data_edge(conf);
-    int port = edge.port;
-    char program[PATH_MAX];
-    char *parley = cmd_paths_quote(cmd_paths_program(program) ? program : "parley");
-    char *data = cmd_paths_quote(dir);
-    char page[MESH_SETTING_MAX + 2];
-    const char *url = mesh_conf_str(conf, "edge.public_url");
-    if (url[0] != '\0') {
-        snprintf(page, sizeof page, "%s%s", url, url[strlen(url) - 1] == '/' ? "" : "/");
-    } else {
-        snprintf(page, sizeof page, "http://%s:%d/", client_url_host(&edge).s, port);
-    }
-    printf("parley is up in this process; data in %s\n\n  open  %s\n\n", dir, page);
-    if (can_sign(conf) && mesh_conf_has_tenant(conf, "default")) {
-        print_demo(dir, page, port, parley, data);
-    } else {
-        puts("next, in another terminal:");
-    }
-    printf("  %s cluster status --data %s\n", parley, data);
-    uint32_t level = store_serve_cluster_level();
-    if (level > 0 && level < STORE_GROUP_LEVEL) {
-        printf("\n%s\n  %s cluster finalize --data %s\n", cmd_upgrade_pending(level), parley, data);
-    }
-    fflush(stdout);
-    free(parley);
-    free(data);
 }
 
 /* Checks that the client port is available. The edge checks this too, but its error would be buried in the shutdown
@@ -175,7 +119,7 @@ static bool await_roles(const mesh_conf *conf)
  * only be busy. Neither is a full disk: the store serves reads if it can, and resumes when space is freed. */
 static bool run_self_test(const char *dir, const mesh_conf *conf)
 {
-    if (!can_sign(conf)) {
+    if (!cmd_data_can_sign(conf)) {
         fputs("parley: the self-test is skipped, because there is no edge.token_key_file to sign its token\n", stderr);
         return await_roles(conf);
     }
@@ -257,13 +201,13 @@ static mesh_level log_level(const mesh_conf *conf)
     return mesh_log_level_of(mesh_conf_str(conf, "log.level"));
 }
 
-/* On a terminal, the routine lines of the startup would bury the banner. */
+/* On a terminal, the routine lines of the startup would bury the greeting. */
 static bool starts_quietly(const mesh_conf *conf)
 {
     return isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && !mesh_conf_is_explicit(conf, "log.level");
 }
 
-static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
+static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, bool fills_demo)
 {
     /* Run every node except the last, which is the operator and has no role to run. */
     size_t n = mesh_conf_nodes(conf) - 1;
@@ -283,8 +227,12 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin)
         started++;
     }
     bool up = started == n && run_self_test(dir, conf);
+    if (up && fills_demo) {
+        const client_url edge = cmd_data_edge(conf);
+        cmd_demo_fill(dir, &edge);
+    }
     if (up) {
-        print_banner(dir, conf);
+        cmd_greeting_print(dir, conf);
         mesh_log_level(log_level(conf));
         await_stop(&archiver);
     }
@@ -348,7 +296,7 @@ static bool make_data(const char *dir, int port)
 static bool has_token_key(const mesh_conf *conf, const char *dir)
 {
     const char *path = mesh_conf_str(conf, "edge.token_key_file");
-    if (!can_sign(conf) || access(path, F_OK) == 0 || errno != ENOENT) {
+    if (!cmd_data_can_sign(conf) || access(path, F_OK) == 0 || errno != ENOENT) {
         return true;
     }
     char *data = cmd_paths_quote(dir);
@@ -359,9 +307,9 @@ static bool has_token_key(const mesh_conf *conf, const char *dir)
     return false;
 }
 
-static mesh_conf *prepare(const char *dir, int64_t port)
+static mesh_conf *prepare(const char *dir, int64_t port, bool is_new)
 {
-    if (!cmd_data_exists(dir, "cluster.conf") && !make_data(dir, port ? (int)port : 8080)) {
+    if (is_new && !make_data(dir, port ? (int)port : 8080)) {
         return NULL;
     }
     cmd_data_warn_open(dir);
@@ -391,14 +339,15 @@ static mesh_conf *prepare(const char *dir, int64_t port)
 
 int cmd_serve_run(int argc, char **argv)
 {
-    const char *dir = NULL, *port = NULL, *admin = NULL;
+    const char *dir = NULL, *port = NULL, *admin = NULL, *demo = NULL;
     const cmd_option options[] = {
         { "data", "DIR", "directory for the config, keys and all data; created on first start (required)", &dir },
         { "port", "PORT", "port for clients and the web app (default: 8080)", &port },
         { "admin", "[HOST:]PORT", "admin port, which serves metrics and health checks", &admin },
+        { "demo", NULL, "add sample users and chats, but only if this start creates the config", &demo },
         { NULL, NULL, NULL, NULL },
     };
-    const cmd_args args = { "parley serve --data DIR [--port PORT] [--admin [HOST:]PORT]",
+    const cmd_args args = { "parley serve --data DIR [--port PORT] [--admin [HOST:]PORT] [--demo]",
                             "Runs an edge, a router, a store and a push node in a single process until SIGTERM.",
                             options,
                             NULL,
@@ -420,7 +369,8 @@ int cmd_serve_run(int argc, char **argv)
     }
     mesh_loop_signals();
     mesh_log_writer_start();
-    mesh_conf *conf = prepare(dir, number);
+    const bool is_new = !cmd_data_exists(dir, "cluster.conf");
+    mesh_conf *conf = prepare(dir, number, is_new);
     if (!conf) {
         return 1;
     }
@@ -428,7 +378,7 @@ int cmd_serve_run(int argc, char **argv)
     mesh_admin *admin_server;
     code = 1;
     if (cmd_roles_admin(conf, admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, true, &admin_server)) {
-        code = run_all(dir, conf, admin_server);
+        code = run_all(dir, conf, admin_server, demo != NULL && is_new);
     }
     mesh_admin_destroy(&admin_server);
     mesh_link_teardown();

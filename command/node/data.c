@@ -341,6 +341,11 @@ mesh_conf *cmd_data_conf_of(const char *dir)
     return conf;
 }
 
+bool cmd_data_can_sign(const mesh_conf *conf)
+{
+    return mesh_conf_str(conf, "edge.token_key_file")[0] != '\0';
+}
+
 bool cmd_data_create_token_key(const char *dir)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);

@@ -5,6 +5,7 @@
  *   keys/<node>.key   secret keys of the nodes; operator.key is used by status, backup and cluster
  *   hosts/<host>/     bundle of each host (bundle.h); only after `parley init --hosts`
  *   <store>/          database of a store
+ *   demo              exists if `parley serve --demo` has added its content (demo.h)
  *   restore.incomplete   exists from the start of a restore to its end (command/restore/restore_mark.h) */
 #ifndef CMD_DATA_H
 #define CMD_DATA_H
@@ -15,6 +16,7 @@
 
 #define CMD_DATA_INSTALLED "/var/lib/parley" /* where the stores of `parley install` keep their data */
 #define CMD_DATA_RESTORING "restore.incomplete"
+#define CMD_DATA_DEMO "demo"
 #define CMD_TOKEN_TTL_S (30 * 24 * 3600)
 #define CMD_CODE_TTL_S (24 * 3600)
 
@@ -58,6 +60,8 @@ void cmd_data_warn_open(const char *path);
 /* Prints a warning for each setting that has no effect. conf may be NULL. */
 void cmd_data_warn_ineffective(const mesh_conf *conf);
 
+/* Returns false if only a provider's key is set, with which the server verifies tokens but cannot create any. */
+bool cmd_data_can_sign(const mesh_conf *conf);
 /* Creates the token key that dir/cluster.conf names, unless it exists. Returns false after printing an error. */
 bool cmd_data_create_token_key(const char *dir);
 /* Returns the path of the key with which commands sign tokens, which the caller frees. That is the edge.token_key_file

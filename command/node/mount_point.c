@@ -34,6 +34,11 @@ static bool is_on_parents_mount(const char *dir, const char *point)
     return rename(from, to) != 0 && errno == EBUSY;
 }
 
+bool cmd_mount_point_is_image(void)
+{
+    return getenv("PARLEY_MOUNT_POINTS") != NULL;
+}
+
 bool cmd_mount_point_allows(const char *path, char why[MESH_FILE_PATH])
 {
     char list[MESH_FILE_PATH], real[PATH_MAX];

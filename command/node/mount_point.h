@@ -7,6 +7,8 @@
 
 #include "mesh/file.h"
 
+/* Returns true if this process runs in the image, which alone sets that variable. */
+bool cmd_mount_point_is_image(void);
 /* Returns false if `path`, which need not exist, is in such a directory and not on a volume. `why` then says so. */
 bool cmd_mount_point_allows(const char *path, char why[MESH_FILE_PATH]);
 /* The same, but prints the error. */
