@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "command/node/args.h"
+#include "command/node/data.h"
 #include "command/operator/cold_request.h"
 #include "command/operator/doctor/diagnosis.h"
 #include "command/operator/doctor/row_pass.h"
@@ -32,7 +33,7 @@ static bool read_cold(cmd_operator *op, const char *const *metrics, Mesh__ColdRe
     return ok;
 }
 
-static cmd_severity diagnose(cmd_operator *op, bool json)
+static cmd_severity diagnose(cmd_operator *op, const char *dir, bool json)
 {
     mesh_buf own = { 0 }, report = { 0 };
     cmd_diagnosis_input in = { .conf = cmd_operator_conf(op), .facts = cmd_operator_request_facts(op) };
@@ -45,6 +46,7 @@ static cmd_severity diagnose(cmd_operator *op, bool json)
         in.metrics = cmd_operator_poll(op);
     }
     in.blocked = cmd_operator_blocked(op);
+    in.is_demo = cmd_data_exists(dir, CMD_DATA_DEMO);
     Mesh__ColdReport cold;
     in.cold = read_cold(op, in.metrics, &cold) ? &cold : NULL;
     cmd_severity worst = CMD_PROBLEM;
@@ -85,7 +87,7 @@ int cmd_doctor_run(int argc, char **argv)
     mesh_loop_signals();
     cmd_operator *op = cmd_operator_open(dir);
     const bool is_checked = op == NULL || check_rows == NULL || cmd_row_pass_run(op);
-    code = op == NULL || diagnose(op, json != NULL) >= (strict != NULL ? CMD_WARNING : CMD_PROBLEM) || !is_checked;
+    code = op == NULL || diagnose(op, dir, json != NULL) >= (strict != NULL ? CMD_WARNING : CMD_PROBLEM) || !is_checked;
     cmd_operator_close(&op);
     return code;
 }

@@ -177,6 +177,15 @@ static void check_ownership(cmd_diagnosis *d)
     }
 }
 
+static void check_demo(cmd_diagnosis *d)
+{
+    if (d->in->is_demo) {
+        cmd_diagnosis_add(d, CMD_WARNING,
+                          "This server has the sample users and chats of `parley serve --demo`. For real users, start "
+                          "with a new data directory and without --demo.");
+    }
+}
+
 static const struct {
     const char *name;
     void (*run)(cmd_diagnosis *d);
@@ -204,6 +213,7 @@ static const struct {
     { "retention", cmd_check_retention, NULL },
     { "certificates", cmd_check_certificates, NULL },
     { "web app", cmd_check_web_app, NULL },
+    { "demo", check_demo, NULL },
 };
 
 static void print_report(const cmd_diagnosis *d, bool json, mesh_buf *out)

@@ -20,6 +20,7 @@ typedef struct cmd_diagnosis_input {
     const char *own_facts;           /* the facts that an edge would report if it ran on this host */
     const Mesh__ColdReport *cold;    /* the total of all shards; NULL if a shard did not report */
     const bool *blocked;             /* see cmd_view_add_blocked */
+    bool is_demo;                    /* `parley serve --demo` has filled the data directory */
 } cmd_diagnosis_input;
 
 typedef enum cmd_severity { CMD_OK, CMD_WARNING, CMD_PROBLEM, CMD_SEVERITIES } cmd_severity;
