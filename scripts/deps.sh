@@ -92,7 +92,8 @@ die() {
 die_with_container_commands() { # LINE…
     die "$(printf '%s\n' "$@")
 With Docker or Podman, you need no other packages. The first command runs parley, and the second its tests:
-  docker build -t parley -f packaging/Containerfile . && docker run --rm -it -p 127.0.0.1:8080:8080 parley
+  docker build -t parley -f packaging/Containerfile . &&
+      docker run --rm -it -p 127.0.0.1:8080:8080 parley serve --demo --data /data
   docker build -t parley-test --target test -f packaging/Containerfile . && docker run --rm --shm-size=1g parley-test"
 }
 

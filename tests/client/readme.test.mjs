@@ -1,10 +1,10 @@
-// Runs the @parley/client example of the top-level README against a real server, and the Web Push example of the docs.
+// Runs the @parley/client example of the top-level README against the demo, and the Web Push example of the docs.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { run, until } from '../lib/cluster.mjs';
-import { Real } from './lib/real.mjs';
+import { startDemo } from '../lib/demo.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -14,7 +14,7 @@ test('the README example has ten lines at most and prints the output shown', asy
   const [, output] = /```text\n(.*?)```/s.exec(readme);
   assert.ok(program.trimEnd().split('\n').length <= 10);
 
-  const real = await Real.up();
+  const real = await startDemo();
   t.after(() => real.stop());
   // In the repository root, Node resolves '@parley/client' through the top-level package.json.
   const args = ['--input-type=module', '--eval', program.replace(':8090', `:${real.port}`)];

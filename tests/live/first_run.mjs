@@ -8,10 +8,10 @@ import { Client } from '../../web/client/node.js';
 import { startServer } from '../lib/server.mjs';
 
 const [command] = readFileSync('README.md', 'utf8').match(/(?<=^ {4})\S.*/m);
-const [, build, binary] = command.match(/^(.*) && (\S+) serve --data \S+ --port \d+$/) ?? assert.fail(command);
+const [, build, binary] = command.match(/^(.*) && (\S+) serve --demo --data \S+ --port \d+$/) ?? assert.fail(command);
 execSync(build, { stdio: ['ignore', 'ignore', 'inherit'] });
 
-const server = await startServer({ binary });
+const server = await startServer({ binary, args: ['--demo'] });
 await server.until('two login links', () => server.output.match(/#code=/g)?.length === 2);
 assert.match(await (await fetch(server.url)).text(), /<script type="module"/);
 

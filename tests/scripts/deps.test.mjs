@@ -171,5 +171,5 @@ test("on macOS, it prints the README's container commands", () => {
   const { status, stderr } = deps('run', { env: { OSTYPE: 'darwin24' }, mocks: NO_APT });
   assert.equal(status, 1);
   assert.match(stderr, /only on Linux/);
-  assert.deepEqual(stderr.match(/docker build.*/g), readFileSync('README.md', 'utf8').match(/docker build.*/g));
+  assert.deepEqual(stderr.match(/docker \w.*/g), readFileSync('README.md', 'utf8').match(/docker \w.*/g));
 });
