@@ -136,8 +136,7 @@ test("above a phone's keyboard, the bars give their room to the messages", async
   const { page: phone, context } = await login('bob', 'Bob Stone', options);
   t.after(() => context.close());
   await openChat(phone, 'Team');
-  const bars = (state) =>
-    Promise.all(['#pinned', '.thread-bar'].map((bar) => phone.locator(bar).waitFor({ state })));
+  const bars = (state) => Promise.all(['#pinned', '.thread-bar'].map((bar) => phone.locator(bar).waitFor({ state })));
   await bars('visible');
   await phone.locator('.listing').waitFor();
   await phone.tap('#text');
