@@ -17,7 +17,7 @@ test('a hung connection is replaced, although another service responds', async (
   }, 500);
   t.after(async () => {
     clearInterval(timer);
-    node.process.kill();
+    node.process.kill('SIGKILL'); // it would otherwise wait for the hung calls
     await node.ended;
     hanging.close();
     healthy.close();
