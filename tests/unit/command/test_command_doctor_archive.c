@@ -50,7 +50,7 @@ static const char *diagnose_with(leader first, leader second, const char *settin
         facts[i] = (cmd_operator_facts){ clock, NOW * 1000, NOW * 1000 };
     }
     assert_true(setting == NULL || mesh_conf_set(conf, setting, value) == MESH_OK);
-    (void)cmd_diagnosis_run(&(cmd_diagnosis_input){ conf, metrics, facts, "", NULL, NULL }, false, &out);
+    (void)cmd_diagnosis_run(&(cmd_diagnosis_input){ conf, metrics, facts, "", NULL, NULL, false }, false, &out);
     snprintf(report, sizeof report, "%.*s", (int)out.size, (const char *)out.data);
     for (size_t i = 0; i < SHARDS; i++) {
         mesh_buf_fini(&texts[i]);
