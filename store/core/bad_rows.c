@@ -27,10 +27,37 @@ bool store_bad_rows_collect(store_core *core)
 
 bool store_bad_rows_block(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
+    store_suspects *logged = &core->bad_rows.suspects;
     (void)store_bad_rows_collect(core);
-    const bool fails = store_dry_run_fails(core->fsm, &core->findings, msg, packed, core->now.wall);
+    if (!store_dry_run_is_suspect(core->fsm, &core->findings, msg, packed)) {
+        return false;
+    }
+    if (logged->index != 0 && core->fsm->applied >= logged->index) {
+        mesh_buf_fini(&logged->frame);
+        *logged = (store_suspects){ 0 };
+    }
+    if (logged->n == STORE_BAD_ROWS_SUSPECTS) {
+        return true;
+    }
+    const size_t size = logged->frame.size;
+    mesh_frame_put_packed(&logged->frame, packed);
+    const bool fails = store_dry_run_fails(core->fsm, &core->findings, mesh_buf_slice(&logged->frame), core->now.wall);
     (void)store_bad_rows_collect(core); /* the trial may have met another one */
+    if (fails) {
+        logged->frame.size = size;
+    } else {
+        logged->n++;
+        logged->index = 0;
+    }
     return fails;
+}
+
+void store_bad_rows_submitted(store_core *core)
+{
+    store_suspects *logged = &core->bad_rows.suspects;
+    if (logged->n > 0 && logged->index == 0 && !store_batch_waits(core->batch)) {
+        logged->index = store_consensus_last_index(core->cons);
+    }
 }
 
 void store_bad_rows_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr)
@@ -55,17 +82,10 @@ static void log_repair(store_core *core, store_waiter waiter, store_key *key, co
     store_leader_batch(core, waiter, &msg, mesh_buf_slice(&core->scratch));
 }
 
-mesh_ms store_bad_rows_repair(store_core *core)
+static void repair_next(store_core *core)
 {
     store_bad_rows *b = &core->bad_rows;
     const size_t n = core->findings.n_rows;
-    if (n == 0 || core->fsm->level < STORE_GROUP_LEVEL_V1_5) {
-        return MESH_NEVER;
-    }
-    if (core->now.mono < b->repair_at) {
-        return b->repair_at;
-    }
-    b->repair_at = core->now.mono + STORE_BAD_ROWS_REPAIR_MS;
     for (size_t i = 0; i < n; i++) {
         mesh_qid owner;
         store_key key = core->findings.rows[b->next_repair++ % n];
@@ -76,7 +96,32 @@ mesh_ms store_bad_rows_repair(store_core *core)
             break;
         }
     }
-    return b->repair_at;
+}
+
+static void tell_replicas(store_core *core)
+{
+    mesh_arena_reset(core->arena);
+    Mesh__BadRows told = store_findings_tell(&core->findings, core->arena);
+    MESH_MSG(msg, BAD_ROWS, bad_rows, &told);
+    for (mesh_peer peer = 0; peer < mesh_conf_nodes(core->conf); peer++) {
+        if (core->up[peer] != 0 && store_transfer_is_replica(core->conf, core->self, peer)) {
+            mesh_out_put(core->out, peer, &msg);
+        }
+    }
+}
+
+mesh_ms store_bad_rows_turn(store_core *core)
+{
+    store_bad_rows *b = &core->bad_rows;
+    if (core->findings.n_rows == 0 || core->fsm->level < STORE_GROUP_LEVEL_V1_5) {
+        return MESH_NEVER;
+    }
+    if (core->now.mono >= b->turn_at) {
+        b->turn_at = core->now.mono + STORE_BAD_ROWS_TURN_MS;
+        tell_replicas(core);
+        repair_next(core);
+    }
+    return b->turn_at;
 }
 
 const char *store_bad_rows_replace(store_core *core, store_waiter waiter, const char *chat, uint64_t seq)
@@ -151,7 +196,7 @@ void store_bad_rows_halted_message(store_core *core, mesh_peer from, const Mesh_
         (void)!store_group_receive(core->group, from, msg->replica);
     } else if (role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_OPERATE) {
         store_core_command(core, from, msg);
-    } else if (role != MESH_STORE) {
+    } else if (role == MESH_ROUTER || role == MESH_OPERATOR) {
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     }
 }

@@ -6,8 +6,8 @@
  *   - The leader does not log a write that needs a known bad row (store/integrity/dry_run.h).
  *   - The leader has derived rows rebuilt, and an operator can have a message replaced (store/apply/row_repair.h).
  *   - If a log entry meets one all the same, the replica halts. It must neither skip nor reject the entry, because the
- *     row may be intact elsewhere. It keeps its data, serves nothing, and asks its peers how far they are. If a
- * majority has applied the entry, it quarantines its data and is rebuilt. Otherwise an operator has to act. */
+ *     row may be intact elsewhere. It keeps its data, serves nothing, and asks its peers how far they are. If
+ *     a majority has applied the entry, it quarantines its data and is rebuilt. Otherwise an operator has to act. */
 #ifndef STORE_BAD_ROWS_H
 #define STORE_BAD_ROWS_H
 
@@ -15,14 +15,23 @@
 #include "store/core/core.h"
 #include "store/integrity/findings.h"
 
-#define STORE_BAD_ROWS_RETRY_MS 100   /* the pause of a background job whose message was not logged */
-#define STORE_BAD_ROWS_REPAIR_MS 1000 /* between two repairs of derived rows */
-#define STORE_BAD_ROWS_ASK_MS 1000    /* between the questions of a halted replica */
+#define STORE_BAD_ROWS_RETRY_MS 100 /* the pause of a background job whose message was not logged */
+#define STORE_BAD_ROWS_TURN_MS 1000 /* between two turns of store_bad_rows_turn */
+#define STORE_BAD_ROWS_ASK_MS 1000  /* between the questions of a halted replica */
+#define STORE_BAD_ROWS_SUSPECTS 32  /* unapplied writes that concern a bad row's chat or user; more are refused */
+
+/* The writes that have passed a trial, and may not be applied yet. The next trial starts with them, because they can
+ * decide which rows a write needs. */
+typedef struct store_suspects {
+    mesh_buf frame;
+    size_t n;
+    uint64_t index; /* no later log entry has one of them; 0 while one waits in the batch */
+} store_suspects;
 
 typedef struct store_bad_rows {
-    /* The leader's own messages that were not logged, as a frame without its version. */
-    mesh_buf refused;
-    mesh_ms retry_at, repair_at;
+    store_suspects suspects;
+    mesh_buf refused; /* a frame of the leader's own messages that were not logged */
+    mesh_ms retry_at, turn_at;
     size_t next_repair;    /* a position in the findings */
     uint64_t halted_index; /* the entry that cannot be applied; 0 unless the replica has halted */
     store_key halted_row;
@@ -34,9 +43,11 @@ typedef struct store_bad_rows {
 bool store_bad_rows_collect(store_core *core);
 /* Returns true if the leader must not log msg, which `packed` encodes. */
 bool store_bad_rows_block(store_core *core, const Mesh__Msg *msg, mesh_slice packed);
+void store_bad_rows_submitted(store_core *core); /* call after the leader has submitted entries */
 void store_bad_rows_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, uint64_t corr);
-/* Logs the repair of a derived row, if one is due. Call it on a ready leader. Returns the next deadline. */
-mesh_ms store_bad_rows_repair(store_core *core);
+/* Tells the other replicas of the bad rows, and logs the repair of one derived row. Call it on a ready leader. Returns
+ * the next deadline. */
+mesh_ms store_bad_rows_turn(store_core *core);
 /* Logs the replacement of a message, which `waiter` gets the response to. Returns NULL, or the reason why it cannot. */
 const char *store_bad_rows_replace(store_core *core, store_waiter waiter, const char *chat, uint64_t seq);
 

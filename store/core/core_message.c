@@ -400,6 +400,8 @@ static void from_replica(store_core *core, mesh_peer from, const Mesh__Msg *msg)
                   : store_consensus_receive(core->cons, msg->raft, core->now);
     } else if (msg->body_case == MESH__MSG__BODY_CHECK_RESULT) {
         err = store_check_receive(core->check, from, msg->check_result);
+    } else if (msg->body_case == MESH__MSG__BODY_BAD_ROWS) {
+        store_findings_learn(&core->findings, msg->bad_rows);
     } else {
         err = store_snapshot_message(core, from, msg);
     }

@@ -47,7 +47,9 @@ mesh_ms store_core_webhooks_turn(store_core *core)
     }
     mesh_ms next = store_webhooks_turn(core->hooks, core->up, core->now, core->arena, core->out);
     while (store_webhooks_log(core->hooks, &packed)) {
-        store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, packed, 0);
+        mesh_arena_reset(core->arena);
+        const Mesh__Msg *msg = store_row_unpack(packed, &mesh__msg__descriptor, core->arena);
+        store_leader_batch(core, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, msg, packed);
     }
     if (core->fsm->n_hooks > 0) {
         store_fsm_evict(core->fsm);

@@ -208,11 +208,8 @@ static void log_opening(store_core *core)
 }
 
 /* Loads the pending deliveries from their rows. */
-static void restart_outbox(store_core *core)
+static void start_outbox(store_core *core)
 {
-    store_outbox_destroy(&core->outbox);
-    core->outbox = store_outbox_new(core->fsm);
-    core->done_since = MESH_NEVER;
     core->error = store_outbox_start(core->outbox);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] != 0 && mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_ROUTER && core->out != NULL) {
@@ -221,10 +218,18 @@ static void restart_outbox(store_core *core)
     }
 }
 
+static void restart_outbox(store_core *core)
+{
+    store_outbox_destroy(&core->outbox);
+    core->outbox = store_outbox_new(core->fsm);
+    core->done_since = MESH_NEVER;
+    start_outbox(core);
+}
+
 static void become_ready(store_core *core)
 {
     core->ready = true;
-    restart_outbox(core);
+    start_outbox(core);
     store_slot_move_applied(core->slot_move); /* resume any slot migration that an earlier leader started */
     store_pusher_scan(core->pusher);
     store_webhooks_scan(core->hooks);
@@ -551,15 +556,13 @@ static mesh_ms resume_refused(store_core *core)
     mesh_buf refused = b->refused;
     b->refused = (mesh_buf){ 0 };
     mesh_arena *arena = mesh_arena_new();
-    for (size_t at = 0, size; at < refused.size; at += 4 + size) {
-        ProtobufCMessage *msg;
+    mesh_frame_reader reader;
+    Mesh__Msg *msg;
+    mesh_err err = mesh_frame_open(&reader, mesh_buf_slice(&refused));
+    while (err == MESH_OK && (err = mesh_frame_next(&reader, arena, &msg, NULL)) == MESH_OK) {
         Mesh__Msg answer = MESH__MSG__INIT;
-        size = mesh_get_u32le(refused.data + at);
         store_entry_respond_detail(arena, &answer, FAULT_UNAVAILABLE, FAULT_DETAIL_BAD_ROW);
-        if (mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ refused.data + at + 4, size }, arena, &msg) ==
-            MESH_OK) {
-            resume_job(core, (const Mesh__Msg *)msg, &answer);
-        }
+        resume_job(core, msg, &answer);
     }
     mesh_arena_destroy(&arena);
     mesh_buf_fini(&refused);
@@ -581,7 +584,7 @@ static mesh_ms (*const jobs[])(store_core *core) = {
     log_search_filters,
     log_tenant_index,
     log_cold,
-    store_bad_rows_repair,
+    store_bad_rows_turn,
     resume_refused,
 };
 
@@ -654,6 +657,7 @@ mesh_ms store_leader_turn(store_core *core)
         (void)store_bad_rows_collect(core);
     }
     submit(core);
+    store_bad_rows_submitted(core);
     if (gathers(core) && (store_batch_waits(core->batch) || store_leader_reads_unstamped(&core->reads))) {
         next = mesh_earlier(next, core->submitted_at + STORE_GATHER_MS);
     }

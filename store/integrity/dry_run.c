@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
 #include "store/integrity/row_format.h"
@@ -38,7 +37,7 @@ void store_dry_run_preload(store_fsm *fsm, const Mesh__Msg *msg)
     if (msg->key[0] == '\0' || msg->body_case == MESH__MSG__BODY_APPEND) {
         return;
     }
-    const mesh_err err = mesh_qid_chat_valid(msg->key) ? preload_chat(fsm, msg) : preload_user(fsm, msg);
+    const mesh_err err = mesh_id_looks_like_chat(msg->key) ? preload_chat(fsm, msg) : preload_user(fsm, msg);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
@@ -47,8 +46,8 @@ void store_dry_run_preload(store_fsm *fsm, const Mesh__Msg *msg)
 /* Returns true if one ID is a user's, and the other is a chat in that user's list. */
 static bool are_related(store_fsm *fsm, const char *a, const char *b)
 {
-    const bool a_is_chat = mesh_qid_chat_valid(a);
-    if (a_is_chat == mesh_qid_chat_valid(b)) {
+    const bool a_is_chat = mesh_id_looks_like_chat(a);
+    if (a_is_chat == mesh_id_looks_like_chat(b)) {
         return false;
     }
     const char *user = a_is_chat ? b : a, *chat = a_is_chat ? a : b;
@@ -59,8 +58,16 @@ static bool are_related(store_fsm *fsm, const char *a, const char *b)
            store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_NOT_FOUND;
 }
 
-static bool is_suspect(store_fsm *fsm, const store_findings *findings, const Mesh__Msg *msg, mesh_slice packed)
+static bool names(mesh_slice packed, const mesh_qid *id)
 {
+    return memmem(packed.data, packed.size, id->s, strlen(id->s)) != NULL;
+}
+
+bool store_dry_run_is_suspect(store_fsm *fsm, const store_findings *findings, const Mesh__Msg *msg, mesh_slice packed)
+{
+    if (findings->n_rows == 0) {
+        return false;
+    }
     const bool has_key = msg->key[0] != '\0';
     if (has_key && store_findings_is_halted(findings, mesh_id_slot(fsm->hash_key, msg->key))) {
         return true;
@@ -70,11 +77,23 @@ static bool is_suspect(store_fsm *fsm, const store_findings *findings, const Mes
         if (!store_row_format_owner(store_key_slice(&findings->rows[i]), &owner) || strcmp(owner.s, previous.s) == 0) {
             continue;
         }
-        if (memmem(packed.data, packed.size, owner.s, strlen(owner.s)) != NULL ||
-            (has_key && are_related(fsm, msg->key, owner.s))) {
+        if (names(packed, &owner) || (has_key && are_related(fsm, msg->key, owner.s))) {
             return true;
         }
         previous = owner;
+    }
+    return false;
+}
+
+static bool names_bad_copy(const store_findings *findings, mesh_slice packed)
+{
+    for (size_t i = 0; i < findings->n_rows; i++) {
+        mesh_qid chat;
+        const store_key *key = &findings->rows[i];
+        if (store_tables_contain(STORE_TABLES_COPIED, key->data[0]) &&
+            store_row_format_owner(store_key_slice(key), &chat) && names(packed, &chat)) {
+            return true;
+        }
     }
     return false;
 }
@@ -87,14 +106,14 @@ static void ignore_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Ms
     (void)answer;
 }
 
-static mesh_err try_message(const store_fsm *fsm, mesh_slice packed, mesh_ms wall)
+/* Sets *starts_job_p if a message starts a job on its chat's copies (store/apply/user/erase_names.h). */
+static mesh_err try_frame(const store_fsm *fsm, mesh_slice frame, mesh_ms wall, bool *starts_job_p)
 {
-    uint8_t head[STORE_STAMP_SIZE + 1] = { [STORE_STAMP_SIZE] = MESH_FRAME_VERSION };
-    mesh_put_u32le(head, (uint32_t)wall);
-    mesh_put_u32le(head + 4, (uint32_t)((uint64_t)wall >> 32));
     mesh_buf payload = { 0 };
-    mesh_buf_put(&payload, head, sizeof head);
-    mesh_frame_put_packed(&payload, packed);
+    uint8_t *stamp = mesh_buf_grow(&payload, STORE_STAMP_SIZE);
+    mesh_put_u32le(stamp, (uint32_t)wall);
+    mesh_put_u32le(stamp + 4, (uint32_t)((uint64_t)wall >> 32));
+    mesh_buf_put(&payload, frame.data, frame.size);
 
     char why[WHY_SIZE];
     store_fsm *trial = NULL;
@@ -102,7 +121,10 @@ static mesh_err try_message(const store_fsm *fsm, mesh_slice packed, mesh_ms wal
     mesh_err err = store_fsm_new(fsm->conf, fsm->shard, fsm->kv, stats, &trial, why, sizeof why);
     if (err == MESH_OK) {
         store_rows_set_dry(trial->rows);
+        store_kv_work(fsm->kv)->last_read.size = 0; /* the rows read so far are no suspects */
+        trial->sweep.has_name_jobs = false;
         err = store_fsm_apply(trial, trial->applied + 1, trial->term, mesh_buf_slice(&payload), ignore_response, NULL);
+        *starts_job_p = trial->sweep.has_name_jobs;
     }
     if (err == MESH_CORRUPT) {
         store_row_note_undecodable(store_kv_work(fsm->kv));
@@ -113,9 +135,9 @@ static mesh_err try_message(const store_fsm *fsm, mesh_slice packed, mesh_ms wal
     return err;
 }
 
-bool store_dry_run_fails(store_fsm *fsm, const store_findings *findings, const Mesh__Msg *msg, mesh_slice packed,
-                         mesh_ms wall)
+bool store_dry_run_fails(store_fsm *fsm, const store_findings *findings, mesh_slice frame, mesh_ms wall)
 {
-    return findings->n_rows > 0 && is_suspect(fsm, findings, msg, packed) &&
-           try_message(fsm, packed, wall) == MESH_CORRUPT;
+    /* The steps of that job run at the start of any later entry, so they could not be refused. */
+    bool starts_job = false;
+    return try_frame(fsm, frame, wall, &starts_job) == MESH_CORRUPT || (starts_job && names_bad_copy(findings, frame));
 }

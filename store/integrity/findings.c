@@ -53,20 +53,31 @@ void store_findings_close(store_findings *f)
     *f = (store_findings){ 0 };
 }
 
+Mesh__BadRows store_findings_tell(const store_findings *f, mesh_arena *arena)
+{
+    Mesh__BadRows told = MESH__BAD_ROWS__INIT;
+    told.keys = mesh_arena_alloc(arena, (f->n_rows + 1) * sizeof *told.keys);
+    for (; told.n_keys < f->n_rows; told.n_keys++) {
+        told.keys[told.n_keys] = (ProtobufCBinaryData){ f->rows[told.n_keys].size, f->rows[told.n_keys].data };
+    }
+    told.halted_slots = (ProtobufCBinaryData){ sizeof f->halted_slots, (uint8_t *)(uintptr_t)f->halted_slots };
+    return told;
+}
+
 uint64_t store_findings_save(const store_findings *f)
 {
-    ProtobufCBinaryData keys[STORE_FINDINGS_ROWS];
-    for (size_t i = 0; i < f->n_rows; i++) {
-        keys[i] = (ProtobufCBinaryData){ f->rows[i].size, f->rows[i].data };
-    }
+    mesh_arena *arena = mesh_arena_new();
+    const Mesh__BadRows told = store_findings_tell(f, arena);
     Store__FindingsRow row = STORE__FINDINGS_ROW__INIT;
-    row.bad_rows = keys;
-    row.n_bad_rows = f->n_rows;
+    row.bad_rows = told.keys;
+    row.n_bad_rows = told.n_keys;
     row.damage = (char *)(uintptr_t)f->damage;
-    row.halted_slots = (ProtobufCBinaryData){ sizeof f->halted_slots, (uint8_t *)(uintptr_t)f->halted_slots };
+    row.halted_slots = told.halted_slots;
     store_key key;
     store_key_findings(&key);
-    return store_row_put_local(f->kv, &key, &row);
+    const uint64_t ticket = store_row_put_local(f->kv, &key, &row);
+    mesh_arena_destroy(&arena);
+    return ticket;
 }
 
 /* ---- bad rows ---- */
@@ -143,6 +154,29 @@ void store_findings_review(store_findings *f)
         if (err == MESH_NOT_FOUND ||
             (err == MESH_OK && !has_halted(f) && store_row_format_is_valid(key, mesh_buf_slice(&value), arena))) {
             store_findings_remove_row(f, key);
+        }
+    }
+    mesh_arena_destroy(&arena);
+    mesh_buf_fini(&value);
+}
+
+void store_findings_learn(store_findings *f, const Mesh__BadRows *told)
+{
+    if (f->damage[0] != '\0') {
+        return; /* as in store_findings_review */
+    }
+    const bool has_slots = told->halted_slots.len == sizeof f->halted_slots;
+    mesh_buf value = { 0 };
+    mesh_arena *arena = mesh_arena_new();
+    for (size_t i = 0; i < mesh_min(told->n_keys, STORE_FINDINGS_ROWS); i++) {
+        const mesh_slice key = { told->keys[i].data, told->keys[i].len };
+        const bool is_row = key.size > 0 && key.size <= STORE_KEY_MAX && key.data[0] != 0;
+        if (is_row && !store_findings_has_row(f, key) && store_kv_get(f->kv, key, &value) == MESH_OK &&
+            !store_row_format_is_valid(key, mesh_buf_slice(&value), arena)) {
+            for (size_t at = 0; has_slots && at < sizeof f->halted_slots; at++) {
+                f->halted_slots[at] |= told->halted_slots.data[at];
+            }
+            store_findings_add_row(f, key);
         }
     }
     mesh_arena_destroy(&arena);

@@ -4,6 +4,7 @@
 #ifndef STORE_FINDINGS_H
 #define STORE_FINDINGS_H
 
+#include "mesh.pb-c.h"
 #include "store/kv/row.h"
 
 #define STORE_FINDINGS_ROWS 256 /* beyond this, a new bad row replaces the oldest */
@@ -27,6 +28,10 @@ void store_findings_remove_row(store_findings *findings, mesh_slice key);
 void store_findings_set_damage(store_findings *findings, const char *damage); /* "" ends it */
 /* Removes the rows that are gone or can be decoded again. */
 void store_findings_review(store_findings *findings);
+/* Adds those of another replica's bad rows that this one cannot decode either. */
+void store_findings_learn(store_findings *findings, const Mesh__BadRows *told);
+/* Returns the findings for store_findings_learn. The result borrows from them and from arena. */
+Mesh__BadRows store_findings_tell(const store_findings *findings, mesh_arena *arena);
 
 bool store_findings_has_row(const store_findings *findings, mesh_slice key);
 /* Set all slots of an entry, and then call store_findings_save, which returns the ticket of the write. */

@@ -171,7 +171,7 @@ void store_row_format_describe(mesh_slice key, mesh_buf *out)
         mesh_buf_printf(out, "%c", tolower(*name));
     }
     if (store_row_format_owner(key, &owner)) {
-        mesh_buf_printf(out, ", %s %s", mesh_qid_chat_valid(owner.s) ? "chat" : "user", owner.s);
+        mesh_buf_printf(out, ", %s %s", mesh_id_looks_like_chat(owner.s) ? "chat" : "user", owner.s);
     }
     if (after_id(key).size == NUMBER_SIZE && key.data[0] == STORE_TABLE_ENTRY) {
         mesh_buf_printf(out, ", seq %" PRIu64, store_key_number(key));
