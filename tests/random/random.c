@@ -43,6 +43,9 @@
  * One run in ARCHIVE_ONE_IN, and every run with --archive, has an archiver that restarts and is cut off, and whose
  * archive is slow or away. In the end, each base plus the log must equal the next base or the leader's rows.
  *
+ * Every run ends with a row check, which must find nothing. In one run in ROW_CHECK_ONE_IN, row checks also run during
+ * the workload and its faults.
+ *
  * With --keep, the retention period is one day. After the first check, the clock advances by two days, the workload
  * and the faults continue, and half of the runs erase a user. Expired and erased data must then be gone, and all newer
  * messages must be present (tests/simulator/aged.c).
@@ -83,9 +86,11 @@
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core/core.h"
+#include "store/integrity/range.h"
 #include "tests/random/backend.h"
 #include "tests/random/plan.h"
 #include "tests/random/streams.h"
+#include "tests/simulator/integrity.h"
 #include "tests/simulator/model.h"
 
 #define TRACE_LINES 120
@@ -100,6 +105,7 @@
 #define COLD_ONE_IN 4
 #define ARCHIVE_ONE_IN 4
 #define WARM_ONE_IN 3
+#define ROW_CHECK_ONE_IN 3
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
@@ -369,6 +375,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
      * so that the runs still exercise that code. */
     store_fsm_totals_limits =
         (store_totals_limits){ .min_chats = 1 + seed % 4, .open_chats = 1 + seed / 4 % 2, .load_chats = 1 + seed % 3 };
+    store_range_bytes = (size_t)4096 << seed % 4; /* so that a row check has several ranges */
     p.edges = 1 + (unsigned)(mixed / SHAPES % 3);
     p.routers = 1 + (unsigned)(mixed / SHAPES / 3 % 3);
     p.shards = asked_shards ? asked_shards : chosen.shards;
@@ -428,6 +435,9 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     if (upgrades) {
         begin_upgrade(&p, old_level);
     }
+    if (seed / 2 % ROW_CHECK_ONE_IN == 0) {
+        sim_integrity_repeat(p.s, 700);
+    }
     sim_hook_refuse(p.s, 10);
     sim_moderation_silent(p.s, 5);
     if (channels) {
@@ -458,6 +468,9 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     }
     if (p.archives && *sim_violations(p.s) == 0) {
         sim_check_archive(p.s);
+    }
+    if (*sim_violations(p.s) == 0) {
+        sim_integrity_check(p.s);
     }
     uint64_t hash = sim_hash(p.s);
     if (!again) {

@@ -424,7 +424,7 @@ TEST(replica_takes_a_new_snapshot_if_the_log_after_its_tail_is_gone)
     /* Keep writing until the stores stop retaining their Raft logs for the crashed replica. */
     for (int i = 0; i < 100; i++) {
         scenario_acked(s, sim_send(ann, "bob", text_of(SMALL)), 5000);
-        sim_run(s, STORE_TRANSFER_GRACE_MS / 50);
+        sim_run(s, (STORE_TRANSFER_IDLE_MS + STORE_TRANSFER_GRACE_MS) / 50);
     }
     sim_start(s, behind);
     WITHIN(s, 30000, has_caught_up(s, behind));

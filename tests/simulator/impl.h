@@ -31,7 +31,7 @@ typedef struct sim_node {
     mesh_peer self;
     mesh_role role;
     const char *name;
-    bool alive, draining, reopening;
+    bool alive, draining, reopening, is_halted;
     uint64_t boot;
     sim_us paused_until;
     sim_us work_us;      /* processing time per message */
@@ -223,7 +223,8 @@ struct sim {
     struct sim_cold_job *cold_jobs;
     mesh_arena *arena;       /* holds the decoded frame that is being delivered to a node */
     mesh_arena *event_arena; /* holds the decoded event that is being delivered to a client */
-    mesh_buf text, complaints, events;
+    bool has_planted_rows;   /* see sim_integrity_plant */
+    mesh_buf text, complaints, events, facts;
 };
 
 /* sched.c */

@@ -166,7 +166,7 @@ static void check_rows(sim_node *n, uint64_t index)
     uint64_t digest = sim_disk_digest(n->disk);
     sim_mix(n->s, index, digest); /* so that equal hashes of two builds show that they write the same rows */
     seen *was = seen_at(&n->s->invariants->shards[n->shard], index);
-    if (was->digest && was->digest != digest && !n->s->invariants->complained) {
+    if (was->digest && was->digest != digest && !n->s->invariants->complained && !n->s->has_planted_rows) {
         n->s->invariants->complained = true;
         sim_violation(n->s, "%s has different rows than %s after applying entry %" PRIu64 " of shard %u", n->name,
                       was->digest_by->name, index, n->shard);

@@ -346,7 +346,9 @@ static void turn(sim *s, void *arg, uint64_t tag)
     if (n->edge) {
         sim_socket_flush(n, sim_time(s));
     }
-    if (n->store && (store_core_error(n->store) || store_core_verdict(n->store) == STORE_QUARANTINE)) {
+    const bool was_halted = n->is_halted;
+    n->is_halted = n->store && store_core_is_halted(n->store);
+    if (n->store && !was_halted && (store_core_error(n->store) || store_core_verdict(n->store) == STORE_QUARANTINE)) {
         mesh_out_destroy(&n->out); /* discards the output, which may be based on a failed read */
         n->out = mesh_out_new(s->n_nodes);
     }
@@ -359,7 +361,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
         next = next < hints ? next : hints;
     }
     if (n->store) {
-        if (store_core_error(n->store)) {
+        if (store_core_error(n->store) && !(s->has_planted_rows && store_core_is_halted(n->store))) {
             store_failed(n);
             return;
         }

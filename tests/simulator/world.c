@@ -444,6 +444,7 @@ void sim_destroy(sim **s_p)
     mesh_buf_fini(&s->text);
     mesh_buf_fini(&s->complaints);
     mesh_buf_fini(&s->events);
+    mesh_buf_fini(&s->facts);
     free(s);
     *s_p = NULL;
 }

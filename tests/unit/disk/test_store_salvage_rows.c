@@ -109,7 +109,7 @@ TEST(undecodable_rows_are_kept_and_reported)
     store_key_inbox(&keys[2], 1, "default/cy", 1);
     store_key findings;
     store_key_findings(&findings);
-    plant_garbage(&findings);
+    plant_garbage(&findings); /* the store ignores it, and may write it anew */
     for (size_t i = 0; i < 3; i++) {
         plant_garbage(&keys[i]);
     }
@@ -119,7 +119,6 @@ TEST(undecodable_rows_are_kept_and_reported)
         expect_row("undecodable", &keys[i]);
         assert_true(copy_has_garbage(&keys[i]));
     }
-    assert_true(copy_has_garbage(&findings));
     trio_destroy(t);
 }
 

@@ -263,9 +263,9 @@ TEST(slot_moves_without_a_missing_body)
     fixture_destroy(r);
 }
 
-/* Sends requests that need a chat entry whose row exists but cannot be decoded. Unlike a missing row, this means that
- * the store can no longer trust its disk. */
-TEST(unreadable_entry_stops_the_store)
+/* Sends requests that need a chat entry whose row exists but cannot be decoded. Unlike a missing row, it is not taken
+ * for absent: a read fails, and a write halts the replica. */
+TEST(unreadable_entry_fails_a_read_and_halts_a_write)
 {
     for (int i = 0; i < 4; i++) {
         const char *chat;
@@ -293,7 +293,8 @@ TEST(unreadable_entry_stops_the_store)
             fixture_post(r, FIXTURE_R1, i == 2 ? &msg : &mark);
             fixture_run(r);
         }
-        assert_int_equal(store_core_error(r->core), MESH_CORRUPT);
+        assert_int_equal(store_core_is_halted(r->core), i >= 2);
+        assert_int_equal(r->core->findings.n_rows, 1);
         assert_int_equal(missing_count(r), 0);
         fixture_destroy(r);
     }

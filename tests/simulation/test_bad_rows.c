@@ -1,0 +1,237 @@
+/* Rows that cannot be decoded: what users and operators see, and how the rows are repaired. test_bad_tables.c covers
+ * every table. */
+#include "mesh/version.h"
+#include "scenario.h"
+#include "store/core/core_state.h"
+#include "store/kv/scan.h"
+#include "tests/simulator/cold.h"
+#include "tests/simulator/integrity.h"
+
+#define REPLICAS 3
+#define MESSAGES 5
+#define LAST_SEQ (MESSAGES + 1) /* the first entry creates the group */
+
+typedef struct world {
+    sim *s;
+    sim_client *ann, *bob;
+    const char *chat;
+    char qid[MESH_QID_MAX + 1];
+    mesh_slot slot;
+} world;
+
+static const char *const stores[REPLICAS] = { "store1", "store2", "store3" };
+
+static void post(const world *w, unsigned messages)
+{
+    for (unsigned i = 0; i < messages; i++) {
+        scenario_acked(w->s, sim_post(w->ann, w->chat, "secret words"), 5000);
+    }
+    sim_run(w->s, 500);
+}
+
+static world start(sim_conf conf)
+{
+    conf.edges = conf.routers = 1;
+    conf.replicas = REPLICAS;
+    world w = { .s = sim_new(conf) };
+    w.ann = scenario_connect(w.s, "ann", "phone", "edge1");
+    w.bob = scenario_connect(w.s, "bob", "phone", "edge1");
+    w.chat = scenario_group_at(w.s, w.ann, "bob", 0);
+    snprintf(w.qid, sizeof w.qid, "default/%s", w.chat);
+    w.slot = (mesh_slot)sim_slot(w.s, w.qid);
+    post(&w, MESSAGES);
+    return w;
+}
+
+static void end(world *w)
+{
+    assert_string_equal(sim_violations(w->s), "");
+    sim_destroy(&w->s);
+}
+
+static void plant_everywhere(const world *w, const store_key *key)
+{
+    sim_run(w->s, 1000); /* a write that is already in the log could not be refused */
+    for (size_t i = 0; i < REPLICAS; i++) {
+        sim_integrity_plant(w->s, stores[i], key, "garbage");
+    }
+    sim_disk_evict_at(w->s, NULL);
+}
+
+static void spoil_message(const world *w, uint64_t seq)
+{
+    store_key key;
+    store_key_entry(&key, w->slot, w->qid, seq);
+    plant_everywhere(w, &key);
+}
+
+static const sim_op *answered(const sim_op *op)
+{
+    WITHIN(op->by->s, 5000, op->answer != NULL);
+    return op;
+}
+
+static bool is_refused(const sim_op *op)
+{
+    return answered(op)->code == FAULT_UNAVAILABLE && strstr(op->answer->error->message, "damaged") != NULL;
+}
+
+static size_t bad_rows(const world *w, const char *store)
+{
+    return sim_store_at(w->s, store)->findings.n_rows;
+}
+
+static bool all_know(const world *w, size_t n)
+{
+    return bad_rows(w, stores[0]) == n && bad_rows(w, stores[1]) == n && bad_rows(w, stores[2]) == n;
+}
+
+static bool leader_reports(const world *w, const char *text)
+{
+    return strstr(sim_integrity_facts(w->s, sim_leader(w->s, 0)), text) != NULL;
+}
+
+TEST(read_of_a_bad_message_fails_and_names_the_row)
+{
+    char expected[MESH_QID_MAX + 64];
+    world w = start((sim_conf){ .seed = 1 });
+    spoil_message(&w, 3);
+    assert_true(is_refused(sim_history(w.bob, w.chat, 0, 0, true, 50)));
+    snprintf(expected, sizeof expected, "bad_row.0=table entry, chat %s, seq 3,", w.qid);
+    assert_true(leader_reports(&w, expected));
+    assert_int_equal(answered(sim_history(w.bob, w.chat, 0, 3, false, 50))->answer->page->n_messages, LAST_SEQ - 3);
+    post(&w, 1);
+    end(&w);
+}
+
+TEST(bad_row_of_a_user_names_the_user)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 2 });
+    store_key_user(&key, (mesh_slot)sim_slot(w.s, "default/bob"), "default/bob");
+    plant_everywhere(&w, &key);
+    assert_true(is_refused(sim_profile(w.bob, "Bob")));
+    assert_true(leader_reports(&w, "bad_row.0=table user, user default/bob,"));
+    end(&w);
+}
+
+TEST(bad_ban_denies_the_post)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 3 });
+    assert_int_equal(answered(sim_ban(w.ann, w.chat, "bob", false))->state, OP_DONE);
+    store_key_ban(&key, w.slot, w.qid, "default/bob");
+    plant_everywhere(&w, &key);
+    assert_true(sim_integrity_run(w.s));
+    assert_true(is_refused(sim_add(w.ann, w.chat, "bob")));
+    assert_int_not_equal(answered(sim_post(w.bob, w.chat, "still here"))->state, OP_DONE);
+    end(&w);
+}
+
+TEST(replaced_last_message_keeps_its_seq)
+{
+    world w = start((sim_conf){ .seed = 4 });
+    spoil_message(&w, LAST_SEQ);
+    sim_op *waiting = sim_post(w.ann, w.chat, "next");
+    assert_true(is_refused(waiting));
+    assert_string_equal(sim_integrity_replace(w.s, w.qid, 2), "the message is intact on the shard's leader");
+    assert_null(sim_integrity_replace(w.s, w.qid, LAST_SEQ));
+    assert_int_equal(scenario_acked(w.s, waiting, 20000)->seq, LAST_SEQ + 1);
+
+    const Client__Page *page = answered(sim_history(w.bob, w.chat, 0, 0, true, 50))->answer->page;
+    assert_int_equal(page->n_messages, LAST_SEQ + 1);
+    assert_true(page->messages[LAST_SEQ - 1]->deleted);
+    WITHIN(w.s, 5000, sim_find(w.bob, w.chat, LAST_SEQ + 1) != NULL && all_know(&w, 0));
+    sim_settle(w.s);
+    sim_integrity_check(w.s);
+    end(&w);
+}
+
+TEST(message_is_not_replaced_before_finalize)
+{
+    world w = start((sim_conf){ .seed = 5, .old_node = "store3", .old_level = STORE_GROUP_LEVEL_V1_4 });
+    spoil_message(&w, 3);
+    assert_non_null(strstr(sim_integrity_replace(w.s, w.qid, 3), "finalize"));
+    end(&w);
+}
+
+TEST(followers_learn_of_a_bad_row_only_if_they_have_it)
+{
+    char leader[32];
+    store_key key;
+    world w = start((sim_conf){ .seed = 6 });
+    scenario_leader(w.s, 0, leader);
+    const char *intact = strcmp(leader, stores[0]) == 0 ? stores[1] : stores[0];
+    store_key_entry(&key, w.slot, w.qid, 3);
+    for (size_t i = 0; i < REPLICAS; i++) {
+        if (stores[i] != intact) {
+            sim_integrity_plant(w.s, stores[i], &key, "garbage");
+        }
+    }
+    assert_true(is_refused(sim_history(w.bob, w.chat, 0, 0, true, 50)));
+    sim_run(w.s, 2000);
+    for (size_t i = 0; i < REPLICAS; i++) {
+        assert_int_equal(bad_rows(&w, stores[i]), stores[i] != intact ? 1 : 0);
+    }
+    end(&w);
+}
+
+TEST(derived_rows_are_rebuilt)
+{
+    store_key keys[3];
+    world w = start((sim_conf){ .seed = 7 });
+    scenario_acked(w.s, sim_reply(w.bob, w.chat, 2, "reply"), 5000);
+    post(&w, 130);
+    WITHIN(w.s, 20000, sim_leader_rows(w.s, 0, STORE_TABLE_SEARCH_FILTER) == 1);
+    store_key_totals(&keys[0], (mesh_slot)sim_slot(w.s, "default/bob"), "default/bob");
+    store_key_search_filter(&keys[1], w.slot, w.qid, 1);
+    store_key_active_threads(&keys[2], w.slot, w.qid);
+    for (size_t i = 0; i < 3; i++) {
+        plant_everywhere(&w, &keys[i]);
+        sim_integrity_start(w.s);
+        WITHIN(w.s, 10000, !all_know(&w, 0));
+        WITHIN(w.s, 10000, all_know(&w, 0));
+    }
+    sim_settle(w.s);
+    sim_integrity_check(w.s);
+    sim_check(w.s);
+    end(&w);
+}
+
+TEST(bad_cold_block_row_fails_only_the_reads_of_its_chat)
+{
+    store_key key;
+    sim_bucket *bucket = sim_bucket_new(8);
+    world w = start((sim_conf){ .seed = 8, .bucket = bucket });
+    sim_run(w.s, 60000);
+    sim_cold_offload_all(w.s);
+    store_scan scan = store_scan_table(sim_store(w.s)->kv, STORE_TABLE_COLD_BLOCK);
+    assert_true(store_scan_next(&scan));
+    store_key_from(&key, scan.key);
+    assert_int_equal(store_scan_close(&scan, MESH_OK), MESH_OK);
+    plant_everywhere(&w, &key);
+
+    assert_true(is_refused(sim_history(w.bob, w.chat, 0, 0, true, 50)));
+    assert_true(is_refused(sim_change_message(w.ann, SIM_EDIT, w.chat, 2, "edited")));
+    sim_cold_start_offload(w.s, 0);
+    sim_run(w.s, 10000);
+    post(&w, 1);
+    end(&w);
+    sim_bucket_destroy(&bucket);
+}
+
+TEST(bad_outbox_row_does_not_keep_a_leader_from_serving)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 9 });
+    store_key_outbox(&key, 1);
+    plant_everywhere(&w, &key);
+    for (size_t i = 0; i < REPLICAS; i++) {
+        sim_kill(w.s, stores[i]);
+        sim_start(w.s, stores[i]);
+    }
+    post(&w, 1);
+    WITHIN(w.s, 5000, sim_find(w.bob, w.chat, LAST_SEQ + 1) != NULL);
+    assert_true(leader_reports(&w, "bad_row.0=table outbox"));
+    end(&w);
+}
