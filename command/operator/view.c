@@ -60,6 +60,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->open = cmd_metrics_sum(text, "parley_store_open", NULL) != 0;
         n->space_low = cmd_metrics_sum(text, "parley_store_space_low", NULL) != 0;
         n->outdated = cmd_metrics_sum(text, "parley_store_outdated", NULL) != 0;
+        n->halted = cmd_metrics_sum(text, "parley_store_halted", NULL) != 0;
         n->replaced = cmd_metrics_sum(text, "parley_store_replaced", NULL) != 0;
         n->generation = cmd_metrics_sum(text, "parley_store_generation", NULL);
         n->voters = (unsigned)cmd_metrics_sum(text, "parley_store_voters", NULL);
@@ -186,6 +187,7 @@ static void find_generation(cmd_view *view, uint32_t shard, const char *const *t
         s->with_data += has_data;
         s->voting += n->votes;
         s->down += !n->open;
+        s->halted += n->halted;
         if (has_data && (s->survivor == MESH_NO_PEER || is_better_survivor(n, &view->nodes[s->survivor]))) {
             s->survivor = stores[i];
         }
@@ -271,6 +273,9 @@ static void check_store(cmd_view *view, const cmd_node_view *n)
     }
     if (n->space_low) {
         add_problem(view, true, "%s is low on disk space and rejects writes", name);
+    }
+    if (n->halted) {
+        add_problem(view, true, "%s has halted, because a log entry needs a bad row (run parley doctor)", name);
     }
     const cmd_shard_view *shard = &view->shards[n->node->shard];
     if (n->outdated && n->generation < shard->generation) {

@@ -41,6 +41,7 @@ typedef struct cmd_node_view {
     /* stores only */
     bool leader, open, space_low;
     bool outdated;       /* serves nothing, because its history has been replaced */
+    bool halted;         /* cannot apply a log entry (store/core/bad_rows.h) */
     bool replaced;       /* a later copy of the cluster has adopted the cold store or the file store */
     uint64_t generation; /* of its data; 0 if it has none, or if its release reports none */
     unsigned voters;     /* in its own Raft configuration */
@@ -62,6 +63,7 @@ typedef struct cmd_shard_view {
     uint64_t generation;      /* the newest that any of its stores knows of, or 0 */
     unsigned with_data, down; /* how many stores have data of that generation, and how many did not respond */
     unsigned voting;          /* how many of the stores with data are voters */
+    unsigned halted;          /* how many stores have halted */
     mesh_peer survivor;       /* the store with data whose log is longest, preferably a voter; or MESH_NO_PEER */
 } cmd_shard_view;
 

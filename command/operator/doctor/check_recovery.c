@@ -34,7 +34,7 @@ static void check_shard(cmd_diagnosis *d, const cmd_view *view, uint32_t shard)
                               : "run `parley restore`",
                           "A shard has no data");
     }
-    if (cmd_view_lacks_majority(view, shard)) {
+    if (cmd_view_lacks_majority(view, shard) && s->halted == 0) { /* check_rows.c advises on a halt */
         const cmd_node_view *survivor = cmd_view_node(view, s->survivor);
         cmd_diagnosis_add(d, CMD_PROBLEM,
                           "Only %u of the %u replicas of shard %u %s. %s run `parley store salvage` on %s. " SEE,

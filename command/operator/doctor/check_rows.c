@@ -7,6 +7,7 @@
 
 #define SEE "See \"%s\" in docs/operations/integrity.md."
 #define NAME_SIZE 32
+#define OPTION_SIZE 48
 
 typedef struct line {
     int size;
@@ -49,6 +50,57 @@ static void check_replica(cmd_diagnosis *d, const char *node, const char *facts)
     }
 }
 
+static int64_t applied_of(const cmd_diagnosis *d, mesh_peer store)
+{
+    return cmd_diagnosis_number(d->in->facts[store].text, "applied");
+}
+
+static int64_t halted_index_of(const cmd_diagnosis *d, mesh_peer store)
+{
+    return cmd_diagnosis_number(d->in->facts[store].text, "halted_index");
+}
+
+/* Only a halted store is sure to have the next entry in its log, which `salvage --before` requires. */
+static bool is_further(const cmd_diagnosis *d, mesh_peer store, mesh_peer than)
+{
+    return applied_of(d, store) != applied_of(d, than) ? applied_of(d, store) > applied_of(d, than)
+                                                       : halted_index_of(d, store) > halted_index_of(d, than);
+}
+
+/* Names the store to salvage. A leader whose row is intact may have acknowledged the entry that halts the others. */
+static void check_halt(cmd_diagnosis *d, uint32_t shard)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX], furthest = MESH_NO_PEER, silent = MESH_NO_PEER;
+    const size_t n = mesh_conf_stores(d->in->conf, shard, stores);
+    size_t halted = 0, running = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (cmd_diagnosis_find(d->in->facts[stores[i]].text, "applied") == NULL) {
+            silent = stores[i];
+            continue;
+        }
+        halted += halted_index_of(d, stores[i]) > 0;
+        running += halted_index_of(d, stores[i]) == 0;
+        if (furthest == MESH_NO_PEER || is_further(d, stores[i], furthest)) {
+            furthest = stores[i];
+        }
+    }
+    if (halted == 0 || 2 * running > n) {
+        return;
+    }
+    if (silent != MESH_NO_PEER) {
+        cmd_diagnosis_add(d, CMD_PROBLEM,
+                          "Unless its disk is lost, start %s and run this command again before you salvage shard %u. "
+                          "It may have acknowledged later entries.",
+                          cmd_diagnosis_node(d, silent), shard);
+    }
+    char option[OPTION_SIZE] = "without --before";
+    if (halted_index_of(d, furthest) > 0) {
+        snprintf(option, sizeof option, "with --before %" PRId64, halted_index_of(d, furthest));
+    }
+    cmd_diagnosis_add(d, CMD_PROBLEM, "Shard %u has halted. Salvage %s %s. " SEE, shard,
+                      cmd_diagnosis_node(d, furthest), option, "A shard has halted");
+}
+
 static void check_shard(cmd_diagnosis *d, uint32_t shard, const char *facts)
 {
     line l;
@@ -80,6 +132,9 @@ void cmd_check_rows(cmd_diagnosis *d)
             oldest_ms = finished_ms < oldest_ms ? finished_ms : oldest_ms;
             all_compare = all_compare && cmd_diagnosis_number(facts, "check_compares") == 1;
         }
+    }
+    for (uint32_t shard = 0; shard < mesh_conf_shards(d->in->conf); shard++) {
+        check_halt(d, shard);
     }
     char date[CMD_DATE_SIZE];
     if (d->counts[CMD_PROBLEM] == before && oldest_ms > 0 && oldest_ms < INT64_MAX) {

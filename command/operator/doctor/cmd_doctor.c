@@ -66,7 +66,9 @@ int cmd_doctor_run(int argc, char **argv)
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
         { "strict", NULL,
-          "exit with status 1 on warnings too, except for disk reads, jobs, paths, slow nodes and web app", &strict },
+          "exit with status 1 on warnings too, except for disk reads, jobs, paths, retention, rows, slow nodes and web "
+          "app",
+          &strict },
         { "check-rows", NULL, "first have every replica read and compare all its rows, and show the progress",
           &check_rows },
         { NULL, NULL, NULL, NULL },

@@ -1,0 +1,80 @@
+/* Tests what `parley doctor` concludes from the facts that three replicas report about their rows. */
+#include <stdio.h>
+#include <string.h>
+
+#include "command/operator/doctor/diagnosis.h"
+#include "tests/fixtures/test.h"
+
+#define NODES 3
+#define HALTED "applied=9\nhalted_index=10\nhalted_row=table entry\n"
+
+typedef struct report {
+    char text[8192];
+} report;
+
+/* A store whose facts are NULL is down. */
+static report diagnose(const char *first, const char *second, const char *third)
+{
+    const char *texts[NODES] = { first, second, third }, *metrics[NODES];
+    char lines[NODES][256];
+    cmd_operator_facts facts[NODES] = { 0 };
+    mesh_conf *conf = mesh_conf_new();
+    for (uint32_t i = 0; i < NODES; i++) {
+        mesh_node_conf node = { .role = MESH_STORE };
+        snprintf(node.name, sizeof node.name, "s%u", i + 1);
+        snprintf(node.endpoint, sizeof node.endpoint, "inproc://s%u", i + 1);
+        assert_int_equal(mesh_conf_add_node(conf, &node), MESH_OK);
+        metrics[i] = texts[i] != NULL ? "" : NULL;
+        if (texts[i] != NULL) {
+            snprintf(lines[i], sizeof lines[i], "clock_ms=1000\n%s", texts[i]);
+            facts[i] = (cmd_operator_facts){ lines[i], 1000, 1000 };
+        }
+    }
+    const cmd_diagnosis_input in = { .conf = conf, .metrics = metrics, .facts = facts, .own_facts = "" };
+    mesh_buf out = { 0 };
+    report r;
+    (void)cmd_diagnosis_run(&in, false, &out);
+    snprintf(r.text, sizeof r.text, "%.*s", (int)out.size, (const char *)out.data);
+    mesh_buf_fini(&out);
+    mesh_conf_destroy(&conf);
+    return r;
+}
+
+static void expect(report r, const char *part, bool is_present)
+{
+    if ((strstr(r.text, part) != NULL) != is_present) {
+        fail_msg("expected %s'%s' in:\n%s", is_present ? "" : "no ", part, r.text);
+    }
+}
+
+TEST(halted_store_is_salvaged_unless_another_has_applied_its_entry)
+{
+    expect(diagnose("applied=9\n", HALTED, HALTED), "Salvage s2 with --before 10.", true);
+    expect(diagnose(HALTED, "applied=10\n", HALTED), "Salvage s2 without --before.", true);
+    expect(diagnose(HALTED, "applied=12\n", "applied=19\nhalted_index=20\n"), "Salvage s3 with --before 20.", true);
+}
+
+TEST(halted_minority_needs_no_salvage)
+{
+    const report r = diagnose(HALTED, "applied=9\n", "applied=9\n");
+    expect(r, "s1 has halted at log entry 10", true);
+    expect(r, "Salvage", false);
+}
+
+TEST(store_that_is_down_must_start_before_a_salvage)
+{
+    const report r = diagnose(NULL, HALTED, "applied=9\n");
+    expect(r, "start s1 and run this command again", true);
+    expect(r, "Salvage s2 with --before 10.", true);
+    expect(diagnose(NULL, NULL, "applied=9\n"), "run this command again", false);
+}
+
+TEST(bad_rows_without_a_description_are_counted)
+{
+    expect(diagnose("bad_rows=30\nbad_row.0=table entry\n", "", ""), "s1 has 29 more bad rows", true);
+}
+
+TEST(skipped_ranges_cause_a_warning)
+{
+    expect(diagnose("check_drives=1\ncheck_skipped=2\n", "", ""), "compared 2 of its ranges without all", true);
+}
