@@ -78,26 +78,26 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.node }} cannot apply a log entry, because a row cannot be decoded"
-          next: "Run parley doctor; see docs/operations/integrity.md"
+          next: "Run parley doctor; see docs/operations/integrity.md#a-shard-has-halted"
       - alert: ParleyTableDamaged
         expr: parley_store_damaged == 1
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.node }} has a damaged table file"
-          next: "Run parley doctor; see docs/operations/integrity.md"
+          next: "Run parley doctor; see docs/operations/integrity.md#a-damaged-file"
       - alert: ParleyBadRows
         expr: parley_store_bad_rows > 0
         for: 5m
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.node }} cannot decode {{ $value }} rows, so the requests that need them fail"
-          next: "Run parley doctor; see docs/operations/integrity.md"
+          next: "Run parley doctor; see docs/operations/integrity.md#a-bad-row"
       - alert: ParleyReplicasDiffer
         expr: max by (shard) (parley_store_row_differences) > 0
         labels: { severity: page }
         annotations:
           summary: "The replicas of shard {{ $labels.shard }} have different rows"
-          next: "Run parley doctor; see docs/operations/integrity.md"
+          next: "Run parley doctor; see docs/operations/integrity.md#replicas-differ"
       - alert: ParleyPurgeLate
         expr: parley_store_forget_lag_ms > parley_store_forget_limit_ms and parley_store_forget_limit_ms > 0
         for: 5m

@@ -48,6 +48,7 @@ const SECTIONS = [
     '### Raft',
     'store_(leader|reigns|term|vote|former|.*generation|outdated|replaced|level|entries|ops|.*index$|gathered|log|tail)',
   ],
+  ['### Row check', 'store/core/row_check'],
   ['### Snapshots', 'store_(copy|copies)_'],
   ['### Ring and slots', 'store_(ring|cluster|router|slot|map)'],
   ['### Backups and the archive', 'store_(backup|archive)_'],
