@@ -1,4 +1,4 @@
-// Reads and compares the rows of stopped stores. docs/internals/storage-keys.md lists the keys.
+// Reads, changes and compares the rows of stopped stores. docs/internals/storage-keys.md lists the keys.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
@@ -9,10 +9,10 @@ import { decode } from './protobuf.mjs';
 
 const APPLIED_KEY = '\0A';
 
-let dumper;
-function buildDumper() {
-  const program = join(tempDir('dump-rows'), 'dump_rows');
-  execFileSync('gcc', ['-o', program, fileURLToPath(new URL('dump_rows.c', import.meta.url)), '-lleveldb']);
+let dumper, editor;
+function build(name) {
+  const program = join(tempDir(name), name);
+  execFileSync('gcc', ['-o', program, fileURLToPath(new URL(`${name}.c`, import.meta.url)), '-lleveldb']);
   return program;
 }
 
@@ -20,7 +20,7 @@ function buildDumper() {
 // a copy, because LevelDB modifies a database when it opens it. `onlyTables` omits the rows that are not yet in a table
 // file.
 export function readRows(directory, { onlyTables = false } = {}) {
-  dumper ??= buildDumper();
+  dumper ??= build('dump_rows');
   const copy = tempDir('rows');
   const isNeeded = (path) => !/(\.raft|\/reserve)$/i.test(path) && !(onlyTables && path.endsWith('.log'));
   cpSync(directory, copy, { recursive: true, filter: isNeeded });
@@ -30,6 +30,12 @@ export function readRows(directory, { onlyTables = false } = {}) {
   for (const [, key, value] of dump.matchAll(/^(\w+) (\w*)$/gm))
     rows.set(Buffer.from(key, 'hex').toString('latin1'), Buffer.from(value, 'hex'));
   return rows;
+}
+
+// Sets a row of a stopped store, or deletes it if the value is null. The types are those of readRows().
+export function writeRow(directory, key, value) {
+  editor ??= build('edit_rows');
+  execFileSync(editor, [directory, Buffer.from(key, 'latin1').toString('hex'), value?.toString('hex') ?? '-']);
 }
 
 // Returns the index of the last log entry that the rows include.

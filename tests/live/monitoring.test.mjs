@@ -331,6 +331,27 @@ test('alerts report a lag, damage and a recent gap of the archive, but not the o
   assert.equal(status, 0, stdout + stderr);
 });
 
+test('alerts report what the row check finds, but no bad row or halt that ends by itself', { skip }, () => {
+  const input = [
+    ['halted', 'halted', '1x7'],
+    ['halted', 'rebuilt', '0x6 1'],
+    ['damaged', 'damaged', '0x6 1'],
+    ['bad_rows', 'bad', '2x7'],
+    ['bad_rows', 'repaired', '0x5 1 1'],
+    ['row_differences', 'different', '0x6 3'],
+  ].map(([name, shard, values]) => ({ series: `parley_store_${name}{shard="${shard}"}`, values }));
+  const expected = { StoreHalted: 'halted', TableDamaged: 'damaged', BadRows: 'bad', ReplicasDiffer: 'different' };
+  const firing = {
+    expr: 'sum by (alertname, shard) (ALERTS{alertstate="firing"})',
+    eval_time: '7m',
+    exp_samples: Object.entries(expected).map(([name, shard]) => ({
+      labels: `{alertname="Parley${name}",shard="${shard}"}`,
+      value: 1,
+    })),
+  };
+  assertRules([{ interval: '1m', input_series: input, promql_expr_test: [firing] }]);
+});
+
 test('an alert fires when a node is down', { skip }, async () => {
   await cluster.kill('router2');
   const [alert] = await until(
