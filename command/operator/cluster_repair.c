@@ -87,6 +87,7 @@ int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source)
     const uint64_t quarantines = metric_of(c, store, "parley_store_quarantines_total");
     if (answer.done) {
         command.op = MESH__OPERATE_OP__OPERATE_REBUILD;
+        command.node = (char *)(uintptr_t)node->name;
         command.source = (char *)(uintptr_t)from->name;
         answer = insist(c, store, &command);
     }

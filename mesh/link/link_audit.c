@@ -26,7 +26,7 @@ static audit_action of_command(const Mesh__Operate *command)
         { MESH__OPERATE_OP__OPERATE_DRAIN, "drain" },         { MESH__OPERATE_OP__OPERATE_TRANSFER, "transfer-leader" },
         { MESH__OPERATE_OP__OPERATE_REMOVE, "remove-store" }, { MESH__OPERATE_OP__OPERATE_ADD, "add-store" },
         { MESH__OPERATE_OP__OPERATE_SESSIONS, "sessions" },   { MESH__OPERATE_OP__OPERATE_RELOAD, "reload" },
-        { MESH__OPERATE_OP__OPERATE_FINALIZE, "finalize" },
+        { MESH__OPERATE_OP__OPERATE_FINALIZE, "finalize" },   { MESH__OPERATE_OP__OPERATE_REBUILD, "rebuild-store" },
     };
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (names[i].op == command->op) {

@@ -34,7 +34,9 @@ test('a missing, an extra and a changed row are found, and a new era makes the r
     const { key, value } = findRow(directory, 'p', chat, '/cyd');
     writeRow(directory, renamed(key), value);
   });
-  await changeStores(cluster, ['store2'], (directory) => writeRow(directory, findRow(directory, 'u', '/cyd', chat).key, null));
+  await changeStores(cluster, ['store2'], (directory) =>
+    writeRow(directory, findRow(directory, 'u', '/cyd', chat).key, null),
+  );
   await changeStores(cluster, ['store3'], (directory) => {
     const { key, value } = findRow(directory, 'm', 'secret two');
     writeRow(directory, key, Buffer.from(value.toString('latin1').replace('secret two', 'secret 2nd'), 'latin1'));
@@ -102,6 +104,7 @@ test('a member who has returned on the leader alone is copied to the others, and
     STORES.map((store) => quarantines(cluster, store)),
     [0, 1, 1],
   );
+  await cluster.logged('store2', /event=audit .* action=rebuild-store on=store2 result=done/);
   await makeLeader(cluster, 'store2');
   await cyd.call('send', withId({ chat, body: 'back again' }));
   await removeCyd();
