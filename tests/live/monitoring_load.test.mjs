@@ -209,6 +209,10 @@ const FAULTS = {
   ReplicaDoesNotCount: [[`store_votes{${STORE}`, 1, 0]],
   DiskFull: [[`store_space_low{${STORE}`, 0, 1]],
   BadDisk: [[`store_quarantines_total{${STORE}`, 1, '0+1']],
+  StoreHalted: [[`store_halted{${STORE}`, 0, 1]],
+  TableDamaged: [[`store_damaged{${STORE}`, 0, 1]],
+  BadRows: [[`store_bad_rows{${STORE}`, 0, 1]],
+  ReplicasDiffer: [[`store_row_differences{${SHARD}`, 0, 1]],
   PurgeLate: [[`store_forget_lag_ms{${STORE}`, 6 * 3600_000, 7 * 3600_000]],
   JobLate: [['job_round_seconds{.*node="store[123]".*retention_scan', 3600, 3601]],
   ColdStoreDown: [[`store_cold_down{${STORE}`, 0, 1]],
@@ -243,6 +247,7 @@ const FAULTS = {
     ['store_shed_total{.*(login|background)', '0+100'],
     ['edge_requests_total{', '0+100'],
   ],
+  TlsOverloaded: [[`edge_tls_handshake_wait_seconds{${EDGE}`, 1, 2]],
   PhonesNotRung: [[`store_push_age_ms{${STORE}`, 60000, 60001]],
   PushServiceRefuses: [['push_paused{', 0, 1]],
   HookFails: [[`store_hook_failing_ms{${STORE}`, 600000, 600001]],
@@ -289,7 +294,9 @@ test("a fault in the cluster's series raises its alert once, and a value within 
   skip,
 }, async () => {
   const text = await scrape(isSettled);
-  const series = seriesOf(text, text).set('parley_push_paused{node="push1"}', '0');
+  const series = seriesOf(text, text)
+    .set('parley_push_paused{node="push1"}', '0')
+    .set('parley_edge_tls_handshake_wait_seconds{node="edge1"}', '0');
   const checks = Object.entries(FAULTS).flatMap(([name, changes]) => {
     untested.delete(name);
     return [0, 1].map((count) => alertCheck(name, withValues(series, changes, count === 1), count));
