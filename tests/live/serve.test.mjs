@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
-import { parley } from '../lib/cluster.mjs';
+import { parley, run, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 
 const top = mkdtempSync(join(tmpdir(), 'parley-serve-'));
@@ -45,9 +45,16 @@ async function login(dir) {
 
 before(() => serve(data));
 
-test('the commands printed at startup work in the same directory', () => {
+test('the commands printed at startup work in the same directory', async () => {
   const lines = server.output.split('\n').filter((line) => line.startsWith('  /'));
-  assert.equal(lines.length, 3, server.output);
+  assert.equal(lines.length, 4, server.output);
+  const [dashboard] = lines.splice(2, 1); // it runs until it is stopped
+  const child = run('sh', ['-c', `exec ${dashboard}`], { cwd: top, stdio: ['ignore', 'pipe', 'ignore'] });
+  let output = '';
+  child.stdout.on('data', (text) => (output += text));
+  await until('the console prints its URL', () => output.includes('http://127.0.0.1:'));
+  child.kill('SIGTERM');
+  await child.ended;
   for (const line of lines) {
     const { status, stderr } = spawnSync('sh', ['-c', line], { cwd: top, encoding: 'utf8', input: '/list\n' });
     assert.equal(status, 0, `${line}: ${stderr}`);
