@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from './cluster.mjs';
-import { Api, command, figure, offload } from './cold.mjs';
+import { Api, attempt, command, figure, offload } from './cold.mjs';
 import { Connection } from './connection.mjs';
 import { assertFeatures, assertHistory, laterTexts, writeFeatures, writeHistory } from './level10.mjs';
 import * as v11 from './level11.mjs';
@@ -210,6 +210,9 @@ export async function checkFinalize(t, site, { level10, level11, level12, level1
     await assertLevel(site, numbers().level);
   });
   if (level10) await checkFeatures('after');
+  await t.test('the row check finds no bad row and no difference', async () => {
+    assert.match((await attempt(site, 'doctor', '--check-rows')).text, /^ok +rows +all rows were /m);
+  });
 }
 
 function readLog(directory, rows = new Map()) {

@@ -452,7 +452,9 @@ step('parley cluster roll upgrades all nodes and keeps the level', async () => {
   await mixed('all new', () => parley);
   await useFeatures('all-new');
   assert.match(await done(parley, 'cluster', 'status'), pending);
-  assert.match((await command(parley, 'doctor')).out, pending);
+  const { out: diagnosis } = await command(parley, 'doctor', '--check-rows');
+  assert.match(diagnosis, pending);
+  assert.match(diagnosis, /^ok +rows +all rows were read by /m);
   await atLevel(numbers(previousCommit()).level);
 });
 
@@ -482,6 +484,10 @@ step('finalize survives the loss of the leader, and can be repeated', async () =
   assert.match(await done(parley, 'cluster', 'finalize'), /^already finalized/);
   assert.doesNotMatch(await done(parley, 'cluster', 'status'), /not finalized/);
   await useFeatures('finalized');
+});
+
+step('the row check finds no difference between the replicas', async () => {
+  assert.match((await command(parley, 'doctor', '--check-rows')).out, /^ok +rows +all rows were read and compared /m);
 });
 
 step('devices that were offline during the upgrade receive only current text', async () => {

@@ -118,6 +118,31 @@ TEST(table_read_error_exits_with_a_message)
     expect_exit_with_message(build("read"), "read");
 }
 
+static bool skip_row(void *arg, mesh_slice key, mesh_slice value)
+{
+    (void)arg;
+    (void)key;
+    (void)value;
+    return true;
+}
+
+TEST(read_error_in_a_view_fails_only_that_view)
+{
+    char what[STORE_KV_DAMAGE_SIZE];
+    const char *path = build("view");
+    store_kv *kv = open_ok(path);
+    assert_int_equal(read_all(kv), MESH_OK);
+    store_kv_view *view = store_kv_view_new(kv);
+    assert_int_equal(shell("truncate -s 4096 $(ls -S %s/*.ldb | head -1)", path), 0);
+    assert_int_equal(store_kv_view_scan(view, text(""), skip_row, NULL), MESH_CORRUPT);
+    assert_true(store_kv_take_damage(kv, what));
+    assert_non_null(strstr(what, ".ldb"));
+    assert_int_equal(store_kv_error(kv), MESH_OK);
+    assert_false(store_kv_unreadable(path, what, sizeof what));
+    store_kv_view_destroy(&view);
+    store_kv_close(&kv);
+}
+
 TEST(compaction_read_error_exits_with_a_message)
 {
     expect_exit_with_message(build("compaction"), "compact");

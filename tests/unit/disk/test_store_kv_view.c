@@ -9,6 +9,7 @@
 #include "tests/fixtures/disk/view.h"
 #include "tests/fixtures/fixture.h"
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -148,6 +149,50 @@ TEST(view_handles_an_empty_database_and_large_rows)
     free(large);
 }
 
+static void wait_until_idle(store_kv *kv, store_kv_view *view)
+{
+    while (!store_kv_view_is_idle(view)) {
+        struct pollfd fd = { .fd = store_kv_fd(kv), .events = POLLIN };
+        assert_int_equal(poll(&fd, 1, 60000), 1);
+        store_kv_fd_clear(kv);
+        (void)store_kv_durable(kv);
+    }
+}
+
+static void read_counter(store_kv_view *view, void *value)
+{
+    (void)!store_kv_view_get(view, text("n"), value);
+}
+
+/* The row check relies on this to read the rows as of one log entry. */
+TEST(view_that_does_not_block_has_exactly_the_earlier_batches)
+{
+    store_kv *kv = view_fixture_open_ok(view_fixture_dir_named("begun"));
+    store_kv_batch *batch = store_kv_batch_new();
+    mesh_rand r = { 5 };
+    for (unsigned round = 0, n = 0; round < 20; round++) {
+        char expected[16];
+        mesh_buf value = { 0 };
+        write_numbered(kv, batch, ++n, &r);
+        snprintf(expected, sizeof expected, "%u", n);
+        store_kv_view *view = store_kv_view_begin(kv, true);
+        for (int i = 0; i < 10; i++) {
+            write_numbered(kv, batch, ++n, &r);
+        }
+        wait_until_idle(kv, view);
+        store_kv_view_run(view, read_counter, &value);
+        wait_until_idle(kv, view);
+        assert_int_equal(value.size, strlen(expected));
+        assert_memory_equal(value.data, expected, value.size);
+        store_kv_view_destroy(&view);
+        mesh_buf_fini(&value);
+    }
+    store_kv_view *unopened = store_kv_view_begin(kv, true);
+    store_kv_view_destroy(&unopened);
+    store_kv_batch_destroy(&batch);
+    store_kv_close(&kv);
+}
+
 TEST(view_reports_corrupt_tables)
 {
     const char *path = view_fixture_dir_named("rotten");
@@ -182,6 +227,11 @@ TEST(view_reports_corrupt_tables)
     }
     assert_int_equal(err, MESH_CORRUPT);
     assert_int_equal(rows.size, 0);
+    char damage[STORE_KV_DAMAGE_SIZE];
+    assert_true(store_kv_take_damage(kv, damage));
+    assert_non_null(strstr(damage, ".ldb"));
+    assert_false(store_kv_take_damage(kv, damage));
+    assert_int_equal(store_kv_error(kv), MESH_OK);
     store_kv_view_destroy(&view);
     store_kv_close(&kv);
     mesh_buf_fini(&rows);
