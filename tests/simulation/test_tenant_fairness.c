@@ -81,7 +81,9 @@ static world world_new(sim_conf conf)
     conf.edges = conf.routers = 1;
     conf.no_readers = conf.no_search_index = true;
     conf.tenants = "default org-*";
-    conf.seed = 7;
+    if (conf.seed == 0) {
+        conf.seed = 7;
+    }
     world w = { .s = sim_new(conf) };
     for (unsigned i = 0; i < USERS; i++) {
         w.noisy[i] = log_in(w.s, NOISY, name_of("noisy", i));
@@ -325,7 +327,7 @@ TEST(one_tenant_saturates_the_disk_with_reads)
 
 static world world_with_group(void)
 {
-    world w = world_new((sim_conf){ .shards = 2 });
+    world w = world_new((sim_conf){ .shards = 2, .seed = 1 });
     w.chats[0] = scenario_group_at(w.s, w.noisy[0], "noisy1", 0);
     for (unsigned i = 2; i < USERS; i++) {
         scenario_acked(w.s, sim_add(w.noisy[0], w.chats[0], w.noisy[i]->user), 1000);
