@@ -12,13 +12,14 @@ import { FIGURES, ratios, withRange } from './figures.mjs';
 import { measure, NAMES } from './workloads.mjs';
 
 const USAGE = `usage: compare.mjs [--base COMMIT|DIR] [--new COMMIT|DIR] [--rounds N] [--seconds N] [--only NAME,...]
-                   [--quick] [--load PROGRAM] [--dir DIR] [--out FILE]
+                   [--quick] [--check-rows] [--load PROGRAM] [--dir DIR] [--out FILE]
 
   --base, --new  the builds to compare; --new defaults to the working tree. A commit is built once, in build/compare.
   --rounds       the number of rounds (default 3)
   --seconds      the duration of a measurement (default 4); the larger workloads run 2.5 times as long
   --only         selects workloads; the result file keeps its earlier values for the others
   --quick        connects a tenth of the users in the workloads that have thousands
+  --check-rows   keeps the row check running in the new build, at the pace of a large replica
   --load         the binary that generates the load
   --dir, --out   the data directory and the result file
 
@@ -32,6 +33,7 @@ const OPTIONS = /** @type {const} */ ({
   seconds: { type: 'string', default: '4' },
   only: { type: 'string', default: NAMES.join(',') },
   quick: { type: 'boolean', default: false },
+  'check-rows': { type: 'boolean', default: false },
   load: { type: 'string', default: 'build/release/parley' },
   dir: { type: 'string', default: '/tmp' },
   out: { type: 'string', default: 'build/bench-compare.json' },
@@ -110,7 +112,8 @@ export async function compare(args, run) {
     for (const benchmark of benchmarks) {
       for (const side of round % 2 === 0 ? sides : [...sides].reverse()) {
         console.error(`round ${round + 1} of ${rounds}: ${benchmark}, ${side}`);
-        const values = await run(benchmark, { server: `${builds[side]}/parley`, generator, seconds, quick, dir });
+        const [server, checksRows] = [`${builds[side]}/parley`, options['check-rows'] && side === 'new'];
+        const values = await run(benchmark, { server, generator, seconds, quick, dir, checksRows });
         for (const [name, value] of Object.entries(values)) {
           results[name] ??= { seconds, base: [], new: [] };
           results[name][side].push(value);

@@ -18,6 +18,7 @@ import {
   sum,
   transport,
 } from '../size/cluster.mjs';
+import { CHECK_SETTINGS, whileCheckingRows } from './row_check.mjs';
 
 const WARM_UP_S = 2;
 const SAMPLE_MS = 50;
@@ -59,7 +60,8 @@ const inCloud = (delays) => ({
  * @typedef {{ load: string, users: number, shape?: import('../size/cluster.mjs').Shape, long?: boolean, tls?: boolean,
  *   control?: boolean, delays?: Delays, results: (m: Measured, control?: Measured) => Record<string, number> }} Workload
  * @typedef {{ syncMs: number, hopMs: number }} Delays They are added to each sync, and to each frame between nodes.
- * @typedef {{ server: string, generator: string, seconds: number, quick: boolean, dir: string }} Options
+ * @typedef {{ server: string, generator: string, seconds: number, quick: boolean, dir: string,
+ *   checksRows?: boolean }} Options
  */
 
 /** @type {Record<string, Workload>} */
@@ -152,17 +154,19 @@ export async function load(generator, words, nodes, env = process.env) {
  * @param {number} [startAt] the Unix time at which the users begin to send
  * @returns {Promise<Measured>}
  */
-async function runWorkload(workload, { server, generator, seconds, dir }, startAt) {
+async function runWorkload(workload, { server, generator, seconds, dir, checksRows }, startAt) {
   const { users, shape } = workload;
   const end = WARM_UP_S + Math.ceil(workload.long ? LONG_FACTOR * seconds : seconds);
   const parent = mkdtempSync(join(dir, 'parley-bench-'));
   const { settings, scheme, env } = transport(workload.tls);
-  const { data, port, nodes } = await (shape ? startCluster : startServe)(server, parent, settings, workload);
+  const allSettings = { ...settings, ...(checksRows && CHECK_SETTINGS) };
+  const { data, port, nodes } = await (shape ? startCluster : startServe)(server, parent, allSettings, workload);
   try {
     execFileSync(server, ['wait', '--data', data]);
     const url = `${scheme}://localhost:${port}`;
     const words = flags({ data, url, users, duration: `${end}s`, ...(startAt && { 'start-at': startAt }) });
-    const { result, samples } = await load(generator, [...workload.load.split(' '), ...words], nodes, env);
+    const runLoad = () => load(generator, [...workload.load.split(' '), ...words], nodes, env);
+    const { result, samples } = await (checksRows ? whileCheckingRows(server, data, runLoad) : runLoad());
     if (result.started_ms > 1000 * (startAt + WARM_UP_S)) throw new Error('the host is too busy: users connected late');
     const perSecond = (counts) => sum(counts.slice(WARM_UP_S, end)) / (end - WARM_UP_S);
     const [first, last] = [WARM_UP_S, end].map((s) => samples.findLast(({ at }) => at <= result.started_ms + 1000 * s));
@@ -185,12 +189,12 @@ async function runWorkload(workload, { server, generator, seconds, dir }, startA
  * Measures the visits per second of users whose data is not in memory, on a simulated disk with reads of 1 ms.
  * @param {Options} options
  */
-async function runDisk({ server, seconds, quick }) {
+async function runDisk({ server, seconds, quick, checksRows }) {
   // Only this workload needs the npm packages of tests/http.
   const { SETTLE_MS, USERS, withDiskServer } = await import('../../tests/bench/disk_server.mjs');
   const plan = { binary: resolve(server), root: resolve('build/disk'), count: quick ? USERS / 10 : USERS };
   const visits = { atOnce: VISITS_AT_ONCE, warmUpSeconds: WARM_UP_S, seconds: LONG_FACTOR * seconds };
-  return withDiskServer({ ...plan, readUs: 1000 }, async (running, users) => {
+  return withDiskServer({ ...plan, readUs: 1000, checksRows }, async (running, users) => {
     await sleep(SETTLE_MS);
     return users.saturate(running, visits);
   });

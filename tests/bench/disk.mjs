@@ -1,8 +1,10 @@
 // Measures a store whose data does not fit in memory. docs/internals/benchmarks.md describes the method.
 // usage: PARLEY=BINARY node tests/bench/disk.mjs [--only NAME,...] [--base BINARY] [--users N] [--seconds N] [--dir DIR]
+//        [--check-rows]
 //
 // `--base BINARY` measures that build too, in turns. `--users` and `--seconds` change the size of the run. The filled
-// data stays in `--dir`, and each measurement uses a copy.
+// data stays in `--dir`, and each measurement uses a copy. `--check-rows` also measures the simulated disks while the
+// row check runs.
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -19,9 +21,12 @@ const SIMULATED = {
 };
 const FIRST_VISITS = 20;
 const DELETIONS = 1000;
+const FORGET_S = 60;
 
 const text = { type: 'string' };
-const { values: options } = parseArgs({ options: { only: text, base: text, users: text, seconds: text, dir: text } });
+const { values: options } = parseArgs({
+  options: { only: text, base: text, users: text, seconds: text, dir: text, 'check-rows': { type: 'boolean' } },
+});
 const [count, seconds] = [Number(options.users ?? USERS), Number(options.seconds ?? 20)];
 const builds = options.base ? { base: resolve(options.base), new: parley } : { new: parley };
 const isWanted = (name) => options.only?.split(',').includes(name) ?? true;
@@ -51,6 +56,27 @@ async function measureVisits(server, users, rate) {
     `${elections(server) - electionsBefore} elections`,
     ...(warming > 0 ? [`${(loop + warming).toFixed(1)} reads per visit, ${loop.toFixed(1)} on the loop`] : []),
   ].join('; ');
+}
+
+async function deleteMessages(server, users) {
+  for (let n = 0; n < DELETIONS; n++) {
+    await users.session(server, n, async (device) => {
+      const { chat, seq } = await device.send({ to: users.name(n + 1) }, 'a mistake');
+      await device.request('message.delete', { chat, seq, client_msg_id: 'deletion' });
+    });
+  }
+}
+
+async function untilPurged(server) {
+  const isPurged = () => /^parley_store_forgetting\S* 0$/m.test(server.command('status', '--metrics'));
+  await server.until('the deleted text is purged', () => sleep(1000).then(isPurged), 600000);
+}
+
+async function measurePurge(server, users) {
+  await deleteMessages(server, users);
+  const began = now();
+  await untilPurged(server);
+  return `purged ${Math.round((now() - began) / 1000)} s after the last deletion, with a deadline of ${FORGET_S} s`;
 }
 
 // ---- the real disk ----
@@ -87,16 +113,10 @@ async function backupMs(server) {
 
 // The purge of deleted text compacts the tables. LevelDB's log has the start, the end and the output of each step.
 async function compactionMsPerMib(server, users) {
-  for (let n = 0; n < DELETIONS; n++) {
-    await users.session(server, n, async (device) => {
-      const { chat, seq } = await device.send({ to: users.name(n + 1) }, 'a mistake');
-      await device.request('message.delete', { chat, seq, client_msg_id: 'deletion' });
-    });
-  }
+  await deleteMessages(server, users);
   await server.restart({ STORE_FORGET_S: 15, STORE_FORGET_MIB_S: 0, STORE_SEARCH_INDEX: 'off' });
   await dropPageCache(server);
-  const isPurged = () => /^parley_store_forgetting\S* 0$/m.test(server.command('status', '--metrics'));
-  await server.until('the deleted text is purged', () => sleep(1000).then(isPurged), 600000);
+  await untilPurged(server);
   const log = readFileSync(join(server.data, 'store1', 'LOG'), 'utf8');
   const steps = [...log.matchAll(/^(\S+) \d+ Compacting .*$[^]*?^(\S+) \d+ Compacted .* => (\d+) bytes$/gm)];
   const time = (stamp) => Date.parse(stamp.replace('-', 'T').replaceAll('/', '-'));
@@ -125,10 +145,19 @@ async function measureRealDisk() {
   }
 }
 
-for (const [name, plan] of Object.entries(SIMULATED).filter(([each]) => isWanted(each))) {
+async function measureSimulated(name, plan, measure) {
   for (const [build, binary] of Object.entries(builds)) {
-    const result = await withServer(binary, plan, (server, users) => measureVisits(server, users, plan.rate));
-    console.log(`${name}, ${build}: ${result}`);
+    console.log(`${name}, ${build}: ${await withServer(binary, plan, measure)}`);
   }
+  if (options['check-rows']) {
+    console.log(`${name}, checking rows: ${await withServer(parley, { ...plan, checksRows: true }, measure)}`);
+  }
+}
+
+for (const [name, plan] of Object.entries(SIMULATED).filter(([each]) => isWanted(each))) {
+  await measureSimulated(name, plan, (server, users) => measureVisits(server, users, plan.rate));
+}
+if (isWanted('purge')) {
+  await measureSimulated('purge', { readUs: 1000, settings: { STORE_FORGET_S: FORGET_S } }, measurePurge);
 }
 if (isWanted('real')) await measureRealDisk();

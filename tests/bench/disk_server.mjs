@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { CHECK_SETTINGS, whileCheckingRows } from '../../scripts/bench/row_check.mjs';
 import { sum } from '../../scripts/size/cluster.mjs';
 import { tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
@@ -28,11 +29,11 @@ function tableBytes(data) {
  * Resolves with the result of `work`. The binary `filler` writes the data once, and it stays in `root`.
  * @template T
  * @param {{ binary: string, filler?: string, root: string, count: number, replicas?: number, readUs?: number,
- *   iops?: number }} options Without `readUs`, the server reads the real disk.
+ *   iops?: number, settings?: object, checksRows?: boolean }} options Without `readUs`, the server reads the real disk.
  * @param {(server: any, users: import('./disk_visits.mjs').Users) => Promise<T>} work
  */
 export async function withDiskServer(options, work) {
-  const { binary, filler = binary, root, count, replicas = 1, readUs = 0, iops = 0 } = options;
+  const { binary, filler = binary, root, count, replicas = 1, readUs = 0, iops = 0, checksRows } = options;
   const prefix = join(root, filler.replace(/\W+/g, '-').slice(1));
   const { data: source, users } = await filled({ prefix, binary: filler, replicas, count });
   const data = join(root, 'copy');
@@ -42,9 +43,10 @@ export async function withDiskServer(options, work) {
   const pages = Math.ceil((tableBytes(data) * CACHED_SHARE) / 4096);
   const disk = [`SLOW_DISK_READ_US=${readUs}`, `SLOW_DISK_IOPS=${iops}`, `SLOW_DISK_CACHE_PAGES=${pages}`];
   const wrap = ['env', `LD_PRELOAD=${compileLibrary()}`, ...disk];
-  const server = await startServer({ data, binary, wrap, settings: SETTINGS });
+  const settings = { ...SETTINGS, ...options.settings, ...(checksRows && CHECK_SETTINGS) };
+  const server = await startServer({ data, binary, wrap, settings });
   try {
-    return await work(server, users);
+    return await (checksRows ? whileCheckingRows(binary, data, () => work(server, users)) : work(server, users));
   } finally {
     await server.kill();
     rmSync(data, { recursive: true, force: true });
