@@ -8,9 +8,9 @@ export const BUDGETS = {
   docs: 4_500,
   'docs/guides': 34_200,
   'docs/clients': 20_500,
-  'docs/operations': 40_200,
-  'docs/reference': 40_400,
-  'docs/internals': 33_700,
+  'docs/operations': 42_300,
+  'docs/reference': 41_000,
+  'docs/internals': 34_400,
 };
 
 /**
