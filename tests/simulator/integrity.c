@@ -90,6 +90,19 @@ void sim_integrity_repeat(sim *s, mesh_ms ms)
     sim_at(s, s->now + ms * 1000, repeat, NULL, (uint64_t)ms);
 }
 
+/* A range with an injected wrong checksum cannot be compared. */
+static bool has_reported_flip(const sim *s, uint32_t shard)
+{
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        const sim_node *n = &s->nodes[i];
+        if (n->store != NULL && n->shard == shard && sim_disk_is_flipped(n->disk) &&
+            n->store->findings.damage[0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
 void sim_integrity_check(sim *s)
 {
     if (!sim_integrity_run(s)) {
@@ -101,7 +114,8 @@ void sim_integrity_check(sim *s)
         const store_core *core = sim_store_at(s, sim_leader(s, shard));
         const Mesh__Check *state = store_check_state(core->check);
         const bool must_compare = s->conf.replicas > 1 && core->fsm->level >= STORE_GROUP_LEVEL_V1_5;
-        if (state->rows == 0 || state->skipped > 0 || state->compares != must_compare) {
+        if (state->rows == 0 || (state->skipped > 0 && !has_reported_flip(s, shard)) ||
+            state->compares != must_compare) {
             sim_violation(s, "the row check of %s has left rows out:\n%s", core->name,
                           sim_integrity_facts(s, core->name));
         }
