@@ -65,7 +65,7 @@ static bool names(mesh_slice packed, const mesh_qid *id)
 
 bool store_dry_run_is_suspect(store_fsm *fsm, const store_findings *findings, const Mesh__Msg *msg, mesh_slice packed)
 {
-    if (findings->n_rows == 0) {
+    if (findings->n_rows == 0 || msg->body_case == MESH__MSG__BODY_CHECK) { /* it names keys, but needs no row */
         return false;
     }
     const bool has_key = msg->key[0] != '\0';
