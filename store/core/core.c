@@ -515,7 +515,7 @@ store_verdict store_core_verdict(const store_core *core)
 
 bool store_core_follows(const store_core *core)
 {
-    return core->cons != NULL && store_consensus_leader_address(core->cons)[0] != '\0';
+    return core->cons != NULL && !store_core_is_halted(core) && store_consensus_leader_address(core->cons)[0] != '\0';
 }
 
 bool store_core_votes(const store_core *core)

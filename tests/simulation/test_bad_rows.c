@@ -251,3 +251,21 @@ TEST(check_passes_a_busy_chat_that_has_a_bad_row)
     store_range_bytes = range_bytes;
     end(&w);
 }
+
+TEST(halted_replica_is_not_ready)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 11 });
+    store_key_user_chat(&key, (mesh_slot)sim_slot(w.s, "default/bob"), "default/bob", w.qid);
+    plant_everywhere(&w, &key);
+    sim_post(w.ann, w.chat, "needs the row");
+    sim_run(w.s, 10000);
+    unsigned halted = 0;
+    for (size_t i = 0; i < REPLICAS; i++) {
+        const bool is_halted = sim_integrity_is_halted(w.s, stores[i]);
+        halted += is_halted;
+        assert_false(is_halted && store_core_follows(sim_store_at(w.s, stores[i])));
+    }
+    assert_true(halted > 0);
+    end(&w);
+}
