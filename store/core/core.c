@@ -112,7 +112,8 @@ void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time no
     core->out = NULL;
     store_group_up(core->group, peer, boot);
     store_group_set_routed(core->group, has_router(core));
-    if (core->fetch != NULL && store_transfer_is_replica(core->conf, core->self, peer)) {
+    if (core->fetch != NULL && core->snapshot_source == MESH_NO_PEER &&
+        store_transfer_is_replica(core->conf, core->self, peer)) {
         store_fetch_offer(core->fetch, peer);
     }
     if (mesh_conf_node(core->conf, peer)->role == MESH_PUSH) {

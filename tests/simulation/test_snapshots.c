@@ -431,3 +431,24 @@ TEST(replica_takes_a_new_snapshot_if_the_log_after_its_tail_is_gone)
     assert_int_equal(sim_switches_at(s, behind), 2);
     scenario_end(&s);
 }
+
+TEST(replica_with_a_chosen_source_copies_from_no_other_store)
+{
+    char behind[32], leader[32], source[32];
+    sim_client *ann;
+    sim *s = one_is_behind((sim_conf){ .seed = 40 }, behind, &ann);
+    scenario_leader(s, 0, leader);
+    follower_of(s, 1, source);
+    sim_cut(s, behind, source);
+    sim_start(s, behind);
+    store_core *core = sim_store_at(s, behind);
+    core->snapshot_source = mesh_conf_find(core->conf, source);
+    WITHIN(s, 5000, core->fetch != NULL);
+    sim_link_close(s, behind, leader);
+    sim_run(s, 30000);
+    assert_int_equal(sim_switches_at(s, behind), 0);
+    sim_heal_all(s);
+    WITHIN(s, 30000, sim_switches_at(s, behind) == 1);
+    assert_int_equal(scenario_store_metric(s, leader, "parley_store_copy_sessions_total"), 0);
+    scenario_end(&s);
+}
