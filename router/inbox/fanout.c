@@ -4,6 +4,8 @@
  * with Delivered. */
 #include "router/inbox/fanout.h"
 
+#include <string.h>
+
 #include "mesh/alloc.h"
 #include "router/inbox/confirm.h"
 #include "router/inbox/session.h"
@@ -253,6 +255,8 @@ void router_fanout_appended(const mesh_turn *turn, router_core *core, router_req
         handle_results(turn, core, deliver, response->appended, ((const Mesh__Msg *)held)->trace, &result);
     } else {
         result.retry = true;
+        result.bad_row =
+            response->body_case == MESH__MSG__BODY_FAULT && strcmp(response->fault->detail, FAULT_DETAIL_BAD_ROW) == 0;
     }
     delivered(turn, core, req->from, deliver, req->context_size, &result);
     drop_held(core, req);

@@ -45,7 +45,7 @@ bool store_outbox_reachable(const store_outbox *ob, size_t which)
 bool store_outbox_may_send(const store_outbox *ob, size_t which)
 {
     const route *r = &ob->routes[which];
-    return store_outbox_reachable(ob, which) && r->n_open < r->limit &&
+    return store_outbox_reachable(ob, which) && r->n_open - r->n_blocked < r->limit &&
            ob->routers[store_outbox_router_of(ob, which)].flight < STORE_OUTBOX_FLIGHT_MAX;
 }
 
@@ -212,7 +212,7 @@ void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)
     ob->next_stall_check = MESH_NEVER;
     for (size_t i = 0; i < ob->n_routes; i++) {
         const route *r = &ob->routes[i];
-        if (r->n_open == 0 || r->limit == STORE_OUTBOX_PROBES) {
+        if (r->n_open == r->n_blocked || r->limit == STORE_OUTBOX_PROBES) {
             continue;
         }
         mesh_ms end = r->since + (blocks_other_routes(ob, i) ? STORE_OUTBOX_STALL_FULL_MS : STORE_OUTBOX_STALL_MS);

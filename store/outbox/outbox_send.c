@@ -39,6 +39,13 @@ static void set_gap(store_outbox *ob, store_delivery *d, bool gap)
     d->gap = gap;
 }
 
+static void set_blocked(store_outbox *ob, store_delivery *d, bool is_blocked)
+{
+    store_outbox_route *r = &ob->routes[d->route];
+    r->n_blocked = r->n_blocked + is_blocked - d->is_blocked;
+    d->is_blocked = is_blocked;
+}
+
 static void due_at(store_outbox *ob, store_delivery *d, mesh_ms due)
 {
     d->due = due;
@@ -58,7 +65,7 @@ static store_delivery *open_one(store_outbox *ob, size_t route, store_outbox_row
     r->newest = d;
     mesh_table_put(ob->deliveries, key_of(d), d);
     ob->n_open++;
-    if (r->n_open++ == 0) {
+    if (r->n_open++ == r->n_blocked) {
         r->since = now.mono;
         ob->next_stall_check = mesh_earlier(ob->next_stall_check, now.mono + STORE_OUTBOX_STALL_MS);
     }
@@ -73,6 +80,7 @@ void store_outbox_close_delivery(store_outbox *ob, store_delivery *d)
     store_outbox_route *r = &ob->routes[d->route];
     clear_in_flight(ob, d);
     set_gap(ob, d, false);
+    set_blocked(ob, d, false);
     *(d->before != NULL ? &d->before->after : &r->oldest) = d->after;
     *(d->after != NULL ? &d->after->before : &r->newest) = d->before;
     mesh_table_remove(ob->deliveries, key_of(d));
@@ -87,7 +95,7 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
     store_outbox_route *r = &ob->routes[d->route];
     store_outbox_release(ob, d->row, d->key.item);
     store_outbox_close_delivery(ob, d);
-    r->limit = r->n_open == 0 && r->n == 0 ? STORE_OUTBOX_OPEN_MAX : r->limit;
+    r->limit = r->n_open == r->n_blocked && r->n == 0 ? STORE_OUTBOX_OPEN_MAX : r->limit;
 }
 
 /* ---- sending ---- */
@@ -302,12 +310,13 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
         return;
     }
     clear_in_flight(ob, d);
+    set_blocked(ob, d, delivered->bad_row);
     if (delivered->n_gaps == 0 && !delivered->retry) {
         done(ob, d, now, out);
         return;
     }
     bool further = made_progress(d, delivered);
-    if (further) {
+    if (further || d->is_blocked) {
         store_outbox_progress(ob, d->route, now);
     }
     retry_later(ob, d, further, now);

@@ -48,8 +48,9 @@ struct store_delivery {
     /* Rises while lagging inboxes catch up, which shows that retries are making progress. It is the seq of the oldest
      * chat entry that any recipient lacked at the last gap report, or 0 if no gap was reported. */
     uint64_t reached;
-    bool gap;    /* the last response reported that an inbox is missing earlier entries */
-    bool filled; /* the entries that the inboxes were missing have already been sent */
+    bool gap;        /* the last response reported that an inbox is missing earlier entries */
+    bool is_blocked; /* the last response reported a bad row, so the delivery waits for an operator */
+    bool filled;     /* the entries that the inboxes were missing have already been sent */
     /* The next two fields page through a long recipient list, in user ID order. Paging is needed because a delivery
      * that includes former members can have more recipients than one append request allows. */
     mesh_qid page_after;    /* the last recipient of the last confirmed page; empty at first */
@@ -65,9 +66,10 @@ typedef struct store_outbox_lanes store_outbox_lanes;
 typedef struct store_outbox_route {
     store_delivery *oldest, *newest; /* ends of the list of open deliveries */
     size_t n_open;
-    size_t limit;  /* maximum for n_open; STORE_OUTBOX_PROBES while the route is stalled */
-    mesh_ms since; /* when the route last made progress; meaningful only while deliveries are open */
-    size_t n_gaps; /* number of open deliveries whose last response reported missing entries */
+    size_t limit;     /* maximum for n_open; STORE_OUTBOX_PROBES while the route is stalled */
+    mesh_ms since;    /* when the route last made progress; meaningful only while deliveries are open */
+    size_t n_gaps;    /* number of open deliveries whose last response reported missing entries */
+    size_t n_blocked; /* open deliveries that are blocked; they neither fill the window nor stall the route */
     uint64_t *waiting;
     size_t first, n, cap;
     store_outbox_lanes *lanes; /* older items of the busiest tenants; NULL unless tenants share a lagging route */

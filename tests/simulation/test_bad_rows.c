@@ -269,3 +269,36 @@ TEST(halted_replica_is_not_ready)
     assert_true(halted > 0);
     end(&w);
 }
+
+static void move_to(const world *w, const char *qid, uint32_t shard)
+{
+    if (sim_shard(w->s, qid) != shard) {
+        assert_true(sim_move_slot(w->s, sim_slot(w->s, qid), shard));
+        WITHIN(w->s, 20000, sim_shard(w->s, qid) == shard && !sim_moving(w->s));
+    }
+}
+
+TEST(bad_row_of_a_recipient_does_not_stop_other_deliveries_between_shards)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 12, .shards = 2 });
+    sim_client *cy = scenario_connect(w.s, "cy", "phone", "edge1");
+    const char *other = scenario_group_at(w.s, w.ann, "cy", 1);
+    move_to(&w, w.qid, 1);
+    move_to(&w, "default/ann", 1);
+    move_to(&w, "default/bob", 0);
+    move_to(&w, "default/cy", 0);
+    store_key_user_chat(&key, (mesh_slot)sim_slot(w.s, "default/bob"), "default/bob", w.qid);
+    plant_everywhere(&w, &key);
+    assert_true(sim_integrity_run(w.s));
+    post(&w, 20);
+    sim_run(w.s, 20000);
+    const uint64_t seq = scenario_acked(w.s, sim_post(w.ann, other, "hello"), 5000)->seq;
+    WITHIN(w.s, 1000, sim_find(cy, other, seq) != NULL);
+
+    for (size_t i = 0; i < REPLICAS; i++) {
+        sim_integrity_plant(w.s, stores[i], &key, NULL);
+    }
+    WITHIN(w.s, 30000, store_outbox_items(sim_store_at(w.s, sim_leader(w.s, 1))->outbox) == 0);
+    sim_destroy(&w.s);
+}
