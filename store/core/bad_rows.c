@@ -25,10 +25,26 @@ bool store_bad_rows_collect(store_core *core)
     return recovered;
 }
 
+/* The slot's rows are read again when they are deleted here, which is too late for a repair. */
+static bool moves_bad_row(const store_findings *findings, const Mesh__Msg *msg)
+{
+    for (size_t i = 0; msg->body_case == MESH__MSG__BODY_SLOT_MOVE && i < findings->n_rows; i++) {
+        const store_key *key = &findings->rows[i];
+        if (key->size >= STORE_KEY_SLOT && store_tables_contain(STORE_TABLES_MOVED, key->data[0]) &&
+            (uint32_t)(key->data[1] << 8 | key->data[2]) == msg->slot_move->slot) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool store_bad_rows_block(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     store_suspects *logged = &core->bad_rows.suspects;
     (void)store_bad_rows_collect(core);
+    if (moves_bad_row(&core->findings, msg)) {
+        return true;
+    }
     if (!store_dry_run_is_suspect(core->fsm, &core->findings, msg, packed)) {
         return false;
     }

@@ -12,6 +12,8 @@
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/slot_journal.h"
 #include "store/apply/slot_rows.h"
+#include "store/integrity/row_format.h"
+#include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
 
 /* How long to wait for the updated ring after shard 0 has accepted a slot's new assignment (MapSet). If the ring does
@@ -219,6 +221,18 @@ static void send(store_slot_move *slot_move, Mesh__Msg *msg, mesh_time now, mesh
     slot_move->due = now.mono + STORE_SLOT_MOVE_TRY_MS;
 }
 
+/* Reports a row that cannot be decoded. The move then waits for its repair (store/core/bad_rows.h). */
+static void note_bad_row(store_fsm *fsm, mesh_slice rows)
+{
+    mesh_slice key, value;
+    while (store_kv_rows_next(&rows, &key, &value) == MESH_OK) {
+        if (!store_row_format_is_valid(key, value, fsm->row_arena)) {
+            store_row_note_read(store_kv_work(fsm->kv), key);
+            store_row_note_undecodable(store_kv_work(fsm->kv));
+        }
+    }
+}
+
 static void send_rows(store_slot_move *slot_move, mesh_time now, mesh_out *out)
 {
     store_fsm *fsm = slot_move->fsm;
@@ -239,6 +253,7 @@ static void send_rows(store_slot_move *slot_move, mesh_time now, mesh_out *out)
         slot_move->due = now.mono + STORE_SLOT_MOVE_TRY_MS;
         return;
     }
+    note_bad_row(fsm, mesh_buf_slice(&slot_move->rows));
     part.slot = slot_move->slot;
     part.from = fsm->shard;
     part.shard = s->shard;

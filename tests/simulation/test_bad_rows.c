@@ -302,3 +302,24 @@ TEST(bad_row_of_a_recipient_does_not_stop_other_deliveries_between_shards)
     WITHIN(w.s, 30000, store_outbox_items(sim_store_at(w.s, sim_leader(w.s, 1))->outbox) == 0);
     sim_destroy(&w.s);
 }
+
+TEST(slot_moves_only_once_its_bad_message_is_replaced)
+{
+    for (int is_known = 0; is_known < 2; is_known++) {
+        world w = start((sim_conf){ .seed = 13, .shards = 2 });
+        spoil_message(&w, 3);
+        assert_true(!is_known || sim_integrity_run(w.s));
+        assert_true(sim_move_slot(w.s, w.slot, 1));
+        sim_run(w.s, 10000);
+        assert_int_equal(sim_shard(w.s, w.qid), 0);
+        assert_true(all_know(&w, 1));
+        post(&w, 1);
+        assert_null(sim_integrity_replace(w.s, w.qid, 3));
+        WITHIN(w.s, 5000, all_know(&w, 0));
+        assert_true(!is_known || sim_move_slot(w.s, w.slot, 1)); /* the first request was refused */
+        WITHIN(w.s, 30000, sim_shard(w.s, w.qid) == 1 && !sim_moving(w.s));
+        sim_settle(w.s);
+        sim_integrity_check(w.s);
+        end(&w);
+    }
+}
