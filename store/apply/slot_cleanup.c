@@ -36,6 +36,7 @@ static bool keep_entry(store_fsm *fsm, const store_key *key, mesh_slice value)
     mesh_arena_reset(fsm->row_arena);
     Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena);
     if (entry == NULL) {
+        store_row_note_undecodable(store_kv_work(fsm->kv));
         fsm->error = MESH_CORRUPT;
         return false;
     }
@@ -53,6 +54,7 @@ static size_t keep_block(store_fsm *fsm, const store_key *key, mesh_slice value)
     mesh_arena_reset(fsm->row_arena);
     const Store__ColdBlockRow *block = store_cold_index_unpack(value, fsm->row_arena);
     if (block == NULL || chat == NULL) {
+        store_row_note_undecodable(store_kv_work(fsm->kv));
         fsm->error = MESH_CORRUPT;
         return 0;
     }

@@ -323,3 +323,19 @@ TEST(slot_moves_only_once_its_bad_message_is_replaced)
         end(&w);
     }
 }
+
+TEST(halt_while_a_moved_slot_is_deleted_names_the_bad_row)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 14, .shards = 2 });
+    store_key_entry(&key, w.slot, w.qid, 3);
+    assert_true(sim_move_slot(w.s, w.slot, 1));
+    WITHIN(w.s, 5000, !store_fsm_owns(sim_store(w.s)->fsm, w.slot));
+    const char *leader = sim_leader(w.s, 0);
+    for (size_t i = 0; i < REPLICAS; i++) {
+        sim_integrity_plant(w.s, stores[i], &key, "garbage");
+    }
+    WITHIN(w.s, 5000, sim_integrity_is_halted(w.s, leader));
+    assert_non_null(strstr(sim_integrity_facts(w.s, leader), "halted_row=table entry,"));
+    sim_destroy(&w.s);
+}

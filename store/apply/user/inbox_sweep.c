@@ -18,6 +18,7 @@ static size_t convert_inbox_row(store_fsm *fsm, const store_key *key, mesh_slice
     mesh_arena_reset(fsm->row_arena);
     Mesh__Entry *entry = store_row_unpack(value, &mesh__entry__descriptor, fsm->row_arena);
     if (entry == NULL) {
+        store_row_note_undecodable(store_kv_work(fsm->kv));
         fsm->error = MESH_CORRUPT;
         return 0;
     }
