@@ -459,6 +459,8 @@ static void dispatch(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     } else if ((is_replica || store_transfer_handles(msg)) && store_generation_refuses(core, from)) {
         if (msg->body_case == MESH__MSG__BODY_STATE_ASK) {
             store_core_refuse(core, from, msg, FAULT_UNAVAILABLE);
+        } else if (msg->body_case == MESH__MSG__BODY_FAULT) { /* that refusal, which sends a fetch to the next store */
+            (void)!store_snapshot_message(core, from, msg);
         }
     } else if (is_replica) {
         from_replica(core, from, msg);

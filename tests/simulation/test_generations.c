@@ -223,3 +223,21 @@ TEST(bootstrap_does_nothing_while_a_replica_has_data)
     assert_int_equal(generation_at(s, "store1"), MESH_GENERATION_FIRST);
     scenario_end(&s);
 }
+
+TEST(rebuild_does_not_wait_for_another_outdated_store)
+{
+    sim_client *ann;
+    const char *chat;
+    sim *s = restore_without_majority(740, &ann, &chat);
+    scenario_acked(s, sim_post(ann, chat, "after the restore"), 20000);
+    sim_away(s, "store2", false);
+    sim_away(s, "store3", false);
+    WITHIN(s, 5000, sim_is_outdated(s, "store2") && sim_is_outdated(s, "store3"));
+    WITHIN(s, 5000, sim_linked(s, "store2", "store3"));
+    sim_run(s, 2000);
+    sim_rebuild(s, "store2");
+    WITHIN(s, 3000, sim_switches_at(s, "store2") == 1);
+    sim_rebuild(s, "store3");
+    WITHIN(s, 20000, sim_fully_replicated(s, 0));
+    scenario_end(&s);
+}
