@@ -42,7 +42,10 @@ bool store_bad_rows_block(store_core *core, const Mesh__Msg *msg, mesh_slice pac
 {
     store_suspects *logged = &core->bad_rows.suspects;
     (void)store_bad_rows_collect(core);
-    if (moves_bad_row(&core->findings, msg)) {
+    if (msg->body_case == MESH__MSG__BODY_DUE) { /* a chat can have hundreds, and a trial of each would be too slow */
+        store_dry_run_preload(core->fsm, msg);
+    }
+    if (store_bad_rows_collect(core) || moves_bad_row(&core->findings, msg)) {
         return true;
     }
     if (!store_dry_run_is_suspect(core->fsm, &core->findings, msg, packed)) {

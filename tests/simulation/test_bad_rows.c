@@ -339,3 +339,20 @@ TEST(halt_while_a_moved_slot_is_deleted_names_the_bad_row)
     assert_non_null(strstr(sim_integrity_facts(w.s, leader), "halted_row=table entry,"));
     sim_destroy(&w.s);
 }
+
+TEST(due_row_of_a_chat_that_cannot_be_loaded_is_not_logged)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 15 });
+    store_key_due(&key, w.slot, 1, w.qid, 2);
+    spoil_message(&w, LAST_SEQ);
+    for (size_t i = 0; i < REPLICAS; i++) {
+        sim_integrity_plant(w.s, stores[i], &key, "");
+    }
+    sim_store(w.s)->due = (store_due_schedule){ 0 }; /* reads the index again */
+    WITHIN(w.s, 5000, all_know(&w, 1));
+    scenario_acked(w.s, sim_send(w.ann, "bob", "still served"), 1000);
+    assert_null(sim_integrity_replace(w.s, w.qid, LAST_SEQ));
+    WITHIN(w.s, 5000, sim_leader_rows(w.s, 0, STORE_TABLE_DUE) == 0);
+    end(&w);
+}
