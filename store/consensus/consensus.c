@@ -313,6 +313,11 @@ uint64_t store_consensus_last_index(const store_consensus *cons)
     return raft_last_index(consensus_core(cons));
 }
 
+uint64_t store_consensus_last_term(const store_consensus *cons)
+{
+    return consensus_term_of(cons, store_consensus_last_index(cons));
+}
+
 uint64_t store_consensus_commit(const store_consensus *cons)
 {
     return raft_commit_index(&cons->raft);

@@ -177,6 +177,7 @@ bool store_consensus_is_behind(const store_consensus *cons);
 unsigned store_consensus_uncommitted(const store_consensus *cons);
 uint64_t store_consensus_term(const store_consensus *cons);
 uint64_t store_consensus_last_index(const store_consensus *cons);
+uint64_t store_consensus_last_term(const store_consensus *cons); /* of the last log entry */
 uint64_t store_consensus_commit(const store_consensus *cons);
 uint64_t store_consensus_stored(const store_consensus *cons); /* index of the last entry on this replica's disk */
 /* Returns how many terms have had no leader since the last commit, as far as this replica knows. */

@@ -108,6 +108,19 @@ static void print_rows(const store_core *core, const Mesh__Check *state, mesh_bu
     }
 }
 
+/* Prints the log entry up to which a salvage of this replica keeps every acknowledged one. */
+static void print_reach(const store_core *core, mesh_buf *out)
+{
+    uint64_t term = core->fsm->term, index = core->fsm->applied;
+    if (core->bad_rows.halted_index != 0 && !core->bad_rows.has_logged_it) {
+        index = core->bad_rows.halted_index - 1;
+    } else if (core->cons != NULL) {
+        term = store_consensus_last_term(core->cons);
+        index = store_consensus_last_index(core->cons);
+    }
+    mesh_buf_printf(out, "reach_term=%" PRIu64 "\nreach_index=%" PRIu64 "\n", term, index);
+}
+
 void store_row_check_print_facts(const store_core *core, mesh_buf *out)
 {
     const Mesh__Check *state = store_check_state(core->check);
@@ -117,8 +130,8 @@ void store_row_check_print_facts(const store_core *core, mesh_buf *out)
                     "\ncheck_finished_ms=%" PRIu64 "\ncheck_rows=%" PRIu64 "\ncheck_compares=%d\ncheck_skipped=%u\n",
                     drives(core) && halted == 0, state->running, store_check_percent(core->check), state->started_ms,
                     state->finished_ms, state->rows, state->compares, state->skipped);
-    mesh_buf_printf(out, "damage=%.*s\napplied=%" PRIu64 "\n", (int)strcspn(core->findings.damage, "\n"),
-                    core->findings.damage, halted != 0 ? halted - 1 : core->fsm->applied);
+    mesh_buf_printf(out, "damage=%.*s\n", (int)strcspn(core->findings.damage, "\n"), core->findings.damage);
+    print_reach(core, out);
     print_rows(core, state, out);
     if (halted != 0) {
         mesh_buf_printf(out, "halted_index=%" PRIu64 "\nhalted_row=", halted);

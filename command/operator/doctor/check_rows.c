@@ -50,21 +50,24 @@ static void check_replica(cmd_diagnosis *d, const char *node, const char *facts)
     }
 }
 
-static int64_t applied_of(const cmd_diagnosis *d, mesh_peer store)
-{
-    return cmd_diagnosis_number(d->in->facts[store].text, "applied");
-}
-
 static int64_t halted_index_of(const cmd_diagnosis *d, mesh_peer store)
 {
     return cmd_diagnosis_number(d->in->facts[store].text, "halted_index");
 }
 
-/* Only a halted store is sure to have the next entry in its log, which `salvage --before` requires. */
+/* Compares the logs as Raft does. In a tie, a halted store wins, because only it is sure to have the next entry, which
+ * `salvage --before` requires. */
 static bool is_further(const cmd_diagnosis *d, mesh_peer store, mesh_peer than)
 {
-    return applied_of(d, store) != applied_of(d, than) ? applied_of(d, store) > applied_of(d, than)
-                                                       : halted_index_of(d, store) > halted_index_of(d, than);
+    static const char *const criteria[] = { "reach_term", "reach_index", "halted_index" };
+    for (size_t i = 0; i < sizeof criteria / sizeof *criteria; i++) {
+        const int64_t own = cmd_diagnosis_number(d->in->facts[store].text, criteria[i]);
+        const int64_t other = cmd_diagnosis_number(d->in->facts[than].text, criteria[i]);
+        if (own != other) {
+            return own > other;
+        }
+    }
+    return false;
 }
 
 /* Names the store to salvage. A leader whose row is intact may have acknowledged the entry that halts the others. */
@@ -74,7 +77,7 @@ static void check_halt(cmd_diagnosis *d, uint32_t shard)
     const size_t n = mesh_conf_stores(d->in->conf, shard, stores);
     size_t halted = 0, running = 0;
     for (size_t i = 0; i < n; i++) {
-        if (cmd_diagnosis_find(d->in->facts[stores[i]].text, "applied") == NULL) {
+        if (cmd_diagnosis_find(d->in->facts[stores[i]].text, "reach_index") == NULL) {
             silent = stores[i];
             continue;
         }

@@ -6,7 +6,7 @@
 #include "tests/fixtures/test.h"
 
 #define NODES 3
-#define HALTED "applied=9\nhalted_index=10\nhalted_row=table entry\n"
+#define HALTED "reach_term=2\nreach_index=9\nhalted_index=10\nhalted_row=table entry\n"
 
 typedef struct report {
     char text[8192];
@@ -47,26 +47,28 @@ static void expect(report r, const char *part, bool is_present)
     }
 }
 
-TEST(halted_store_is_salvaged_unless_another_has_applied_its_entry)
+TEST(halted_store_is_salvaged_unless_another_may_have_acknowledged_its_entry)
 {
-    expect(diagnose("applied=9\n", HALTED, HALTED), "Salvage s2 with --before 10.", true);
-    expect(diagnose(HALTED, "applied=10\n", HALTED), "Salvage s2 without --before.", true);
-    expect(diagnose(HALTED, "applied=12\n", "applied=19\nhalted_index=20\n"), "Salvage s3 with --before 20.", true);
+    expect(diagnose("reach_term=2\nreach_index=9\n", HALTED, HALTED), "Salvage s2 with --before 10.", true);
+    expect(diagnose(HALTED, "reach_term=2\nreach_index=10\n", HALTED), "Salvage s2 without --before.", true);
+    expect(diagnose(HALTED, "reach_term=1\nreach_index=15\n", HALTED), "Salvage s1 with --before 10.", true);
+    expect(diagnose(HALTED, "reach_term=2\nreach_index=12\n", "reach_term=2\nreach_index=19\nhalted_index=20\n"),
+           "Salvage s3 with --before 20.", true);
 }
 
 TEST(halted_minority_needs_no_salvage)
 {
-    const report r = diagnose(HALTED, "applied=9\n", "applied=9\n");
+    const report r = diagnose(HALTED, "reach_term=2\nreach_index=9\n", "reach_term=2\nreach_index=9\n");
     expect(r, "s1 has halted at log entry 10", true);
     expect(r, "Salvage", false);
 }
 
 TEST(store_that_is_down_must_start_before_a_salvage)
 {
-    const report r = diagnose(NULL, HALTED, "applied=9\n");
+    const report r = diagnose(NULL, HALTED, "reach_term=2\nreach_index=9\n");
     expect(r, "start s1 and run this command again", true);
     expect(r, "Salvage s2 with --before 10.", true);
-    expect(diagnose(NULL, NULL, "applied=9\n"), "run this command again", false);
+    expect(diagnose(NULL, NULL, "reach_term=2\nreach_index=9\n"), "run this command again", false);
 }
 
 TEST(bad_rows_without_a_description_are_counted)
