@@ -2,15 +2,19 @@
  * replace-message. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "command/node/args.h"
 #include "command/operator/cluster.h"
+#include "command/operator/doctor/diagnosis.h"
 #include "command/operator/metrics.h"
 #include "mesh/fault.h"
 #include "mesh/loop.h"
 #include "mesh/version.h"
 
 #define RETRY_MS 200
+#define LEARN_MS 3000 /* followers learn of the leader's bad rows once a second */
+#define ROW_SIZE (MESH_QID_MAX + 64)
 
 static int fail(const char *what, const char *subject, const char *why)
 {
@@ -29,12 +33,13 @@ static bool knows_commands(const cmd_cluster *c, mesh_peer store)
     return cmd_view_node(c->view, store)->supported_level >= STORE_GROUP_LEVEL_V1_5;
 }
 
-/* Repeats a command while the store is busy. */
+/* Repeats a command while the store is busy, or has not finished taking over as the leader. */
 static cmd_operator_response insist(cmd_cluster *c, mesh_peer store, Mesh__Operate *command)
 {
     const mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
     cmd_operator_response answer = cmd_operator_operate(c->op, store, command);
-    while (answer.answered && !answer.done && answer.code == FAULT_BUSY && !is_over(end)) {
+    while (answer.answered && !answer.done && (answer.code == FAULT_BUSY || answer.code == FAULT_NOT_LEADER) &&
+           !is_over(end)) {
         cmd_operator_sleep(c->op, RETRY_MS);
         answer = cmd_operator_operate(c->op, store, command);
     }
@@ -100,6 +105,49 @@ int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source)
     return cmd_cluster_add_store(c, store);
 }
 
+/* The facts describe only the first bad rows. */
+static bool may_list(const char *facts, const char *row)
+{
+    char last[ROW_SIZE];
+    const int64_t n = cmd_diagnosis_number(facts, "bad_rows");
+    snprintf(last, sizeof last, "bad_row.%" PRId64, n - 1);
+    const char *rows = strstr(facts, "\nbad_row.0=");
+    return rows != NULL && (strstr(rows, row) != NULL || cmd_diagnosis_find(facts, last) == NULL);
+}
+
+/* If the leader reports this row as bad, returns a voter that does not. Otherwise returns MESH_NO_PEER. */
+static mesh_peer find_other_version(cmd_cluster *c, mesh_peer leader, const char *row)
+{
+    mesh_peer stores[MESH_REPLICAS_MAX];
+    const cmd_operator_facts *facts = cmd_operator_request_facts(c->op);
+    const size_t n = mesh_conf_stores(c->conf, mesh_conf_node(c->conf, leader)->shard, stores);
+    cmd_cluster_poll(c);
+    for (size_t i = 0; i < n && facts[leader].text != NULL && may_list(facts[leader].text, row); i++) {
+        const char *text = facts[stores[i]].text;
+        if (text != NULL && cmd_view_node(c->view, stores[i])->votes && !may_list(text, row)) {
+            return stores[i];
+        }
+    }
+    return MESH_NO_PEER;
+}
+
+/* A replacement would destroy a text that a follower still has. */
+static bool is_bad_everywhere(cmd_cluster *c, mesh_peer leader, const char *chat, uint64_t seq)
+{
+    char row[ROW_SIZE];
+    snprintf(row, sizeof row, "=table entry, chat %s, seq %" PRIu64 ",", chat, seq);
+    const mesh_ms end = mesh_clock_now().mono + LEARN_MS;
+    mesh_peer other;
+    while ((other = find_other_version(c, leader, row)) != MESH_NO_PEER && !is_over(end)) {
+        cmd_operator_sleep(c->op, RETRY_MS);
+    }
+    if (other != MESH_NO_PEER) {
+        cmd_args_fail("%s: replace-message: %s may have the message intact; run `parley doctor --check-rows`", chat,
+                      mesh_conf_node(c->conf, other)->name);
+    }
+    return other == MESH_NO_PEER;
+}
+
 int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq)
 {
     cmd_cluster_poll(c);
@@ -107,6 +155,9 @@ int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq)
     const mesh_peer leader = shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(c->view, shard)->leader : MESH_NO_PEER;
     if (leader == MESH_NO_PEER || !knows_commands(c, leader)) {
         return fail("replace-message", chat, "its shard has no leader that runs this release");
+    }
+    if (cmd_view_node(c->view, leader)->level >= STORE_GROUP_LEVEL_V1_5 && !is_bad_everywhere(c, leader, chat, seq)) {
+        return 1;
     }
     Mesh__Operate command = MESH__OPERATE__INIT;
     command.op = MESH__OPERATE_OP__OPERATE_REPLACE;

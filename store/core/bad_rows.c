@@ -159,6 +159,10 @@ const char *store_bad_rows_replace(store_core *core, store_waiter waiter, const 
     if (store_row_format_is_valid(store_key_slice(&key), mesh_buf_slice(&core->scratch), core->arena)) {
         return "the message is intact on the shard's leader";
     }
+    if (!store_findings_has_row(&core->findings, store_key_slice(&key))) { /* so the followers have not been asked */
+        store_findings_add_row(&core->findings, store_key_slice(&key));
+        return "the shard's leader has only now found the bad row; repeat this command";
+    }
     log_repair(core, waiter, &key, chat,
                store_row_repair_message(core->fsm, chat, seq, (uint64_t)core->now.wall, core->arena));
     return NULL;
@@ -191,6 +195,7 @@ void store_bad_rows_halt(store_core *core, uint64_t index, mesh_slice payload)
         return;
     }
     b->halted_index = index;
+    b->has_logged_it = core->applying != NULL;
     store_row_take_bad_key(core->kv, &b->halted_row);
     store_findings_add_row(&core->findings, store_key_slice(&b->halted_row));
     note_slots(core, payload);

@@ -87,7 +87,7 @@ test('a message that is bad everywhere fails only its requests, until it is repl
   await apiOf(cluster, 'ann').call('send', withId({ chat, body: 'later' }));
   const named = (store) => `${store} cannot decode a row: table entry, chat default/${chat}, seq ${seqs[1]}`;
   const problems = async (...options) => (await rowProblems(cluster, ...options)).map((text) => text.split(', key')[0]);
-  assert.deepEqual(await problems(), [named('store1')]);
+  assert.ok((await problems()).includes(named('store1')));
   assert.deepEqual(await problems('--check-rows'), STORES.map(named));
   assert.deepEqual(await metricOf(cluster, 'bad_rows'), [1, 1, 1]);
 
@@ -104,6 +104,20 @@ test('a message that is bad everywhere fails only its requests, until it is repl
   assert.deepEqual(allQuarantines(cluster), [0, 0, 0]);
   await load.settle();
   await load.check();
+});
+
+test('a message is not replaced while a follower has it intact', async (t) => {
+  const cluster = await startCluster(t);
+  const { chat, seqs } = await createGroup(cluster, ...TEXTS);
+  await changeStores(cluster, ['store1', 'store2'], spoilMessage);
+  await makeLeader(cluster, 'store1');
+  await assertRefused(cluster, 'history', { chat });
+
+  const { code, text } = await attempt(cluster, 'cluster', 'replace-message', chat, seqs[1]);
+  assert.equal(code, 1);
+  assert.match(text, /store3 may have the message intact/);
+  await makeLeader(cluster, 'store3');
+  assert.deepEqual(await bodies(cluster, chat), TEXTS);
 });
 
 test('a follower that alone has a bad row rebuilds itself when an entry needs it', async (t) => {
