@@ -564,10 +564,13 @@ both(
   async (fixture) => {
     const { quota, one, two, chat } = await openTabsOnFullDisk(fixture);
     const three = await fixture.openTab();
+    // Only the current socket drops the message, because on plain HTTP this tab may become the leader again.
     await one.evaluate(() => {
       const { send } = WebSocket.prototype;
+      let current;
       WebSocket.prototype.send = function (text) {
-        if (!text.includes('only in memory')) send.call(this, text);
+        current ??= this;
+        if (this !== current || !text.includes('only in memory')) send.call(this, text);
       };
     });
     await three.evaluate((chat) => void client.send({ chat, body: 'only in memory' }), chat);
