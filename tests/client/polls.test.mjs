@@ -142,7 +142,7 @@ test('the server accepts only the options, up to the number of choices', async (
   const { options } = readPoll(message);
   assert.deepEqual(
     options.map(({ share }) => share),
-    [0.5, 0.5, 0],
+    [1, 1, 0], // with several choices, relative to the leading option
   );
   assert.deepEqual(
     options.map(({ canToggle }) => canToggle),
