@@ -1,7 +1,7 @@
 // Stores the messages that the client cannot queue yet: those to a pending chat, and those whose files are uploading.
 // The text is in localStorage, which is written before the page can unload, and the files are in IndexedDB. A tab holds
 // a lock for each message that it is sending, and another tab takes over when that lock is released.
-import { resultOf } from '../client/storage/indexeddb.js';
+import { resultOf } from '../client/storage/request.js';
 import { storage } from './storage.js';
 
 /** @typedef {import('./media/files.js').Chosen} Chosen */

@@ -287,24 +287,31 @@ export const hasPassword = () => Boolean(loginOf(current)?.hasPassword);
  */
 export const accountRequest = (type, fields) => request(type, fields, { token: loginOf(current)?.token });
 
+/** Returns a warning if the data has to remain until the disk has room. */
 async function eraseLocalData() {
   isLeaving = true;
   history.replaceState(null, '', location.pathname);
   removeLogin(current);
   model.clearStorage();
   eraseStored(model.owner);
-  await eraseStorage(current, model.client);
+  try {
+    await eraseStorage(current, model.client);
+    return '';
+  } catch (error) {
+    if (/** @type {Error} */ (error).name !== 'storage') throw error;
+    return t.notErased;
+  }
 }
 
 /** Logs out and erases all local data. Every tab then shows the login form. */
 export async function logOut() {
   const token = loginOf(current)?.token;
   // The token is revoked last, because the removal of the encryption device needs it.
-  await eraseLocalData().finally(() => {
+  const warning = await eraseLocalData().finally(() => {
     const timeout = new Promise((done) => setTimeout(done, LOGOUT_MS));
     return Promise.race([request('account.logout', {}, { token }).catch(() => {}), timeout]);
   });
-  end('');
+  end(warning);
 }
 
 /** Revokes the user's tokens on all devices and logs out. On failure, rejects with an ApiError and changes nothing. */
@@ -323,8 +330,7 @@ async function leaveBy(type, fields, words) {
     isLeaving = false;
     throw error;
   });
-  await eraseLocalData();
-  end(words);
+  end((await eraseLocalData()) || words);
 }
 
 /**

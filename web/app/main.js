@@ -26,6 +26,7 @@ import { newChatForm } from './people/new_chat.js';
 import * as unknownUsers from './people/unknown_user.js';
 import { browserStorage } from './storage.js';
 import './text/extras.js';
+import { finishErasures } from '../client/storage/erasure.js';
 import { errorMessage } from '../client/view/format.js';
 import { direction, language, setTranslations, t } from '../client/view/texts.js';
 import { openRoot } from './threads/start.js';
@@ -112,6 +113,7 @@ async function start(login) {
 }
 
 async function main() {
+  finishErasures();
   model.dom.add(document);
   document.adoptedStyleSheets = [styles()]; // the shell uses the same controls as the elements
   const wanted = [browserStorage.getItem('language') ?? '', ...navigator.languages];

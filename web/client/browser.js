@@ -2,7 +2,8 @@
 import { BaseClient } from './client.js';
 import { report } from './errors.js';
 import { newId } from './id.js';
-import { eraseUnopened, IndexedRows } from './storage/indexeddb.js';
+import { deleteDatabases, unfinishedErasures } from './storage/erasure.js';
+import { IndexedRows } from './storage/indexeddb.js';
 import { MemoryRows } from './storage/memory.js';
 import { OwnRows } from './storage/own.js';
 import { sendLegacyOutbox } from './storage/tab.js';
@@ -29,9 +30,11 @@ const browser = {
     } catch (error) {
       if (storage) report(error);
       // A private window may block storage. The client then works in memory until the page is closed.
-      return storage ? new MemoryRows() : Object.assign(new MemoryRows(), { erase: () => eraseUnopened(name) });
+      const erase = () => deleteDatabases(name).catch(() => {}); // an earlier page may have had a database
+      return Object.assign(new MemoryRows(), !storage && { erase });
     }
   },
+  unfinishedErasures,
   sendLegacyOutbox,
 };
 

@@ -282,6 +282,8 @@ export class BaseClient extends RequestMethods {
       if (error.name !== 'closed') throw error;
     });
     await this.close();
+    if (this.#platform.unfinishedErasures?.().includes(this.#storageName))
+      throw new ParleyError({ name: 'storage', message: 'the data will be erased once the disk has room' });
   }
 
   /** @type {import('./tabs.js').Owner['start']} */

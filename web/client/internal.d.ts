@@ -350,6 +350,8 @@ export interface Platform {
   rows: (name: string, options: Options) => Promise<Rows>;
   /** Returns the rows of the files that these items still have to upload. */
   readFiles?: (rows: Rows, items: OutboxItem[]) => Promise<Put[]>;
+  /** Returns the names of the storages that erase() could not delete yet. */
+  unfinishedErasures?: () => string[];
   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
 }
 

@@ -1,6 +1,6 @@
 // Installs a fake IndexedDB, and converts its databases to and from plain values.
 import 'fake-indexeddb/auto';
-import { resultOf } from '../../../web/client/storage/indexeddb.js';
+import { resultOf } from '../../../web/client/storage/request.js';
 
 async function readTable(table) {
   const indexes = [...table.indexNames].map((name) => {

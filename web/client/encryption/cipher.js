@@ -138,6 +138,7 @@ export class Cipher {
     this.#keyring.close();
   }
   async erase() {
-    if (this.#context.store) await deleteStores(this.#context.store);
+    // After a failure, the erasure of the rows takes these databases with it.
+    if (this.#context.store) await deleteStores(this.#context.store).catch(() => {});
   }
 }

@@ -1,7 +1,8 @@
 // Supervises the device for the engine: starts it, calls it one method at a time, keeps it in step with the server, and
 // retries after failures.
 import { backoff } from '../backoff.js';
-import { isFull, ParleyError } from '../errors.js';
+import { ParleyError } from '../errors.js';
+import { isFull } from '../storage/full.js';
 import { recoveryKeySource } from './deadline.js';
 import { recoveryKeyOf } from './random.js';
 import { startThread } from './thread.js';

@@ -3,7 +3,7 @@ import { httpUrlOf } from '../address.js';
 import { backoff } from '../backoff.js';
 import { CLOCK } from '../client.js';
 import { ConnectionDriver } from '../connection.js';
-import { isFull } from '../errors.js';
+import { isFull } from '../storage/full.js';
 import { Session } from '../session.js';
 import { mismatch, tenantOf } from '../tenant.js';
 import { ALL_TRANSPORTS_TRIED } from '../transport/fallback.js';

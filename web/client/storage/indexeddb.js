@@ -2,29 +2,14 @@
 //
 // Only one tab writes at a time (tabs.js), but a frozen tab may resume without knowing that another tab has taken over.
 // Each call of open() therefore stores a new fencing token in the database. A write with an older token fails.
-import { isFull } from '../errors.js';
+import { isFull } from './full.js';
+import { eraseSoon, finishErasure } from './erasure.js';
+import { resultOf } from './request.js';
 
 /** @typedef {import('../internal.js').Rows} Rows */
 
 const STORE = 'rows';
 const WRITER = 'writer';
-
-/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
-export const resultOf = (request) =>
-  new Promise((done, fail) => {
-    request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error);
-  });
-
-/** Deletes a database that has failed to open, and those of its keys, if the browser allows it. @param {string} name */
-export async function eraseUnopened(name) {
-  try {
-    for (const { name: one = '' } of await indexedDB.databases())
-      if (one === name || one.startsWith(`${name} keys `)) await resultOf(indexedDB.deleteDatabase(one));
-  } catch {
-    return; // the browser blocks storage for this site
-  }
-}
 
 const replaced = () => Object.assign(new Error('another tab has taken over'), { name: 'replaced' });
 
@@ -63,6 +48,7 @@ export class IndexedRows {
   async reopen() {
     const isFirst = !this.#db;
     this.#db?.close();
+    if (isFirst) await finishErasure(this.#name);
     const request = indexedDB.open(this.#name, 1);
     request.onupgradeneeded = () => (isFirst ? request.result.createObjectStore(STORE) : request.transaction?.abort());
     const db = await resultOf(request);
@@ -148,6 +134,6 @@ export class IndexedRows {
 
   async erase() {
     this.#db?.close();
-    await resultOf(indexedDB.deleteDatabase(this.#name));
+    await eraseSoon(this.#name);
   }
 }

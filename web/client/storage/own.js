@@ -1,6 +1,6 @@
 // Adapter for a custom storage (the `storage` option). It serializes all calls, checks that the storage belongs to the
 // user, and rejects writes from a tab that another tab has replaced. The custom storage needs none of this logic.
-import { isFull } from '../errors.js';
+import { isFull } from './full.js';
 
 /**
  * @typedef {import('../internal.js').Rows} Rows

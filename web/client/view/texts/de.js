@@ -862,6 +862,8 @@ export default {
   logOutEverywhere: 'Auf allen Geräten abmelden',
   deleteAccount: 'Konto löschen…',
   deleteForEver: 'Endgültig löschen',
+  notErased:
+    'Der Speicher ist zu voll, um deine Nachrichten zu löschen. Gib Speicherplatz frei und lass diese Seite geöffnet, damit sie gelöscht werden.',
   accountDeleted: 'Dein Konto wurde gelöscht.',
   deleteAccountAsk:
     'Dein Konto löschen? Deine gesendeten Nachrichten bleiben für andere sichtbar. Dein Benutzername kann nicht erneut registriert werden, auch nicht von dir.',

@@ -841,6 +841,7 @@ export default {
   logOutEverywhere: 'Log out of all devices',
   deleteAccount: 'Delete account…',
   deleteForEver: 'Delete permanently',
+  notErased: 'The disk is too full to erase your messages. Free up some space, and keep this page open to erase them.',
   accountDeleted: 'Your account has been deleted.',
   deleteAccountAsk:
     'Delete your account? Messages you sent will remain visible to others. Your username can’t be registered again, even by you.',

@@ -869,6 +869,8 @@ export default {
   logOutEverywhere: 'Cerrar todas las sesiones',
   deleteAccount: 'Eliminar cuenta…',
   deleteForEver: 'Eliminar para siempre',
+  notErased:
+    'El disco está demasiado lleno para borrar tus mensajes. Libera espacio y deja esta página abierta para borrarlos.',
   accountDeleted: 'Se eliminó tu cuenta.',
   deleteAccountAsk:
     '¿Eliminar tu cuenta? Los demás seguirán viendo los mensajes que enviaste. Nadie podrá volver a registrar tu nombre de usuario, ni siquiera tú.',

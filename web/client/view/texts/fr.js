@@ -867,6 +867,8 @@ export default {
   logOutEverywhere: 'Déconnecter tous les appareils',
   deleteAccount: 'Supprimer le compte…',
   deleteForEver: 'Supprimer définitivement',
+  notErased:
+    'Le disque est trop plein pour effacer vos messages. Libérez de l’espace et laissez cette page ouverte pour les effacer.',
   accountDeleted: 'Votre compte a été supprimé.',
   deleteAccountAsk:
     'Supprimer votre compte\u00a0? Les messages que vous avez envoyés resteront visibles pour les autres. Votre nom d’utilisateur ne pourra plus être enregistré, même par vous.',

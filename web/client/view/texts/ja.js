@@ -827,6 +827,8 @@ export default {
   logOutEverywhere: '全デバイスからログアウト',
   deleteAccount: 'アカウントを削除…',
   deleteForEver: '完全に削除',
+  notErased:
+    'ディスクの空き容量が足りないため、メッセージを消去できません。消去するには、空き容量を増やし、このページを開いたままにしてください。',
   accountDeleted: 'アカウントが削除されました。',
   deleteAccountAsk:
     'アカウントを削除しますか？送信済みのメッセージは他のユーザーに引き続き表示されます。このユーザー名は、あなた自身も含めて再登録できません。',

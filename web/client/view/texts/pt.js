@@ -848,6 +848,8 @@ export default {
   logOutEverywhere: 'Sair de todos os dispositivos',
   deleteAccount: 'Excluir conta…',
   deleteForEver: 'Excluir para sempre',
+  notErased:
+    'O disco está cheio demais para apagar suas mensagens. Libere espaço e mantenha esta página aberta para apagá-las.',
   accountDeleted: 'Sua conta foi excluída.',
   deleteAccountAsk:
     'Excluir sua conta? As mensagens que você enviou continuarão visíveis para os outros. Seu nome de usuário não poderá ser registrado de novo, nem por você.',

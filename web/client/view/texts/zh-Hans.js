@@ -800,6 +800,7 @@ export default {
   logOutEverywhere: '在所有设备上退出登录',
   deleteAccount: '删除账号…',
   deleteForEver: '永久删除',
+  notErased: '磁盘已满，无法清除你的消息。请释放一些空间，并保持此页面打开以完成清除。',
   accountDeleted: '你的账号已删除。',
   deleteAccountAsk: '删除你的账号？你发送的消息对其他人仍然可见。你的用户名将无法再次注册，即使是你本人也不行。',
 };
