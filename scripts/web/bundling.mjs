@@ -1,4 +1,5 @@
 // What the bundles of the web app (page-app.mjs) and of the elements (page-elements.mjs) have in common.
+import { join } from 'node:path';
 
 /** These libraries are large, so both bundles load them from the same files. */
 export const SHARED = [
@@ -18,6 +19,25 @@ export const BUNDLE_OPTIONS = {
   charset: 'utf8',
   ignoreAnnotations: true, // `sideEffects` in the repository's package.json describes only the SDK
 };
+
+/** The stand-ins that load parts of the SDK on demand, by the path under which the SDK imports each part. */
+export const LAZY_SDK = {
+  './storage/own.js': 'app/elements/lazy_sdk.js',
+  './streams/writer.js': 'app/elements/lazy_sdk.js',
+};
+
+/**
+ * Returns an esbuild plugin that gives the SDK stand-ins in place of its own modules.
+ * @param {string} root The directory of the built web app.
+ * @param {Record<string, string>} standIns
+ */
+export const replacing = (root, standIns) => ({
+  name: 'stand-ins',
+  setup: (build) =>
+    build.onResolve({ filter: /^\.\// }, ({ path, importer }) =>
+      path in standIns && importer.startsWith(join(root, 'client/')) ? { path: join(root, standIns[path]) } : undefined,
+    ),
+});
 
 /**
  * Returns the modules that load with an entry point, as opposed to those that wait for an import().

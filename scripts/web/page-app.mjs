@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';
-import { BUNDLE_OPTIONS, compact, eagerModules, SHARED } from './bundling.mjs';
+import { BUNDLE_OPTIONS, compact, eagerModules, LAZY_SDK, replacing, SHARED } from './bundling.mjs';
 
 const MAIN = 'app/main.js';
 /** Tests and benchmarks can import these modules from /app/, and get the instances that the running app uses. */
@@ -37,6 +37,7 @@ const bundle = (options) =>
     write: false,
     metafile: true,
     ...options,
+    plugins: [replacing(out, LAZY_SDK), ...(options.plugins ?? [])],
   });
 
 const eager = eagerModules((await bundle({ entryPoints: [MAIN] })).metafile, MAIN);

@@ -3,7 +3,7 @@
 import { readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, relative } from 'node:path';
-import { BUNDLE_OPTIONS, compact, eagerModules, SHARED } from './bundling.mjs';
+import { BUNDLE_OPTIONS, compact, eagerModules, LAZY_SDK, replacing, SHARED } from './bundling.mjs';
 import { namesIn, splitStyles } from './lazy-styles.mjs';
 import { iconNames } from './modules.mjs';
 
@@ -21,11 +21,12 @@ const tableOf = async (/** @type {string} */ file) =>
 const wordsOf = (/** @type {string} */ text) => new Set(text.match(/\w+/g));
 const pathOf = (/** @type {string} */ file) => JSON.stringify(join(out, file));
 
-const lazyPoll = {
-  name: 'lazy poll',
-  setup: (build) =>
-    build.onResolve({ filter: /^\.\/transport\/poll\.js$/ }, () => ({ path: join(out, 'app/elements/lazy_poll.js') })),
-};
+const lazySdk = replacing(out, {
+  ...LAZY_SDK,
+  './search_index.js': 'app/elements/lazy_search.js',
+  './search_pages.js': 'app/elements/lazy_search.js',
+  './transport/poll.js': 'app/elements/lazy_poll.js',
+});
 
 /**
  * @param {string[]} external Modules to leave out.
@@ -39,7 +40,7 @@ const bundle = (external, options) =>
     outdir: 'ui',
     external: external.map((file) => `./${file}`),
     ...options,
-    plugins: [lazyPoll, ...(options.plugins ?? [])],
+    plugins: [lazySdk, ...(options.plugins ?? [])],
   });
 
 const embeddedSource = (/** @type {string} */ file) => compact(read(file), true);

@@ -197,6 +197,32 @@ test("the edge's script loads long polling if WebSockets fail", async (t) => {
   assert.ok(scripts.some((script) => script.url().includes('/ui/poll-')));
 });
 
+test("the script's client loads streaming, search and a custom storage at their first use", async (t) => {
+  files.set('/chat-token', token('lazy', 'Lazy'));
+  const { page, problems } = await visit(t, fromGuide('html'), '');
+  await say(page, 'A first word');
+  await message(page, 'A first word').waitFor();
+  const result = await page.$eval('parley-chat', async ({ client }) => {
+    const { state, chat } = await client.stream({ chat: client.chats[0].id }, ['A second ', 'word']);
+    const bodiesOf = (messages) => messages.map(({ body }) => body);
+    const stored = bodiesOf(await client.search('first'));
+    const older = bodiesOf((await client.searchOlder('second', chat, 100)).messages);
+    const keys = [];
+    const storage = () => ({
+      get: () => [],
+      range: () => [],
+      write: ({ put }) => void keys.push(...put.map(([key]) => key)),
+      close() {},
+    });
+    const own = new client.constructor({ url: client.url, user: 'own', token: () => new Promise(() => {}), storage });
+    own.connect();
+    while (keys.length === 0) await new Promise((done) => setTimeout(done, 20));
+    await own.close();
+    return [state, stored, older, keys[0]];
+  });
+  assert.deepEqual([result, problems], [['finished', ['A first word'], ['A second word'], 'k/user'], []]);
+});
+
 test('the first load keeps each CSS rule that its code can match', () => {
   const isNamed = namesIn(`x(\`<p class="a hue-\${n}" id=b>\`,"c",y.lazy,".other")`);
   const kept = '.a #b{x:1}.hue-3{x:2}.lazy,.c{x:3}.a:not(.lazy){x:4}p[a=".lazy"]{x:5}';

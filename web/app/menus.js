@@ -1,5 +1,4 @@
 // Context menus for messages and chats. They open from a button, by a right click or, on touch screens, by a long press.
-import { truncate } from '../client/text.js';
 import { edit, reply } from './composer.js';
 import { openSearch } from './threads/open_search.js';
 import { openThread, threadModule } from './threads/start.js';
@@ -11,13 +10,12 @@ import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
 import { clearItem, openProfile, peopleItems } from './people.js';
 import { pollViews } from './polls/start.js';
-import { closeIfForMessage, openConfirm, openMenu } from './popup.js';
-import { isPermitted } from '../client/view/roles.js';
+import { closeIfForMessage, openMenu } from './popup.js';
 import { loadPart, showError, showToast } from './text.js';
 import { importModule, OnDemand } from './text/on_demand.js';
 import { hasReactors, moreReactionsItem, userLists } from './text/reactions.js';
 import { t } from '../client/view/texts.js';
-import { errorMessage, formatFullTime, textOf } from '../client/view/format.js';
+import { errorMessage, formatFullTime } from '../client/view/format.js';
 import { hasReacted, hasThread, messageActions, muteEndMs } from '../client/view/actions.js';
 import { isMuted, isUnread } from '../client/view/chat_list.js';
 
@@ -26,10 +24,11 @@ import { isMuted, isUnread } from '../client/view/chat_list.js';
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {Pick<import('./types.js').PopupOptions, 'byFinger' | 'point'>} Gesture */
 
-const PREVIEW_MAX = 140; // maximum characters of a message to show in the "forward" confirmation dialog
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
+/** @type {OnDemand<typeof import('./forward.js')>} */
+const forwardModule = new OnDemand((query) => importModule(() => import('./forward.js'), query));
 /** @type {OnDemand<typeof import('./report.js')>} */
 const reportModule = new OnDemand((query) => importModule(() => import('./report.js'), query));
 /** @type {OnDemand<typeof import('./lifetime_menus.js')>} */
@@ -82,38 +81,6 @@ function copySelected(model, text) {
 async function copyLink(model, chat, seq = 0) {
   showToast(model, t.linkCopied); // copy() replaces this toast if it fails
   await copy(model, urlOf(chat, seq));
-}
-
-/**
- * @param {Model} model
- * @param {Message} message
- * @param {Element} at
- */
-function forward(model, message, at) {
-  const { client } = model;
-  const { chat, seq, messageId } = message;
-  const send = (/** @type {Chat} */ { id }) => {
-    // Open the target chat immediately. Waiting for the server's response could switch chats while the user is
-    // already typing somewhere else.
-    openChat(model, id);
-    model.send(model.newMessageId(), { chat: id, forward: { chat, seq, messageId } });
-  };
-  const whole = textOf(message);
-  const text = whole.length > PREVIEW_MAX ? `${truncate(whole, PREVIEW_MAX)}…` : whole;
-  const ask = (/** @type {Chat} */ to) =>
-    openConfirm(model, { title: t.forwardAsk(model.fullTitleOf(to)), text, action: t.forwardNow }, () => send(to));
-  openMenu(
-    model,
-    { at, title: t.forwardTo, hasSearch: true },
-    client.chats
-      .filter(
-        (to) =>
-          (to.last || to.cleared) &&
-          (to.kind === 'direct' || to.role !== 'none') &&
-          (!to.channel || isPermitted(to, 'post')),
-      )
-      .map((to) => ({ label: model.fullTitleOf(to), run: () => ask(to) })),
-  );
 }
 
 /**
@@ -196,7 +163,7 @@ function messageItems(model, chat, message, at) {
       id: 'forward',
       label: t.forward,
       icon: 'forward',
-      run: () => forward(model, message, at),
+      run: async () => (await loadPart(model, forwardModule))?.openForwardMenu(model, message, at),
     },
     may.thread &&
       !panel && {

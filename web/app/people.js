@@ -5,17 +5,19 @@ import { canClearChat } from '../client/view/actions.js';
 import { prepareClear, tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { openChat, openPanel } from './open.js';
 import { groupModule } from './panel.js';
-import { openConfirm, openPrompt } from './popup.js';
+import { openConfirm } from './popup.js';
 import { loadPart, showError } from './text.js';
+import { importModule, OnDemand } from './text/on_demand.js';
 import { t } from '../client/view/texts.js';
-import { sanitizeName } from '../client/view/names.js';
 import { restrictionOf } from '../client/view/posting.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 export const TITLE_MAX = 128;
-const NAME_MAX = 64;
+
+/** @type {OnDemand<typeof import('./contact_name.js')>} */
+const contactName = new OnDemand((query) => importModule(() => import('./contact_name.js'), query));
 
 const nameOf = (/** @type {Model} */ model, /** @type {string} */ user) => model.names.labelOf(user);
 
@@ -96,26 +98,6 @@ export function blockItem(model, user) {
 }
 
 /**
- * Prompts for the name under which to show a contact. If it is left empty, the contact's own display name is shown.
- * @param {Model} model
- * @param {string} user
- * @param {Element} at
- */
-function askContactName(model, user, at) {
-  const own = model.names.publicOf(user);
-  const save = (/** @type {string} */ name) =>
-    model.client
-      .addContact(user, sanitizeName(name) === own ? '' : sanitizeName(name))
-      .catch((error) => showError(model, error));
-  openPrompt(
-    model,
-    { at, title: t.whatDoYouCall(own) },
-    { label: t.name, action: t.save, max: NAME_MAX, value: model.names.of(user) },
-    save,
-  );
-}
-
-/**
  * @param {Model} model
  * @param {string} user
  * @param {Element} at
@@ -132,7 +114,12 @@ export function contactItems(model, user, at) {
       },
     ];
   return [
-    { id: 'contact', label: t.callThem, icon: 'pencil', run: () => askContactName(model, user, at) },
+    {
+      id: 'contact',
+      label: t.callThem,
+      icon: 'pencil',
+      run: async () => (await loadPart(model, contactName))?.askContactName(model, user, at),
+    },
     {
       id: 'contact',
       label: t.removeContact,

@@ -3,7 +3,7 @@
 import { matchesQuery } from '../client/matching.js';
 import { icon } from './icons.js';
 import { html, nothing, render } from './lit.js';
-import { limitTo, presenceDot } from './text.js';
+import { presenceDot } from './text.js';
 import { isComposing } from './text/keys.js';
 import { direction, t } from '../client/view/texts.js';
 
@@ -31,12 +31,10 @@ class State {
 }
 
 /** @param {Model} model */
-const draw = (model) => render(model.state(State).content(), model.dom.byId('popup'));
+export const draw = (model) => render(model.state(State).content(), model.dom.byId('popup'));
 /** @param {Model} model */
 const menuButtons = (model) =>
   /** @type {HTMLElement[]} */ ([...model.dom.byId('popup').querySelectorAll('.menu button')]);
-/** @param {Model} model */
-const promptInput = (model) => /** @type {HTMLInputElement} */ (model.dom.byId('popup').querySelector('input'));
 
 /** Returns the area for the popup: the visible part of an embedded element, or the window. @param {Model} model */
 function roomOf(model) {
@@ -112,7 +110,7 @@ export function closeIfForMessage(model) {
 }
 
 /** @param {Model} model @param {Callback} run */
-const closeAnd = (model, run) => () => {
+export const closeAnd = (model, run) => () => {
   model.dom.byId('popup').close();
   run();
 };
@@ -178,20 +176,6 @@ export function openMenu(model, options, items, first = []) {
 }
 
 /**
- * Shows a read-only list.
- * @param {Model} model
- * @param {Options} options
- * @param {unknown[]} lines Strings or templates.
- */
-export function openList(model, options, lines) {
-  openPopup(
-    model,
-    options,
-    () => html`<ul class="lines" tabindex="0">${lines.map((line) => html`<li dir="auto">${line}</li>`)}</ul>`,
-  );
-}
-
-/**
  * Asks for confirmation, in the middle of the window. Cancel has the focus if the action is destructive.
  * @param {Model} model
  * @param {import('./types.js').Confirmation} question
@@ -208,73 +192,6 @@ export function openConfirm(model, { title, text, action, isDanger = false }, ru
   model.dom.byId('popup').setAttribute('role', 'alertdialog');
   if (text) model.dom.byId('popup').setAttribute('aria-describedby', 'confirm-text');
   model.dom.byId(isDanger ? 'confirm-no' : 'confirm-yes').focus();
-}
-
-/**
- * Prompts for one line of text.
- * @param {Model} model
- * @param {Options} options
- * @param {import('./types.js').Prompt} question
- * @param {OnText} run
- */
-export function openPrompt(
-  model,
-  options,
-  { label, action, max, value = '', isId = false, note = () => nothing },
-  run,
-) {
-  const submit = (/** @type {Event} */ e) => {
-    e.preventDefault();
-    closeAnd(model, () => run(promptInput(model).value))();
-  };
-  openPopup(
-    model,
-    options,
-    () => html`<form class="question" @submit=${submit}>
-    ${note()}<input aria-label=${label} placeholder=${label} @input=${limitTo(max)} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
-    <button type="submit">${action}</button></form>`,
-  );
-  promptInput(model).select();
-}
-
-/**
- * Prompts for passwords, with a hidden username field for password managers. The popup stays open until `run` succeeds,
- * and shows the error if it fails.
- * @param {Model} model
- * @param {Options} options
- * @param {{id: string, label: string, isNew?: boolean}[]} fields
- * @param {import('./types.js').PasswordAction} what
- */
-export function openPasswordPrompt(model, options, fields, { action, isDanger = false, run }) {
-  let problem = '';
-  let isBusy = false;
-  const submit = async (/** @type {Event} */ e) => {
-    e.preventDefault();
-    if (isBusy) return;
-    [isBusy, problem] = [true, ''];
-    draw(model);
-    try {
-      await run(fields.map(({ id }) => /** @type {HTMLInputElement} */ (model.dom.byId(id)).value));
-      model.dom.byId('popup').close();
-    } catch (error) {
-      problem = /** @type {Error} */ (error).message;
-    }
-    isBusy = false;
-    draw(model);
-  };
-  openPopup(
-    model,
-    options,
-    () => html`<form class="question" @submit=${submit}>
-    <input name="username" autocomplete="username" value=${model.me} readonly hidden>
-    ${fields.map(
-      ({ id, label, isNew }) => html`<label for=${id}>${label}</label>
-      <input id=${id} name=${id} type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" required>`,
-    )}
-    <p class="problem" role="alert">${problem}</p>
-    <button type="submit" class=${isDanger ? 'danger' : ''} aria-disabled=${isBusy}>${action}</button></form>`,
-  );
-  model.dom.byId(fields[0].id).focus();
 }
 
 /** @type {Record<string, number>} */

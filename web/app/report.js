@@ -1,5 +1,5 @@
 // The prompt that reports a message to the moderators. It loads on demand.
-import { openPrompt } from './popup.js';
+import { openPrompt } from './popup_views.js';
 import { showError, showToast } from './text.js';
 import { REASON_MAX } from '../client/view/actions.js';
 import { t } from '../client/view/texts.js';

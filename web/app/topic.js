@@ -1,6 +1,6 @@
 // A chat's topic and purpose, which are keys of its metadata. The embedded elements do not show them.
 import { html, nothing } from './lit.js';
-import { openPrompt } from './popup.js';
+import { openPrompt } from './popup_views.js';
 import { showError } from './text.js';
 import { sanitizeName } from '../client/view/names.js';
 import { isPermitted } from '../client/view/roles.js';

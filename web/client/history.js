@@ -1,8 +1,8 @@
 // Message history with pagination. Pages come from local storage where possible, and otherwise from the server. Pages
 // from the server are cached locally.
 import { isDisplayed, isMessage } from './chats.js';
-import { isOffline, ParleyError } from './errors.js';
-import { Search } from './search.js';
+import { isOffline } from './errors.js';
+import { searchPages } from './search_pages.js';
 
 /**
  * @typedef {import('./index.js').History} Found
@@ -14,8 +14,6 @@ import { Search } from './search.js';
 // resort, because it also omits changes of roles and rules.
 const PAGES_MAX = 2;
 const PAGE_MAX = 200; // the server's maximum page size
-const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
-const SEARCH_PAGE = 200; // messages per scanned page
 
 export class History {
   #context;
@@ -144,35 +142,11 @@ export class History {
     return this.#remote({ ...fields, around: undefined, messagesOnly: true, ...next }, skipsCold);
   }
 
-  /**
-   * Searches the messages older than `before`, or older than the locally stored range. Fetches pages until one of them
-   * has a match.
-   * @param {string} words
-   * @param {string} chat
-   * @param {number} [before]
-   * @param {Set<number>} [skipped] The seqs of matches to omit.
-   * @returns {Promise<import('./index.js').Older>}
-   */
-  async search(words, chat, before, skipped) {
+  /** @param {string} words @param {string} chat @param {number} [before] @param {Set<number>} [skipped] */
+  search(words, chat, before, skipped) {
     const record = this.#context.cache.get(chat);
-    let edge = before || (record?.head ? record.from : undefined);
-    for (let i = 1; ; i++) {
-      const { messages, hasMore } = await this.page(chat, { before: edge, limit: SEARCH_PAGE });
-      if (messages.length === 0 && hasMore)
-        throw new ParleyError({ name: 'offline', message: 'the server did not respond' });
-      const search = new Search();
-      for (const message of messages) if (message.kind === 'text' && !skipped?.has(message.seq)) search.put(message);
-      const found = new Set(search.find(words, { limit: SEARCH_PAGE }).map(({ seq }) => seq));
-      edge = messages[0]?.seq ?? 0;
-      if (found.size > 0 || !hasMore || i === SEARCH_PAGES) {
-        return {
-          messages: messages.filter(({ seq }) => found.has(seq)).reverse(),
-          before: edge,
-          beforeMs: messages[0]?.tsMs ?? 0,
-          hasMore,
-        };
-      }
-    }
+    const start = before || (record?.head ? record.from : undefined); // by default, where the stored range begins
+    return searchPages((options) => this.page(chat, options), words, start, skipped);
   }
 
   /**

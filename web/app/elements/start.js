@@ -9,15 +9,18 @@ import { startFocus } from '../focus.js';
 import { observeImages } from '../media/attachments.js';
 import { startFiles } from '../media/files.js';
 import { startMenus } from '../menus.js';
-import { startSwipe } from '../navigation/swipe.js';
 import { startPopup } from '../popup.js';
 import { startPresence } from '../presence.js';
 import { startScroll } from '../scroll.js';
+import { importModule, OnDemand } from '../text/on_demand.js';
 import { startRichText } from '../text/rich_text.js';
 import { startSelection } from '../text/streaming.js';
 import { onTextsChange } from '../../client/view/texts.js';
 import { startThreads } from '../threads/start.js';
 import { startActivity } from './activity.js';
+
+/** @type {OnDemand<typeof import('../navigation/swipe.js')>} */
+const swipeModule = new OnDemand((query) => importModule(() => import('../navigation/swipe.js'), query));
 
 /** @param {import('../view_model.js').Model} model Its elements and dialogs must be in the page. */
 export function startViews(model) {
@@ -31,7 +34,7 @@ export function startViews(model) {
   model.onChange(() => observeImages(model)); // after the elements and the popup have rendered
   startAvatars(model);
   startMenus(model);
-  startSwipe(model);
+  if (navigator.maxTouchPoints) swipeModule.load().then((loaded) => loaded?.startSwipe(model));
   startPresence(model);
   startFiles(model);
   startEncryption(model);

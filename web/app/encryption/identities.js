@@ -1,6 +1,7 @@
 // The identities of other users: comparing them, and warning about members whose identity has changed or is missing.
 import { html } from '../lit.js';
-import { openList, openMenu } from '../popup.js';
+import { openMenu } from '../popup.js';
+import { openList } from '../popup_views.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { keyText, openForm } from './dialog.js';

@@ -4,7 +4,7 @@ import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { changePassword, deleteAccount } from '../login.js';
 import { model } from '../model.js';
-import { openPasswordPrompt } from '../popup.js';
+import { openPasswordPrompt } from '../popup_views.js';
 import { t } from '../../client/view/texts.js';
 import { action, caption } from './controls.js';
 

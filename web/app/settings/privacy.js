@@ -1,7 +1,7 @@
 // Settings > Privacy: read receipts, message requests, presence visibility and blocked users.
 import { html, repeat } from '../lit.js';
 import { model } from '../model.js';
-import { openPrompt } from '../popup.js';
+import { openPrompt } from '../popup_views.js';
 import { avatar } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { action, caption, radios, report, saveSettings, toggle } from './controls.js';

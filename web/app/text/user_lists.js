@@ -2,7 +2,7 @@
 import { senderLabel } from '../../client/view/format.js';
 import { locale, t } from '../../client/view/texts.js';
 import { html } from '../lit.js';
-import { openList } from '../popup.js';
+import { openList } from '../popup_views.js';
 import { avatar, showError } from '../text.js';
 import { findReactors } from './reactors.js';
 
