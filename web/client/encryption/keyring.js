@@ -2,7 +2,7 @@
 // retries after failures.
 import { backoff } from '../backoff.js';
 import { ParleyError } from '../errors.js';
-import { isFull } from '../storage/full.js';
+import { isFull } from './full.js';
 import { recoveryKeySource } from './deadline.js';
 import { recoveryKeyOf } from './random.js';
 import { startThread } from './thread.js';

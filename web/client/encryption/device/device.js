@@ -1,7 +1,7 @@
 // The life of an encryption device: its registration, unlocking, replacement and removal. In a browser, it runs in a
 // worker. Call one method at a time, except for decrypt().
 import { isOffline, ParleyError } from '../../errors.js';
-import { isFull } from '../../storage/full.js';
+import { isFull } from '../full.js';
 import { matrix } from '../libraries.js';
 import { newRecoveryKey, randomText } from '../random.js';
 import { deleteStores } from '../stores.js';
