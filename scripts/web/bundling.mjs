@@ -27,15 +27,15 @@ export const LAZY_SDK = {
 };
 
 /**
- * Returns an esbuild plugin that gives the SDK stand-ins in place of its own modules.
+ * Returns an esbuild plugin that replaces the imports of some modules with stand-ins.
  * @param {string} root The directory of the built web app.
  * @param {Record<string, string>} standIns
  */
 export const replacing = (root, standIns) => ({
   name: 'stand-ins',
   setup: (build) =>
-    build.onResolve({ filter: /^\.\// }, ({ path, importer }) =>
-      path in standIns && importer.startsWith(join(root, 'client/')) ? { path: join(root, standIns[path]) } : undefined,
+    build.onResolve({ filter: /^\.\// }, ({ path }) =>
+      path in standIns ? { path: join(root, standIns[path]) } : undefined,
     ),
 });
 

@@ -21,8 +21,9 @@ const tableOf = async (/** @type {string} */ file) =>
 const wordsOf = (/** @type {string} */ text) => new Set(text.match(/\w+/g));
 const pathOf = (/** @type {string} */ file) => JSON.stringify(join(out, file));
 
-const lazySdk = replacing(out, {
+const standIns = replacing(out, {
   ...LAZY_SDK,
+  './forward.js': 'app/elements/lazy_forward.js',
   './search_index.js': 'app/elements/lazy_search.js',
   './search_pages.js': 'app/elements/lazy_search.js',
   './transport/poll.js': 'app/elements/lazy_poll.js',
@@ -40,7 +41,7 @@ const bundle = (external, options) =>
     outdir: 'ui',
     external: external.map((file) => `./${file}`),
     ...options,
-    plugins: [lazySdk, ...(options.plugins ?? [])],
+    plugins: [standIns, ...(options.plugins ?? [])],
   });
 
 const embeddedSource = (/** @type {string} */ file) => compact(read(file), true);

@@ -1,4 +1,4 @@
-// The menu that chooses the chat to which a message is forwarded. It loads on demand.
+// The menu that chooses the chat to which a message is forwarded.
 import { truncate } from '../client/text.js';
 import { openChat } from './open.js';
 import { openConfirm, openMenu } from './popup.js';

@@ -4,6 +4,7 @@ import { openSearch } from './threads/open_search.js';
 import { openThread, threadModule } from './threads/start.js';
 import { canSetTimer } from './disappearing.js';
 import { encryptionItem } from './encryption/start.js';
+import { openForwardMenu } from './forward.js';
 import { canSetRetention } from './retention.js';
 import { html } from './lit.js';
 import { urlOf } from './navigation/address.js';
@@ -27,8 +28,6 @@ import { isMuted, isUnread } from '../client/view/chat_list.js';
 const PRESS_MS = 500;
 const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
-/** @type {OnDemand<typeof import('./forward.js')>} */
-const forwardModule = new OnDemand((query) => importModule(() => import('./forward.js'), query));
 /** @type {OnDemand<typeof import('./report.js')>} */
 const reportModule = new OnDemand((query) => importModule(() => import('./report.js'), query));
 /** @type {OnDemand<typeof import('./lifetime_menus.js')>} */
@@ -163,7 +162,7 @@ function messageItems(model, chat, message, at) {
       id: 'forward',
       label: t.forward,
       icon: 'forward',
-      run: async () => (await loadPart(model, forwardModule))?.openForwardMenu(model, message, at),
+      run: () => openForwardMenu(model, message, at),
     },
     may.thread &&
       !panel && {
