@@ -15,19 +15,19 @@ const STYLES = `
 
 /** @returns {[action: string, keys: string[]][]} */
 function shortcuts() {
-  const [control, alt] = /Mac|iP/.test(navigator.platform) ? ['⌘', '⌥'] : [t.shortcuts.control, t.shortcuts.alt];
-  const { shift, enter, pages } = t.shortcuts;
+  const [control, alt] = /Mac|iP/.test(navigator.platform) ? ['⌘', '⌥'] : [t.keyList.control, t.keyList.alt];
+  const { shift, enter, pages } = t.keyList;
   return [
     [t.switchChat, [control, 'K']],
-    [t.shortcuts.nextChat, [alt, '↓']],
-    [t.shortcuts.previousChat, [alt, '↑']],
-    [t.shortcuts.nextUnread, [alt, shift, '↓']],
-    [t.shortcuts.previousUnread, [alt, shift, '↑']],
+    [t.keyList.nextChat, [alt, '↓']],
+    [t.keyList.previousChat, [alt, '↑']],
+    [t.keyList.nextUnread, [alt, shift, '↓']],
+    [t.keyList.previousUnread, [alt, shift, '↑']],
     [t.send, [enter]],
-    [t.shortcuts.newLine, [shift, enter]],
-    [t.shortcuts.editLast, ['↑']],
-    [t.shortcuts.scroll, [pages]],
-    [t.shortcuts.title, [control, '/']],
+    [t.keyList.newLine, [shift, enter]],
+    [t.keyList.editLast, ['↑']],
+    [t.keyList.scroll, [pages]],
+    [t.keyList.title, [control, '/']],
   ];
 }
 
@@ -36,5 +36,5 @@ export function openKeyList() {
   const rows = shortcuts().map(
     ([action, keys]) => html`<dt>${action}</dt><dd dir="ltr">${keys.map((key) => html`<kbd>${key}</kbd>`)}</dd>`,
   );
-  openPopup(model, { title: t.shortcuts.title }, () => html`<dl class="key-list" tabindex="0">${rows}</dl>`);
+  openPopup(model, { title: t.keyList.title }, () => html`<dl class="key-list" tabindex="0">${rows}</dl>`);
 }

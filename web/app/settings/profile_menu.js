@@ -121,7 +121,7 @@ const openProfileMenu = (at) =>
       icon: 'check-check',
       run: () => model.client.readAll().catch((error) => showError(model, error)),
     },
-    matchMedia('(any-pointer: fine)').matches && { label: t.shortcuts.title, icon: 'keyboard', run: openKeyList },
+    matchMedia('(any-pointer: fine)').matches && { label: t.keyList.title, icon: 'keyboard', run: openKeyList },
     { label: t.logOut, icon: 'log-out', run: () => leave(at) },
   ]);
 

@@ -83,7 +83,7 @@ export default {
   chats: 'المحادثات',
   allChats: 'كل المحادثات',
   switchChat: 'الانتقال إلى محادثة',
-  shortcuts: {
+  keyList: {
     title: 'اختصارات لوحة المفاتيح',
     nextChat: 'المحادثة التالية',
     previousChat: 'المحادثة السابقة',

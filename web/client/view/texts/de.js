@@ -56,7 +56,7 @@ export default {
   chats: 'Chats',
   allChats: 'Alle Chats',
   switchChat: 'Zu Chat wechseln',
-  shortcuts: {
+  keyList: {
     title: 'Tastenkürzel',
     nextChat: 'Nächster Chat',
     previousChat: 'Vorheriger Chat',

@@ -55,7 +55,7 @@ export default {
   chats: 'Chats',
   allChats: 'All chats',
   switchChat: 'Go to chat',
-  shortcuts: {
+  keyList: {
     title: 'Keyboard shortcuts',
     nextChat: 'Next chat',
     previousChat: 'Previous chat',

@@ -67,7 +67,7 @@ export default {
   chats: 'Chats',
   allChats: 'Todos los chats',
   switchChat: 'Ir a un chat',
-  shortcuts: {
+  keyList: {
     title: 'Atajos de teclado',
     nextChat: 'Chat siguiente',
     previousChat: 'Chat anterior',

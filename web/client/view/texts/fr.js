@@ -63,7 +63,7 @@ export default {
   chats: 'Discussions',
   allChats: 'Toutes les discussions',
   switchChat: 'Aller à une discussion',
-  shortcuts: {
+  keyList: {
     title: 'Raccourcis clavier',
     nextChat: 'Discussion suivante',
     previousChat: 'Discussion précédente',

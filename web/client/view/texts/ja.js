@@ -51,7 +51,7 @@ export default {
   chats: 'チャット',
   allChats: 'すべてのチャット',
   switchChat: 'チャットに移動',
-  shortcuts: {
+  keyList: {
     title: 'キーボードショートカット',
     nextChat: '次のチャット',
     previousChat: '前のチャット',

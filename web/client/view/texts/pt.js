@@ -54,7 +54,7 @@ export default {
   chats: 'Conversas',
   allChats: 'Todas as conversas',
   switchChat: 'Ir para a conversa',
-  shortcuts: {
+  keyList: {
     title: 'Atalhos de teclado',
     nextChat: 'Próxima conversa',
     previousChat: 'Conversa anterior',

@@ -49,7 +49,7 @@ export default {
   chats: '聊天',
   allChats: '所有聊天',
   switchChat: '转到聊天',
-  shortcuts: {
+  keyList: {
     title: '键盘快捷键',
     nextChat: '下一个聊天',
     previousChat: '上一个聊天',
