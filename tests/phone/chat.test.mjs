@@ -103,7 +103,7 @@ test('texts, links, mentions, photos and files are shown and open', async (t) =>
   ]);
 
   await bob.send({ chat, body: 'Nice', replyTo: seq });
-  await phone.see('Reply to bob: view.png, song.mp3');
+  await phone.see('Reply to bob: Photo, song.mp3');
   await bob.send({ chat, forward: { chat, seq: seq + 1 } });
   await phone.see('Forwarded from bob');
   await phone.settle();
@@ -201,7 +201,7 @@ test('a stream grows and stops, an upload shows its progress, and a message disa
   await phone.see({ role: 'progressbar', label: 'Uploading files' });
   const image = await phone.see({ where: (view) => view.status === 'loaded' });
   release();
-  await phone.see({ label: /^You: a\.png, .*delivered$/ });
+  await phone.see({ label: /^You: Photo, .*delivered$/ });
   assert.ok(image.isVisible && !phone.find('Uploading files'));
 
   await world.bob.setRules(chat, { disappearS: 60 });
