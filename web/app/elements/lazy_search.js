@@ -1,10 +1,12 @@
-// The SDK's local search for the edge's script, which loads it at the first search. See lazy_sdk.js.
+// The SDK's local search for the edge's script, which loads it after the start. See lazy_sdk.js.
 import { required } from './lazy_sdk.js';
 
 /**
  * @typedef {typeof import('../../client/search_index.js')} SearchModule
  * @typedef {InstanceType<SearchModule['SearchIndex']>} Index
  */
+
+const PRELOAD_MS = 5000; // so that the first search also works offline
 
 const search = required(() => import('../../client/search_index.js'));
 const pages = required(() => import('../../client/search_pages.js'));
@@ -26,6 +28,7 @@ export class SearchIndex {
   /** @param {Parameters<Index['start']>} args */
   start(...args) {
     this.#started = args;
+    setTimeout(() => search().catch(() => {}), PRELOAD_MS);
   }
   close() {
     this.#started = undefined;
