@@ -195,7 +195,6 @@ void store_bad_rows_halt(store_core *core, uint64_t index, mesh_slice payload)
         return;
     }
     b->halted_index = index;
-    b->has_logged_it = core->applying != NULL;
     store_row_take_bad_key(core->kv, &b->halted_row);
     store_findings_add_row(&core->findings, store_key_slice(&b->halted_row));
     note_slots(core, payload);
@@ -236,6 +235,9 @@ mesh_ms store_bad_rows_halted_turn(store_core *core)
     } else if (core->now.mono >= b->ask_at) {
         b->ask_at = core->now.mono + STORE_BAD_ROWS_ASK_MS;
         store_group_ask_status(core->group, core->cons, core->out);
+        if (core->fsm->level >= STORE_GROUP_LEVEL_V1_5) {
+            tell_replicas(core);
+        }
     }
     return b->ask_at;
 }

@@ -35,7 +35,6 @@ typedef struct store_bad_rows {
     size_t next_repair;    /* a position in the findings */
     uint64_t halted_index; /* the entry that cannot be applied; 0 unless the replica has halted */
     store_key halted_row;
-    bool has_logged_it; /* this replica was that entry's leader, so no other has acknowledged it in that term */
     mesh_ms ask_at;
 } store_bad_rows;
 

@@ -108,16 +108,17 @@ static void print_rows(const store_core *core, const Mesh__Check *state, mesh_bu
     }
 }
 
-/* Prints the log entry up to which a salvage of this replica keeps every acknowledged one. */
+/* Prints the last entry that this replica may have acknowledged. A crash can have undone its applying. */
 static void print_reach(const store_core *core, mesh_buf *out)
 {
     uint64_t term = core->fsm->term, index = core->fsm->applied;
-    if (core->bad_rows.halted_index != 0 && !core->bad_rows.has_logged_it) {
+    if (core->bad_rows.halted_index != 0) {
         index = core->bad_rows.halted_index - 1;
     } else if (core->cons != NULL) {
         term = store_consensus_last_term(core->cons);
         index = store_consensus_last_index(core->cons);
     }
+    mesh_buf_printf(out, "applied=%" PRIu64 "\n", core->fsm->applied);
     mesh_buf_printf(out, "reach_term=%" PRIu64 "\nreach_index=%" PRIu64 "\n", term, index);
 }
 

@@ -70,6 +70,20 @@ static bool is_further(const cmd_diagnosis *d, mesh_peer store, mesh_peer than)
     return false;
 }
 
+/* Returns true if this store has a row that has halted another one, and has not applied that entry from a cache. */
+static bool would_halt(const cmd_diagnosis *d, mesh_peer store, const mesh_peer *stores, size_t n)
+{
+    const char *facts = d->in->facts[store].text, *bad_rows = strstr(facts, "\nbad_row.0=");
+    for (size_t i = 0; bad_rows != NULL && i < n; i++) {
+        const char *row = cmd_diagnosis_find(d->in->facts[stores[i]].text, "halted_row");
+        if (row != NULL && cmd_diagnosis_number(facts, "applied") < halted_index_of(d, stores[i]) &&
+            memmem(bad_rows, strlen(bad_rows), row, strcspn(row, "\n") + 1) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Names the store to salvage. A leader whose row is intact may have acknowledged the entry that halts the others. */
 static void check_halt(cmd_diagnosis *d, uint32_t shard)
 {
@@ -83,7 +97,8 @@ static void check_halt(cmd_diagnosis *d, uint32_t shard)
         }
         halted += halted_index_of(d, stores[i]) > 0;
         running += halted_index_of(d, stores[i]) == 0;
-        if (furthest == MESH_NO_PEER || is_further(d, stores[i], furthest)) {
+        const bool is_candidate = halted_index_of(d, stores[i]) > 0 || !would_halt(d, stores[i], stores, n);
+        if (is_candidate && (furthest == MESH_NO_PEER || is_further(d, stores[i], furthest))) {
             furthest = stores[i];
         }
     }

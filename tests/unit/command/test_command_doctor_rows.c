@@ -56,6 +56,14 @@ TEST(halted_store_is_salvaged_unless_another_may_have_acknowledged_its_entry)
            "Salvage s3 with --before 20.", true);
 }
 
+TEST(store_with_the_same_bad_row_has_not_acknowledged_the_entry)
+{
+    const char *behind = "reach_term=3\nreach_index=11\nbad_rows=1\nbad_row.0=table entry\n";
+    expect(diagnose(behind, HALTED, HALTED), "Salvage s2 with --before 10.", true);
+    const char *cached = "applied=10\nreach_term=2\nreach_index=10\nbad_rows=1\nbad_row.0=table entry\n";
+    expect(diagnose(cached, HALTED, HALTED), "Salvage s1 without --before.", true);
+}
+
 TEST(halted_minority_needs_no_salvage)
 {
     const report r = diagnose(HALTED, "reach_term=2\nreach_index=9\n", "reach_term=2\nreach_index=9\n");
