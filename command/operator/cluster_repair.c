@@ -2,11 +2,11 @@
  * replace-message. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "command/node/args.h"
 #include "command/operator/cluster.h"
-#include "command/operator/doctor/diagnosis.h"
 #include "command/operator/metrics.h"
 #include "mesh/fault.h"
 #include "mesh/loop.h"
@@ -105,14 +105,17 @@ int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source)
     return cmd_cluster_add_store(c, store);
 }
 
-/* The facts describe only the first bad rows. */
+/* The facts count all bad rows, but describe only the first ones. */
 static bool may_list(const char *facts, const char *row)
 {
+    static const char counter[] = "\nbad_rows=";
+    const char *count = strstr(facts, counter), *rows = strstr(facts, "\nbad_row.0=");
+    if (count == NULL || rows == NULL) {
+        return false;
+    }
     char last[ROW_SIZE];
-    const int64_t n = cmd_diagnosis_number(facts, "bad_rows");
-    snprintf(last, sizeof last, "bad_row.%" PRId64, n - 1);
-    const char *rows = strstr(facts, "\nbad_row.0=");
-    return rows != NULL && (strstr(rows, row) != NULL || cmd_diagnosis_find(facts, last) == NULL);
+    snprintf(last, sizeof last, "\nbad_row.%llu=", strtoull(count + strlen(counter), NULL, 10) - 1);
+    return strstr(rows, row) != NULL || strstr(rows, last) == NULL;
 }
 
 /* If the leader reports this row as bad, returns a voter that does not. Otherwise returns MESH_NO_PEER. */
