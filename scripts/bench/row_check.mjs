@@ -1,7 +1,7 @@
 // Keeps the row check running during a benchmark, at the pace that a large replica needs.
 import { run, sleep } from '../../tests/lib/cluster.mjs';
 
-// To finish in 85% of a week, a replica of 682 GB reads 1.3 MiB of files a second. The limit counts uncompressed rows.
+// To finish in 85% of a week, a replica of 682 GB reads 1.3 MB of files a second. The limit counts uncompressed rows.
 const MIB_PER_SECOND = 3;
 const RANGE_MIB = 16;
 
