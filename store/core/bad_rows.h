@@ -1,8 +1,8 @@
 /* What a replica does about rows that it cannot decode. A bug writes the same bad row on every replica, so unlike a
  * wrong checksum, such a row is no reason to give up the data.
  *
- *   - A read that meets one fails with FAULT_DETAIL_BAD_ROW, and a background job goes on without it. The row joins the
- *     replica's findings (store/integrity/findings.h).
+ *   - A read that meets one fails with FAULT_DETAIL_BAD_ROW, and a background job continues without it. The row joins
+ * the replica's findings (store/integrity/findings.h).
  *   - The leader does not log a write that needs a known bad row (store/integrity/dry_run.h).
  *   - The leader has derived rows rebuilt, and an operator can have a message replaced (store/apply/row_repair.h).
  *   - If a log entry meets one all the same, the replica halts. It must neither skip nor reject the entry, because the

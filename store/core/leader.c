@@ -545,7 +545,7 @@ static mesh_ms log_cold(store_core *core)
     return store_cold_turn(core->cold, core->now, core->enough_space);
 }
 
-/* Lets the jobs go on whose messages were not logged because of a bad row. They try again, so they pause first. */
+/* Resumes the jobs whose messages were not logged because of a bad row. They try again, so they pause first. */
 static mesh_ms resume_refused(store_core *core)
 {
     store_bad_rows *b = &core->bad_rows;

@@ -52,7 +52,7 @@ bool store_scan_seek_back(store_scan *scan, mesh_slice key); /* the last row who
 /* Decodes the current row. If it does not parse, returns NULL and ends the scan with MESH_CORRUPT. */
 void *store_scan_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 
-/* Like store_scan_unpack, but the scan goes on. For a background job, which only reports such a row. */
+/* Like store_scan_unpack, but the scan continues. For a background job, which only reports such a row. */
 void *store_scan_try_unpack(store_scan *scan, const ProtobufCMessageDescriptor *desc, mesh_arena *arena);
 
 /* Checks whether any key has this prefix. Errors: MESH_CORRUPT, MESH_IO. */

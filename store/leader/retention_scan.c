@@ -101,7 +101,7 @@ static void *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh
 {
     void *row = store_row_unpack(value, desc, f->arena);
     if (row == NULL) {
-        store_row_note_undecodable(store_kv_work(f->e->fsm->kv)); /* the scan goes on, so the next read would hide it */
+        store_row_note_undecodable(store_kv_work(f->e->fsm->kv)); /* the next read of the scan would hide it */
     }
     return row;
 }

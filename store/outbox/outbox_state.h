@@ -120,7 +120,7 @@ void store_outbox_row_read(store_outbox *ob, store_outbox_row *row);
 void store_outbox_hold(store_outbox_row *row, uint64_t id);
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 /* Call after reading an item's rows. If one could not be decoded, takes a reference that is never released, and clears
- * fsm->error. The item then stays in its row until the outbox is started again, and other items go on. */
+ * fsm->error. The item then stays in its row until the outbox is started again, and other items continue. */
 void store_outbox_keep_if_bad(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
 /* Decodes a stored outbox row into row_arena. Errors: MESH_CORRUPT. */

@@ -109,7 +109,7 @@ TEST(undecodable_rows_are_kept_and_reported)
     store_key_inbox(&keys[2], 1, "default/cy", 1);
     store_key findings;
     store_key_findings(&findings);
-    plant_garbage(&findings); /* the store ignores it, and may write it anew */
+    plant_garbage(&findings); /* the store ignores it, and may overwrite it */
     for (size_t i = 0; i < 3; i++) {
         plant_garbage(&keys[i]);
     }

@@ -22,7 +22,7 @@ typedef struct wave {
     SSL *clients[CLIENTS], *accepted[CLIENTS];
     int outside[CLIENTS], inside[CLIENTS];
     size_t n;
-    /* The relay's thread stops before each signature, until the test lets it go on. */
+    /* The relay's thread stops before each signature, until the test resumes it. */
     sem_t stopped, may_sign;
     atomic_int signing;
 } wave;
