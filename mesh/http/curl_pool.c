@@ -30,8 +30,8 @@ typedef struct mesh_curl_generation {
 } generation;
 
 struct mesh_curl_pool {
-    LIST_HEAD(, mesh_curl_generation) generations; /* newest first */
-    mesh_table *connections;                       /* by port; one per port at most, so it needs no eviction */
+    LIST_HEAD(generation_list, mesh_curl_generation) generations; /* newest first */
+    mesh_table *connections; /* by port; one per port at most, so it needs no eviction */
     unsigned per_host, idle;
     int epoll;
     uint32_t last_id;

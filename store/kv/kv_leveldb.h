@@ -120,9 +120,9 @@ struct store_kv {
     /* A write buffer that a view has ended during the flush of `leaving`, or NULL. It is flushed next, and reads check
      * it between the other two. */
     kv_part *sealed;
-    LIST_HEAD(, store_kv_view) opening; /* views that wait for a flush */
-    kv_part *left;                      /* flushed write buffers that an iterator may still reference */
-    kv_part *spare_part;                /* an empty write buffer for reuse, or NULL */
+    LIST_HEAD(kv_view_list, store_kv_view) opening; /* views that wait for a flush */
+    kv_part *left;                                  /* flushed write buffers that an iterator may still reference */
+    kv_part *spare_part;                            /* an empty write buffer for reuse, or NULL */
     store_kv_filter *filter; /* answers some lookups of absent keys; reads check it after the write buffers */
     store_kv_cache *cache;   /* reads check it before the write buffers */
     kv_log_places *places;   /* locates each Raft log entry by its index */

@@ -1,6 +1,5 @@
 /* A library for LD_PRELOAD. It reports the limit on open files that containerd's LimitNOFILE=infinity gives a process,
  * and lets the process change that number. The real limit stays as it is. */
-#define _GNU_SOURCE
 #include <dlfcn.h>
 #include <sys/resource.h>
 #include <unistd.h>

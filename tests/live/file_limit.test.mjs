@@ -13,7 +13,7 @@ const skip = Number(execFileSync('sh', ['-c', 'ulimit -Hn'])) < 4096 && 'the lim
 
 test('under an unlimited descriptor limit, a WebSocket with a high descriptor works', { skip }, async (t) => {
   const library = join(tempDir('files'), 'unlimited_files.so');
-  execFileSync('gcc', ['-shared', '-fPIC', '-o', library, 'tests/lib/unlimited_files.c']);
+  execFileSync('gcc', ['-D_GNU_SOURCE', '-shared', '-fPIC', '-o', library, 'tests/lib/unlimited_files.c']);
   const sanitizer = `ASAN_OPTIONS=${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0`;
   const server = await startServer({ wrap: ['bash', '-c', OCCUPY, 'bash', sanitizer, `LD_PRELOAD=${library}`] });
   t.after(() => server.stop());
