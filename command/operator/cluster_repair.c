@@ -79,7 +79,7 @@ int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source)
     if (!knows_commands(c, store) || !knows_commands(c, source)) {
         return fail("rebuild-store", node->name, "both stores must be up and run this release");
     }
-    if (metric_of(c, source, "parley_store_damaged") != 0) { /* the store would wait for ever, without its data */
+    if (metric_of(c, source, "parley_store_damaged") != 0) { /* the store would wait forever, without its data */
         return fail("rebuild-store", node->name, "--from names a store with a damaged table file");
     }
     if (cmd_cluster_transfer(c, node->shard, from->name) != 0) {

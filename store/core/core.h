@@ -124,7 +124,7 @@ void store_core_set_space(store_core *core, bool enough);
 void store_core_set_spare(store_core *core, uint64_t bytes);
 mesh_err store_core_error(const store_core *core); /* MESH_OK, or the error that stopped the core */
 /* Returns true if that error is a log entry that needs a bad row. The owner then discards the queued output once, keeps
- * the data, and goes on calling the core, which may ask for a quarantine later. */
+ * the data, and keeps calling the core, which may ask for a quarantine later. */
 bool store_core_is_halted(const store_core *core);
 const char *store_core_snapshot_source(const store_core *core); /* to pass on after a quarantine; NULL for any */
 void store_core_forget_source(store_core *core);                /* call once the data is rebuilt */

@@ -1,4 +1,4 @@
-/* Compares the replicas' results for one range of the row check, and decides how the check goes on.
+/* Compares the replicas' results for one range of the row check, and decides how the check continues.
  *
  * The replicas first hash a range. If the hashes differ, they read it again at later log indexes, and list its rows.
  * Only a row that differs in those lists is reported, so each difference is confirmed by a second reading. */

@@ -6,7 +6,7 @@
 
 #define CMD_ROW_PASS_DRIVER_MS 30000 /* how long a shard may have no store that can run the check */
 
-/* Prints the progress on stderr, and returns when all passes have ended. They go on if the command is interrupted.
+/* Prints the progress on stderr, and returns when all passes have ended. They continue if the command is interrupted.
  * Returns false after printing an error. */
 bool cmd_row_pass_run(cmd_operator *op);
 
