@@ -129,6 +129,7 @@ export class StorageKeeper {
   async open() {
     const previous = this.#current;
     await this.#leave();
+    if (previous instanceof StoredRows) await previous.lastWrite;
     const isFirst = !this.#rows;
     this.#rows ??= await this.#owner.open();
     const rows = this.#rows;
@@ -177,12 +178,10 @@ export class StorageKeeper {
     clearTimeout(this.#timer);
     await this.#testing;
     if (current instanceof SubstituteRows) this.unmerged.unshift(changesOf(current.stored, current.values));
-    if (!(current instanceof StoredRows)) return;
-    current.refusal ??= RESTART;
-    await current.lastWrite;
+    if (current instanceof StoredRows) current.refusal ??= RESTART;
   }
 
-  /** Closes the storage, after a last attempt to store the work that is in memory. */
+  /** Closes the storage, after a last attempt to store the work that is in memory. Waits for no earlier write. */
   async #close() {
     const rows = this.#rows;
     const wasInMemory = this.#current instanceof SubstituteRows;
