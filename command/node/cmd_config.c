@@ -11,6 +11,7 @@
 #include "edge/auth/key_files.h"
 #include "edge/net/tls.h"
 #include "mesh/conf/family_limits.h"
+#include "mesh/conf/regions.h"
 #include "mesh/s3/s3_provider.h"
 #include "push/apns.h"
 #include "push/crypt.h"
@@ -172,6 +173,7 @@ static int check(const mesh_conf *conf, const char *path)
     check_provider(conf, path, "backup");
     edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
     edge_key_files_warn_secrets(conf, print_warning, (void *)(uintptr_t)path);
+    mesh_regions_warn(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_privacy(conf, print_warning, (void *)(uintptr_t)path);
     mesh_family_limits_check(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_streams(conf, print_warning, (void *)(uintptr_t)path);

@@ -12,7 +12,7 @@
  *           shard = 0                        # stores only: 1, 3 or 5 per shard; shards are numbered from 0
  *           zone = eu-1a                     # failure domain; no zone may hold a majority of a shard's stores
  *           url = https://eu1.chat.example   # edges only: public URL, returned by GET /v1/connect
- *           region = eu                      # edges only: clients are sent to edges of their region first
+ *           region = eu                      # clients get edges of their region first; see also mesh/conf/regions.h
  *           admin = 7901                     # admin port, PORT or HOST:PORT (mesh/admin/admin.h)
  *   hook                                     # webhooks: docs/guides/webhooks.md
  *       <name>
@@ -65,7 +65,7 @@ typedef struct mesh_node_conf {
     uint32_t shard;
     char admin[MESH_ADMIN_MAX];          /* admin port as HOST:PORT or PORT; empty if none */
     char url[MESH_NODE_URL_MAX + 1];     /* edges only: public HTTP(S) URL; empty if not advertised */
-    char region[MESH_NODE_NAME_MAX + 1]; /* edges only: same syntax as a node name, or empty */
+    char region[MESH_NODE_NAME_MAX + 1]; /* same syntax as a node name, or empty; not for operators */
     char zone[MESH_NODE_NAME_MAX + 1];   /* failure domain: same syntax as a node name, or empty */
 } mesh_node_conf;
 
@@ -208,7 +208,7 @@ MESH_MUST mesh_err mesh_conf_load_known(mesh_conf *conf, const char *path, mesh_
                                         char *why, size_t why_size);
 /* Checks that the config describes a working cluster. All roles must be present. Shards must be numbered from 0 without
  * gaps. Each shard must have 1, 3 or 5 stores and, if replicated, survive the loss of a zone. With TCP links, every
- * node needs a public key. Reads no files. Returns the number of problems. */
+ * node needs a public key. Includes mesh_regions_check. Reads no files. Returns the number of problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* The part of mesh_conf_check that covers the cold.* settings. */
 size_t mesh_conf_check_cold(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
@@ -231,8 +231,8 @@ void mesh_conf_check_streams(const mesh_conf *conf, mesh_conf_problem *warn, voi
 /* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
 size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg);
 
-/* Returns a checksum of the cluster name, tenants and nodes, ignoring all other settings. It is the same on all nodes
- * of a cluster. */
+/* Returns a checksum of the cluster name, tenants, home regions and nodes, ignoring all other settings. It is the same
+ * on all nodes of a cluster. */
 uint32_t mesh_conf_checksum(const mesh_conf *conf);
 /* Returns a checksum of the node names in their order. Configs with the same checksum number their peers alike. */
 uint32_t mesh_conf_names_checksum(const mesh_conf *conf);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
+#include "mesh/conf/regions.h"
 #include "mesh/conf/s3_source.h"
 #include "mesh/host.h"
 #include "mesh/num.h"
@@ -434,6 +435,7 @@ size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *
     check c = { .conf = conf, .problem = problem, .arg = arg };
     check_roles(&c);
     check_shards(&c);
+    c.found += mesh_regions_check(conf, problem, arg);
     check_links(&c);
     for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
         check_hints(&c, mesh_conf_node(conf, (mesh_peer)i));
@@ -479,6 +481,12 @@ uint32_t mesh_conf_checksum(const mesh_conf *conf)
         sum = add_text(add_text(sum, node->name), mesh_role_name(node->role));
         sum = add_text(add_text(add_text(sum, node->endpoint), node->public_key), shard);
         sum = mesh_conf_second_key(node)[0] != '\0' ? add_text(sum, mesh_conf_second_key(node)) : sum;
+        if (node->role != MESH_EDGE && node->region[0] != '\0') { /* earlier releases leave out an edge's region */
+            sum = add_text(sum, node->region);
+        }
+    }
+    if (mesh_regions_homes(conf) > 0) {
+        sum = add_text(sum, mesh_conf_str(conf, "cluster.home_regions"));
     }
     return sum;
 }
@@ -531,6 +539,12 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
     }
     if (mesh_conf_int(conf, "store.cache_users") < 100) {
         report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "store.cache_users below 100");
+    }
+    for (size_t i = 0; i < conf->n_nodes; i++) {
+        if (conf->nodes[i].role != MESH_EDGE && conf->nodes[i].region[0] != '\0') {
+            report_new_setting(&(downgrade){ "1.4.0", problem, arg }, "the region of every node that is not an edge");
+            break;
+        }
     }
     for (size_t i = 0; i < conf->n_hooks; i++) {
         if ((conf->hooks[i].events & MESH_HOOK_STREAM) != 0) {

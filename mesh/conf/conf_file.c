@@ -283,7 +283,7 @@ static mesh_err add_node(load *l, const mesh_node_conf *node, const char *where)
                       "nodes need an endpoint (tcp:// or inproc://), other roles must not have one; public_key must be "
                       "40 z85 characters in quotes, as must next_public_key or previous_public_key, which exclude each "
                       "other; admin must be PORT, HOST:PORT or [IPv6]:PORT; only edges may have "
-                      "url (http:// or https://) and region ([a-z0-9-]); zone has the syntax of a name",
+                      "url (http:// or https://); zone and region have the syntax of a name; operators have no region",
                       where, MESH_NODE_NAME_MAX);
     }
 }

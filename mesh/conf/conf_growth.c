@@ -25,7 +25,8 @@ static bool same_node(const mesh_node_conf *a, const mesh_node_conf *b)
 {
     return strcmp(a->name, b->name) == 0 && a->role == b->role && a->shard == b->shard &&
            strcmp(a->endpoint, b->endpoint) == 0 && strcmp(a->public_key, b->public_key) == 0 &&
-           strcmp(mesh_conf_second_key(a), mesh_conf_second_key(b)) == 0;
+           strcmp(mesh_conf_second_key(a), mesh_conf_second_key(b)) == 0 &&
+           (a->role == MESH_EDGE || strcmp(a->region, b->region) == 0);
 }
 
 static bool same_cluster(const mesh_conf *a, const mesh_conf *b)

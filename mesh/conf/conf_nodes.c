@@ -62,9 +62,8 @@ static bool admin_valid(const mesh_node_conf *node)
 
 static bool public_place_valid(const mesh_node_conf *node)
 {
-    bool none = node->url[0] == '\0' && node->region[0] == '\0';
-    return none || (node->role == MESH_EDGE && (node->url[0] == '\0' || mesh_conf_url_valid(node->url)) &&
-                    (node->region[0] == '\0' || mesh_conf_name_valid(node->region)));
+    return (node->url[0] == '\0' || (node->role == MESH_EDGE && mesh_conf_url_valid(node->url))) &&
+           (node->region[0] == '\0' || (node->role != MESH_OPERATOR && mesh_conf_name_valid(node->region)));
 }
 
 mesh_err mesh_conf_add_node(mesh_conf *conf, const mesh_node_conf *node)

@@ -41,6 +41,8 @@ const mesh_setting mesh_conf_settings[] = {
       "with that prefix." },
     TEXT("cluster.edge_pool", ROUTER, 0, "",
          "Edges whose names start with this text form a pool, whose members may be absent. Empty means no pool."),
+    WORDS("cluster.home_regions", ALL, 0, "",
+          "Space-separated regions, in order of preference, that hold the leaders and the ring. Empty turns this off."),
     { "cluster.presence", ALL, 0, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether presence (online status) is available: on or off." },
     { "cluster.users", ALL, 0, MESH_SETTING_USERS, "any", 0, 0,
@@ -255,7 +257,7 @@ const mesh_setting mesh_conf_settings[] = {
         "Raft heartbeat interval in milliseconds. Must be a fraction of store.election_ms."),
     INT("store.balance_leaders_s", STORE, 0, "60", 0, 86400,
         "Seconds for which a shard's preferred leader must be healthy before leadership moves to it. Applies only to "
-        "stores with a zone. 0 turns leader balancing off."),
+        "stores with a zone, or with home regions. 0 turns leader balancing off."),
     INT("store.copy_mib_s", STORE, LOCAL, "64", 0, 100000,
         "Maximum rate at which a replica sends snapshots, in MiB per second. 0 means unlimited."),
     INT("store.keep_days", STORE, 0, "0", 0, 36500,
@@ -511,6 +513,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },
     { "store.check_days", "1.4.0" },
+    { "cluster.home_regions", "1.4.0" },
     { NULL, NULL },
 };
 
