@@ -53,6 +53,7 @@ typedef struct serve {
     mesh_ms stop_at;
     edge_reload *reload;
     edge_timezones zones;
+    mesh_distances distances;
     edge_media *media;                /* NULL if file storage is disabled */
     edge_media_conns *files;          /* NULL unless files are stored in a directory */
     edge_media_gc *media_gc;          /* NULL if file storage is disabled */
@@ -543,7 +544,12 @@ static mesh_err start(serve *s, mesh_peer self)
     (void)snprintf(zones, sizeof zones, "%s/" EDGE_TIMEZONES_FILE, mesh_system_zone_dir());
     edge_timezones_open(&s->zones, zones);
     edge_core_conf core_conf = {
-        .conf = s->conf, .self = self, .seed = mesh_rand_seed(), .keys = keys, .zones = s->zones.names
+        .conf = s->conf,
+        .self = self,
+        .seed = mesh_rand_seed(),
+        .keys = keys,
+        .zones = s->zones.names,
+        .distances = &s->distances,
     };
     s->core = edge_core_new(&core_conf, mesh_clock_now());
     s->reload = edge_reload_new(s->loop, s->conf, s->core);
@@ -553,6 +559,7 @@ static mesh_err start(serve *s, mesh_peer self)
     s->hints = mesh_hint_socket_new(s->loop, s->conf, self, on_hints, s);
     err = mesh_link_new(s->loop, s->conf, self, mesh_rand_seed(), &handler, s, &s->link);
     if (err == MESH_OK) {
+        mesh_link_measure(s->link, &s->distances);
         err = edge_reload_api_keys(s->reload);
     }
     if (err == MESH_OK) {

@@ -286,11 +286,13 @@ groups:
           summary: '{{ $labels.node }} cannot reach the hint port of {{ or $labels.peer "more than 64 nodes" }}'
           next: "Check the firewall rules between the hosts; see docs/operations/troubleshooting.md"
       - alert: ParleyNetworkSlow
-        expr: min by (node) (parley_link_round_trip_seconds) > 0.1
+        expr: >-
+          min by (node) (parley_link_round_trip_seconds - parley_link_distance_seconds
+          or parley_link_round_trip_seconds) > 0.1
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "Every link of {{ $labels.node }} has a round-trip time above 100 ms"
+          summary: "Every link of {{ $labels.node }} has a round-trip time above 100 ms, beyond any distance between regions"
           next: "Run parley cluster status, and check the network and the load of the node that it names"
       - alert: ParleyDiskSlow
         expr: parley_store_log_sync_microseconds > 250000

@@ -31,6 +31,7 @@ typedef struct serve {
     unsigned edges_up, stores_up;
     mesh_loop *loop;
     mesh_link *link;
+    mesh_distances distances;
     mesh_out *out;
     mesh_hint_socket *hints;
     mesh_out *hints_out;
@@ -111,7 +112,7 @@ static void print_stats(void *arg, mesh_buf *out)
 static const char *missing(void *arg)
 {
     const serve *s = arg;
-    return router_core_in_ring(s->core) ? NULL : "not in the ring";
+    return router_core_in_ring(s->core) || router_core_is_standby(s->core) ? NULL : "not in the ring";
 }
 
 static bool is_inproc(const serve *s)
@@ -182,7 +183,7 @@ static mesh_err start(serve *s)
         .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
     };
     uint64_t boot = mesh_rand_seed();
-    router_core_conf core_conf = { .conf = s->conf, .self = s->self, .boot = boot };
+    router_core_conf core_conf = { .conf = s->conf, .self = s->self, .boot = boot, .distances = &s->distances };
     s->out = mesh_out_new(mesh_conf_peers(s->conf));
     s->loop = mesh_loop_new(turn, s);
     s->commands = router_command_new(s->conf, s->self);
@@ -194,6 +195,7 @@ static mesh_err start(serve *s)
     if (err != MESH_OK) {
         return err;
     }
+    mesh_link_measure(s->link, &s->distances);
     for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
         if (is_inproc(s)) { /* All nodes run in this process, so every peer has this binary's feature level. */
             router_core_peer_level(s->core, peer, STORE_GROUP_LEVEL, 0);

@@ -183,7 +183,7 @@ static bool find_path(store_database *d)
 }
 
 mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop, const mesh_peer_levels *peers,
-                            store_database **database_p)
+                            const mesh_distances *distances, store_database **database_p)
 {
     mesh_peer stores[MESH_REPLICAS_MAX];
     store_database *d = mesh_alloc(sizeof *d);
@@ -192,6 +192,7 @@ mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *lo
     d->node = mesh_conf_node(conf, self);
     d->loop = loop;
     d->peers = peers;
+    d->distances = distances;
     d->alone = mesh_conf_stores(conf, d->node->shard, stores) == 1;
     d->boots = mesh_alloc(mesh_conf_peers(conf) * sizeof *d->boots);
     d->out = mesh_out_new(mesh_conf_peers(conf));

@@ -122,6 +122,7 @@ static mesh_err open_core(store_database *d, mesh_time now, char *why)
     conf.clock.now_us = clock_us;
     conf.lost = d->lost;
     conf.peers = d->peers;
+    conf.distances = d->distances;
     conf.generations = &d->generations.known;
     conf.may_bootstrap = d->may_bootstrap = store_database_may_bootstrap(d);
     conf.snapshot_source = d->snapshot_source;

@@ -37,6 +37,7 @@ struct store_database {
     const mesh_node_conf *node;
     mesh_loop *loop;
     const mesh_peer_levels *peers;
+    const mesh_distances *distances;
     int status;
     char path[PATH_MAX];
     uint64_t opens;  /* number of successful opens */

@@ -48,6 +48,7 @@ typedef struct serve {
     mesh_link *link;
     store_database *database;
     mesh_peer_levels levels;
+    mesh_distances distances;
     mesh_huge_pages heap;
 } serve;
 
@@ -293,7 +294,7 @@ static int start(serve *s)
             mesh_peer_levels_set(&s->levels, peer, STORE_GROUP_LEVEL);
         }
     }
-    if (store_database_new(s->conf, s->self, s->loop, &s->levels, &s->database) != MESH_OK) {
+    if (store_database_new(s->conf, s->self, s->loop, &s->levels, &s->distances, &s->database) != MESH_OK) {
         return 1;
     }
     int status = store_database_open(s->database, mesh_clock_now());
@@ -306,6 +307,7 @@ static int start(serve *s)
         mesh_log(MESH_ERROR, "store_not_started", "error=%s", mesh_err_name(err));
         return 1;
     }
+    mesh_link_measure(s->link, &s->distances);
     dial_peers(s);
     mesh_log(MESH_INFO, "store_started", "version=%s endpoint=%s shard=%" PRIu32 " path=%s boot=%016" PRIx64,
              MESH_VERSION, s->node->endpoint, s->node->shard, store_database_path(s->database), boot);

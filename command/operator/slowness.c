@@ -53,10 +53,35 @@ static void check_gauges(cmd_slowness *s, const char *node, const char *metrics)
     }
 }
 
+static void check_reads(cmd_slowness *s, const char *node, const char *metrics)
+{
+    if (cmd_metrics_sum(metrics, "parley_store_unfit", "reason=\"slow_reads\"") != 0) {
+        mesh_buf text = { 0 };
+        mesh_buf_printf(
+            &text, "%s has recently given up leading, because its reads were slow. Check the IOPS limit of its volume.",
+            node);
+        add_warning(s, &text);
+    }
+}
+
 /* ---- links ---- */
+
+static void read_distances(const mesh_conf *conf, const char *metrics, double ms[MESH_NODES_MAX])
+{
+    cmd_sample sample;
+    while (cmd_metrics_next(&metrics, "parley_link_distance_seconds", &sample)) {
+        char name[MESH_NODE_NAME_MAX + 1];
+        const mesh_peer peer = mesh_conf_find(conf, cmd_metrics_label(&sample, "peer", name, sizeof name));
+        if (peer != MESH_NO_PEER) {
+            ms[peer] = 1000 * cmd_metrics_real_value(&sample);
+        }
+    }
+}
 
 static void read_links(cmd_slowness *s, const mesh_conf *conf, mesh_peer node, const char *metrics)
 {
+    double distances_ms[MESH_NODES_MAX] = { 0 };
+    read_distances(conf, metrics, distances_ms);
     cmd_sample sample;
     while (cmd_metrics_next(&metrics, "parley_link_round_trip_seconds", &sample)) {
         char name[MESH_NODE_NAME_MAX + 1];
@@ -65,7 +90,8 @@ static void read_links(cmd_slowness *s, const mesh_conf *conf, mesh_peer node, c
         if (peer != MESH_NO_PEER && isfinite(ms)) {
             MESH_ARRAY_GROW(s->links, s->n_links, s->links_cap, 64);
             s->links[s->n_links++] =
-                (cmd_slowness_link){ (mesh_peer)mesh_min(node, peer), (mesh_peer)mesh_max(node, peer), ms };
+                (cmd_slowness_link){ (mesh_peer)mesh_min(node, peer), (mesh_peer)mesh_max(node, peer), ms,
+                                     ms - distances_ms[peer] };
         }
     }
 }
@@ -86,6 +112,7 @@ static void merge_directions(cmd_slowness *s)
     for (size_t i = 1; i < s->n_links; i++) {
         if (compare_ends(last, &s->links[i]) == 0) {
             last->round_trip_ms = fmin(last->round_trip_ms, s->links[i].round_trip_ms);
+            last->excess_ms = fmin(last->excess_ms, s->links[i].excess_ms);
         } else {
             *++last = s->links[i];
         }
@@ -99,12 +126,13 @@ typedef struct link_tally {
     mesh_peer worst_peer;
 } link_tally;
 
-static void count_link(link_tally *tally, mesh_peer peer, double ms)
+static void count_link(link_tally *tally, mesh_peer peer, const cmd_slowness_link *link)
 {
+    const bool is_slow = link->excess_ms >= CMD_SLOWNESS_LINK_MS;
     tally->n_links++;
-    tally->n_slow += ms >= CMD_SLOWNESS_LINK_MS;
-    if (ms > tally->worst_ms) {
-        tally->worst_ms = ms;
+    tally->n_slow += is_slow;
+    if (is_slow && link->round_trip_ms > tally->worst_ms) {
+        tally->worst_ms = link->round_trip_ms;
         tally->worst_peer = peer;
     }
 }
@@ -121,12 +149,12 @@ static void check_links(cmd_slowness *s, const mesh_conf *conf)
     bool is_suspect[MESH_NODES_MAX] = { false };
     for (size_t i = 0; i < s->n_links; i++) {
         const cmd_slowness_link *link = &s->links[i];
-        count_link(&tallies[link->from], link->to, link->round_trip_ms);
-        count_link(&tallies[link->to], link->from, link->round_trip_ms);
+        count_link(&tallies[link->from], link->to, link);
+        count_link(&tallies[link->to], link->from, link);
     }
     for (size_t i = 0; i < s->n_links; i++) {
         const cmd_slowness_link *link = &s->links[i];
-        if (link->round_trip_ms >= CMD_SLOWNESS_LINK_MS) {
+        if (link->excess_ms >= CMD_SLOWNESS_LINK_MS) {
             is_suspect[is_more_suspect(&tallies[link->to], &tallies[link->from]) ? link->to : link->from] = true;
         }
     }
@@ -149,6 +177,7 @@ void cmd_slowness_init(cmd_slowness *s, const mesh_conf *conf, const char *const
     *s = (cmd_slowness){ 0 };
     for (mesh_peer node = 0; node < mesh_conf_nodes(conf); node++) {
         check_gauges(s, mesh_conf_node(conf, node)->name, texts[node]);
+        check_reads(s, mesh_conf_node(conf, node)->name, texts[node]);
         read_links(s, conf, node, texts[node]);
     }
     merge_directions(s);

@@ -14,6 +14,7 @@
 typedef struct cmd_slowness_link {
     mesh_peer from, to;   /* from < to */
     double round_trip_ms; /* the lower one, if both ends report it */
+    double excess_ms;     /* the part of it that the distance between two regions does not explain */
 } cmd_slowness_link;
 
 typedef struct cmd_slowness {

@@ -55,6 +55,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     n->waiting_logins = cmd_metrics_sum(text, "parley_edge_waiting_logins", NULL);
     n->login_wait_s = cmd_metrics_sum(text, "parley_edge_login_wait_seconds", NULL);
     n->supported_level = cmd_metrics_sum(text, "parley_supported_level", NULL);
+    n->stands_by = cmd_metrics_sum(text, "parley_router_standby", NULL) != 0;
     if (n->node->role == MESH_STORE) {
         n->leader = cmd_metrics_sum(text, "parley_store_leader", NULL) != 0;
         n->open = cmd_metrics_sum(text, "parley_store_open", NULL) != 0;
@@ -67,6 +68,8 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         at = text;
         n->votes = !cmd_metrics_next(&at, "parley_store_votes", &sample) || sample.value != 0;
         n->copies = cmd_metrics_sum(text, "parley_store_copy_index", NULL) != 0;
+        n->lags = cmd_metrics_sum(text, "parley_store_unfit", "reason=\"lagging\"") != 0;
+        n->apply_lag_ms = cmd_metrics_sum(text, "parley_store_apply_lag_ms", NULL);
         n->failed_elections = (unsigned)cmd_metrics_sum(text, "parley_store_failed_elections", NULL);
         n->term = cmd_metrics_sum(text, "parley_store_term", NULL);
         n->last = cmd_metrics_sum(text, "parley_store_last_index", NULL);
@@ -237,7 +240,8 @@ static bool is_new_shard(const cmd_view *view, uint32_t shard)
 /* Returns true if a router may be outside the ring only because some edges do not have it in their config yet. */
 static bool awaits_edges(const cmd_view *view, const cmd_node_view *router)
 {
-    for (size_t i = 0; i < view->n_nodes && !router->in_ring && router->uptime_s >= CMD_VIEW_LINK_S; i++) {
+    for (size_t i = 0;
+         i < view->n_nodes && !router->in_ring && !router->stands_by && router->uptime_s >= CMD_VIEW_LINK_S; i++) {
         if (view->nodes[i].node->role == MESH_EDGE && view->nodes[i].config_differs) {
             return true;
         }
@@ -273,6 +277,11 @@ static void check_store(cmd_view *view, const cmd_node_view *n)
     }
     if (n->space_low) {
         add_problem(view, true, "%s is low on disk space and rejects writes", name);
+    }
+    if (n->lags && n->apply_lag_ms >= CMD_VIEW_APPLY_LAG_MS) {
+        add_problem(view, true,
+                    "%s applies its log %" PRIu64 " s late, so it is unfit to lead (check its disk and CPU)", name,
+                    n->apply_lag_ms / 1000);
     }
     if (n->halted) {
         add_problem(view, true, "%s has halted, because a log entry needs a bad row (run parley doctor)", name);
@@ -319,7 +328,7 @@ static void check_member(cmd_view *view, const cmd_node_view *n)
 
 static void check_ring(cmd_view *view, const cmd_node_view *n)
 {
-    if (n->node->role == MESH_ROUTER && !n->in_ring) {
+    if (n->node->role == MESH_ROUTER && !n->in_ring && !n->stands_by) {
         add_problem(view, !n->newly_added, "%s is not in the ring", n->node->name);
     } else if ((n->node->role != MESH_STORE || n->leader) && n->epoch != view->epoch) {
         add_problem(view, !n->newly_added, "%s has ring epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch,

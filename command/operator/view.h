@@ -12,7 +12,8 @@
 #define CMD_VIEW_LINK_S 3
 /* A login that has waited this long is a problem, because the SDKs abandon it after 10 s. */
 #define CMD_VIEW_LOGIN_WAIT_S 8
-#define CMD_VIEW_DISK_S 5 /* a disk is reported once an I/O has made no progress for this long */
+#define CMD_VIEW_APPLY_LAG_MS 3000 /* a lagging replica (store/replica/fitness.h) is reported from this lag on */
+#define CMD_VIEW_DISK_S 5          /* a disk is reported once an I/O has made no progress for this long */
 
 typedef enum cmd_member_role {
     CMD_NO_MEMBER,      /* the shard's leader does not list this store as a member, or the shard has no leader */
@@ -33,6 +34,7 @@ typedef struct cmd_node_view {
     uint64_t level;           /* cluster level in the node's ring; 0 for a push node, or if the node has no ring */
     uint64_t epoch;           /* epoch of the node's ring */
     bool in_ring;             /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
+    bool stands_by;           /* routers only: the router is out of the ring only because of its region */
     bool listed;              /* routers only: this router is in the config that the leader of shard 0 runs with */
     bool config_differs;      /* runs with a config that differs from the operator's */
     bool newly_added;         /* newly added to the config, while other nodes still run with an older one */
@@ -47,6 +49,8 @@ typedef struct cmd_node_view {
     unsigned voters;     /* in its own Raft configuration */
     bool votes;          /* it is one of these voters, and has current data */
     bool copies;         /* it is receiving a snapshot */
+    bool lags;           /* it applies entries later than another replica, and is therefore unfit to lead */
+    uint64_t apply_lag_ms;
     unsigned failed_elections;
     cmd_member_role role;
     uint64_t term, last, commit;

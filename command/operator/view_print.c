@@ -104,6 +104,7 @@ static void text_node(const cmd_node_view *n, mesh_buf *out)
     if (n->up && n->node->role != MESH_PUSH) {
         mesh_buf_printf(out, " epoch %" PRIu64, n->epoch);
         mesh_buf_puts(out, n->in_ring ? ", in the ring" : n->leader ? ", leader" : "");
+        mesh_buf_puts(out, n->stands_by && !n->in_ring ? ", standby" : "");
     }
     if (n->node->admin[0] != '\0') {
         char at[MESH_ADMIN_MAX + 16];
@@ -205,12 +206,14 @@ static json_t *node_to_json(const cmd_node_view *n)
 {
     char at[MESH_ADMIN_MAX + 16];
     json_t *live = n->node->role == MESH_ROUTER ? json_boolean(n->in_ring) : NULL;
+    json_t *standby = n->stands_by && !n->in_ring ? json_true() : NULL;
+    json_t *region = n->node->region[0] != '\0' ? cmd_json_string(n->node->region) : NULL;
     json_t *address = n->node->admin[0] != '\0' ? cmd_json_string(admin(n->node, at)) : NULL;
-    return json_pack("{ss ss sb so sI sI sI so so* so* so*}", "name", n->node->name, "role",
+    return json_pack("{ss ss sb so sI sI sI so so* so* so* so* so*}", "name", n->node->name, "role",
                      mesh_role_name(n->node->role), "up", n->up, "version", cmd_json_string(n->version), "uptime_s",
                      (json_int_t)n->uptime_s, "started_ms", (json_int_t)n->started_ms, "epoch", (json_int_t)n->epoch,
                      "commit", cmd_json_string(n->commit_id), "live", live, "admin", address, "logins",
-                     logins_to_json(n));
+                     logins_to_json(n), "standby", standby, "region", region);
 }
 
 static json_t *shard_to_json(const cmd_view *view, uint32_t shard)

@@ -55,6 +55,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->conf = conf->conf;
     core->self = conf->self;
     core->zones = conf->zones;
+    core->distances = conf->distances;
     core->keys = conf->keys;
     core->token_rules = (edge_jwt_rules){ .keys = core->keys,
                                           .audience = mesh_conf_str(conf->conf, "edge.token_audience"),

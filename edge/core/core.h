@@ -19,6 +19,7 @@
 #include "edge/common/types.h"
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/ring.h"
 #include "mesh/stats.h"
@@ -27,9 +28,10 @@
 typedef struct edge_core_conf {
     const mesh_conf *conf; /* must outlive the core */
     mesh_peer self;
-    uint64_t seed;           /* for session IDs and jitter */
-    edge_jwt_keys *keys;     /* token verification keys; the core takes ownership */
-    const mesh_table *zones; /* valid time zone names; must outlive the core. NULL accepts any name. */
+    uint64_t seed;                   /* for session IDs and jitter */
+    edge_jwt_keys *keys;             /* token verification keys; the core takes ownership */
+    const mesh_table *zones;         /* valid time zone names; must outlive the core. NULL accepts any name. */
+    const mesh_distances *distances; /* borrowed; may be NULL */
 } edge_core_conf;
 
 edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now);

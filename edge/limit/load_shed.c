@@ -19,6 +19,7 @@ typedef struct shard {
      * idle period does not count as a slow response. */
     mesh_ms heard_at;
     bool slow; /* the last response took longer than EDGE_LOAD_SHED_SLOW */
+    mesh_ms distance_ms;
     mesh_ms loaded_until;
     mesh_ms crowded_until; /* no login is admitted before this time */
 } shard;
@@ -80,7 +81,8 @@ static shard *get(edge_load_shed *shed, uint32_t number, mesh_ms now)
 
 static size_t limit_of(const edge_load_shed *shed, const shard *s)
 {
-    return mesh_max(mesh_max(s->served, s->served_before), shed->minimum);
+    const size_t queued = mesh_max(mesh_max(s->served, s->served_before), shed->minimum);
+    return queued + queued * (size_t)s->distance_ms / EDGE_LOAD_SHED_MS;
 }
 
 /* Returns true if the shard is slow, and 1/`parts` of its limit is in use. */
@@ -121,7 +123,8 @@ size_t edge_load_shed_reserved(edge_load_shed *shed, uint32_t number)
 bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t number, mesh_ms now)
 {
     const shard *s = find(shed, number);
-    return mesh_tenant_usage_total(s->open) > 0 && (s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW);
+    return mesh_tenant_usage_total(s->open) > 0 &&
+           (s->slow || now - s->heard_at > EDGE_LOAD_SHED_SLOW + s->distance_ms);
 }
 
 void edge_load_shed_add(edge_load_shed *shed, uint32_t number, uint64_t tenant, mesh_ms now)
@@ -133,13 +136,19 @@ void edge_load_shed_add(edge_load_shed *shed, uint32_t number, uint64_t tenant, 
     mesh_tenant_usage_add(s->open, tenant, 1);
 }
 
+void edge_load_shed_set_distance(edge_load_shed *shed, uint32_t number, mesh_ms distance_ms)
+{
+    find(shed, number)->distance_ms = distance_ms;
+}
+
 void edge_load_shed_served(edge_load_shed *shed, uint32_t number, mesh_ms asked, mesh_ms now)
 {
     shard *s = get(shed, number, now);
     s->served++;
     s->heard_at = now;
-    s->slow = now - asked > EDGE_LOAD_SHED_SLOW;
-    s->loaded_until = now - asked > EDGE_LOAD_SHED_LOADED ? now + EDGE_LOAD_SHED_MS : s->loaded_until;
+    const mesh_ms waited_ms = now - asked - s->distance_ms;
+    s->slow = waited_ms > EDGE_LOAD_SHED_SLOW;
+    s->loaded_until = waited_ms > EDGE_LOAD_SHED_LOADED ? now + EDGE_LOAD_SHED_MS : s->loaded_until;
 }
 
 bool edge_load_shed_is_loaded(edge_load_shed *shed, uint32_t number, mesh_ms now)

@@ -8,6 +8,9 @@
  * shard's throughput. A shard that responds quickly has no limit, because a burst after an idle period is not
  * overload.
  *
+ * Between regions, each of these times is longer by the distance: the round trips that a request needs even without
+ * load (mesh/msg/distances.h). It comes from pings, because response times would absorb a lasting overload.
+ *
  * The tenant that has filled the limit is rejected first (mesh/tenant_usage.h). */
 #ifndef EDGE_LOAD_SHED_H
 #define EDGE_LOAD_SHED_H
@@ -50,6 +53,8 @@ bool edge_load_shed_is_slow(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 bool edge_load_shed_is_loaded(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* counts a request regardless of the limit */
 void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, uint64_t tenant, mesh_ms now);
+/* Sets the sum of the distances to the router, from there to the shard's leader, and from there to its majority. */
+void edge_load_shed_set_distance(edge_load_shed *shed, uint32_t shard, mesh_ms distance_ms);
 /* Records that the shard has processed a request sent at `asked`, successfully or not. */
 void edge_load_shed_served(edge_load_shed *shed, uint32_t shard, mesh_ms asked, mesh_ms now);
 /* Records that a request has ended, served or not. */

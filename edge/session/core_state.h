@@ -17,6 +17,7 @@
 #include "edge/session/session.h"
 #include "edge/session/timer_wheel.h"
 #include "edge/session/write_delay.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/ring.h"
 #include "mesh/rand.h"
 #include "mesh/stats.h"
@@ -28,8 +29,9 @@ struct edge_core {
     const mesh_conf *conf;
     const mesh_conf *limits; /* reloadable limits; see edge_core_set_limits */
     mesh_peer self;
-    const mesh_table *zones;        /* valid time zone names; NULL accepts any name */
-    const struct edge_media *media; /* NULL if file storage is disabled */
+    const mesh_distances *distances; /* may be NULL */
+    const mesh_table *zones;         /* valid time zone names; NULL accepts any name */
+    const struct edge_media *media;  /* NULL if file storage is disabled */
     /* Clock for the timestamps of uploaded files. If its `wall` is 0, the system clock is used instead. */
     mesh_time media_clock;
     struct edge_media_marks *marks; /* attachments to mark as in use: edge/media/media_marks.h */

@@ -352,6 +352,9 @@ bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r
 
 void edge_pending_served(const mesh_turn *turn, edge_core *core, const edge_request *r, const Mesh__Msg *response)
 {
+    const uint64_t behind_ms = mesh_min(response->distance_ms, 2 * MESH_DISTANCE_MAX_MS);
+    edge_load_shed_set_distance(core->load_shed, r->shard,
+                                (mesh_ms)(mesh_distances_to(core->distances, r->peer) + behind_ms));
     if (edge_pending_is_attach(r)) {
         return;
     }

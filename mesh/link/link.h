@@ -24,6 +24,7 @@
 
 #include "mesh/conf/conf.h"
 #include "mesh/loop.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/wire.h"
 
@@ -89,6 +90,9 @@ uint32_t mesh_link_cluster_level(const mesh_link *link, mesh_peer peer);
 /* Disconnects all nodes whose feature level is below `level`, and rejects them from now on. Operators are exempt.
  * Callers pass the level that the whole cluster has reached (mesh_ring_level). */
 void mesh_link_require_level(mesh_link *link, uint32_t level);
+
+/* Keeps `distances` up to date from now on. It must outlive the link. */
+void mesh_link_measure(mesh_link *link, mesh_distances *distances);
 
 /* Calls the handler for received messages, control messages first. Returns true if more may be pending. */
 bool mesh_link_receive(mesh_link *link, mesh_time now);

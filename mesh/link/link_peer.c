@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/conf/regions.h"
 #include "mesh/fault.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
@@ -160,7 +161,7 @@ static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello
     peer->boot = boot;
     peer->received_at = now.mono;
     peer->next_ping = now.mono + LINK_PING_MS;
-    peer->measure_at = now.mono + LINK_MEASURE_MS;
+    peer->measure_at = now.mono + (mesh_regions_differ(link->node, peer->node) ? 0 : LINK_MEASURE_MS);
     peer->n_round_trips = 0;
     mesh_stats_add(link->stats, LINK_STAT_UPS, 1);
     mesh_stats_set(link->stats, LINK_STAT_PEERS_UP, mesh_stats_get(link->stats, LINK_STAT_PEERS_UP) + 1);

@@ -17,6 +17,8 @@
 #define LINK_AUDIT_TARGET_MAX 200 /* longer targets are truncated in the audit log */
 #define LINK_MEASURE_MS 4000      /* each end pings at least this often, to measure the round-trip time */
 #define LINK_ROUND_TRIPS 3
+/* The distance to another region is the shortest round trip in this period and the previous one. */
+#define LINK_DISTANCE_PERIOD_US (300 * UINT64_C(1000000))
 
 typedef enum mesh_link_state {
     LINK_DOWN,  /* down; waiting for the peer's hello */
@@ -79,6 +81,7 @@ typedef struct mesh_link_peer {
     mesh_ms measure_at;                        /* from this time on, a ping is due even if other frames were sent */
     uint64_t round_trips_us[LINK_ROUND_TRIPS]; /* a ring */
     size_t n_round_trips;                      /* since the peer came up */
+    uint64_t shortest_us[2], period_end_us;    /* for a peer in another region; the current period is first */
     mesh_ms next_hello;
     mesh_ms down_at;    /* time at which the state became LINK_HELLO */
     mesh_ms dialed_at;  /* time at which the socket was created */
@@ -137,11 +140,12 @@ struct mesh_link {
     /* Index of the first extra entry in `peers`. If several `parley` commands connect with the same operator key, each
      * additional command gets an extra entry. The entries from n_nodes up to first_extra are for nodes added later. */
     size_t first_extra;
-    mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
-    bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
-    size_t backlog;     /* total bytes in the peers' `in` lists */
-    size_t next_peer;   /* index of the peer whose backlog is served next (round-robin) */
-    mesh_ms waited_ms;  /* see mesh_link_waited_ms */
+    mesh_table *by_rid;        /* identity -> mesh_link_peer, for peers that are up */
+    bool urgent;               /* a connection broke, so call mesh_link_tick before the loop sleeps */
+    size_t backlog;            /* total bytes in the peers' `in` lists */
+    size_t next_peer;          /* index of the peer whose backlog is served next (round-robin) */
+    mesh_distances *distances; /* may be NULL */
+    mesh_ms waited_ms;         /* see mesh_link_waited_ms */
     mesh_arena *arena;
     struct {
         Mesh__Msg *msg;
@@ -185,7 +189,7 @@ bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const M
 /* ---- link_ping.c: round-trip times ---- */
 
 void mesh_link_ping_send(mesh_link *link, mesh_link_peer *peer, mesh_time now);
-void mesh_link_ping_handle_pong(mesh_link_peer *peer, const Mesh__NodePong *pong);
+void mesh_link_ping_handle_pong(mesh_link *link, mesh_link_peer *peer, const Mesh__NodePong *pong);
 void mesh_link_ping_print_stats(const mesh_link *link, const char *node, mesh_buf *out);
 
 /* ---- link_list.c: frame lists ---- */

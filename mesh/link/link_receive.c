@@ -112,7 +112,7 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
         return true;
     }
     case MESH__MSG__BODY_NODE_PONG:
-        mesh_link_ping_handle_pong(peer, msg->node_pong);
+        mesh_link_ping_handle_pong(link, peer, msg->node_pong);
         return true;
     case MESH__MSG__BODY_STATS:
         answer_stats(link, peer, msg);

@@ -13,6 +13,11 @@ static inline void mesh_peer_set_add(mesh_peer_set *set, size_t peer)
     set->bits[peer / 8] |= (uint8_t)(1u << peer % 8);
 }
 
+static inline void mesh_peer_set_remove(mesh_peer_set *set, size_t peer)
+{
+    set->bits[peer / 8] &= (uint8_t) ~(1u << peer % 8);
+}
+
 static inline bool mesh_peer_set_has(const mesh_peer_set *set, size_t peer)
 {
     return (set->bits[peer / 8] & 1u << peer % 8) != 0;

@@ -70,6 +70,8 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
     [ROUTER_STAT_NOT_OWNER] = { "parley_router_not_owner_total", "requests for slots that another router owns",
                                 MESH_COUNTER, NULL },
     [ROUTER_STAT_SESSIONS] = { "parley_router_sessions", "sessions registered", MESH_GAUGE, NULL },
+    [ROUTER_STAT_STANDBY] = { "parley_router_standby", "1 if the router is out of the ring only because of its region",
+                              MESH_GAUGE, NULL },
     [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "pending requests", MESH_GAUGE, NULL },
     [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch",
                             "Version number (epoch) of the current ring, which assigns slots to routers and shards",
@@ -152,6 +154,8 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->state_lost_at = mesh_alloc(core->state_shards * sizeof *core->state_lost_at);
     core->next_lease = now.mono;
     core->leased_at = now.mono;
+    core->distances = conf->distances;
+    core->shard_distance_ms = mesh_alloc(mesh_conf_shard_capacity(conf->conf) * sizeof *core->shard_distance_ms);
     core->lease_to = MESH_NO_PEER;
     core->lease_since = MESH_NEVER;
     core->next_heads = now.mono;
@@ -197,6 +201,7 @@ void router_core_destroy(router_core **core_p)
         free(core->shard_labels);
         free(core->targets);
         free(core->last_reply_at);
+        free(core->shard_distance_ms);
         free(core->ring_sent_at);
         free(core->state_lost_at);
         free(core->up);
@@ -570,6 +575,11 @@ bool router_core_in_ring(const router_core *core)
     return mesh_ring_boot(core->ring, core->self) == core->boot;
 }
 
+bool router_core_is_standby(const router_core *core)
+{
+    return core->standby_until != 0 && !core->leaving && !router_core_in_ring(core);
+}
+
 bool router_core_is_drained(const router_core *core, mesh_time now)
 {
     (void)now;
@@ -578,5 +588,6 @@ bool router_core_is_drained(const router_core *core, mesh_time now)
 
 mesh_stats *router_core_stats(router_core *core)
 {
+    mesh_stats_set(core->stats, ROUTER_STAT_STANDBY, router_core_is_standby(core));
     return core->stats;
 }

@@ -27,6 +27,7 @@
 
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/ring.h"
 #include "mesh/stats.h"
@@ -36,6 +37,7 @@ typedef struct router_core_conf {
     const mesh_conf *conf; /* borrowed for the lifetime of the core */
     mesh_peer self;
     uint64_t boot;
+    const mesh_distances *distances; /* borrowed; may be NULL */
 } router_core_conf;
 
 router_core *router_core_new(const router_core_conf *conf, mesh_time now);
@@ -61,6 +63,8 @@ void router_core_leave(router_core *core, mesh_time now, mesh_out *out);
 /* Returns true if the current ring lists this router with its current boot ID. An entry from before the router
  * restarted does not count. */
 bool router_core_in_ring(const router_core *core);
+/* Returns true if the router has a lease, and is out of the ring only because of its region (store/leader/reach.h). */
+bool router_core_is_standby(const router_core *core);
 /* Checks whether draining is complete: out of the ring, with no pending requests. */
 bool router_core_is_drained(const router_core *core, mesh_time now);
 mesh_stats *router_core_stats(router_core *core);

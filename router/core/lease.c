@@ -104,6 +104,10 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         core->leased_at = turn->now.mono;
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
+    if (from_maker &&
+        msg->ring->standby) { /* this lasts, because a new leader needs a moment to come to the same result */
+        core->standby_until = turn->now.mono + mesh_conf_int(core->conf, "store.lease_ms");
+    }
     if (from_maker && !router_tenants_on_ring(turn, core, from, msg->ring)) {
         return;
     }

@@ -44,6 +44,9 @@ void router_links_check(const mesh_turn *turn, router_core *core)
 {
     bool no_lease = turn->now.mono - core->leased_at > mesh_conf_int(core->conf, "store.lease_ms");
     bool no_shard = no_lease && !router_leaders_any_majority(core->leaders);
+    if (turn->now.mono >= core->standby_until) {
+        core->standby_until = 0;
+    }
     if (no_lease == core->no_lease && no_shard == core->no_shard) {
         return;
     }

@@ -2,6 +2,7 @@
  * request. */
 #include "router/core/response.h"
 
+#include "mesh/num.h"
 #include "router/core/lease.h"
 #include "router/handler/attach.h"
 #include "router/handler/chat_quota.h"
@@ -215,6 +216,8 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
             /* The store handled the request, so record it as the leader. A DISK_FULL error is excluded, because it does
              * not prove that the store is the leader. */
             router_upstream_replied(core, from, turn->now);
+            core->shard_distance_ms[req->shard] =
+                mesh_distances_to(core->distances, from) + (uint32_t)mesh_min(msg->distance_ms, MESH_DISTANCE_MAX_MS);
         }
         bool cold = msg->body_case == MESH__MSG__BODY_FAULT && msg->fault->code == FAULT_COLD;
         cold ? wait_for_cold(turn, core, req, msg) : finish(turn, core, req, msg);

@@ -8,6 +8,7 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/fault.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
 #include "mesh/msg/ring.h"
@@ -37,6 +38,7 @@ typedef enum router_stat {
     ROUTER_STAT_REPLACED,
     ROUTER_STAT_NOT_OWNER,
     ROUTER_STAT_SESSIONS,
+    ROUTER_STAT_STANDBY,
     ROUTER_STAT_INFLIGHT,
     ROUTER_STAT_EPOCH,
     ROUTER_STAT_CLUSTER_LEVEL,
@@ -92,7 +94,10 @@ struct router_core {
     router_shard_budget *held_bytes;            /* bytes of deliveries that wait for an Append response */
     struct router_confirmations *confirmations; /* indexed by peer; see router/inbox/confirm.h */
     bool no_lease, no_shard;                    /* the RouterState that the edges last received */
-    mesh_ms leased_at;                          /* when the lease was last renewed, or the router started */
+    mesh_ms standby_until;                      /* see router_core_is_standby; 0 once that time has passed */
+    const mesh_distances *distances;
+    uint32_t *shard_distance_ms; /* by shard: to its leader, and from there to its majority */
+    mesh_ms leased_at;           /* when the lease was last renewed, or the router started */
     mesh_ms next_lease;
     mesh_peer lease_to;     /* recipient of the last lease request */
     mesh_ms lease_since;    /* when the oldest pending lease request was sent, or MESH_NEVER */

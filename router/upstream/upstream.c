@@ -123,6 +123,7 @@ void router_upstream_respond(const mesh_turn *turn, router_core *core, const rou
     Mesh__Msg back = *response;
     back.corr = req->from_corr;
     back.trace = req->trace;
+    back.distance_ms = req->shard < mesh_conf_shards(core->conf) ? core->shard_distance_ms[req->shard] : 0;
     back.epoch = mesh_ring_epoch(core->ring);
     mesh_out_put(turn->out, req->from, &back);
 }

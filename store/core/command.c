@@ -13,6 +13,7 @@
 #include "store/core/core_state.h"
 #include "store/core/jobs.h"
 #include "store/core/row_check.h"
+#include "store/replica/fitness.h"
 
 static void refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mesh_fault code, const char *detail)
 {
@@ -264,6 +265,20 @@ static void print_times(const store_core *core, mesh_buf *out)
     print_ahead(core, "messages", core->fsm->trusted_time.jumped ? own_ms : mesh_max(own_ms, id_ms), out);
 }
 
+static void print_fitness(const store_core *core, mesh_buf *out)
+{
+    if (core->cons == NULL) {
+        return;
+    }
+    const store_fitness own = store_fitness_of(core->group, core->cons, core->self);
+    mesh_buf_puts(out, "# HELP parley_store_unfit 1 for the main reason why the replica should not lead.\n"
+                       "# TYPE parley_store_unfit gauge\n");
+    for (store_fitness fitness = STORE_FIT + 1; fitness < STORE_FITNESSES; fitness++) {
+        mesh_buf_printf(out, "parley_store_unfit{node=\"%s\",reason=\"%s\"} %d\n", core->name,
+                        store_fitness_name(fitness), fitness == own);
+    }
+}
+
 void store_core_print_group(const store_core *core, mesh_buf *out)
 {
     print_backup(core, out);
@@ -272,6 +287,7 @@ void store_core_print_group(const store_core *core, mesh_buf *out)
     store_jobs_print(core, out);
     store_row_check_print_metrics(core, out);
     print_members(core, out);
+    print_fitness(core, out);
     print_slots(core, out);
     print_map(core, out);
     mesh_buf_puts(out, "# HELP parley_store_router_live 1 if the router is in this store's ring.\n"

@@ -32,6 +32,7 @@
 #include "store/core/core_state.h"
 #include "store/core/row_check.h"
 #include "store/integrity/row_format.h"
+#include "store/replica/fitness.h"
 
 /* Try to compact the log each time this many additional entries have become removable. */
 #define TRIM_EVERY 64
@@ -261,8 +262,10 @@ static mesh_ms turn_consensus(store_core *core)
     if (store_core_error(core) != MESH_OK || core->generation.outdated) {
         return MESH_NEVER;
     }
+    store_handover_report(core);
     if (core->leads && core->ready) {
         store_group_lead(core->group, core->cons, core->now, core->out);
+        core->majority_distance_ms = store_group_majority_distance_ms(core->group, core->cons, core->distances);
     }
     if (core->leads) {
         store_handover_turn(core);
@@ -333,6 +336,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->conf = conf->conf;
     core->self = conf->self;
     core->peers = conf->peers;
+    core->distances = conf->distances;
     core->min_level = STORE_GROUP_LEVEL_MIN;
     core->name = mesh_conf_node(conf->conf, conf->self)->name;
     core->path = conf->path != NULL ? mesh_strdup(conf->path) : NULL;
@@ -543,16 +547,15 @@ const char *store_core_blocks_rollout(const store_core *core)
         store_consensus_role(core->cons) == STORE_NEEDS_SNAPSHOT) {
         return "not yet a voter that has caught up";
     }
-    mesh_peer peers[MESH_REPLICAS_MAX];
-    size_t others = 0;
-    for (size_t i = store_group_peers(core->group, peers); i-- > 0;) {
-        others += store_group_successor(core->group, core->cons, peers[i]) != 0;
-    }
+    const size_t others = store_fitness_count(core->group, core->cons, STORE_UNFIT_LAGGING);
     /* The replica on a lost disk remains a voter until the leader has replaced it. */
     size_t voters = mesh_max(store_consensus_voters(core->cons), store_group_stores(core->group));
     bool spare = voters == 1 || (2 * others > voters && !store_consensus_changing(core->cons));
     if (!spare) {
         return "needed for the majority"; /* the Helm chart's preStop hook looks for this text */
+    }
+    if (voters > 1 && store_fitness_count(core->group, core->cons, STORE_UNFIT_SLOW_READS) == 0) {
+        return "needed for the majority, because the other replicas lag";
     }
     return store_group_is_cut_off(core->group) ? "not yet reached by a router" : NULL;
 }
@@ -619,6 +622,7 @@ static void count(store_core *core)
         mesh_stats_set(core->stats, STORE_M_LOG_BYTES, store_consensus_log_written(core->cons));
         mesh_stats_set(core->stats, STORE_M_COMMIT, store_consensus_commit(core->cons));
         mesh_stats_set(core->stats, STORE_M_DONE, store_consensus_done(core->cons));
+        mesh_stats_set(core->stats, STORE_M_APPLY_LAG_MS, (uint64_t)core->handover.apply_lag_ms);
         mesh_stats_set(core->stats, STORE_M_FORMER, store_group_is_former(core->cons) ? 1 : 0);
     }
     store_generation_count(core);

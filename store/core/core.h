@@ -28,6 +28,7 @@
 
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/generation.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
@@ -55,6 +56,7 @@ typedef struct store_core_conf {
     /* The feature level (mesh/version.h) that each peer's release supports, or NULL if peers report none. Borrowed, so
      * that the levels survive when the core is destroyed and created again. */
     const mesh_peer_levels *peers;
+    const mesh_distances *distances; /* borrowed; may be NULL */
     /* The best known history of each shard, which the core adds to (store/core/generation.h). Borrowed, so that it
      * survives the database. NULL for a core outside a cluster; otherwise `peers` must be set too. */
     mesh_generations *generations;

@@ -26,6 +26,7 @@ void store_core_response(store_core *core, mesh_peer to, const Mesh__Msg *msg, u
     answer->corr = corr;
     answer->epoch = mesh_ring_epoch(core->fsm->ring);
     answer->trace = msg->trace;
+    answer->distance_ms = core->majority_distance_ms;
     if (msg->trace != 0) {
         mesh_log(MESH_DEBUG, "answered", "trace=%016" PRIx64 " type=%s fault=%s", msg->trace,
                  mesh_msg_kind_name(answer),
@@ -72,6 +73,7 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr)
     MESH_MSG(msg, RING, ring, store_core_tenants_ring(core));
     msg.corr = corr;
     msg.epoch = mesh_ring_epoch(core->fsm->ring);
+    msg.ring->standby = core->leases != NULL && store_leases_is_standby(core->leases, to);
     mesh_out_put(core->out, to, &msg);
 }
 

@@ -130,7 +130,9 @@ struct store_core {
     store_due_schedule due;
     store_tenant_indexer tenant_indexer;
     const mesh_peer_levels *peers;
-    store_leases *leases; /* router leases; NULL except on shard 0 */
+    const mesh_distances *distances;
+    uint32_t majority_distance_ms; /* of a leader */
+    store_leases *leases;          /* router leases; NULL except on shard 0 */
     store_held *held;
     store_leader_reads reads;
     /* The shard's level when this leader wrote the list of webhooks to the Raft log; 0 if it has not. */

@@ -51,6 +51,11 @@ void store_disk_health_turn(store_disk_health *health, store_kv *kv, mesh_ms now
     health->is_stalled = io != NULL;
 }
 
+bool store_disk_health_reads_queue(const store_disk_health *health)
+{
+    return health->progress.step[STORE_KV_IO_READ] != 0 && health->progress.queued_read_us >= STORE_DISK_SLOW_READ_US;
+}
+
 bool store_disk_health_gives_up(const store_disk_health *health, const store_kv *kv)
 {
     const mesh_ms flush_limit = store_kv_full(kv) ? STORE_DISK_GIVE_UP_MS : STORE_DISK_GIVE_UP_FLUSH_MS;

@@ -27,6 +27,8 @@ typedef struct store_disk_health { /* all zeros before the first use */
 
 /* Call in every turn, and at least once per second. */
 void store_disk_health_turn(store_disk_health *health, store_kv *kv, mesh_ms now);
+/* Returns true if reads are running, and the latest took STORE_DISK_SLOW_READ_US including its wait for a thread. */
+bool store_disk_health_reads_queue(const store_disk_health *health);
 /* Returns true if a leader should hand over because a flush or read hangs. For its log, the other replicas provide a
  * direct comparison (store/core/handover.h). */
 bool store_disk_health_gives_up(const store_disk_health *health, const store_kv *kv);

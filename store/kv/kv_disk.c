@@ -46,6 +46,7 @@ void store_kv_disk_count_job(store_kv *kv, const store_kv_job *job)
     if (job->disk_reads > 0) {
         disk->read_us = mesh_average(disk->read_us, job->us / job->disk_reads, READS_AVERAGED);
         disk->recent_read_us = mesh_min(disk->read_us, job->us / job->disk_reads);
+        disk->queued_read_us = store_kv_job_queued_read_us(job);
         disk->recent_until = disk->sampled_at + RECENT_MS;
     }
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 
 store_kv_job *store_kv_job_new(void)
 {
@@ -36,6 +37,11 @@ bool store_kv_job_next(const store_kv_job *job, size_t *at, store_kv_probe *prob
     probe->key.data = job->probes.data + *at + sizeof *probe;
     *at += sizeof *probe + probe->key.size;
     return true;
+}
+
+uint64_t store_kv_job_queued_read_us(const store_kv_job *job)
+{
+    return (uint64_t)job->waited_ms * 1000 + job->us / job->disk_reads;
 }
 
 store_kv_job *store_kv_job_take(store_kv_jobs *jobs)
@@ -69,10 +75,11 @@ void store_kv_job_queue_fini(store_kv_job_queue *queue)
     }
 }
 
-void store_kv_job_queue_put(store_kv_job_queue *queue, store_kv_job **job_p)
+void store_kv_job_queue_put(store_kv_job_queue *queue, store_kv_job **job_p, mesh_ms now)
 {
     store_kv_job *job = *job_p;
     assert(job->priority < STORE_KV_JOB_PRIORITIES);
+    job->queued_at = now;
     STAILQ_INSERT_TAIL(&queue->by_priority[job->priority], job, link);
     *job_p = NULL;
 }
@@ -90,6 +97,11 @@ store_kv_job *store_kv_job_queue_take(store_kv_job_queue *queue, mesh_ms now)
             next = &queue->by_priority[i];
         }
     }
-    queue->taken += next != NULL;
-    return next != NULL ? store_kv_job_take(next) : NULL;
+    if (next == NULL) {
+        return NULL;
+    }
+    queue->taken++;
+    store_kv_job *job = store_kv_job_take(next);
+    job->waited_ms = mesh_later(now - job->queued_at, 0);
+    return job;
 }

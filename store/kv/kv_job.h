@@ -31,8 +31,10 @@ typedef struct store_kv_job { /* probes that one thread runs in order */
     unsigned priority; /* 0 runs first */
     mesh_ms until;     /* the job is skipped if it has not started before this time */
     mesh_buf probes;
+    mesh_ms queued_at;
     /* The result. */
     bool ran;
+    mesh_ms waited_ms; /* for a thread */
     uint64_t us, disk_reads, tables_opened;
 } store_kv_job;
 
@@ -48,13 +50,15 @@ void store_kv_job_destroy(store_kv_job **job_p);
 void store_kv_job_add(store_kv_job *job, store_kv_probe probe); /* copies the key */
 /* Iterates over the probes. *at starts as 0. The key borrows from the job. Returns false after the last probe. */
 bool store_kv_job_next(const store_kv_job *job, size_t *at, store_kv_probe *probe);
+/* For a job that has read the disk: its wait for a thread, plus the time of one read. */
+uint64_t store_kv_job_queued_read_us(const store_kv_job *job);
 
 store_kv_job *store_kv_job_take(store_kv_jobs *jobs); /* removes the first job; NULL if there is none */
 void store_kv_job_destroy_all(store_kv_jobs *jobs);
 
 void store_kv_job_queue_init(store_kv_job_queue *queue);
 void store_kv_job_queue_fini(store_kv_job_queue *queue); /* destroys the jobs */
-void store_kv_job_queue_put(store_kv_job_queue *queue, store_kv_job **job_p);
+void store_kv_job_queue_put(store_kv_job_queue *queue, store_kv_job **job_p, mesh_ms now);
 /* Removes the next job, or returns NULL. An expired job comes first, so that a low priority cannot keep it waiting. */
 store_kv_job *store_kv_job_queue_take(store_kv_job_queue *queue, mesh_ms now);
 

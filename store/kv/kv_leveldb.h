@@ -93,7 +93,7 @@ typedef struct kv_disk_use {
 typedef struct kv_disk { /* see kv_disk.h */
     kv_disk_meter meter; /* of the event loop thread */
     uint64_t loop_reads, warming_reads, read_us;
-    uint64_t recent_read_us; /* store_kv_progress.read_us, until recent_until */
+    uint64_t recent_read_us, queued_read_us; /* for store_kv_progress, until recent_until */
     mesh_ms recent_until;
     uint64_t tables_at_open, tables_opened;
     uint64_t reads_before_window;

@@ -16,7 +16,8 @@ typedef enum store_kv_io {
 typedef struct store_kv_progress {
     /* For each kind of I/O: 0 if none is running, and otherwise a number that changes whenever the oldest advances. */
     uint64_t step[STORE_KV_IOS];
-    uint64_t read_us; /* the time of a disk read: the average, or the latest if lower; 0 without recent reads */
+    uint64_t read_us;        /* the time of a disk read: the average, or the latest if lower; 0 without recent reads */
+    uint64_t queued_read_us; /* see store_kv_job_queued_read_us; of the latest job that read the disk, if recent */
 } store_kv_progress;
 
 store_kv_progress store_kv_progress_of(store_kv *kv); /* never waits for the disk */

@@ -247,8 +247,11 @@ uint64_t store_kv_logged(store_kv *kv)
 
 store_kv_progress store_kv_progress_of(store_kv *kv)
 {
-    store_kv_progress progress = { .read_us =
-                                       kv->disk.sampled_at < kv->disk.recent_until ? kv->disk.recent_read_us : 0 };
+    store_kv_progress progress = { 0 };
+    if (kv->disk.sampled_at < kv->disk.recent_until) {
+        progress.read_us = kv->disk.recent_read_us;
+        progress.queued_read_us = kv->disk.queued_read_us;
+    }
     collect(kv);
     if (kv->entries != NULL) {
         progress.step[STORE_KV_IO_LOG] = kv->entries->ticket;

@@ -200,10 +200,11 @@ bool store_kv_warm_is_buffered(const store_kv *kv, mesh_slice key)
 void store_kv_warm_submit(store_kv *kv, store_kv_jobs *jobs)
 {
     kv_warm *w = kv->warm;
+    const mesh_ms now = (mesh_ms)(mesh_clock_us() / 1000);
     size_t n = 0;
     pthread_mutex_lock(&w->lock);
     for (store_kv_job *job; (job = store_kv_job_take(jobs)) != NULL; n++) {
-        store_kv_job_queue_put(&w->waiting, &job);
+        store_kv_job_queue_put(&w->waiting, &job, now);
     }
     pthread_mutex_unlock(&w->lock);
     w->unfinished += n;

@@ -238,6 +238,11 @@ bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now
     return true;
 }
 
+bool store_leases_is_standby(const store_leases *leases, mesh_peer router)
+{
+    return store_reach_is_standby(leases->reach, router);
+}
+
 mesh_ms store_leases_deadline(const store_leases *leases)
 {
     mesh_ms next = MESH_NEVER;

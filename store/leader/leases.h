@@ -3,7 +3,7 @@
  * Every router periodically renews its lease. The leader changes the ring, through the Raft log, when a lease expires,
  * when a router leaves, and when a router restarts, which changes its boot ID. If this store itself stalls (a suspended
  * process, a slow disk), no router can renew, so all leases are extended by the length of the stall.
- * A router with a lease can still be left out of the ring, because it lacks links (store/leader/reach.h).
+ * A router with a lease can still be left out of the ring, for its links or its region (store/leader/reach.h).
  *
  * The ring also holds the cluster level (mesh_ring_level), which determines the features in use. Each shard takes that
  * level when it applies the ring. With each renewal, a router reports the lowest level that it, the stores and the
@@ -54,6 +54,7 @@ bool store_leases_differ(store_leases *leases, uint32_t min_level, mesh_time now
  * Errors: MESH_UNSUPPORTED if a node ran an older release when it was last connected; MESH_AGAIN if a node has not
  * reported its level. */
 MESH_MUST mesh_err store_leases_finalize(store_leases *leases, mesh_time now);
-mesh_ms store_leases_deadline(const store_leases *leases); /* when to call store_leases_differ again */
+bool store_leases_is_standby(const store_leases *leases, mesh_peer router); /* see store_reach_is_standby */
+mesh_ms store_leases_deadline(const store_leases *leases);                  /* when to call store_leases_differ again */
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
+#include "mesh/conf/regions.h"
 #include "mesh/log.h"
 
 #define CUT_TICKS (STORE_REACH_CUT_MS / STORE_REACH_TICK_MS)
@@ -20,7 +21,7 @@ typedef struct router {
     mesh_peer peer;
     uint64_t boot; /* 0 until the first lease request */
     bool reported; /* `links` is valid; otherwise its sets are empty */
-    bool member;   /* was in the ring at the last evaluation */
+    bool member;   /* was in the ring or stood by at the last evaluation */
     links links;
     uint8_t cut_ticks[MESH_NODES_MAX]; /* by peer: the age of the cut; 0 if there is none */
     mesh_ms hold_ms, held_until;
@@ -34,8 +35,9 @@ struct store_reach {
     const mesh_ring *ring;
     size_t n_nodes, n_routers;
     uint32_t checksum;
-    router *of[MESH_NODES_MAX]; /* by peer; NULL for other roles */
-    mesh_peer_set live, selected;
+    router *of[MESH_NODES_MAX];   /* by peer; NULL for other roles */
+    size_t ranks[MESH_NODES_MAX]; /* by peer: mesh_regions_rank of a router */
+    mesh_peer_set live, selected, standby;
     bool changed; /* a report has changed since `selected` was computed */
     mesh_ms tick_at;
 };
@@ -77,6 +79,7 @@ static void add_new_nodes(store_reach *reach)
         if (mesh_conf_node(reach->conf, peer)->role == MESH_ROUTER) {
             reach->of[peer] = mesh_alloc(sizeof(router));
             reach->of[peer]->peer = peer;
+            reach->ranks[peer] = mesh_regions_rank(reach->conf, mesh_conf_node(reach->conf, peer));
             reach->n_routers++;
         }
     }
@@ -130,6 +133,7 @@ void store_reach_report(store_reach *reach, mesh_peer from, const Mesh__Lease *l
     router *r = reach->of[from];
     if (r->boot != lease->boot) {
         *r = (router){ .peer = from, .boot = lease->boot };
+        mesh_peer_set_remove(&reach->standby, from);
         reach->changed = true;
     }
     const mesh_peer_set before = r->links.linked;
@@ -278,6 +282,37 @@ static void delay_joins(router_list *kept, mesh_time now)
     keep_cheapest(kept);
 }
 
+/* Returns true if more than half of the routers with this rank are in the list. */
+static bool is_region_enough(const store_reach *reach, const router_list *kept, size_t rank)
+{
+    size_t all = 0, usable = 0;
+    for (size_t i = 0; i < reach->n_nodes; i++) {
+        all += reach->of[i] != NULL && reach->ranks[i] == rank;
+    }
+    for (size_t i = 0; i < kept->n; i++) {
+        usable += reach->ranks[kept->at[i]->peer] == rank;
+    }
+    return 2 * usable > all;
+}
+
+static void stay_home(store_reach *reach, router_list *kept)
+{
+    const size_t homes = mesh_regions_homes(reach->conf);
+    size_t last = 0;
+    while (last < homes && !is_region_enough(reach, kept, last)) {
+        last++;
+    }
+    reach->standby = (mesh_peer_set){ 0 };
+    for (size_t i = 0; i < kept->n; i++) {
+        router *r = kept->at[i];
+        r->cost = reach->ranks[r->peer] > last;
+        if (r->cost > 0) {
+            mesh_peer_set_add(&reach->standby, r->peer);
+        }
+    }
+    keep_cheapest(kept);
+}
+
 static mesh_peer_set set_of(const router_list *routers)
 {
     mesh_peer_set set = { 0 };
@@ -334,7 +369,7 @@ static mesh_peer_set evaluate(store_reach *reach, bool tick, mesh_time now)
         bool live = mesh_peer_set_has(&reach->live, i);
         track_lease(reach, r, live, now);
         if (live) {
-            r->member = mesh_ring_has(reach->ring, (mesh_peer)i);
+            r->member = mesh_ring_has(reach->ring, (mesh_peer)i) || mesh_peer_set_has(&reach->standby, i);
             kept.at[kept.n++] = r;
         }
     }
@@ -352,6 +387,7 @@ static mesh_peer_set evaluate(store_reach *reach, bool tick, mesh_time now)
     for (size_t i = 0; i < kept.n; i++) { /* a router that is needed despite its hold must not be removed again */
         kept.at[i]->held_until = mesh_earlier(kept.at[i]->held_until, now.mono);
     }
+    stay_home(reach, &kept);
     return set_of(&kept);
 }
 
@@ -368,4 +404,9 @@ mesh_peer_set store_reach_select(store_reach *reach, const mesh_peer_set *live, 
         reach->selected = evaluate(reach, tick, now);
     }
     return reach->selected;
+}
+
+bool store_reach_is_standby(const store_reach *reach, mesh_peer peer)
+{
+    return mesh_peer_set_has(&reach->standby, peer);
 }

@@ -3,7 +3,11 @@
  *
  * A link counts as cut if one router lacks it while another router reaches the same node. A node that is down
  * therefore causes no cut. Neither does a node that the router's config lacks: while a shard is being added, the first
- * router to restart would otherwise be the only one in the ring. A router without a usable report has no cut. */
+ * router to restart would otherwise be the only one in the ring. A router without a usable report has no cut.
+ *
+ * With home regions (mesh/conf/regions.h), those rules first apply to all routers. The ring then gets the usable
+ * routers of the first home. If they are at most half of that region's routers, it also gets the next region's, and so
+ * on. The other usable routers stand by. */
 #ifndef STORE_REACH_H
 #define STORE_REACH_H
 
@@ -34,5 +38,7 @@ void store_reach_forget_lapse(store_reach *reach, mesh_peer from);
 /* Returns the routers that belong in the ring: a subset of `live` that is empty only if `live` is. Call at least every
  * STORE_REACH_TICK_MS. */
 mesh_peer_set store_reach_select(store_reach *reach, const mesh_peer_set *live, mesh_time now);
+/* Returns true if the last selection has left out a usable router only because of its region. */
+bool store_reach_is_standby(const store_reach *reach, mesh_peer peer);
 
 #endif

@@ -7,7 +7,9 @@
 
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/replica/fitness.h"
 #include "store/replica/group_priv.h"
 
 store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
@@ -16,7 +18,7 @@ store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
     group->conf = conf;
     group->self = self;
     group->lost = lost;
-    group->no_router = true;
+    group->own.no_router = true;
     store_group_nodes_added(group);
     return group;
 }
@@ -54,41 +56,54 @@ char *store_group_node(const char *address, char out[MESH_NODE_NAME_MAX + 1])
 
 void store_group_set_space(store_group *group, bool enough)
 {
-    if (group->low_space == enough) {
-        group->low_space = !enough;
+    if (group->own.low_space == enough) {
+        group->own.low_space = !enough;
         group->sent = false;
     }
 }
 
 void store_group_set_stalled(store_group *group, bool stalled)
 {
-    if (group->disk_stalled != stalled) {
-        group->disk_stalled = stalled;
+    if (group->own.disk_stalled != stalled) {
+        group->own.disk_stalled = stalled;
         group->sent = false;
     }
+}
+
+void store_group_set_slow_reads(store_group *group, bool slow_reads)
+{
+    if (group->own.slow_reads != slow_reads) {
+        group->own.slow_reads = slow_reads;
+        group->sent = false;
+    }
+}
+
+void store_group_set_apply_lag(store_group *group, mesh_ms lag_ms)
+{
+    group->own.apply_lag_ms = lag_ms >= STORE_GROUP_SEND_MS ? lag_ms : 0;
 }
 
 void store_group_set_routed(store_group *group, bool has_router)
 {
-    if (group->no_router == has_router) {
-        group->no_router = !has_router;
+    if (group->own.no_router == has_router) {
+        group->own.no_router = !has_router;
         group->sent = false;
     }
 }
 
-static bool any_store_has_router(const store_group *group)
+bool group_has_router(const store_group *group)
 {
     for (size_t i = 0; i < group->n; i++) {
         if (group->replicas[i].known && group->replicas[i].has_router) {
             return true;
         }
     }
-    return !group->no_router;
+    return !group->own.no_router;
 }
 
 bool store_group_is_cut_off(const store_group *group)
 {
-    return group->no_router && any_store_has_router(group);
+    return group->own.no_router && group_has_router(group);
 }
 
 /* Forgets the peer's status, except for its report of a confirmed duplicate. Otherwise, a broken link between the two
@@ -138,9 +153,11 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     for (size_t i = 0; i < MESH_REPLICAS_MAX; i++) {
         r->boots[i] = msg->n_boots == group->n && i < group->n ? msg->boots[i] : 0;
     }
-    r->low_space = msg->low_space;
-    r->disk_stalled = msg->disk_stalled;
-    r->no_router = msg->no_router;
+    r->condition = (condition){ .low_space = msg->low_space,
+                                .disk_stalled = msg->disk_stalled,
+                                .no_router = msg->no_router,
+                                .slow_reads = msg->slow_reads,
+                                .apply_lag_ms = msg->apply_lag_ms };
     r->has_router = !msg->no_router && msg->level >= STORE_GROUP_LEVEL_V1_3;
     r->bootstrap = msg->bootstrap;
     r->wants_status = r->wants_status || msg->asks;
@@ -391,31 +408,20 @@ void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, 
     }
 }
 
-uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer)
+uint64_t store_group_raft_id(const store_group *group, mesh_peer peer)
 {
-    store_replica_role list[STORE_MEMBERS_MAX];
     for (size_t i = 0; i < group->n; i++) {
-        const replica *r = &group->replicas[i];
-        bool is_cut_off = r->no_router && any_store_has_router(group);
-        if (group->peers[i] == peer && r->up && r->known && !r->low_space && !r->disk_stalled && !is_cut_off) {
-            const store_replica_role *member = member_of(list, members(cons, list), r->raft_id);
-            return member != NULL && member->role == STORE_VOTER ? r->raft_id : 0;
+        if (group->peers[i] == peer) {
+            return group->replicas[i].raft_id;
         }
     }
     return 0;
 }
 
-uint64_t store_group_best_successor(const store_group *group, const store_consensus *cons)
+static bool is_working_voter(const replica *r, const store_replica_role *list, size_t n)
 {
-    uint64_t found = 0, furthest = 0;
-    for (size_t i = 0; i < group->n; i++) {
-        uint64_t id = store_group_successor(group, cons, group->peers[i]);
-        if (id != 0 && (found == 0 || store_consensus_match(cons, id) > furthest)) {
-            found = id;
-            furthest = store_consensus_match(cons, id);
-        }
-    }
-    return found;
+    const store_replica_role *member = r->up && r->known ? member_of(list, n, r->raft_id) : NULL;
+    return member != NULL && member->role == STORE_VOTER && !r->condition.disk_stalled;
 }
 
 bool store_group_majority_applied(const store_group *group, const store_consensus *cons, uint64_t index)
@@ -424,8 +430,7 @@ bool store_group_majority_applied(const store_group *group, const store_consensu
     const size_t n = members(cons, list);
     unsigned votes = 0;
     for (const replica *r = group->replicas; r < group->replicas + group->n; r++) {
-        const store_replica_role *member = r->up && r->known ? member_of(list, n, r->raft_id) : NULL;
-        votes += member != NULL && member->role == STORE_VOTER && !r->disk_stalled && r->applied >= index;
+        votes += is_working_voter(r, list, n) && r->applied >= index;
     }
     return 2 * votes > store_consensus_voters(cons);
 }
@@ -433,6 +438,26 @@ bool store_group_majority_applied(const store_group *group, const store_consensu
 bool store_group_others_can_elect(const store_group *group, const store_consensus *cons)
 {
     return store_group_majority_applied(group, cons, 0);
+}
+
+uint32_t store_group_majority_distance_ms(const store_group *group, const store_consensus *cons,
+                                          const mesh_distances *distances)
+{
+    store_replica_role list[STORE_MEMBERS_MAX];
+    const size_t n = members(cons, list);
+    uint32_t sorted[MESH_REPLICAS_MAX + 1] = { 0 }; /* the first is this replica's */
+    size_t voters = 1;
+    for (size_t i = 0; i < group->n; i++) {
+        if (is_working_voter(&group->replicas[i], list, n)) {
+            const uint32_t ms = mesh_distances_to(distances, group->peers[i]);
+            size_t at = voters++;
+            for (; at > 1 && sorted[at - 1] > ms; at--) {
+                sorted[at] = sorted[at - 1];
+            }
+            sorted[at] = ms;
+        }
+    }
+    return sorted[mesh_min(store_consensus_voters(cons) / 2, voters - 1)];
 }
 
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX])
@@ -497,5 +522,6 @@ mesh_err store_group_transfer(const store_group *group, store_consensus *cons, c
     if (node[0] != '\0' && to == NULL) {
         return MESH_NOT_FOUND;
     }
-    return store_consensus_transfer(cons, to != NULL ? to->raft_id : store_group_best_successor(group, cons), now);
+    const uint64_t id = to != NULL ? to->raft_id : store_fitness_successor(group, cons, STORE_UNFIT_LAGGING);
+    return store_consensus_transfer(cons, id, now);
 }

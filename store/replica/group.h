@@ -76,6 +76,7 @@
 
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
+#include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "store/consensus/consensus.h"
 
@@ -106,6 +107,10 @@ char *store_group_node(const char *address, char out[MESH_NODE_NAME_MAX + 1]);
 void store_group_set_space(store_group *group, bool enough);
 /* Sets whether the local disk has stalled, and reports it likewise. */
 void store_group_set_stalled(store_group *group, bool stalled);
+/* Sets whether this store has recently given up the leadership over slow reads, and reports it likewise. */
+void store_group_set_slow_reads(store_group *group, bool slow_reads);
+/* Sets the result of store_apply_lag_turn. A noticeable lag is reported every STORE_GROUP_SEND_MS. */
+void store_group_set_apply_lag(store_group *group, mesh_ms lag_ms);
 /* Sets the last applied log entry. It is reported with the next status, but causes none. */
 void store_group_set_applied(store_group *group, uint64_t index);
 /* Sets whether any router has a link to this store, and reports it likewise. */
@@ -158,16 +163,15 @@ bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_
 /* Returns true if the shard has lost all of its data: every replica has reported its status, none has data, and at
  * least one had its data quarantined. */
 bool store_group_all_lost(const store_group *group, const store_consensus *cons);
-/* Returns the Raft ID of the store_group_successor with the longest log, or 0 if there is none. */
-uint64_t store_group_best_successor(const store_group *group, const store_consensus *cons);
-/* Returns the Raft ID of the given store if it could take over as leader: it is up, is a voter, has a working disk
- * with enough space, and is not cut off from the routers. Otherwise returns 0. */
-uint64_t store_group_successor(const store_group *group, const store_consensus *cons, mesh_peer peer);
+uint64_t store_group_raft_id(const store_group *group, mesh_peer peer); /* from another store's status, or 0 */
 /* Returns true if a majority of the voters is up with a working disk, not counting this replica. */
 bool store_group_others_can_elect(const store_group *group, const store_consensus *cons);
 /* Returns true if a majority of the voters has reported that it has applied this entry, not counting this replica. */
 bool store_group_majority_applied(const store_group *group, const store_consensus *cons, uint64_t index);
 void store_group_ask_status(store_group *group, const store_consensus *cons, mesh_out *out); /* of every peer */
+/* Returns the distance to the farthest of the nearest voters that form a majority with this replica. */
+uint32_t store_group_majority_distance_ms(const store_group *group, const store_consensus *cons,
+                                          const mesh_distances *distances);
 /* Lists the other stores that are up and have reported their status. Returns their number. */
 size_t store_group_peers(const store_group *group, mesh_peer peers[MESH_REPLICAS_MAX]);
 
@@ -182,7 +186,7 @@ MESH_MUST mesh_err store_group_remove(store_consensus *cons, const char *node, m
 /* Allows a node that an operator has removed to rejoin. Does nothing for any other node. Returns MESH_OK if the change
  * was submitted or is not needed. Errors: as store_consensus_change. */
 MESH_MUST mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now);
-/* Transfers leadership to `node` or, if `node` is "", to the best successor, or else to any voter. Errors:
+/* Transfers leadership to `node` or, if `node` is "", to the fittest successor, or else to any voter. Errors:
  * MESH_NOT_FOUND if `node` is not a voter; others as store_consensus_transfer. */
 MESH_MUST mesh_err store_group_transfer(const store_group *group, store_consensus *cons, const char *node,
                                         mesh_time now);

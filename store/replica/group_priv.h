@@ -1,19 +1,29 @@
-/* Private declarations of store/replica/group*.c.
+/* Private declarations of these files in store/replica/:
  *
  *   group.c        bootstrapping, joining and replacing replicas; operator commands
- *   group_stale.c  status exchange, stale replica detection and vote filtering */
+ *   group_stale.c  status exchange, stale replica detection and vote filtering
+ *   fitness.c      compares the replicas' conditions */
 #ifndef STORE_GROUP_PRIV_H
 #define STORE_GROUP_PRIV_H
 
 #include "store/replica/group.h"
+
+typedef struct condition { /* what a replica reports about its fitness (store/replica/fitness.h) */
+    bool low_space;        /* its disk is nearly full */
+    bool disk_stalled;     /* see store/core/disk_health.h */
+    bool no_router;        /* it has no link to any router */
+    bool slow_reads;
+    mesh_ms apply_lag_ms; /* 0 if it is below STORE_GROUP_SEND_MS */
+} condition;
 
 typedef struct replica { /* the last known status of another store of the shard */
     bool up;             /* the link is up */
     uint64_t boot;       /* of the process at its other end */
     mesh_ms agreed_at;   /* when the other stores last agreed on that; MESH_NEVER for a confirmed duplicate */
     bool known;          /* a status has arrived on this link; the following fields come from it */
-    bool lost, low_space, disk_stalled, bootstrap;
-    bool no_router, has_router; /* both are false for a release that does not report its routers */
+    bool lost, bootstrap;
+    condition condition;
+    bool has_router; /* like condition.no_router, this is false for a release that does not report its routers */
     Mesh__ReplicaState state;
     uint64_t raft_id, term, applied;
     uint64_t boots[MESH_REPLICAS_MAX]; /* see Replica.boots */
@@ -32,14 +42,14 @@ struct store_group {
     size_t n;
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one, in config order */
     replica replicas[MESH_REPLICAS_MAX];
-    bool lost, low_space; /* lost: this replica's data was quarantined. low_space: its disk is nearly full. */
-    bool disk_stalled;    /* see store/core/disk_health.h */
-    bool no_router;       /* this replica has no link to any router */
-    bool bootstrap;       /* see store_group_set_bootstrap */
-    uint64_t applied;     /* see store_group_set_applied */
-    /* The next four fields track the status messages that this replica sends. */
+    condition own;
+    bool lost;        /* this replica's data was quarantined */
+    bool bootstrap;   /* see store_group_set_bootstrap */
+    uint64_t applied; /* see store_group_set_applied */
+    /* The next five fields track the status messages that this replica sends. */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;
+    mesh_ms sent_apply_lag_ms;
     uint64_t sent_confirmed_version; /* leader only: store_consensus_confirmed_version at the last send */
     mesh_ms next_send_at;
     /* The next fields decide when this replica may vote. */
@@ -109,6 +119,7 @@ static inline Mesh__ReplicaState state_of(const store_consensus *cons, bool lost
                                                                 : MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
+bool group_has_router(const store_group *group);      /* true if a router reaches any store of the shard */
 bool group_confirmed_valid(const Mesh__Replica *msg); /* true if the confirmed indexes in msg are within bounds */
 /* Sends this replica's status to group->peers[at]. `stale` is the Raft ID of a replica that must quarantine its data
  * because the data is stale, or 0. */

@@ -41,9 +41,11 @@ static void describe(const store_group *group, const store_consensus *cons, stat
     self->state = state_of(cons, group->lost);
     self->lost = group->lost;
     self->level = STORE_GROUP_LEVEL;
-    self->low_space = group->low_space;
-    self->disk_stalled = group->disk_stalled;
-    self->no_router = group->no_router;
+    self->low_space = group->own.low_space;
+    self->disk_stalled = group->own.disk_stalled;
+    self->no_router = group->own.no_router;
+    self->slow_reads = group->own.slow_reads;
+    self->apply_lag_ms = (uint32_t)mesh_earlier(group->own.apply_lag_ms, UINT32_MAX);
     self->applied = group->applied;
     self->bootstrap = group->bootstrap && cons == NULL;
     for (self->boots = s->boots; self->n_boots < group->n; self->n_boots++) {
@@ -184,13 +186,15 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
         group->lost = false; /* this replica is a voter again, so it has recovered its data */
     }
     Mesh__ReplicaState state = state_of(cons, group->lost);
-    bool settled = !review_duplicates(group, now) && state == MESH__REPLICA_STATE__REPLICA_MEMBER;
+    bool settled = !review_duplicates(group, now) && state == MESH__REPLICA_STATE__REPLICA_MEMBER &&
+                   group->own.apply_lag_ms == 0 && group->sent_apply_lag_ms == 0;
     bool learnt = has_new_confirmations(group, cons), due = now.mono >= group->next_send_at;
     bool all = !group->sent || state != group->sent_state || (due && (learnt || !settled));
     bool awaits = send_to_peers(group, cons, all, due, out);
     if (all) {
         group->sent = true;
         group->sent_state = state;
+        group->sent_apply_lag_ms = group->own.apply_lag_ms;
         group->sent_confirmed_version =
             learnt ? store_consensus_confirmed_version(cons) : group->sent_confirmed_version;
         learnt = false;

@@ -249,11 +249,13 @@ static void start(crowd *c, mesh_peer self)
     n->end = &n->first;
     n->out = mesh_out_new(c->n_nodes);
     if (n->role == MESH_EDGE) {
-        n->edge =
-            edge_core_new(&(edge_core_conf){ c->conf, self, self + 1u, edge_jwt_keys_of_text(crowd_key()), NULL }, now);
+        n->edge = edge_core_new(
+            &(edge_core_conf){
+                .conf = c->conf, .self = self, .seed = self + 1u, .keys = edge_jwt_keys_of_text(crowd_key()) },
+            now);
     } else if (n->role == MESH_ROUTER) {
         n->hints = mesh_out_new(c->n_nodes);
-        n->router = router_core_new(&(router_core_conf){ c->conf, self, self + 1u }, now);
+        n->router = router_core_new(&(router_core_conf){ .conf = c->conf, .self = self, .boot = self + 1u }, now);
     }
     for (mesh_peer i = 0; i < c->n_nodes; i++) {
         if (n->role == MESH_EDGE && c->nodes[i].role == MESH_ROUTER) {

@@ -40,6 +40,10 @@
  * In one run in WARM_ONE_IN, and in every run with --warm, the stores are disk-bound. Their page caches are emptied at
  * random, and the jobs that warm rows finish late and out of order. Clients repeat the reads that get `busy`.
  *
+ * With --throttled, and in half of the other disk-bound runs, their volumes also limit the reads per second.
+ *
+ * One replicated run in REGIONS_ONE_IN, and every one with --regions, spans three home regions.
+ *
  * One run in ARCHIVE_ONE_IN, and every run with --archive, has an archiver that restarts and is cut off, and whose
  * archive is slow or away. In the end, each base plus the log must equal the next base or the leader's rows.
  *
@@ -105,6 +109,7 @@
 #define COLD_ONE_IN 4
 #define ARCHIVE_ONE_IN 4
 #define WARM_ONE_IN 3
+#define REGIONS_ONE_IN 6
 #define ROW_CHECK_ONE_IN 3
 #define RESTORE_ONE_IN 12 /* one run in RESTORE_ONE_IN restores a backup */
 
@@ -112,7 +117,7 @@ extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__
 static volatile uint64_t current_seed;
 static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
 static bool asked_keep, asked_model, asked_channels, asked_encryption, asked_recovery, asked_cold, asked_archive;
-static bool asked_warm;
+static bool asked_warm, asked_throttled, asked_regions;
 
 typedef struct shape {
     unsigned shards, replicas;
@@ -380,6 +385,10 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.routers = 1 + (unsigned)(mixed / SHAPES / 3 % 3);
     p.shards = asked_shards ? asked_shards : chosen.shards;
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
+    const bool has_regions = p.replicas >= 3 && (asked_regions || seed / 7 % REGIONS_ONE_IN == 0);
+    if (has_regions) {
+        p.edges = p.routers = 3;
+    }
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
     bool any_workload = !asked_keep && !asked_model && !asked_channels && !asked_recovery;
     bool recovery = asked_recovery || (any_workload && !asked_encryption && seed % RECOVERY_ONE_IN == 0);
@@ -402,7 +411,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         p.bucket->waits_for_devices = modelled; /* the models need the whole inbox of each connected device */
     }
     p.archives = asked_archive || seed / 3 % ARCHIVE_ONE_IN == 0;
-    const bool is_disk_bound = asked_warm || seed / 5 % WARM_ONE_IN == 0;
+    const bool is_disk_bound = asked_warm || asked_throttled || seed / 5 % WARM_ONE_IN == 0;
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,
                               .shards = p.shards,
@@ -425,12 +434,16 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .old_node = upgrades ? "router1" : NULL,
                               .old_level = upgrades ? old_level : 0,
                               .bucket = p.bucket,
+                              .balance_leaders_s = has_regions ? 5 : 0,
+                              .region_trips_ms = { has_regions ? 12 : 0, 70, 80 },
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
     if (is_disk_bound) {
         const int64_t late_us = mixed >> 20 & 1 ? 200000 : 10000;
-        sim_disk_speed_at(p.s, NULL, (sim_disk_speed){ .read_us = 1000, .late_us = late_us, .evict_one_in = 100 });
+        const unsigned iops = asked_throttled || mixed >> 21 & 1 ? 100u << (mixed >> 22 & 3) : 0;
+        sim_disk_speed_at(p.s, NULL,
+                          (sim_disk_speed){ .read_us = 1000, .iops = iops, .late_us = late_us, .evict_one_in = 100 });
     }
     if (upgrades) {
         begin_upgrade(&p, old_level);
@@ -505,8 +518,9 @@ static void report(uint64_t seed, const char *complaints)
     if (asked_replicas) {
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
-    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s%s%s%s)\n%s", seed, seed, with,
+    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s%s%s%s%s%s)\n%s", seed, seed, with,
            asked_cold ? " --cold" : "", asked_archive ? " --archive" : "", asked_warm ? " --warm" : "",
+           asked_throttled ? " --throttled" : "", asked_regions ? " --regions" : "",
            asked_channels     ? " --channels"
            : asked_encryption ? " --encryption"
            : asked_recovery   ? " --recovery"
@@ -602,6 +616,10 @@ int main(int argc, char **argv)
             asked_archive = true;
         } else if (strcmp(argv[i], "--warm") == 0) {
             asked_warm = true;
+        } else if (strcmp(argv[i], "--throttled") == 0) {
+            asked_throttled = true;
+        } else if (strcmp(argv[i], "--regions") == 0) {
+            asked_regions = true;
         } else if (strcmp(argv[i], "--model") == 0) {
             asked_model = true;
         } else if (strcmp(argv[i], "--channels") == 0) {
@@ -626,6 +644,7 @@ int main(int argc, char **argv)
         } else {
             fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
                             "       both forms accept [--shards N] [--replicas N] [--cold] [--archive] [--warm]\n"
+                            "       [--throttled] [--regions]\n"
                             "                         [--keep | --model | --channels | --encryption | --recovery]\n");
             return 2;
         }

@@ -13,8 +13,12 @@ static void sicken_disk(plan *p, const char *store)
 {
     const store_kv_io io = (store_kv_io)plan_pick(p, STORE_KV_IOS);
     if (io == STORE_KV_IO_READ) {
-        sim_disk_speed_at(p->s, store, (sim_disk_speed){ .read_us = 1000 });
+        const unsigned iops = plan_pick(p, 2) ? 0 : 10 + plan_pick(p, 90);
+        sim_disk_speed_at(p->s, store, (sim_disk_speed){ .read_us = 1000, .iops = iops, .evict_one_in = iops });
         sim_disk_evict_at(p->s, store);
+        if (iops > 0) {
+            return;
+        }
     }
     sim_disk_delay_at(p->s, store, io, plan_pick(p, 2) ? SICK_MS : 50 + plan_pick(p, 2000), SICK_MS);
 }

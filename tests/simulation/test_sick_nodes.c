@@ -157,7 +157,7 @@ TEST(a_leader_whose_reads_stay_slow_hands_over)
         sim_disk_evict_at(c.s, "store1");
         keep_sending(c, 1, PAUSE_MAX_MS);
     }
-    assert_true(sim_store(c.s)->handover.slow_reads_from > 0);
+    assert_true(sim_store(c.s)->handover.slow_reads_until > 0);
     assert_false(leads(c.s, "store1"));
     scenario_end(&c.s);
 }

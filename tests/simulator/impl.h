@@ -63,6 +63,7 @@ typedef struct sim_node {
     unsigned spins;
     mesh_ms clock_error; /* see sim_clock_set_error */
     bool flushing;
+    mesh_distances distances;     /* see sim_conf.region_trips_ms */
     mesh_peer_levels levels;      /* the feature levels that this node's peers have reported; stores only */
     mesh_generations generations; /* stores only: the file next to the directory */
     bool may_bootstrap;
@@ -112,6 +113,7 @@ typedef struct sim_link {
     sim_node *end[2]; /* end[0] is the dialer and end[1] the listener */
     bool cut[2];      /* cut[i] blocks the frames that end i sends */
     unsigned times;   /* latency multiplier */
+    sim_us distance;  /* added in each direction, and never healed */
     sim_us delay[2];  /* delay[i] is added to the frames that end i sends */
     sim_side side[2];
     sim_pipe pipe[2]; /* pipe[i] carries the frames that end i sends */

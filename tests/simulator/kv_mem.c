@@ -107,7 +107,8 @@ struct store_kv {
     store_kv_job_queue waiting;
     warm_thread threads[SIM_DISK_THREADS];
     store_kv_jobs finished;
-    uint64_t job_ns, read_us;
+    uint64_t job_ns, read_us, queued_read_us;
+    int64_t next_read_us;  /* with a limit on IOPS: when the disk can start another read */
     int64_t read_until_us; /* when read_us is no longer recent */
 };
 

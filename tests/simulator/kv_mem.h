@@ -91,6 +91,7 @@ void sim_disk_watch(sim_disk *disk, mesh_slice key, sim_disk_wrote *fn, void *ar
 
 typedef struct sim_disk_speed { /* all zero by default */
     int64_t read_us;            /* for a row that is not cached; if not 0, the store is disk-bound */
+    unsigned iops;              /* reads per second that the warming threads share; 0 for no limit */
     int64_t work_us;            /* CPU time per unit of work (store/kv/work.h) */
     int64_t late_us;            /* some warming jobs take up to this much longer, and so finish out of order */
     unsigned evict_one_in;      /* how rarely sim_disk_run_threads empties the cache; 0 for never */

@@ -34,8 +34,11 @@ static uint64_t oldest_read(const store_kv *kv)
 
 store_kv_progress store_kv_progress_of(store_kv *kv)
 {
-    store_kv_progress progress = { .read_us =
-                                       kv->disk != NULL && kv->disk->now_us < kv->read_until_us ? kv->read_us : 0 };
+    store_kv_progress progress = { 0 };
+    if (kv->disk != NULL && kv->disk->now_us < kv->read_until_us) {
+        progress.read_us = kv->read_us;
+        progress.queued_read_us = kv->queued_read_us;
+    }
     for (const queued *q = kv->disk != NULL ? kv->disk->newest : NULL; q != NULL; q = q->prev) {
         if (!q->log || q->ticket > kv->logged) {
             progress.step[q->log ? STORE_KV_IO_LOG : STORE_KV_IO_FLUSH] = q->ticket;

@@ -109,6 +109,10 @@ static void start_job(store_kv *kv, warm_thread *thread, int64_t now_us)
     job->disk_reads = (uint64_t)run_job(disk, job, false);
     int64_t us = JOB_US;
     for (uint64_t i = 0; i < job->disk_reads; i++) {
+        if (disk->speed.iops > 0) {
+            us = mesh_later(us, kv->next_read_us - now_us);
+            kv->next_read_us = mesh_later(kv->next_read_us, now_us) + 1000000 / disk->speed.iops;
+        }
         us += disk->speed.read_us + sim_disk_delay_us(disk, STORE_KV_IO_READ, now_us + us);
     }
     if (disk->speed.late_us > 0 && mesh_rand_below(&disk->rand, LATE_ONE_IN) == 0) {
@@ -142,6 +146,7 @@ int64_t sim_disk_run_threads(sim_disk *disk, int64_t now_us)
         kv->job_ns = mesh_average(kv->job_ns, t->job->us * 1000 / SIM_DISK_THREADS, 16);
         if (t->job->disk_reads > 0) {
             kv->read_us = mesh_average(kv->read_us, t->job->us / t->job->disk_reads, 16);
+            kv->queued_read_us = store_kv_job_queued_read_us(t->job);
             kv->read_until_us = t->done_us + RECENT_US;
         }
         STAILQ_INSERT_TAIL(&kv->finished, t->job, link);
@@ -191,7 +196,7 @@ void store_kv_warm_submit(store_kv *kv, store_kv_jobs *jobs)
 {
     assert(store_kv_warm_is_on(kv));
     for (store_kv_job *job; (job = store_kv_job_take(jobs)) != NULL;) {
-        store_kv_job_queue_put(&kv->waiting, &job);
+        store_kv_job_queue_put(&kv->waiting, &job, kv->disk->now_us / 1000);
     }
 }
 

@@ -31,6 +31,21 @@ static bool dials(const sim_node *a, const sim_node *b)
            (a->role == MESH_PUSH && b->role == MESH_STORE) || (a->role == MESH_OPERATOR && b->role == MESH_STORE);
 }
 
+static const char *region_of(const sim_node *n)
+{
+    return mesh_conf_node(n->s->mesh, n->self)->region;
+}
+
+static void set_distance(sim_link *l)
+{
+    const char *a = region_of(l->end[0]), *b = region_of(l->end[1]);
+    if (a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0) {
+        const unsigned ms = l->s->conf.region_trips_ms[(a[1] - '1') + (b[1] - '1') - 1];
+        l->distance = (sim_us)ms * 1000 / 2;
+        l->end[0]->distances.ms[l->end[1]->self] = l->end[1]->distances.ms[l->end[0]->self] = (uint16_t)ms;
+    }
+}
+
 void sim_net_init(sim *s)
 {
     s->links = mesh_alloc((s->n_nodes * s->n_nodes + 1) * sizeof *s->links);
@@ -42,6 +57,7 @@ void sim_net_init(sim *s)
                 l->times = 1;
                 l->end[0] = &s->nodes[i];
                 l->end[1] = &s->nodes[j];
+                set_distance(l);
                 sim_pipe_init(&l->pipe[0]);
                 sim_pipe_init(&l->pipe[1]);
             }
@@ -235,7 +251,7 @@ void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame)
             sim_us slow = latency * (sim_us)l->times;
             latency = slow < SLOWEST_US ? slow : SLOWEST_US;
         }
-        latency += l->delay[d];
+        latency += l->distance + l->delay[d];
         /* the frame leaves when the sender's turn ends */
         latency += from->busy_until > s->now ? from->busy_until - s->now : 0;
         sim_item *item = sim_pipe_put(s, &l->pipe[d], DATA, latency, deliver, l, (uint64_t)d);
@@ -410,6 +426,17 @@ void sim_link_delay(sim *s, const char *from, const char *to, mesh_ms ms)
         l->delay[strcmp(l->end[1]->name, from) == 0] = ms * 1000;
     }
     sim_trace(s, "frames from %s to %s take %lld ms longer", from, to, (long long)ms);
+}
+
+void sim_cut_regions(sim *s, const char *a, const char *b)
+{
+    for (const sim_link *l = s->links; l < s->links + s->n_links; l++) {
+        for (int e = 0; e < 2; e++) {
+            if (strcmp(region_of(l->end[e]), a) == 0 && strcmp(region_of(l->end[!e]), b) == 0) {
+                sim_cut(s, l->end[0]->name, l->end[1]->name);
+            }
+        }
+    }
 }
 
 void sim_link_close(sim *s, const char *a, const char *b)

@@ -74,6 +74,7 @@ static mesh_err try_open(sim_node *n, char *why, size_t why_size)
         };
         conf.clock = (store_clock){ store_now_us, n };
         conf.peers = &n->levels;
+        conf.distances = &n->distances;
         conf.generations = &n->generations;
         conf.may_bootstrap = n->may_bootstrap;
         conf.cold = s->conf.bucket ? s->conf.bucket->conf : conf.cold;
@@ -430,11 +431,15 @@ void sim_node_boot(sim_node *n)
     if (n->role == MESH_EDGE) {
         mesh_slice secret = { (const uint8_t *)SIM_TOKEN_KEY, strlen(SIM_TOKEN_KEY) };
         edge_core_conf conf = {
-            .conf = s->mesh, .self = n->self, .seed = mesh_rand_next(&s->rand), .keys = edge_jwt_keys_of_text(secret)
+            .conf = s->mesh,
+            .self = n->self,
+            .seed = mesh_rand_next(&s->rand),
+            .keys = edge_jwt_keys_of_text(secret),
+            .distances = &n->distances,
         };
         n->edge = edge_core_new(&conf, now);
     } else if (n->role == MESH_ROUTER) {
-        router_core_conf conf = { .conf = s->mesh, .self = n->self, .boot = n->boot };
+        router_core_conf conf = { .conf = s->mesh, .self = n->self, .boot = n->boot, .distances = &n->distances };
         n->hints = mesh_out_new(s->n_nodes);
         n->router = router_core_new(&conf, now);
     } else if (n->role == MESH_STORE) {

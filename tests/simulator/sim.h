@@ -54,6 +54,9 @@ typedef struct sim_conf {
     /* Value of store.balance_leaders_s. If it is not 0, leaders are balanced, and replica n of each shard is in zone
      * n. */
     unsigned balance_leaders_s;
+    /* The round trips r1-r2, r1-r3 and r2-r3. If they are set, these are the home regions. The nodes of each role, and
+     * the replicas of each shard, are in r1, r2, r3, r1 and so on. */
+    unsigned region_trips_ms[3];
     uint64_t seed;
     bool trace;      /* record a readable trace (slow); sim_hash works without it */
     bool echo;       /* also print the trace as it is recorded */
@@ -79,7 +82,7 @@ typedef struct sim_conf {
 } sim_conf;
 
 /* ---- the cluster ---- */
-sim *sim_new(sim_conf conf); /* starts all nodes; returns when every edge's ring contains every router */
+sim *sim_new(sim_conf conf); /* starts all nodes; returns when every edge's ring has every router of the home */
 void sim_destroy(sim **s_p);
 mesh_ms sim_now(const sim *s); /* monotonic ms; starts at SIM_EPOCH_MS */
 uint64_t sim_random(sim *s, uint64_t below);
@@ -118,7 +121,8 @@ void sim_cut(sim *s, const char *a, const char *b);   /* cuts the link in both d
 void sim_cut_one(sim *s, const char *from, const char *to);
 void sim_heal(sim *s, const char *a, const char *b);
 void sim_heal_all(sim *s);
-bool sim_linked(sim *s, const char *a, const char *b); /* true if both nodes see the link as up */
+void sim_cut_regions(sim *s, const char *a, const char *b); /* cuts every link between the two */
+bool sim_linked(sim *s, const char *a, const char *b);      /* true if both nodes see the link as up */
 /* Drops the next n messages of this kind (a Mesh__Msg body case) from `from` (NULL for any sender) to `node`. A real
  * link never drops single messages. Tests use this as a shortcut to states that would otherwise need other faults.
  * sim_lose_none cancels it. */

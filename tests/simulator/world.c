@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/conf/regions.h"
 #include "mesh/log.h"
 #include "store/apply/model/metrics.h"
 
@@ -215,7 +216,10 @@ static void add_node(sim *s, mesh_role role, unsigned n, uint32_t shard)
     if (role != MESH_EDGE && role != MESH_OPERATOR) {
         snprintf(node.endpoint, sizeof node.endpoint, "inproc://%s", node.name);
     }
-    if (role == MESH_STORE && s->conf.balance_leaders_s) {
+    if (s->conf.region_trips_ms[0] > 0 && role != MESH_OPERATOR) {
+        snprintf(node.region, sizeof node.region, "r%u",
+                 (role == MESH_STORE ? (n - 1) % s->conf.replicas : n - 1) % 3 + 1);
+    } else if (role == MESH_STORE && s->conf.balance_leaders_s) {
         snprintf(node.zone, sizeof node.zone, "zone%u", (n - 1) % s->conf.replicas + 1);
     }
     mesh_err err = mesh_conf_add_node(s->mesh, &node);
@@ -264,6 +268,10 @@ static mesh_conf *make_conf(sim *s)
     assert(!err);
     err = mesh_conf_set(s->mesh, "cluster.accounts", "on");
     assert(!err);
+    if (s->conf.region_trips_ms[0] > 0) {
+        err = mesh_conf_set(s->mesh, "cluster.home_regions", "r1 r2 r3");
+        assert(!err);
+    }
     if (s->conf.tenants) {
         err = mesh_conf_set(s->mesh, "cluster.tenants", s->conf.tenants);
         assert(!err);
@@ -307,8 +315,9 @@ static bool warm(sim *s)
         const sim_node *edge = &s->nodes[i];
         for (size_t j = 0; edge->role == MESH_EDGE && j < s->n_nodes; j++) {
             const sim_node *router = &s->nodes[j];
+            const bool is_home = mesh_regions_rank(s->mesh, mesh_conf_node(s->mesh, router->self)) == 0;
             if (router->role == MESH_ROUTER && (!sim_linked(s, edge->name, router->name) ||
-                                                !mesh_ring_has(edge_core_ring(edge->edge), router->self))) {
+                                                mesh_ring_has(edge_core_ring(edge->edge), router->self) != is_home)) {
                 return false;
             }
         }

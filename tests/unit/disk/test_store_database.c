@@ -48,7 +48,7 @@ static void begin(opened *o)
     assert_int_equal(mesh_conf_add_node(o->conf, &node), MESH_OK);
     assert_int_equal(mesh_conf_set(o->conf, "store.path", o->path), MESH_OK);
     o->loop = mesh_loop_new(no_turn, NULL);
-    assert_int_equal(store_database_new(o->conf, 0, o->loop, NULL, &o->database), MESH_OK);
+    assert_int_equal(store_database_new(o->conf, 0, o->loop, NULL, NULL, &o->database), MESH_OK);
 }
 
 static void run(const char *command, const char *path)

@@ -206,7 +206,7 @@ TEST_WITH(sessions_are_limited, steps_setup, router_teardown)
     router_core_destroy(&f->core);
     assert_int_equal(mesh_conf_int(f->conf, "router.sessions_max"), 1000000);
     assert_int_equal(mesh_conf_set(f->conf, "router.sessions_max", "2"), MESH_OK);
-    f->core = router_core_new(&(router_core_conf){ f->conf, ROUTER1, BOOT }, f->now);
+    f->core = router_core_new(&(router_core_conf){ .conf = f->conf, .self = ROUTER1, .boot = BOOT }, f->now);
     router_core_up(f->core, EDGE1, 5, f->now, f->out);
     router_core_up(f->core, STORE1, 6, f->now, f->out);
     steps_set_ring(f, false);

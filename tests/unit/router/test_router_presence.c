@@ -477,7 +477,7 @@ TEST_WITH(disabled_presence_sends_no_updates, steps_setup, router_teardown)
     fixture *f = *state;
     router_core_destroy(&f->core);
     assert_int_equal(mesh_conf_set(f->conf, "cluster.presence", "off"), MESH_OK);
-    f->core = router_core_new(&(router_core_conf){ f->conf, ROUTER1, BOOT }, f->now);
+    f->core = router_core_new(&(router_core_conf){ .conf = f->conf, .self = ROUTER1, .boot = BOOT }, f->now);
     up(f, EDGE1);
     up(f, EDGE2);
     up(f, STORE1);

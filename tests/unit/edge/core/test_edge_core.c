@@ -367,7 +367,9 @@ EDGE_TEST(sockets_are_limited)
     world *w = *state;
     edge_core_destroy(&w->core);
     assert_int_equal(mesh_conf_set(w->conf, "edge.max_sockets", "3"), MESH_OK);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(
+        &(edge_core_conf){ .conf = w->conf, .self = EDGE1, .seed = 7, .keys = edge_jwt_keys_of_text(world_key) },
+        w->now);
     edge_session_id id = 0;
     for (int i = 0; i < 3; i++) {
         id = open_socket(w, EDGE_JSON, NULL);

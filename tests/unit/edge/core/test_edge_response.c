@@ -28,7 +28,9 @@ EDGE_TEST(added_edges_lower_the_load_shedding_minimum)
     world *w = *state;
     edge_core_destroy(&w->core);
     mesh_conf_allow_growth(w->conf);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(
+        &(edge_core_conf){ .conf = w->conf, .self = EDGE1, .seed = 7, .keys = edge_jwt_keys_of_text(world_key) },
+        w->now);
     edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
     set_ring(w, true, false);
     edge_session_id id = login(w);

@@ -96,7 +96,8 @@ static net *make(bool urls)
     n->router = router_core_new(&(router_core_conf){ .conf = n->conf, .self = ROUTER, .boot = 7 }, n->now);
     for (mesh_peer i = 0; i < EDGES; i++) {
         edge_jwt_keys *keys = edge_jwt_keys_of_text((mesh_slice){ secret, sizeof secret });
-        n->edges[i] = edge_core_new(&(edge_core_conf){ n->conf, i, i + 1u, keys, NULL }, n->now);
+        n->edges[i] =
+            edge_core_new(&(edge_core_conf){ .conf = n->conf, .self = i, .seed = i + 1u, .keys = keys }, n->now);
         connect_edge(n, i);
     }
     fixture_keep(n, end);

@@ -391,7 +391,9 @@ EDGE_TEST(acks_and_reads_include_the_receipts_setting)
     for (int on = 1; on >= 0; on--) {
         assert_int_equal(mesh_conf_set(w->conf, "edge.receipts", on ? "1" : "0"), MESH_OK);
         edge_core_destroy(&w->core);
-        w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
+        w->core = edge_core_new(
+            &(edge_core_conf){ .conf = w->conf, .self = EDGE1, .seed = 7, .keys = edge_jwt_keys_of_text(world_key) },
+            w->now);
         edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
         set_ring(w, true, false);
         edge_session_id id = login(w);

@@ -15,7 +15,9 @@ static void restart(world *w, const char *share, const char *rate)
     assert_int_equal(mesh_conf_set(w->conf, "edge.tenant_share", share), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "edge.tenant_rate", rate), MESH_OK);
     edge_core_destroy(&w->core);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(
+        &(edge_core_conf){ .conf = w->conf, .self = EDGE1, .seed = 7, .keys = edge_jwt_keys_of_text(world_key) },
+        w->now);
     edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
     set_ring(w, true, false);
     assert_mesh_idle(w);

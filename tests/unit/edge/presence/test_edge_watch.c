@@ -475,7 +475,9 @@ EDGE_TEST(watch_is_rejected_if_presence_is_off)
     world *w = *state;
     edge_core_destroy(&w->core);
     assert_int_equal(mesh_conf_set(w->conf, "cluster.presence", "off"), MESH_OK);
-    w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
+    w->core = edge_core_new(
+        &(edge_core_conf){ .conf = w->conf, .self = EDGE1, .seed = 7, .keys = edge_jwt_keys_of_text(world_key) },
+        w->now);
     edge_core_up(w->core, ROUTER1, BOOT, w->now, w->out);
     set_ring(w, true, false);
     edge_session_id id = login(w);
