@@ -138,7 +138,7 @@ void store_handover_turn(store_core *core)
             (void)give_up(core, "disk_stalled", STORE_UNFIT_LAGGING);
         }
     } else if (escapes_slow_reads(core)) {
-        if (give_up(core, "slow_reads", STORE_FIT)) {
+        if (give_up(core, core->disk.is_stalled ? "disk_stalled" : "slow_reads", STORE_FIT)) {
             h->slow_reads_until = now + STORE_HANDOVER_SLOW_READS_MS;
         }
     } else if (!core->ready && store_fitness_of(core->group, core->cons, core->self) == STORE_UNFIT_LAGGING) {

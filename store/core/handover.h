@@ -4,7 +4,8 @@
  *   disk_stalled  The other replicas committed an entry STORE_DISK_STALLED_MS ago that is still not on this disk. Or a
  *                 flush or read has stalled (store/core/disk_health.h).
  *   slow_reads    For STORE_DISK_GIVE_UP_MS, reads have taken STORE_DISK_SLOW_READ_US, including their wait for a
- * thread. lagging       The new leader still applies old entries, which another replica has applied much sooner.
+ *                 thread. The log says disk_stalled if they are that slow without the wait.
+ *   lagging       The new leader still applies old entries, which another replica has applied much sooner.
  *   no_router     For STORE_HANDOVER_CUT_OFF_MS, routers have reached another replica, but not this one.
  *   space_low     The disk is low on space.
  *   balance       A preferred leader is healthy (store/replica/balance.h).

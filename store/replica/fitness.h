@@ -3,8 +3,7 @@
  *
  * The replicas report their state to each other (store/replica/group.h). They are compared only by their apply lag
  * (store/replica/apply_lag.h), because all of them apply the same entries. Only a leader serves reads, so their times
- * have absolute limits (store/core/handover.h). A replica of release 1.4.0 reports neither, and so has neither fault.
- */
+ * have absolute limits (store/core/handover.h). Release 1.4.0 reports neither, and so has neither fault. */
 #ifndef STORE_FITNESS_H
 #define STORE_FITNESS_H
 
@@ -14,15 +13,16 @@
 #define STORE_FITNESS_LAG_MS 1000
 #define STORE_FITNESS_LAG_ENTRIES 1024 /* or if it lacks more entries than this, which only the leader knows */
 
-typedef enum store_fitness { /* the replica's worst fault; from the best to the worst */
-                             STORE_FIT,
-                             STORE_UNFIT_SLOW_READS, /* it has recently given up the leadership over slow reads */
-                             STORE_UNFIT_LAGGING,
-                             STORE_UNFIT_NO_ROUTER, /* routers reach another replica, but not this one */
-                             STORE_UNFIT_SPACE_LOW,
-                             STORE_UNFIT_DISK_STALLED,
-                             STORE_UNFIT_NO_VOTE, /* it is down, or not a voter */
-                             STORE_FITNESSES
+/* A replica's worst fault, ordered from the best to the worst. */
+typedef enum store_fitness {
+    STORE_FIT,
+    STORE_UNFIT_SLOW_READS, /* it has recently given up the leadership over slow reads */
+    STORE_UNFIT_LAGGING,
+    STORE_UNFIT_NO_ROUTER, /* routers reach another replica, but not this one */
+    STORE_UNFIT_SPACE_LOW,
+    STORE_UNFIT_DISK_STALLED,
+    STORE_UNFIT_NO_VOTE, /* it is down, or not a voter */
+    STORE_FITNESSES
 } store_fitness;
 
 const char *store_fitness_name(store_fitness fitness);

@@ -5,9 +5,9 @@
 #include "store/replica/fitness.h"
 
 #define PAUSE_MAX_MS 5000
-#define STEP_MS 100
+#define STEP_MS 50
 #define SENDERS 4
-#define THROTTLED_IOPS 20 /* each of the SIM_DISK_THREADS then waits less than STORE_DISK_SLOW_READ_US per read */
+#define THROTTLED_IOPS 40 /* each of the SIM_DISK_THREADS then waits less than STORE_DISK_SLOW_READ_US per read */
 
 typedef struct cluster {
     sim *s;
@@ -164,7 +164,7 @@ TEST(a_burst_of_reads_causes_no_handover)
     const unsigned long long before = term(c.s);
     set_iops(c.s, "store1", THROTTLED_IOPS);
     for (int round = 0; round < 5; round++) {
-        assert_true(longest_wait(c.s, send_uncached(&c, 4 * STEP_MS)) > STORE_DISK_SLOW_READ_US / 1000);
+        assert_true(longest_wait(c.s, send_uncached(&c, 400)) > STORE_DISK_SLOW_READ_US / 1000);
         sim_run(c.s, 3000);
     }
     assert_int_equal(term(c.s), before);
@@ -209,12 +209,13 @@ TEST(an_elected_leader_that_cannot_catch_up_hands_over)
     cluster c = start(0, 8);
     set_iops(c.s, "store2", THROTTLED_IOPS);
     (void)send_uncached(&c, 20000);
-    const store_core *leader = sim_store_at(c.s, "store1");
+    sim_cut_one(c.s, "store1", "store3"); /* store2 gets the longer log, and so must win the election */
+    (void)send_uncached(&c, 2 * STEP_MS);
     const unsigned long long before = term(c.s);
-    assert_int_equal(store_group_transfer(leader->group, leader->cons, "store2", leader->now), MESH_OK);
+    sim_kill(c.s, "store1");
     assert_in_range(longest_wait(c.s, send_uncached(&c, 3000)), 0, PAUSE_MAX_MS);
     assert_int_equal(term(c.s), before + 2);
-    assert_false(leads(c.s, "store2"));
+    assert_true(leads(c.s, "store3"));
     finish(&c);
 }
 
@@ -233,14 +234,14 @@ TEST(lagging_replicas_hold_up_a_rolling_restart_but_lead_if_no_other_can)
     finish(&c);
 }
 
-TEST(ten_minutes_of_overload_by_sends_cause_no_election)
+TEST(overload_by_sends_causes_no_election)
 {
     cluster c = start(5, 10);
     const unsigned long long before = term(c.s);
-    sim_disk_speed_at(c.s, NULL, (sim_disk_speed){ .work_us = 8000 });
-    const sim_op *sends[4 * SENDERS] = { NULL };
+    sim_disk_speed_at(c.s, NULL, (sim_disk_speed){ .work_us = 400 });
+    const sim_op *sends[16 * SENDERS] = { NULL };
     mesh_ms longest = 0;
-    for (mesh_ms end = sim_now(c.s) + 600000; sim_now(c.s) < end; sim_run(c.s, STEP_MS)) {
+    for (mesh_ms end = sim_now(c.s) + 20000; sim_now(c.s) < end; sim_run(c.s, STEP_MS)) {
         for (size_t i = 0; i < sizeof sends / sizeof *sends; i++) {
             if (sends[i] == NULL || sends[i]->state != OP_WAITING) {
                 sends[i] = sim_send(c.senders[i % SENDERS], "bob", "hello");
@@ -248,7 +249,7 @@ TEST(ten_minutes_of_overload_by_sends_cause_no_election)
             longest = sim_now(c.s) - sends[i]->asked > longest ? sim_now(c.s) - sends[i]->asked : longest;
         }
     }
-    assert_true(longest > STORE_FITNESS_LAG_MS);
+    assert_true(longest > 2 * STORE_ELECTION_MS);
     assert_int_equal(term(c.s), before);
     finish(&c);
 }

@@ -7,6 +7,7 @@
 
 #define NODES 4
 #define LINK(peer, seconds) "parley_link_round_trip_seconds{peer=\"" #peer "\"} " #seconds "\n"
+#define DISTANCE(peer, seconds) "parley_link_distance_seconds{peer=\"" #peer "\"} " #seconds "\n"
 
 /* Expects one warning that starts with `start`, or none if that is NULL. */
 static void expect(const char *const texts[NODES], size_t n_links, const char *start)
@@ -56,4 +57,19 @@ TEST(starved_node_is_named_and_a_busy_one_is_not)
 {
     const char *const texts[NODES] = { "parley_cpu_wait_ratio{} 0.4\n", "parley_cpu_wait_ratio{} 0.9\n" };
     expect(texts, 0, "n1 is short of CPU: it waits for a core 90% of the time.");
+}
+
+TEST(link_between_regions_is_slow_only_beyond_its_distance)
+{
+    const char *const far[NODES] = { LINK(n1, 0.21) DISTANCE(n1, 0.2) };
+    expect(far, 1, NULL);
+    const char *const slow[NODES] = { LINK(n1, 0.5) DISTANCE(n1, 0.2), LINK(n2, 0.001) };
+    expect(slow, 2, "n0 is slow on 1 of 1 links: a round trip to n1 takes 500 ms.");
+}
+
+TEST(store_that_gave_up_over_slow_reads_is_named)
+{
+    const char *const texts[NODES] = { "parley_store_unfit{reason=\"slow_reads\"} 0\n",
+                                       "parley_store_unfit{reason=\"slow_reads\"} 1\n" };
+    expect(texts, 0, "n1 has recently given up leading");
 }

@@ -89,6 +89,42 @@ TEST(both_ends_measure_the_round_trip_of_a_link_that_is_never_idle)
     stop(&router);
 }
 
+static void receive_pong(node *n, mesh_link_peer *peer, uint64_t round_trip_ms)
+{
+    Mesh__NodePong pong = MESH__NODE_PONG__INIT;
+    pong.n = mesh_clock_us() - round_trip_ms * 1000;
+    mesh_link_ping_handle_pong(n->link, peer, &pong);
+}
+
+TEST(distance_to_another_region_is_the_shortest_ping_of_two_periods)
+{
+    static node edge, router;
+    static mesh_distances distances;
+    pair(&edge, &router);
+    mesh_link_measure(edge.link, &distances);
+    mesh_link_peer *peer = &edge.link->peers[ROUTER1];
+    receive_pong(&edge, peer, 200);
+    assert_int_equal(distances.ms[ROUTER1], 0);
+
+    static mesh_node_conf near, far;
+    near = *edge.link->node;
+    far = *peer->node;
+    strcpy(near.region, "near");
+    strcpy(far.region, "far");
+    edge.link->node = &near;
+    peer->node = &far;
+    receive_pong(&edge, peer, 200);
+    receive_pong(&edge, peer, 5000);
+    peer->period_end_us = 1;
+    receive_pong(&edge, peer, 5000);
+    assert_in_range(distances.ms[ROUTER1], 200, MESH_DISTANCE_MAX_MS - 1);
+    peer->period_end_us = 1;
+    receive_pong(&edge, peer, 5000);
+    assert_int_equal(distances.ms[ROUTER1], MESH_DISTANCE_MAX_MS);
+    stop(&edge);
+    stop(&router);
+}
+
 TEST(a_full_queue_takes_the_peer_down)
 {
     static node edge, router;

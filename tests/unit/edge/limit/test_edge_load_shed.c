@@ -80,6 +80,24 @@ TEST(unresponsive_shard_is_limited_to_its_earlier_throughput)
     edge_load_shed_destroy(&w);
 }
 
+TEST(distance_is_no_overload_but_a_wait_beyond_it_is)
+{
+    edge_load_shed *w = edge_load_shed_new(1);
+    const mesh_ms distance = EDGE_LOAD_SHED_MS, asked = 100000, in_time = asked + distance + EDGE_LOAD_SHED_SLOW;
+    edge_load_shed_set_distance(w, 0, distance);
+    assert_int_equal(fill(w, 0, asked), BURST);
+    assert_false(edge_load_shed_is_slow(w, 0, in_time));
+    serve(w, 0, 500, asked, in_time);
+    assert_false(edge_load_shed_is_slow(w, 0, in_time));
+
+    serve(w, 0, 500, asked, in_time + 1);
+    for (unsigned i = 0; i < BURST - 1000; i++) {
+        edge_load_shed_close(w, 0, TENANT);
+    }
+    assert_int_equal(fill(w, 0, in_time + 1), 2000); /* as many are on their way as may wait in the queue */
+    edge_load_shed_destroy(&w);
+}
+
 TEST(shard_counts_as_slow_before_requests_are_rejected)
 {
     edge_load_shed *w = edge_load_shed_new(1);
