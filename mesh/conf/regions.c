@@ -120,8 +120,7 @@ static void check_losses(check *c)
 static void check_home(check *c, const char *home, size_t rank)
 {
     if (!mesh_conf_name_valid(home)) {
-        report(c, "cluster.home_regions: word %zu is not a region name ([a-z0-9-]); separate the names with spaces",
-               rank + 1);
+        report(c, "cluster.home_regions: word %zu is not a region name ([a-z0-9-])", rank + 1);
         return;
     }
     if (rank_of(c->conf, home) != rank) {

@@ -113,7 +113,8 @@ static void leave(store_core *core)
 static void balance(store_core *core)
 {
     store_balance *b = &core->handover.balance;
-    const store_balance_step step = store_balance_turn(b, core->conf, core->self, core->group, core->cons, core->now);
+    const store_balance_step step =
+        store_balance_turn(b, core->conf, core->self, core->group, core->cons, core->distances, core->now);
     if (step == STORE_BALANCE_PROBE) {
         store_leader_log_noop(core);
     } else if (step == STORE_BALANCE_TRANSFER) {

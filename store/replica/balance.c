@@ -93,7 +93,7 @@ static void restart_wait(store_balance_candidate *c, mesh_ms now)
 
 /* Returns true if the candidate has been healthy for long enough. */
 static bool review(const store_balance *balance, store_balance_candidate *c, const store_group *group,
-                   const store_consensus *cons, mesh_ms now)
+                   const store_consensus *cons, const mesh_distances *distances, mesh_ms now)
 {
     if (store_fitness_of(group, cons, c->peer) != STORE_FIT) {
         restart_wait(c, now);
@@ -103,21 +103,22 @@ static bool review(const store_balance *balance, store_balance_candidate *c, con
         c->awaited = store_consensus_last_index(cons);
         c->awaited_since = now;
     }
-    if (now - c->awaited_since >= balance->election_ms) {
+    if (now - c->awaited_since >= balance->election_ms + mesh_distances_to(distances, c->peer)) {
         restart_wait(c, now);
     }
     return now - c->healthy_since >= balance->wait_ms;
 }
 
 store_balance_step store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_peer self,
-                                      const store_group *group, const store_consensus *cons, mesh_time now)
+                                      const store_group *group, const store_consensus *cons,
+                                      const mesh_distances *distances, mesh_time now)
 {
     if (balance->leadership != store_consensus_leadership(cons) || balance->nodes != mesh_conf_nodes(conf)) {
         begin(balance, conf, self, store_consensus_leadership(cons), now.mono);
     }
     store_balance_candidate *best = NULL;
     for (store_balance_candidate *c = balance->candidates; c < balance->candidates + balance->n_candidates; c++) {
-        if (review(balance, c, group, cons, now.mono) && (best == NULL || c->rank < best->rank)) {
+        if (review(balance, c, group, cons, distances, now.mono) && (best == NULL || c->rank < best->rank)) {
             best = c;
         }
     }

@@ -5,8 +5,9 @@
  * leader hands over to the preferred replica, or to one in a better region than its own, once that replica has been
  * healthy for store.balance_leaders_s. Without home regions, shards whose stores have no zone are not balanced.
  *
- * A healthy replica is fit (store/replica/fitness.h). It also stores each entry within store.election_ms, or it could
- * not win the election. An idle log gives no evidence of that, so the leader appends an entry before it hands over. */
+ * A healthy replica is fit (store/replica/fitness.h). It also stores each entry within store.election_ms plus its
+ * distance, or it could hardly win the election. An idle log gives no evidence of that, so the leader appends an entry
+ * before it hands over. */
 #ifndef STORE_BALANCE_H
 #define STORE_BALANCE_H
 
@@ -44,6 +45,7 @@ typedef enum store_balance_step {
 mesh_peer store_balance_preferred(const mesh_conf *conf, uint32_t shard);
 /* Call in every event loop iteration while this replica is a ready leader. Returns what it must do now. */
 store_balance_step store_balance_turn(store_balance *balance, const mesh_conf *conf, mesh_peer self,
-                                      const store_group *group, const store_consensus *cons, mesh_time now);
+                                      const store_group *group, const store_consensus *cons,
+                                      const mesh_distances *distances, mesh_time now);
 
 #endif

@@ -1,7 +1,10 @@
 /* Judges the replicas by their last status. */
 #include "store/replica/fitness.h"
 
+#include "mesh/conf/regions.h"
 #include "store/replica/group_priv.h"
+
+#define LAG_STEP_MS (STORE_FITNESS_LAG_MS / 2) /* a smaller lag matters less to a transfer than missing entries do */
 
 const char *store_fitness_name(store_fitness fitness)
 {
@@ -50,8 +53,8 @@ static bool is_outpaced(const store_group *group, const store_consensus *cons, m
     for (size_t i = 0; i < group->n; i++) {
         const condition *other = condition_at(group, i);
         const uint64_t id = id_at(group, cons, i);
-        if (lag_ms >= other->apply_lag_ms + STORE_FITNESS_LAG_MS && !other->disk_stalled && !other->low_space &&
-            votes(cons, id) && !lacks_entries(cons, id)) {
+        if (other->has_apply_lag && lag_ms >= other->apply_lag_ms + STORE_FITNESS_LAG_MS && !other->disk_stalled &&
+            !other->low_space && votes(cons, id) && !lacks_entries(cons, id)) {
             return true;
         }
     }
@@ -90,14 +93,23 @@ store_fitness store_fitness_of(const store_group *group, const store_consensus *
     return STORE_UNFIT_NO_VOTE;
 }
 
+static size_t region_rank_at(const store_group *group, size_t at)
+{
+    return mesh_regions_rank(group->conf, mesh_conf_node(group->conf, group->peers[at]));
+}
+
 static bool is_better(const store_group *group, const store_consensus *cons, size_t at, size_t than)
 {
     const store_fitness a = fitness_at(group, cons, at), b = fitness_at(group, cons, than);
-    const mesh_ms lag_a = condition_at(group, at)->apply_lag_ms, lag_b = condition_at(group, than)->apply_lag_ms;
+    const condition *of_a = condition_at(group, at), *of_b = condition_at(group, than);
+    const mesh_ms lag_a = of_a->apply_lag_ms / LAG_STEP_MS, lag_b = of_b->apply_lag_ms / LAG_STEP_MS;
     if (a != b) {
         return a < b;
     }
-    if (lag_a != lag_b) {
+    if (a == STORE_FIT && region_rank_at(group, at) != region_rank_at(group, than)) {
+        return region_rank_at(group, at) < region_rank_at(group, than);
+    }
+    if (of_a->has_apply_lag && of_b->has_apply_lag && lag_a != lag_b) {
         return lag_a < lag_b;
     }
     return store_consensus_match(cons, id_at(group, cons, at)) > store_consensus_match(cons, id_at(group, cons, than));

@@ -3,7 +3,8 @@
  *
  * The replicas report their state to each other (store/replica/group.h). They are compared only by their apply lag
  * (store/replica/apply_lag.h), because all of them apply the same entries. Only a leader serves reads, so their times
- * have absolute limits (store/core/handover.h). Release 1.4.0 reports neither, and so has neither fault. */
+ * have absolute limits (store/core/handover.h). Release 1.4.0 reports neither, and so has neither fault, and is no
+ * standard for the others. */
 #ifndef STORE_FITNESS_H
 #define STORE_FITNESS_H
 
@@ -27,8 +28,8 @@ typedef enum store_fitness {
 
 const char *store_fitness_name(store_fitness fitness);
 store_fitness store_fitness_of(const store_group *group, const store_consensus *cons, mesh_peer peer); /* or of self */
-/* Returns the Raft ID of the fittest other replica, or 0 if even that is worse than `worst`. Among equals, it prefers
- * the lower apply lag, and then the longer log. */
+/* Returns the Raft ID of the fittest other replica, or 0 if even that is worse than `worst`. Among fit ones, it prefers
+ * the better home region. Then the lower apply lag decides, and then the longer log. */
 uint64_t store_fitness_successor(const store_group *group, const store_consensus *cons, store_fitness worst);
 /* Returns the number of other replicas that are no worse than `worst`. */
 size_t store_fitness_count(const store_group *group, const store_consensus *cons, store_fitness worst);

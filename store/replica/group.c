@@ -18,7 +18,7 @@ store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
     group->conf = conf;
     group->self = self;
     group->lost = lost;
-    group->own.no_router = true;
+    group->own = (condition){ .no_router = true, .has_apply_lag = true };
     store_group_nodes_added(group);
     return group;
 }
@@ -157,6 +157,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
                                 .disk_stalled = msg->disk_stalled,
                                 .no_router = msg->no_router,
                                 .slow_reads = msg->slow_reads,
+                                .has_apply_lag = msg->level >= STORE_GROUP_LEVEL_V1_5,
                                 .apply_lag_ms = msg->apply_lag_ms };
     r->has_router = !msg->no_router && msg->level >= STORE_GROUP_LEVEL_V1_3;
     r->bootstrap = msg->bootstrap;

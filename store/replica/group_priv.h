@@ -13,6 +13,7 @@ typedef struct condition { /* what a replica reports about its fitness (store/re
     bool disk_stalled;     /* see store/core/disk_health.h */
     bool no_router;        /* it has no link to any router */
     bool slow_reads;
+    bool has_apply_lag;   /* false for a release that does not report it */
     mesh_ms apply_lag_ms; /* 0 if it is below STORE_GROUP_SEND_MS */
 } condition;
 

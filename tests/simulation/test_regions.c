@@ -153,6 +153,32 @@ TEST(a_cut_between_two_regions_is_routed_around)
     }
 }
 
+/* One edge is too little evidence against a router of a large ring, so its clients move instead. */
+TEST(in_a_large_ring_a_single_edge_that_is_cut_off_from_the_home_closes)
+{
+    sim *s = start(6, 3, 12);
+    sim_client *c = connect_to(s, "ann", "edge2");
+    sim_cut_regions(s, "r1", "r2");
+    scenario_acked(s, sim_send(c, "bob", "across the cut"), 30000);
+    assert_string_not_equal(c->edge, "edge2");
+    keep_sending(s, c, 20000, 500);
+    assert_string_equal(ring_of(s, "edge3", 6), "14");
+    scenario_end(&s);
+}
+
+TEST(a_leader_that_stops_prefers_a_successor_in_the_home)
+{
+    sim *s = start(3, 5, 13);
+    for (int round = 0; round < 2; round++) {
+        const unsigned long long term = terms(s, 5);
+        assert_true(sim_transfer_leader(s, 0, ""));
+        sim_run(s, 1000);
+        assert_int_equal(terms(s, 5), term + 1);
+        assert_int_equal(leader_region(s, 0, 5), 1);
+    }
+    scenario_end(&s);
+}
+
 TEST(the_ring_adds_the_next_region_when_at_most_half_of_the_routers_remain)
 {
     static const struct {

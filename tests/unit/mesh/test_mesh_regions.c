@@ -58,13 +58,14 @@ TEST(home_regions_require_a_layout_that_survives_the_loss_of_each_region)
         { "a c", "abc", "ab", "ab", "cluster.home_regions: region c has no router\n" },
         { "d", "abc", "ad", "ab", "cluster.home_regions: region d has no store of shard 0\n" },
         { "a b a", "abc", "ab", "ab", "cluster.home_regions: lists a twice\n" },
-        { "a,b", "abc", "ab", "ab",
-          "cluster.home_regions: word 1 is not a region name ([a-z0-9-]); separate the names with spaces\n" },
+        { "a,b", "abc", "ab", "ab", "" },
+        { "A b", "abc", "ab", "ab", "cluster.home_regions: word 1 is not a region name ([a-z0-9-])\n" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         mesh_conf *conf = layout(rows[i].homes, rows[i].stores, rows[i].routers, rows[i].edges);
-        assert_int_equal(mesh_regions_check(conf, collect, NULL), rows[i].problems[0] != '\0');
+        const size_t found = mesh_regions_check(conf, collect, NULL);
         assert_string_equal(problems, rows[i].problems);
+        assert_int_equal(found, rows[i].problems[0] != '\0');
         mesh_conf_destroy(&conf);
     }
 }
