@@ -439,11 +439,12 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .seed = seed,
                               .trace = trace,
                               .echo = echo });
+    sim_disk_speed speed = { 0 };
     if (is_disk_bound) {
         const int64_t late_us = mixed >> 20 & 1 ? 200000 : 10000;
         const unsigned iops = asked_throttled || mixed >> 21 & 1 ? 100u << (mixed >> 22 & 3) : 0;
-        sim_disk_speed_at(p.s, NULL,
-                          (sim_disk_speed){ .read_us = 1000, .iops = iops, .late_us = late_us, .evict_one_in = 100 });
+        speed = (sim_disk_speed){ .read_us = 1000, .iops = iops, .late_us = late_us, .evict_one_in = 100 };
+        sim_disk_speed_at(p.s, NULL, speed);
     }
     if (upgrades) {
         begin_upgrade(&p, old_level);
@@ -462,6 +463,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         sim_settle(p.s);
         plan_streams_settle(&p);
         plan_backend_settle(&p);
+        speed.iops = 0; /* the check reads thousands of rows at once, and allows only one request's time for that */
+        sim_disk_speed_at(p.s, NULL, speed);
         sim_model_check(p.s);
     } else {
         populate(&p);
