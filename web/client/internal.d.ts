@@ -475,13 +475,20 @@ export interface FileSystem {
   readRange(uri: string, from: number, length: number): Promise<Uint8Array>;
   readBase64(uri: string): Promise<string>;
   createFolderOf(uri: string): void;
-  /** A string is base64. */
-  append(uri: string, content: Uint8Array | string): void;
+  /** Closes the file when `use` returns. */
+  withFile<T>(uri: string, access: 'read' | 'write', use: (file: OpenFile) => T): T;
+  append(uri: string, bytes: Uint8Array): void;
   copy(from: string, to: string): void;
   move(from: string, to: string): void;
   /** Ignores a missing file. */
   delete(uri: string): void;
   erase(): void;
+}
+export interface OpenFile {
+  size: number;
+  /** Returns fewer bytes at the end of the file. */
+  read(at: number, length: number): Uint8Array<ArrayBuffer>;
+  write(at: number, bytes: Uint8Array): void;
 }
 /** The rows `f/ID/0` and so on, or a file on the disk. */
 export interface Copy {

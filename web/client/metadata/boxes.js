@@ -7,13 +7,13 @@ import { bytesOf, check, exifWith, joined, orientationOf, textAt, viewOf } from 
  * @typedef {{type: string, whole: Bytes, body: Bytes}} Box
  */
 
-const FILE_KEPT = /^(ftyp|styp|moov|mdat|moof|mfra|sidx|ssix|wide)$/;
-const MOVIE_REMOVED = /^(udta|meta|uuid|free|skip)$/;
-const TRAILER_MAX = 65536; // more bytes could be the rest of an `mdat` box whose size is wrong
+export const FILE_KEPT = /^(ftyp|styp|moov|mdat|moof|mfra|sidx|ssix|wide)$/;
+export const MOVIE_REMOVED = /^(udta|meta|uuid|free|skip)$/;
+export const TRAILER_MAX = 65536; // more bytes could be the rest of an `mdat` box whose size is wrong
 const EMPTY_XMP = '<x:xmpmeta xmlns:x="adobe:ns:meta/"/>';
 
 /** Reads big-endian numbers, one after the other. @param {Bytes} bytes */
-function readerOf(bytes, at = 0) {
+export function readerOf(bytes, at = 0) {
   return (/** @type {number} */ length) => {
     let value = 0;
     for (let i = 0; i < length; i++) value = value * 256 + viewOf(bytes).getUint8(at++);
@@ -22,7 +22,7 @@ function readerOf(bytes, at = 0) {
 }
 
 /** Returns true if these bytes, which are no box, may be data that a phone has appended. @param {Bytes} rest */
-function isTrailer(rest) {
+export function isTrailer(rest) {
   const type = textAt(rest, 4, 4);
   return rest.length <= TRAILER_MAX && type !== 'meta' && !FILE_KEPT.test(type);
 }
