@@ -11,6 +11,9 @@ import { ParleyError } from '../errors.js';
  * @typedef {import('../internal.js').Put} Put
  */
 
+/** The limit for the files of a message that pass through memory. */
+export const MEMORY_BYTES_MAX = 32 * 1024 * 1024;
+
 // Both are multiples of 3, so that their base64 can be concatenated.
 export const CHUNK_BYTES = 3 * 65536;
 const ARGUMENTS_MAX = 3 * 1024;

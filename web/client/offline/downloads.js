@@ -2,14 +2,23 @@
 import { httpUrlOf } from '../address.js';
 import { isNoAccess, ParleyError } from '../errors.js';
 import { joined } from '../metadata/bytes.js';
-import { receiveRest } from '../transfer.js';
+import { checkAborted, receiveRest, unlessAborted } from '../transfer.js';
 import { CHUNK_BYTES, fromChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').CachedFile} CachedFile
- * @typedef {{type: string} & ({bytes: Uint8Array} | {chunks: string[]} | {path: string})} Content A cached file is
- *   left in base64, or on the disk.
+ * @typedef {{type: string} & ({bytes: Uint8Array} | {chunks: string[]} | {path: string, release?: () => void})} Content
+ *   A cached file is left in base64, or on the disk, where it stays until `release()`.
+ * @typedef {{signal?: AbortSignal, onReceived?: (bytes: number) => void}} Caller
+ * @typedef {object} Transfer
+ * @property {AbortController} control
+ * @property {Set<Caller>} callers
+ * @property {number} receivedBytes
+ * @property {() => void} [release] Lets the disk delete the file.
  */
+
+/** If the disk is full, a file up to this size is downloaded into memory. */
+const FALLBACK_BYTES = 4 * 1024 * 1024;
 
 const notFound = (/** @type {string} */ ref) =>
   new ParleyError({ name: 'not_found', message: `the message has no readable file ${ref}` });
@@ -40,8 +49,8 @@ class CacheSink {
     this.type = file.type;
   }
 
-  get bytes() {
-    return joined(this.#parts);
+  get content() {
+    return { bytes: joined(this.#parts), type: this.type };
   }
 
   /** @param {Uint8Array} bytes */
@@ -84,7 +93,7 @@ class CacheSink {
 export class Downloads {
   #context;
   #options;
-  /** @type {Map<CachedFile, {result: Promise<Content>, control: AbortController}>} */
+  /** @type {Map<CachedFile, Transfer & {result: Promise<Content>}>} */
   #running = new Map();
   #isClosed = false;
 
@@ -109,41 +118,72 @@ export class Downloads {
     this.#running.get(file)?.control.abort();
   }
 
-  /** @param {import('../protocol.js').MessageAt} place @param {string} ref @param {import('../protocol.js').Attachment} [attachment] */
-  async get(place, ref, attachment) {
+  /**
+   * A transfer ends when all its callers have canceled. The cache keeps what has arrived.
+   * @param {import('../protocol.js').MessageAt} place @param {string} ref
+   * @param {import('../protocol.js').Attachment} [attachment] @param {Caller} [caller]
+   * @returns {Promise<Content>}
+   */
+  async get(place, ref, attachment, caller = {}) {
     if (!attachment) throw notFound(ref);
     const { files } = this.#context;
     await files.ready();
+    checkAborted(caller.signal);
     const file = files.use(ref, place, attachment.size);
-    let running = this.#running.get(file);
-    if (!running) {
-      const control = new AbortController();
-      // The server checks only the size of an unencrypted attachment.
-      running = { control, result: this.#fetch(file, attachment.key ? undefined : attachment.size, control.signal) };
-      this.#running.set(file, running);
+    const transfer = this.#running.get(file) ?? this.#start(file, attachment);
+    const { control, callers, result } = transfer;
+    if (control.signal.aborted && !this.#isClosed) {
+      await result.catch(() => {});
+      return this.get(place, ref, attachment, caller);
     }
-    const result = await running.result;
-    if (!(await files.isHeld(file, place))) throw notFound(ref);
-    return result;
+    callers.add(caller);
+    try {
+      if (transfer.receivedBytes > 0) caller.onReceived?.(transfer.receivedBytes);
+      const content = await unlessAborted(result, caller.signal);
+      if (!(await files.isHeld(file, place))) throw notFound(ref);
+      return 'path' in content ? { ...content, release: this.#options.disk?.lend(content.path) } : content;
+    } finally {
+      callers.delete(caller);
+      if (callers.size === 0) {
+        const release = () => transfer.release?.();
+        control.abort();
+        result.then(release, release);
+      }
+    }
   }
 
-  /** @param {CachedFile} file @param {number | undefined} size @param {AbortSignal} signal @returns {Promise<Content>} */
-  async #fetch(file, size, signal) {
+  /** @param {CachedFile} file @param {import('../protocol.js').Attachment} attachment */
+  #start(file, attachment) {
+    /** @type {Transfer} */
+    const transfer = { control: new AbortController(), callers: new Set(), receivedBytes: 0 };
+    const running = Object.assign(transfer, { result: this.#fetch(file, attachment, transfer) });
+    this.#running.set(file, running);
+    return running;
+  }
+
+  /** @param {CachedFile} file @param {import('../protocol.js').Attachment} attachment @param {Transfer} transfer @returns {Promise<Content>} */
+  async #fetch(file, { key, size }, transfer) {
     const { files } = this.#context;
     const { disk } = this.#options;
+    const expected = key ? undefined : size; // the server checks only the size of an unencrypted attachment
     try {
       const { isComplete } = file; // an eviction during the read resets it
       const cached = await files.read(file);
-      if (isComplete && cached) return { ...cached, type: file.type };
-      const begun = cached && ('path' in cached ? await disk?.read(cached.path) : fromChunks(cached.chunks));
-      const sink = new CacheSink(files, file, begun ?? new Uint8Array(), size);
-      let url = '';
-      const urlOf = async (/** @type {boolean} */ isExpired) => (url = (!isExpired && url) || (await this.#url(file)));
-      await receiveRest(sink, urlOf, { fetch: this.#options.fetch, signal });
-      await sink.saved;
-      // The system may have emptied the cache's folder during the download.
-      if (file.path && disk?.sizeOf(file.path) === sink.size) return { path: file.path, type: sink.type };
-      return { bytes: sink.bytes, type: sink.type };
+      if (isComplete && cached) {
+        if ('path' in cached) transfer.release = disk?.lend(cached.path);
+        return { ...cached, type: file.type };
+      }
+      // A file that has begun in rows continues there.
+      const chunks = cached && 'chunks' in cached ? cached.chunks : [];
+      if (disk && chunks.length === 0) {
+        try {
+          return await this.#receive(file, this.#diskSink(disk, file, expected, transfer), transfer);
+        } catch (error) {
+          if (Object(error).name !== 'storage' || (size ?? 0) > FALLBACK_BYTES) throw error;
+          file.isTransient = true;
+        }
+      }
+      return await this.#receive(file, new CacheSink(files, file, fromChunks(chunks), expected), transfer);
     } catch (error) {
       if (this.#isClosed) throw new ParleyError({ name: 'closed', message: 'the client was closed' });
       if (!files.has(file)) throw notFound(file.ref);
@@ -153,6 +193,33 @@ export class Downloads {
       this.#running.delete(file);
       if (file.chunks === 0) files.drop(file);
     }
+  }
+
+  /** @param {import('../internal.js').Disk} disk @param {CachedFile} file @param {number | undefined} expected @param {Transfer} transfer */
+  #diskSink(disk, file, expected, transfer) {
+    const report = (/** @type {number} */ bytes) => {
+      transfer.receivedBytes = bytes;
+      for (const { onReceived } of transfer.callers) onReceived?.(bytes);
+    };
+    const sink = disk.sinkFor(this.#context.files, file, expected, report);
+    transfer.release = () => sink.release();
+    report(sink.size);
+    return sink;
+  }
+
+  /**
+   * @param {CachedFile} file
+   * @param {import('../internal.js').Sink & {saved?: Promise<unknown>, content: Content}} sink @param {Transfer} transfer
+   */
+  async #receive(file, sink, { control: { signal } }) {
+    let url = '';
+    const urlOf = async (/** @type {boolean} */ isExpired) => {
+      if (isExpired || !url) url = await unlessAborted(this.#url(file), signal);
+      return url;
+    };
+    await receiveRest(sink, urlOf, { fetch: this.#options.fetch, signal });
+    await sink.saved;
+    return sink.content;
   }
 
   /** @param {CachedFile} file @returns {Promise<string>} */

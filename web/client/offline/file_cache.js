@@ -15,6 +15,7 @@ import { keysOf, toChunks } from './copies.js';
 
 const FILES_MAX = 2000;
 const HOLDERS_MAX = 20; // of one file
+const ROW_STEP_BYTES = 4 * 1024 * 1024; // a row follows a growing file in such steps, and read() corrects its size
 
 /** @param {CachedFile} file @returns {import('../internal.js').Put} */
 const rowOf = (file) => [`i/${file.id}`, { ...file }];
@@ -92,7 +93,7 @@ export class FileCache {
       if (isWanted) {
         const file = this.use(ref, { chat, seq, isAhead: true }, size);
         const change = { size, type: contentType.split(';')[0], isComplete: true };
-        if (path) this.#growOnDisk(file, change, (to) => this.#disk?.move(path, to));
+        if (path) this.#moveIn(file, change, path);
         else this.#growInRows(file, change, chunks);
       }
       if (path) this.#disk?.delete(path);
@@ -119,11 +120,17 @@ export class FileCache {
     this.empty(file);
   }
 
-  /** A file that has begun in rows continues there. @param {CachedFile} file @param {Uint8Array} bytes @param {Growth} change */
+  /** @param {CachedFile} file @param {Uint8Array} bytes @param {Growth} change */
   append(file, bytes, change) {
-    const disk = this.#disk;
-    if (!disk || (file.chunks > 0 && !file.path)) return this.#growInRows(file, change, toChunks(bytes));
-    return this.#growOnDisk(file, change, (path) => disk.append(path, bytes));
+    return this.#growInRows(file, change, toChunks(bytes));
+  }
+
+  /** Records what a download has written. If the cache does not keep that, it deletes it. @param {CachedFile} file @param {Growth & {path: string}} change */
+  grewOnDisk(file, change) {
+    const stepOf = (/** @type {Growth} */ { size }) => Math.ceil(size / ROW_STEP_BYTES);
+    const isRowDue = change.isComplete || stepOf(change) > stepOf(file);
+    if (this.#grow(file, { ...change, chunks: 1 })) return isRowDue ? this.#write(file, [rowOf(file)]) : undefined;
+    if (!this.#isClosed) this.#disk?.delete(change.path);
   }
 
   /** Makes room for a larger file. Returns false if it is not kept. @param {CachedFile} file @param {Growth} change */
@@ -148,12 +155,12 @@ export class FileCache {
     ]);
   }
 
-  /** @param {CachedFile} file @param {Growth} change @param {(path: string) => void} write */
-  #growOnDisk(file, change, write) {
-    const path = file.path ?? this.#disk?.newPath('cache', change.type);
+  /** @param {CachedFile} file @param {Growth} change @param {string} from */
+  #moveIn(file, change, from) {
+    const path = this.#disk?.newPath('cache', change.type);
     if (!path || !this.#grow(file, { ...change, chunks: 1, path })) return;
     try {
-      write(path);
+      this.#disk?.move(from, path);
     } catch {
       return this.#release(file); // the disk is full
     }
@@ -257,7 +264,7 @@ export class FileCache {
     }
   }
 
-  /** Like drop(), but a running download continues in memory. @param {CachedFile} file */
+  /** Like drop(), but a running download continues outside the cache. @param {CachedFile} file */
   #release(file, purge = false) {
     file.isTransient = true;
     if (this.has(file) && !this.#context.downloads.isRunning(file)) this.#files.delete(file.ref);

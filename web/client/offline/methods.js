@@ -110,10 +110,14 @@ export class Methods {
     return `data:${content.type};base64,${base64}`;
   }
 
-  /** Returns a file in the form in which the device has it. @param {string} chat @param {number} seq @param {string} ref */
-  async fileContent(chat, seq, ref) {
+  /**
+   * Returns a file in the form in which the device has it.
+   * @param {string} chat @param {number} seq @param {string} ref
+   * @param {() => import('./downloads.js').Caller} [callerOf] A function, because a call copies its objects as JSON.
+   */
+  async fileContent(chat, seq, ref, callerOf) {
     const attachment = (await this.#engine.find(chat, seq))?.attachments?.find((one) => one.ref === ref);
-    return { attachment, ...(await this.#context.downloads.get({ chat, seq }, ref, attachment)) };
+    return { attachment, ...(await this.#context.downloads.get({ chat, seq }, ref, attachment, callerOf?.())) };
   }
 
   /**
@@ -127,8 +131,12 @@ export class Methods {
     const mayBeBase64 = prefersBase64 && !attachment?.key;
     if ('path' in content) {
       const { disk } = this.#options;
-      if (mayBeBase64) return { attachment, type, base64: await disk?.readBase64(content.path) };
-      return { attachment, type, bytes: await disk?.read(content.path) };
+      try {
+        if (mayBeBase64) return { attachment, type, base64: await disk?.readBase64(content.path) };
+        return { attachment, type, bytes: await disk?.read(content.path) };
+      } finally {
+        content.release?.();
+      }
     }
     const { chunks } = content;
     if (mayBeBase64 && areJoinable(chunks)) return { attachment, type, base64: chunks.join('') };

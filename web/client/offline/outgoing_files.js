@@ -2,14 +2,12 @@
 import { count, flag, invalid, is, list, object, optional, text } from '../arguments.js';
 import { newId } from '../id.js';
 import { stripMetadata } from '../metadata/index.js';
-import { toChunks } from './copies.js';
+import { MEMORY_BYTES_MAX, toChunks } from './copies.js';
 
 /**
  * @typedef {import('../internal.js').Disk} Disk
  * @typedef {Record<string, any>} Fields
  */
-
-const FILES_BYTES_MAX = 32 * 1024 * 1024; // a message's files may pass through memory
 
 const bytes = is(
   'a Uint8Array or an ArrayBuffer',
@@ -32,10 +30,11 @@ function withThumbnail({ thumbnail, ...file }) {
 }
 
 /** @param {Fields} file @param {Disk} [disk] @returns {number} */
-function sizeOf(file, disk) {
+function sizeInMemory(file, disk) {
   if (file.bytes) return file.bytes.byteLength;
   if (!disk) throw invalid('send: a file with a `uri` needs the option `files` of the React Native client');
-  return disk.sizeOfSource(file.uri);
+  disk.checkSource(file.uri);
+  return 0;
 }
 
 /** @param {Fields} file @param {Disk | undefined} disk @param {string[]} held */
@@ -59,9 +58,9 @@ export function withFiles({ files: given, ...message }, disk, held) {
   /** @type {Fields[]} */
   const files = checkFiles(given, 'send: message.files').flatMap(withThumbnail);
   if (files.length === 0) return message;
-  const size = files.reduce((sum, file) => sum + sizeOf(file, disk), 0);
-  if (size > FILES_BYTES_MAX)
-    throw invalid(`send: the files have ${size} bytes; the limit is ${FILES_BYTES_MAX}. Use upload() instead.`);
+  const size = files.reduce((sum, file) => sum + sizeInMemory(file, disk), 0);
+  if (size > MEMORY_BYTES_MAX)
+    throw invalid(`send: the files have ${size} bytes; the limit is ${MEMORY_BYTES_MAX}. Use upload() instead.`);
   const attachments = files.map((file) => toAttachment(file, disk, held));
   return { ...message, attachments: [...(message.attachments ?? []), ...attachments] };
 }

@@ -4,9 +4,17 @@
 // file is written before its row and deleted after it, and sweep() removes what a kill has left in between.
 import { ParleyError } from '../errors.js';
 import { newId } from '../id.js';
+import { cannotClean } from '../metadata/formats.js';
+import { blankBoxes, findMetadata } from '../metadata/in_place.js';
 import { stripMetadata } from '../metadata/index.js';
+import { MEMORY_BYTES_MAX } from '../offline/copies.js';
+import { checkAborted } from '../transfer.js';
+import { DiskSink } from './disk_sink.js';
 
 /** @typedef {import('../internal.js').Area} Area */
+
+const COPY_BYTES = 512 * 1024; // in memory at a time
+const PATCH_BYTES = 8 * 1024 * 1024; // of a resumed upload, in a temporary file at a time
 
 /**
  * The players of iOS need an extension. Images get none of their own, because React Native for iOS encodes a `.jpg` or
@@ -74,11 +82,19 @@ export class Disk {
     return this.#store.sizeOf(this.uriOf(path));
   }
 
-  /** Returns the size of one of the app's own files. @param {string} uri */
-  sizeOfSource(uri) {
-    const size = this.#store.sizeOf(uri);
-    if (size !== undefined) return size;
+  /** Throws unless one of the app's own files exists. @param {string} uri */
+  checkSource(uri) {
+    if (this.#store.sizeOf(uri) !== undefined) return;
     throw new ParleyError({ name: 'invalid', message: `send: the file ${uri} does not exist, or cannot be read` });
+  }
+
+  /** Returns true if one of the app's own files is a video whose metadata copyIn() can remove. @param {string} uri */
+  isCleanableVideo(uri) {
+    try {
+      return Array.isArray(this.#store.withFile(uri, 'read', findMetadata));
+    } catch {
+      return false;
+    }
   }
 
   /** @param {string} path */
@@ -91,9 +107,17 @@ export class Disk {
     return this.#store.readBase64(this.uriOf(path));
   }
 
-  /** Creates the file if necessary. @param {string} path @param {Uint8Array | string} content A string is base64. */
-  append(path, content) {
-    this.#store.append(this.uriOf(path), content);
+  /** Creates the file if necessary. @param {string} path @param {Uint8Array} bytes */
+  append(path, bytes) {
+    this.#store.append(this.uriOf(path), bytes);
+  }
+
+  /**
+   * @param {import('../offline/file_cache.js').FileCache} cache @param {import('../internal.js').CachedFile} file
+   * @param {number | undefined} expected @param {(size: number) => void} onWritten
+   */
+  sinkFor(cache, file, expected, onWritten) {
+    return new DiskSink(this, cache, file, expected, onWritten);
   }
 
   /** @param {string} from @param {string} to */
@@ -111,13 +135,26 @@ export class Disk {
   copyIn(path, source, strips) {
     try {
       if (typeof source !== 'string') this.append(path, strips ? stripMetadata(source) : source);
-      else if (strips) this.append(path, stripMetadata(this.#store.readNow(source)));
+      else if (strips) this.#copyClean(path, source);
       else this.#store.copy(source, this.uriOf(path));
       return this.sizeOf(path) ?? 0;
     } catch (error) {
       if (error instanceof ParleyError) throw error;
       throw new ParleyError({ name: 'storage', message: `cannot copy a file to the outbox: ${error}` });
     }
+  }
+
+  /** Only a photo passes through memory. The source is never opened for writing. @param {string} path @param {string} source */
+  #copyClean(path, source) {
+    const store = this.#store;
+    const found = store.withFile(source, 'read', findMetadata);
+    if (found === 'photo') {
+      const size = store.sizeOf(source) ?? 0;
+      if (size > MEMORY_BYTES_MAX) throw cannotClean(`the photo has ${size} bytes; the limit is ${MEMORY_BYTES_MAX}`);
+      return this.append(path, stripMetadata(store.readNow(source)));
+    }
+    store.copy(source, this.uriOf(path));
+    if (found !== 'unknown') store.withFile(this.uriOf(path), 'write', (copy) => blankBoxes(copy, found));
   }
 
   /** Protects a file from sweep(). @param {string} path */
@@ -182,20 +219,40 @@ export class Disk {
     const body = { slice: (from = 0, to = size) => ({ from, length: Math.min(to, size) - from }) };
     /** @type {(file: string) => any} */
     const byUri = (file) => ({ uri: this.uriOf(file) });
+
+    /** @typedef {(url: string, from: number, to: number, options: Parameters<typeof put>[2]) => ReturnType<typeof put>} Send */
+    /** @type {Send} */
+    const sendRange = async (url, from, to, options) => {
+      const range = this.hold(this.newPath('temporary'));
+      try {
+        for (let at = from; at < to; at += COPY_BYTES) {
+          const bytes = await this.#store.readRange(this.uriOf(path), at, Math.min(COPY_BYTES, to - at));
+          checkAborted(options.signal);
+          this.append(range, bytes);
+        }
+        return await put(url, byUri(range), options);
+      } finally {
+        this.delete(range);
+      }
+    };
+
+    /** @type {Send} Uses several requests, so that each resumption need not copy the whole rest. */
+    const patch = async (url, from, to, options) => {
+      for (let at = from; ; at += PATCH_BYTES) {
+        const end = Math.min(to, at + PATCH_BYTES);
+        const headers = { ...options.headers, 'Upload-Offset': `${at}` };
+        const onSent = (/** @type {number} */ sent) => options.onSent(at - from + sent);
+        const answer = await sendRange(url, at, end, { ...options, headers, onSent });
+        if (end === to || answer.status >= 300 || answer.offset !== end) return answer;
+      }
+    };
+
     return {
       body,
       put: async (url, /** @type {any} */ { from, length }, options) => {
         if (length === 0) return put(url, new Uint8Array(), options);
         if (length === size) return put(url, byUri(path), options);
-        const bytes = await this.#store.readRange(this.uriOf(path), from, length);
-        if (options.signal.aborted) throw new ParleyError({ name: 'cancelled' });
-        const range = this.hold(this.newPath('temporary'));
-        try {
-          this.append(range, bytes);
-          return await put(url, byUri(range), options);
-        } finally {
-          this.delete(range);
-        }
+        return (options.method === 'PATCH' ? patch : sendRange)(url, from, from + length, options);
       },
     };
   }

@@ -19,6 +19,7 @@ export interface Options extends Omit<OfflineOptions, 'file'> {
   /**
    * The result of `fileStore()` from `@parley/client/react-native/expo`. Unsent and cached files are then kept as files,
    * and not as base64 in `storage`, which blocks the JavaScript thread. `useFile` then returns the URIs of `localFile()`.
+   * The default of `fileCacheBytes` becomes 256 MiB.
    */
   files?: FileStore;
   /** `AppState` from `react-native`. The user is active only while the app is. */
@@ -54,17 +55,28 @@ export interface LocalUri {
   release(): void;
 }
 
+/** Both need the client's option `files`. */
+export interface DownloadOptions {
+  /** Rejects the call. The download stops unless another call shares it, and the cache keeps what has arrived. */
+  signal?: AbortSignal;
+  /** In bytes. It is not called for a cached file. */
+  onProgress?(progress: { received: number; size: number }): void;
+}
+
 /** The client of `@parley/client/offline`. It follows the app's state and the network from `connect()` to `close()`. */
 export declare class Client<M extends Metadata = Metadata> extends OfflineClient<M> {
   constructor(options: Options);
   /** True if the client has the option `files`. */
   readonly hasFileStore: boolean;
-  /** With the option `files`, a file can have a `uri` instead of `bytes`. */
+  /** With the option `files`, a file can have a `uri` instead of `bytes`. The limit of 32 MiB does not count those. */
   send(message: NewMessage<M> & { files?: (OutgoingFile | OutgoingUri)[] }): Promise<Sent>;
   /** Like `send`, it accepts files with a `uri`. */
   replyInThread(message: NewReply<M> & { files?: (OutgoingFile | OutgoingUri)[] }): Promise<Sent>;
   /** Returns an attachment, or one of `Pending.files`, for a native view or player. It downloads as `file()` does. */
-  localFile(source: { chat: string; seq: number; attachment: Attachment } | { id: string }): Promise<LocalUri>;
+  localFile(
+    source: { chat: string; seq: number; attachment: Attachment } | { id: string },
+    options?: DownloadOptions,
+  ): Promise<LocalUri>;
 }
 
 /** The part of expo-sqlite's `SQLiteDatabase` that the storage uses. */

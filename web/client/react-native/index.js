@@ -16,6 +16,9 @@ export { sqliteStorage } from './sqlite.js';
 /** @type {Record<string, import('../internal.js').Activity>} iOS reports `inactive` under a system dialog. */
 const ACTIVITIES = { active: 'active', inactive: 'away' };
 
+/** With a file store. A file may take half of the cache, and a server allows 100 MiB by default. */
+const FILE_CACHE_BYTES = 256 * 1024 * 1024;
+
 /**
  * Returns true for a Blob that is not React Native's own, such as the `File` of expo-file-system. XMLHttpRequest cannot
  * send a slice of it.
@@ -46,7 +49,9 @@ export class Client extends OfflineClient {
     const { newId, open, put } = /** @type {any} */ (PlainClient).platform;
     // Unlike a browser, do not fall back to memory if the storage is locked, because messages would be lost.
     const rows = () => OwnRows.open(options.storage, options.user);
-    super(options, { newId, open, put, fetch: fetchInPieces, createBlob, disk, rows, adaptEngine: withFence });
+    const fetch = fetchInPieces(Boolean(disk));
+    if (disk && options.fileCacheBytes === undefined) options.fileCacheBytes = FILE_CACHE_BYTES;
+    super(options, { newId, open, put, fetch, createBlob, disk, rows, adaptEngine: withFence });
     this.#appState = appState;
     this.#netInfo = netInfo;
     this.#disk = disk;
@@ -55,6 +60,11 @@ export class Client extends OfflineClient {
 
   get hasFileStore() {
     return Boolean(this.#disk);
+  }
+
+  /** Not public, but the composer calls it. @param {string} uri */
+  isCleanableVideo(uri) {
+    return Boolean(this.#disk?.isCleanableVideo(uri));
   }
 
   connect() {
@@ -83,7 +93,7 @@ export class Client extends OfflineClient {
   }
 
   /** @type {import('./index.js').Client['localFile']} */
-  async localFile(source) {
+  async localFile(source, { signal, onProgress } = {}) {
     const disk = this.#disk;
     if (!('attachment' in source)) {
       if (!disk) return lasting(await this.pendingFileUrl(source.id));
@@ -91,7 +101,13 @@ export class Client extends OfflineClient {
     }
     const { chat, seq, attachment } = source;
     if (!disk) return lasting(await this.fileDataUrl(chat, seq, attachment.ref));
-    const content = await BaseClient.callEngine(this, 'fileContent', chat, seq, attachment.ref);
+    /** A listener's error must not break the transfer, which others may share. @param {number} received */
+    const onReceived = (received) =>
+      queueMicrotask(
+        () => signal?.aborted || onProgress?.({ received, size: Math.max(received, attachment.size ?? 0) }),
+      );
+    const callerOf = () => ({ signal, onReceived });
+    const content = await BaseClient.callEngine(this, 'fileContent', chat, seq, attachment.ref, callerOf);
     return localUriOf(disk, content, this.#encryption);
   }
 

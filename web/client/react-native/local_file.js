@@ -1,6 +1,7 @@
 // Implements localFile() for a client with a file store.
 import { noOption } from '../encrypted.js';
 import { safeTypeOf } from '../encryption/file_rules.js';
+import { fromChunks } from '../offline/copies.js';
 
 /**
  * @typedef {import('./disk.js').Disk} Disk
@@ -27,11 +28,12 @@ async function temporary(disk, type, write) {
   }
 }
 
-/** The cache may have no room for a file, or hold it in rows. @param {Disk} disk @param {Content} content */
+/** The database may hold a file in rows. @param {Disk} disk @param {Content} content */
 async function onDisk(disk, content) {
-  if ('path' in content) return { path: content.path, release: disk.lend(content.path) };
+  if ('path' in content) return { path: content.path, release: content.release ?? disk.lend(content.path) };
   return temporary(disk, content.type, (path) => {
-    for (const part of 'bytes' in content ? [content.bytes] : content.chunks) disk.append(path, part);
+    if ('bytes' in content) disk.append(path, content.bytes);
+    else for (const chunk of content.chunks) disk.append(path, fromChunks([chunk]));
   });
 }
 

@@ -8,7 +8,7 @@ import { Retry } from '../view/retry.js';
  * @typedef {import('../react-native/index.js').Client} PhoneClient
  * @typedef {import('./index.js').FileSource} Source
  * @typedef {Omit<import('./index.js').FileUrl, 'retry'>} State
- * @typedef {(client: Client, source: Source, isWanted: () => boolean) => ReturnType<typeof loadFile>} Loader
+ * @typedef {typeof loadFile} Loader
  */
 
 /** @param {Source | null | undefined} source */
@@ -34,9 +34,12 @@ async function urlOf(client, source) {
   return URL.createObjectURL(await client.file(chat, seq, attachment.ref));
 }
 
-/** @param {Client} client @param {Source} source @returns {Promise<{uri: string, release?: () => void}>} */
-export async function loadFile(client, source) {
-  if (client.hasFileStore && client.localFile) return client.localFile(source);
+/**
+ * @param {Client} client @param {Source} source @param {import('../react-native/index.js').DownloadOptions} [options]
+ * @returns {Promise<{uri: string, release?: () => void}>}
+ */
+export async function loadFile(client, source, options) {
+  if (client.hasFileStore && client.localFile) return client.localFile(source, options);
   const uri = await urlOf(client, source);
   return uri.startsWith('blob:') ? { uri, release: () => URL.revokeObjectURL(uri) } : { uri };
 }
@@ -51,7 +54,8 @@ export class FileUrlStore {
   /** @type {(() => void) | undefined} */
   #release;
   #changed = () => {};
-  #version = 0; // a later load, or the end of the subscription, discards the result of a running load
+  /** @type {AbortController | undefined} A later load, or the end of the subscription, cancels a running load. */
+  #loading;
 
   /**
    * @param {Client} client @param {Source | null | undefined} source @param {Loader} [loader]
@@ -97,7 +101,7 @@ export class FileUrlStore {
     return () => {
       off();
       this.#retry.cancel();
-      this.#version++;
+      this.#loading?.abort();
       if (!this.#release) return;
       this.#release();
       this.#release = undefined;
@@ -113,13 +117,18 @@ export class FileUrlStore {
   async #load() {
     const source = this.#source;
     if (!source) return;
-    const version = ++this.#version;
+    this.#loading?.abort();
+    this.#loading = new AbortController();
+    const { signal } = this.#loading;
+    const onProgress = (/** @type {State['progress']} */ progress) => {
+      if (this.#state.loading) this.#set({ ...this.#state, progress });
+    };
     try {
-      const { uri, release } = await this.#loader(this.#client, source, () => version === this.#version);
-      if (version === this.#version) this.#set({ url: uri, loading: false, error: null }, release);
+      const { uri, release } = await this.#loader(this.#client, source, { signal, onProgress });
+      if (!signal.aborted) this.#set({ url: uri, loading: false, error: null }, release);
       else release?.();
     } catch (error) {
-      if (version !== this.#version || this.#isAboutToBeReplaced()) return;
+      if (signal.aborted || this.#isAboutToBeReplaced()) return;
       this.#retry.schedule(() => this.#state.error && this.retry(), error);
       this.#set({ url: undefined, loading: false, error: /** @type {import('../index.js').ParleyError} */ (error) });
     }

@@ -147,6 +147,8 @@ export interface FileUrl {
   url: string | undefined;
   loading: boolean;
   error: ParleyError | null;
+  /** In bytes, while a React Native client with the option `files` downloads. Unmounting cancels that download. */
+  progress?: { received: number; size: number };
   /** Loads the URL again. It never rejects. */
   retry(): Promise<void>;
 }

@@ -16,6 +16,29 @@ function remove(entry) {
   if (entry.exists) entry.delete();
 }
 
+/** @type {import('../../internal.js').FileSystem['withFile']} */
+function withFile(uri, access, use) {
+  const handle = new File(uri).open(access === 'write' ? FileMode.ReadWrite : FileMode.ReadOnly);
+  // Before Expo 58, the methods without a suffix are the synchronous ones.
+  const read = handle.readBytesSync ?? handle.readBytes;
+  const write = handle.writeBytesSync ?? handle.writeBytes;
+  try {
+    return use({
+      size: handle.size ?? 0,
+      read(at, length) {
+        handle.offset = at;
+        return read.call(handle, length);
+      },
+      write(at, bytes) {
+        handle.offset = at;
+        write.call(handle, bytes);
+      },
+    });
+  } finally {
+    handle.close();
+  }
+}
+
 /** @type {Omit<import('../../internal.js').FileSystem, 'uriOf' | 'list' | 'erase'>} */
 const byUri = {
   sizeOf(uri) {
@@ -35,11 +58,12 @@ const byUri = {
     }
   },
   createFolderOf: creatable,
-  append(uri, content) {
+  withFile,
+  // On a full disk, File.write() with `append` raises an Objective-C exception, which ends the app. A handle throws.
+  append(uri, bytes) {
     const file = creatable(uri);
     if (!file.exists) file.create();
-    const write = file.writeSync ?? file.write; // which is synchronous before Expo 58
-    write.call(file, content, { append: true, encoding: 'base64' });
+    if (bytes.length > 0) withFile(uri, 'write', ({ size, write }) => write(size, bytes));
   },
   copy: (from, to) => new File(from).copySync(creatable(to)),
   move: (from, to) => new File(from).moveSync(creatable(to)),

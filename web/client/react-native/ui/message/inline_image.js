@@ -1,7 +1,7 @@
-// Limits the images that bubbles load without a tap, because a download is in JavaScript's memory until it ends.
-import { ParleyError } from '../../../errors.js';
+// Limits the images that bubbles load without a tap, because they cost data and memory.
 import { loadFile } from '../../../react/file_url.js';
 import { useFileOf } from '../../../react/use_file.js';
+import { checkAborted } from '../../../transfer.js';
 import { hasFileStore, usePhoneClient } from '../viewer.js';
 import { isPhoto, sourceOf } from './files.js';
 
@@ -15,11 +15,11 @@ const DATA_URL_BYTES_MAX = 2_000_000;
 const queues = new WeakMap();
 
 /** @type {import('../../../react/file_url.js').Loader} */
-function loadInTurn(client, source, isWanted) {
+function loadInTurn(client, source, { signal } = {}) {
   if (!('attachment' in source) || (source.attachment.size ?? 0) <= SMALL_BYTES) return loadFile(client, source);
   const result = Promise.resolve(queues.get(client)).then(() => {
-    if (!isWanted()) throw new ParleyError({ name: 'cancelled' });
-    return loadFile(client, source);
+    checkAborted(signal);
+    return loadFile(client, source, { signal });
   });
   const ignore = () => {};
   queues.set(client, result.then(ignore, ignore));
