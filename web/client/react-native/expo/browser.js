@@ -17,6 +17,18 @@ export async function adopt(uri) {
 /** @type {Device['withoutLeftVideos']} */
 export const withoutLeftVideos = (pick) => pick();
 
+/** A page outlives its pickers. */
+export function setPickingTray() {}
+
+/** @type {Device['pickingTray']} */
+export const pickingTray = () => undefined;
+
+/** @type {Device['keepScreenOn']} */
+export function keepScreenOn() {
+  const lock = navigator.wakeLock?.request('screen').catch(() => undefined);
+  return () => void lock?.then((sentinel) => sentinel?.release());
+}
+
 /** A running recording ends with its page. */
 export function markRecording() {}
 

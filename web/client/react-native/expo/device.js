@@ -1,4 +1,4 @@
-// Files on iOS and Android. All temporary ones are in one folder, so that deleting them leaves the app's own alone.
+// Files and the screen on iOS and Android. All temporary files are in one folder, so that deleting them leaves the app's own alone.
 import { Directory, File, Paths } from 'expo-file-system';
 import { shareAsync } from 'expo-sharing';
 import { Platform } from 'react-native';
@@ -63,6 +63,40 @@ export async function withoutLeftVideos(pick) {
     if (--videoPicks.running === 0)
       for (const video of pickerVideos()) if (!videoPicks.earlierUris.has(video.uri)) tryDeleting(video);
   }
+}
+
+// It is outside the temporary folder, which the app deletes when it starts.
+const trayFile = () => new File(Paths.cache, 'parley-picking');
+
+/** Only Android destroys an app behind a picker. @param {string | undefined} tray */
+export function setPickingTray(tray) {
+  if (Platform.OS !== 'android') return;
+  const file = trayFile();
+  if (!tray) return tryDeleting(file);
+  try {
+    (file.writeSync ?? file.write).call(file, tray); // `write` is synchronous before Expo 58
+  } catch (error) {
+    console.warn(`parley: cannot write a file: ${error}`);
+  }
+}
+
+export function pickingTray() {
+  if (Platform.OS !== 'android') return undefined;
+  const file = trayFile();
+  return file.exists ? file.textSync() : undefined;
+}
+
+/**
+ * Keeps the screen on until the returned function is called. The package `expo` includes the native module. Importing
+ * expo-keep-awake would fail to bundle with a package manager that does not hoist it.
+ * @returns {() => void}
+ */
+export function keepScreenOn() {
+  const keepAwake = /** @type {any} */ (globalThis).expo?.modules?.ExpoKeepAwake;
+  const tag = `parley-${newId()}`;
+  const ignore = () => {}; // Android rejects while the app has no activity
+  const activated = Promise.resolve(keepAwake?.activate(tag)).catch(ignore);
+  return () => void activated.then(() => keepAwake?.deactivate(tag)).catch(ignore);
 }
 
 // expo-audio writes to FOLDER/NAME in the cache, next to the app's own recordings. An empty file at the same relative

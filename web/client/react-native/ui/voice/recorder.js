@@ -1,5 +1,5 @@
 // Records one voice message at a time into a composer's tray. A recording that ends without a tap on "Send" or
-// "Discard", as at its limit or when the user leaves, stays in the tray.
+// "Discard", as at its limit, at a call or when the user leaves, stays in the tray.
 import { AppState } from 'react-native';
 import { newId } from '../../../id.js';
 import { BITS_PER_SECOND, SAMPLE_MS, SECONDS_MAX, waveformOf } from '../../../view/media/waveform.js';
@@ -53,10 +53,10 @@ export class Recorder extends Store {
   /** @param {import('../index.js').AudioRecording} recording @param {number} secondsMax */
   #watch(recording, secondsMax) {
     const timer = setInterval(() => {
-      const { seconds, level } = recording.status();
+      const { seconds, level, isInterrupted } = recording.status();
       this.state.levels.push(level);
       this.set({ seconds: Math.max(seconds, this.state.seconds) });
-      if (seconds >= secondsMax) this.finish('keep');
+      if (isInterrupted || seconds >= secondsMax) this.finish('keep');
     }, SAMPLE_MS);
     const appState = AppState.addEventListener('change', (state) => state === 'background' && this.finish('keep'));
     const unsubscribe = playback.subscribe(() => playback.state.key && this.finish('keep'));
