@@ -1,6 +1,6 @@
 // Entry point of @parley/client/react-native/expo: the services of the screens, for an Expo app.
 import { setStringAsync } from 'expo-clipboard';
-import { pickFiles, pickPhotos } from './pickers.js';
+import { pickFiles, pickPhotos, recoverPick } from './pickers.js';
 import { platform } from './platform.js';
 import { shrink } from './shrink.js';
 
@@ -15,6 +15,7 @@ open.byUri = platform.open;
 export const services = {
   pickPhotos,
   pickFiles,
+  recoverPick,
   shrink,
   open,
   copy: (text) => setStringAsync(text),

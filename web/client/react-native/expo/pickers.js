@@ -1,7 +1,12 @@
 // The system's pickers. They run outside the app and hand over only what the user selects, so only the camera needs a
 // permission.
 import { getDocumentAsync } from 'expo-document-picker';
-import { launchCameraAsync, launchImageLibraryAsync, requestCameraPermissionsAsync } from 'expo-image-picker';
+import {
+  getPendingResultAsync,
+  launchCameraAsync,
+  launchImageLibraryAsync,
+  requestCameraPermissionsAsync,
+} from 'expo-image-picker';
 import { Platform } from 'react-native';
 import { guessType } from './names.js';
 import { platform } from './platform.js';
@@ -39,22 +44,50 @@ function mediaOf({ assets }, defaultType) {
   return Promise.all(files);
 }
 
-/** @param {number} limit @param {import('expo-image-picker').ImagePickerOptions} options @param {string} defaultType */
-export async function pickFromLibrary(limit, options, defaultType) {
+let runningPicks = 0;
+
+/**
+ * Records the composer on the disk while the picker is open, for recoverPick().
+ * @param {string | undefined} tray @param {() => Promise<import('expo-image-picker').ImagePickerResult>} launch
+ */
+async function launchFor(tray, launch) {
+  runningPicks++;
+  platform.setPickingTray(tray);
+  try {
+    return await launch().catch(rethrow);
+  } finally {
+    if (--runningPicks === 0) platform.setPickingTray(undefined);
+  }
+}
+
+/** @type {Services['recoverPick']} Without such a record, a pending result belongs to the app's own code. */
+export async function recoverPick(tray) {
+  if (platform.pickingTray() !== tray) return [];
+  const result = await getPendingResultAsync();
+  if (result || runningPicks === 0) platform.setPickingTray(undefined);
+  if (!result || !('assets' in result)) return [];
+  return mediaOf(result, result.assets?.[0]?.type === 'video' ? 'video/mp4' : 'image/jpeg');
+}
+
+/**
+ * @param {import('../ui/index.js').PickOptions} request
+ * @param {import('expo-image-picker').ImagePickerOptions} options @param {string} defaultType
+ */
+export async function pickFromLibrary({ limit, tray }, options, defaultType) {
   const selection = { allowsMultipleSelection: limit > 1, selectionLimit: limit, orderedSelection: true };
-  return mediaOf(await launchImageLibraryAsync({ ...selection, ...options }).catch(rethrow), defaultType);
+  return mediaOf(await launchFor(tray, () => launchImageLibraryAsync({ ...selection, ...options })), defaultType);
 }
 
 /** @type {import('expo-image-picker').ImagePickerOptions} Any other quality encodes a photo again, and stops a GIF. */
 const PHOTOS = { mediaTypes: ['images'], quality: 1 };
 
 /** @type {Services['pickPhotos']} */
-export const pickPhotos = ({ limit }) => pickFromLibrary(limit, PHOTOS, 'image/jpeg');
+export const pickPhotos = (options) => pickFromLibrary(options, PHOTOS, 'image/jpeg');
 
 /** @type {Services['takePhoto']} */
-export async function takePhoto() {
+export async function takePhoto({ tray } = {}) {
   if (Platform.OS === 'ios') await requestCameraPermissionsAsync(); // Android's module asks by itself
-  return mediaOf(await launchCameraAsync(PHOTOS).catch(rethrow), 'image/jpeg');
+  return mediaOf(await launchFor(tray, () => launchCameraAsync(PHOTOS)), 'image/jpeg');
 }
 
 /** @type {Services['pickFiles']} */

@@ -5,6 +5,18 @@ import { platform } from './platform.js';
 const QUALITY = 0.8;
 
 /**
+ * Decodes a photo at a reduced size. At its full size, one of 50 megapixels takes 200 MB.
+ * @param {Parameters<typeof ImageManipulator.manipulate>[0]} source @param {number} maxSide
+ */
+function decode(source, maxSide) {
+  try {
+    return ImageManipulator.manipulate(source, { maxWidth: maxSide, maxHeight: maxSide });
+  } catch {
+    return ImageManipulator.manipulate(source); // Expo 57 rejects a second argument
+  }
+}
+
+/**
  * Decoding applies the photo's orientation, and encoding writes no metadata. The size comes from the decoded image,
  * because a picker may report none, or that before the rotation.
  * @param {Parameters<typeof ImageManipulator.manipulate>[0]} source A URI, or a decoded image.
@@ -13,7 +25,7 @@ const QUALITY = 0.8;
  * @returns {Promise<import('../ui/index.js').LocalFile>}
  */
 export async function toJpeg(source, sourceName, maxSide) {
-  const context = ImageManipulator.manipulate(source);
+  const context = decode(source, maxSide);
   /** @type {import('expo-image-manipulator').ImageRef | undefined} */
   let image;
   try {

@@ -18,7 +18,7 @@ const SOURCE_MS = 250;
 const VIDEOS = { mediaTypes: ['videos'], videoExportPreset: VideoExportPreset.H264_1280x720 };
 
 /** @type {VideoService['pick']} */
-const pick = ({ limit }) => platform.withoutLeftVideos(() => pickFromLibrary(limit, VIDEOS, 'video/mp4'));
+const pick = (options) => platform.withoutLeftVideos(() => pickFromLibrary(options, VIDEOS, 'video/mp4'));
 
 /** @type {VideoService['poster']} */
 async function poster({ uri, name }, { maxSide }) {

@@ -131,7 +131,7 @@ export interface LocalFile {
   contentType: string;
   /** In bytes. */
   size?: number;
-  /** In pixels, for a photo. */
+  /** In pixels, for a photo or video. */
   width?: number;
   height?: number;
   /** A `file:` URI with the same content as `read()`. A client with the option `files` copies documents and videos from it. */
@@ -153,15 +153,26 @@ export interface OpenService {
   byUri?(file: FileToOpen): Promise<unknown>;
 }
 
+export interface PickOptions {
+  limit: number;
+  /** Identifies the composer, for `recoverPick`. */
+  tray?: string;
+}
+
 /** The screens hide the controls of a missing service. If one rejects, they show the error's message. */
 export interface Services {
   /**
    * Lets the user select up to `limit` photos. Resolves with none if the user cancels. If a picker has no limit, return
    * all, and the composer says why it leaves some out. Reject with the name `NotAllowedError` if access is denied.
    */
-  pickPhotos?(options: { limit: number }): Promise<LocalFile[]>;
+  pickPhotos?(options: PickOptions): Promise<LocalFile[]>;
   /** Like `pickPhotos`, for files of any type. They are sent unchanged. */
-  pickFiles?(options: { limit: number }): Promise<LocalFile[]>;
+  pickFiles?(options: PickOptions): Promise<LocalFile[]>;
+  /**
+   * Android may destroy the app behind the camera or a picker. A composer calls this when it appears. It resolves, once,
+   * with the photos and videos of such a call with this `tray`.
+   */
+  recoverPick?(tray: string): Promise<LocalFile[]>;
   /**
    * Returns a photo as an upright JPEG without metadata, whose longer side has at most `maxSide` pixels. Without this
    * service, photos are sent in their original size and have no thumbnail.
@@ -188,7 +199,7 @@ export interface OptionalServices {
   /** Returns the phone's 24-hour switch, and is called at each return to the foreground. By default, the region decides. */
   uses24HourClock?: () => boolean | null | undefined;
   /** Opens the camera. Like `pickPhotos`, it resolves with no photo if the user cancels. */
-  takePhoto?(): Promise<LocalFile[]>;
+  takePhoto?(options?: Pick<PickOptions, 'tray'>): Promise<LocalFile[]>;
   /** Voice messages and audio files. Give the client the option `files`, or players receive `data:` URLs. */
   audio?: AudioService;
   /** Videos. Like `audio`, it needs the client's option `files`. */
@@ -214,8 +225,8 @@ export interface AudioService {
   createPlayer(uri: string, onStatus: (status: AudioStatus) => void): Promise<AudioPlayer>;
 }
 export interface AudioRecording {
-  /** `level` is the current amplitude, from 0 to 1. */
-  status(): { seconds: number; level: number };
+  /** `level` is the current amplitude, from 0 to 1. With `isInterrupted`, as by a call, the screens end the recording. */
+  status(): { seconds: number; level: number; isInterrupted?: boolean };
   /** Releases the microphone, and resolves with the file's content. It is called once. */
   stop(): Promise<Uint8Array>;
 }
@@ -242,7 +253,7 @@ export interface AudioStatus {
 
 export interface VideoService {
   /** Like `pickPhotos`. The composer removes the location of an MP4 or QuickTime file. */
-  pick?(options: { limit: number }): Promise<LocalFile[]>;
+  pick?(options: PickOptions): Promise<LocalFile[]>;
   /** Returns a frame as a JPEG, which becomes the thumbnail. */
   poster?(video: LocalFile, options: { maxSide: number }): Promise<LocalFile>;
   /** Plays a video with controls, from when it is mounted. */

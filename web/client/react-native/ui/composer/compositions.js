@@ -28,15 +28,13 @@ function compositionsOf(client) {
   return compositions;
 }
 
-/**
- * A direct chat is identified by its peer, because it may not have an ID yet.
- * @param {Client} client
- * @param {Chat} chat
- * @param {number} [thread]
- */
-export function compositionOf(client, { id, peer }, thread = 0) {
+/** A direct chat is identified by its peer, because it may not have an ID yet. @param {Chat} chat */
+export const placeOf = ({ id, peer }, thread = 0) => (peer ? `${thread} user ${peer}` : `${thread} chat ${id}`);
+
+/** @param {Client} client @param {Chat} chat @param {number} [thread] */
+export function compositionOf(client, chat, thread) {
   const compositions = compositionsOf(client);
-  const key = peer ? `${thread} user ${peer}` : `${thread} chat ${id}`;
+  const key = placeOf(chat, thread);
   const composition = compositions.get(key) ?? new Store(/** @type {Composition} */ ({ extras: newExtras() }));
   compositions.set(key, composition);
   return composition;

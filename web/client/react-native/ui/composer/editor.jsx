@@ -18,7 +18,7 @@ import { RecordingBar, useRecorder } from '../voice/recording_bar.jsx';
 import { AlsoToChat } from './also_to_chat.jsx';
 import { AttachButton } from './attach_button.jsx';
 import { edit, endReply, endRevision, hasStoredFiles, reply, rewrite, setText, submit } from './commands.js';
-import { compositionOf } from './compositions.js';
+import { compositionOf, placeOf } from './compositions.js';
 import { useCursor } from './cursor.js';
 import { useHeldDraft } from './held_draft.js';
 import { useMentionable } from './mentions.js';
@@ -139,7 +139,7 @@ export function Editor({ chat, thread }) {
         <RecordingBar recorder={voice.recorder} canSend={secondsLeft === 0 && !revision} onSend={handlers.submit} />
       )}
       <View style={[styles.row, voice.isRecording && styles.hidden]}>
-        {!edited && <AttachButton extras={extras} isEncrypted={isEncrypted} onPoll={onPoll} />}
+        {!edited && <AttachButton {...{ extras, isEncrypted, onPoll }} place={placeOf(chat, thread)} />}
         <View style={styles.input}>
           <Input
             ref={input}

@@ -1,12 +1,12 @@
 // Moves files into a composer's tray, and from there into a message.
-import { fromChunks } from '../../../offline/copies.js';
+import { fromChunks, MEMORY_BYTES_MAX } from '../../../offline/copies.js';
 import { formatSize } from '../../../view/format.js';
 import { isImage } from '../../../view/media/attachments.js';
 import { voiceOf } from '../../../view/media/metadata.js';
+import { FILES_MAX, withRoomForThumbnail } from '../../../view/media/posters.js';
 import { sanitizeName } from '../../../view/names.js';
 import { problemOf } from '../overlay/problem.js';
 import { hasFileStore } from '../viewer.js';
-import { FILES_MAX, TOTAL_BYTES_MAX } from './limits.js';
 
 /**
  * @typedef {import('../../../index.js').Pending} Pending
@@ -16,8 +16,12 @@ import { FILES_MAX, TOTAL_BYTES_MAX } from './limits.js';
  * @typedef {import('./types.js').ChosenFile} ChosenFile
  */
 
-/** @param {ChosenFile[]} files */
-const bytesOf = (files) => files.reduce((sum, { size, thumbnailSize = 0 }) => sum + size + thumbnailSize, 0);
+/** Returns the size that counts towards a message's limit. @param {ChosenFile[]} files @param {boolean} isEncrypted */
+function limitedBytesOf(files, isEncrypted) {
+  const sizeOf = (/** @type {ChosenFile} */ { outgoing, size, thumbnailSize = 0 }) =>
+    thumbnailSize + (isEncrypted || 'bytes' in outgoing ? size : 0);
+  return files.reduce((sum, file) => sum + sizeOf(file), 0);
+}
 
 /**
  * Adds files one at a time, because decoding a photo takes much memory. A file that fails does not stop the others.
@@ -26,7 +30,7 @@ const bytesOf = (files) => files.reduce((sum, { size, thumbnailSize = 0 }) => su
  * @param {AllTexts} t
  * @returns {Promise<string>} Why files were left out, or ''.
  */
-export async function addFiles(extras, preparations, t) {
+export async function addFiles(extras, preparations, t, isEncrypted = false) {
   /** @type {Set<string>} */
   const problems = new Set();
   extras.set({ preparing: extras.state.preparing + 1 });
@@ -36,7 +40,8 @@ export async function addFiles(extras, preparations, t) {
       // Another selection may have filled the tray meanwhile.
       if (!file || extras.state.files.length >= FILES_MAX) throw new Error(t.filesMax(FILES_MAX));
       const files = [...extras.state.files, file];
-      if (bytesOf(files) > TOTAL_BYTES_MAX) throw new Error(t.filesTooBig(formatSize(TOTAL_BYTES_MAX)));
+      if (limitedBytesOf(files, isEncrypted) > MEMORY_BYTES_MAX)
+        throw new Error(t.filesTooBig(formatSize(MEMORY_BYTES_MAX)));
       extras.set({ files });
     } catch (error) {
       problems.add(problemOf(error));
@@ -87,14 +92,13 @@ export function filesOfRejected(client, { files = [], fields }, released) {
   });
 }
 
-/** Thumbnails count as attachments, so the last photos may go without one. Videos need theirs more. @param {ChosenFile[]} files */
+/** Thumbnails count as attachments, so some files may go without one. @param {ChosenFile[]} files */
 export function outgoingFiles(files) {
-  const room = Math.max(0, FILES_MAX - files.length);
-  const rank = (/** @type {ChosenFile} */ { outgoing }) => Number(isImage({ ...outgoing, ref: '' }));
-  const withThumbnail = files
-    .filter(({ outgoing }) => outgoing.thumbnail)
-    .sort((a, b) => rank(a) - rank(b))
-    .slice(0, room);
+  const withThumbnail = withRoomForThumbnail(
+    files,
+    ({ outgoing }) => outgoing.thumbnail,
+    ({ outgoing }) => isImage({ ...outgoing, ref: '' }),
+  );
   return files.map((file) =>
     withThumbnail.includes(file) ? file.outgoing : { ...file.outgoing, thumbnail: undefined },
   );

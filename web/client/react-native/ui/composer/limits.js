@@ -6,22 +6,18 @@ import { lastServerOf, useClientValue } from '../viewer.js';
 
 /** @typedef {import('./types.js').FileLimits} FileLimits */
 
-/** The attachments of one message, including thumbnails. */
-export const FILES_MAX = 10;
-/** The outbox's limit for all files of one message. */
-export const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
 /** The type under which an encrypted file is uploaded. */
 const ENCRYPTED_FILE_TYPE = 'application/octet-stream';
 
 /** @type {FileLimits} If the app has started offline, the server checks a file when it is sent. */
-const UNKNOWN = { bytes: TOTAL_BYTES_MAX, types: ['*'] };
+const UNKNOWN = { bytes: Infinity, types: ['*'] };
 
 /** @returns {FileLimits} */
 function useServerLimits() {
   const server = useClientValue('connection', lastServerOf);
   if (!server) return UNKNOWN;
   const { fileBytes = 0, fileTypes = '' } = server.limits ?? {};
-  return { bytes: Math.min(fileBytes, TOTAL_BYTES_MAX), types: fileTypes.split(' ') };
+  return { bytes: fileBytes, types: fileTypes.split(' ') };
 }
 
 /**

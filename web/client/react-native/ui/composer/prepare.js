@@ -2,10 +2,14 @@
 import { newId } from '../../../id.js';
 import { hasText } from '../../../metadata/bytes.js';
 import { stripMetadata } from '../../../metadata/index.js';
+import { MEMORY_BYTES_MAX } from '../../../offline/copies.js';
 import { truncate } from '../../../text.js';
 import { isImage } from '../../../view/media/attachments.js';
+import { POSTER_SIDE, videoSize } from '../../../view/media/posters.js';
 import { sanitizeName } from '../../../view/names.js';
 import { t } from '../../../view/texts.js';
+import { isPlayable } from '../message/files.js';
+import { hasFileStore } from '../viewer.js';
 import { acceptsType, checkFile } from './limits.js';
 
 /**
@@ -13,12 +17,12 @@ import { acceptsType, checkFile } from './limits.js';
  * @typedef {import('../index.js').Services & import('../index.js').OptionalServices} Services
  * @typedef {import('./types.js').ChosenFile} ChosenFile
  * @typedef {import('./types.js').FileLimits} FileLimits
+ * @typedef {import('../../../offline/index.js').Client} Client
  * @typedef {Omit<LocalFile, 'read' | 'size'> & {bytes: Uint8Array}} LoadedFile
  */
 
 const NAME_MAX = 255;
 const PHOTO_SIDE = 2560;
-const THUMBNAIL_SIDE = 640;
 const SMALL_BYTES = 150000; // an image up to this size is its own thumbnail
 const PNG_COLOR_TYPE_AT = 25;
 const PNG_OPAQUE_TYPES = [0, 2];
@@ -34,8 +38,9 @@ const normalized = (file) => ({
   read: () => file.read(),
 });
 
-/** @param {LocalFile} file @param {FileLimits} limits @returns {Promise<LoadedFile>} */
-async function load({ read, size, ...file }, limits) {
+/** @param {LocalFile} file @param {FileLimits} given @returns {Promise<LoadedFile>} */
+async function load({ read, size, ...file }, given) {
+  const limits = { ...given, bytes: Math.min(given.bytes, MEMORY_BYTES_MAX) };
   checkFile(limits, { ...file, size }); // a file that is too large must not reach the memory
   const content = await read();
   const bytes = 'buffer' in content ? content : new Uint8Array(content);
@@ -69,70 +74,83 @@ async function loadGraphic(photo, limits) {
   return hasAlpha || hasText(loaded.bytes, 0, 'GIF8') ? loaded : undefined;
 }
 
-/** @param {LoadedFile} file @param {LoadedFile} [small] @returns {ChosenFile} */
-function chosen({ uri, ...file }, small) {
-  const thumbnail = small && {
-    bytes: small.bytes,
-    contentType: small.contentType,
-    width: small.width,
-    height: small.height,
-  };
-  return {
-    id: newId(),
-    outgoing: { ...file, thumbnail },
-    size: file.bytes.length,
-    thumbnailSize: small?.bytes.length,
-    previewUri: small?.uri ?? previewOf({ ...file, uri }),
-  };
+/** @param {LoadedFile} file @returns {ChosenFile} */
+const chosen = ({ uri, ...file }) => ({
+  id: newId(),
+  outgoing: file,
+  size: file.bytes.length,
+  previewUri: previewOf({ ...file, uri }),
+});
+
+/** @param {ChosenFile} file @param {LoadedFile} [small] @returns {ChosenFile} */
+function withThumbnail(file, small) {
+  if (!small) return file;
+  const { uri, bytes, contentType, width, height } = small;
+  const outgoing = { ...file.outgoing, thumbnail: { bytes, contentType, width, height } };
+  return { ...file, outgoing, thumbnailSize: bytes.length, previewUri: uri };
 }
 
 /** @param {{uri: string, contentType: string}} file */
 const previewOf = ({ uri, contentType }) => (isImage({ ref: '', contentType }) ? uri : undefined);
 
 /**
- * @param {LocalFile} picked @param {FileLimits} limits @param {boolean} acceptsUri
- * @returns {Promise<ChosenFile>}
+ * Returns a file that the outbox copies without reading it, if the client and the picker allow that.
+ * @param {LocalFile} picked @param {FileLimits} limits @param {Client} client
  */
-export async function prepareFile(picked, limits, acceptsUri) {
+function leftOnDisk(picked, limits, client) {
   const file = normalized(picked);
   const { read: _, size, ...description } = file;
-  const mayHaveLocation = /^(video\/|image\/(?!svg|gif))/.test(file.contentType);
-  if (!acceptsUri || !picked.fileUri || !size) return { ...chosen(await load(file, limits)), mayHaveLocation };
+  if (!hasFileStore(client) || !picked.fileUri || !size) return undefined;
   checkFile(limits, file);
-  const outgoing = { ...description, uri: picked.fileUri };
-  return { id: newId(), outgoing, size, previewUri: previewOf(file), mayHaveLocation };
+  return { id: newId(), outgoing: { ...description, uri: picked.fileUri }, size, previewUri: previewOf(file) };
 }
 
 /**
- * Keeps a video's bytes out of the tray. The outbox removes the location again when it copies the file.
- * @param {ChosenFile} file @param {string | undefined} uri
- * @returns {ChosenFile}
+ * Adds a video's poster, if the app can create one, and its size as it is shown.
+ * @param {ChosenFile} video @param {LocalFile} picked @param {FileLimits} limits @param {Services} services
  */
-function leftOnDisk(file, uri) {
-  if (!uri) return file;
-  const { name, contentType, width, height, thumbnail } = file.outgoing;
-  const outgoing = { name, contentType, width, height, thumbnail, uri, stripMetadata: !file.mayHaveLocation };
-  return { ...file, outgoing };
+async function withPoster(video, picked, limits, services) {
+  const poster = await services.video
+    ?.poster?.(picked, { maxSide: POSTER_SIDE })
+    .then((frame) => load(normalized(frame), limits))
+    .then(withoutLocation)
+    .catch(() => undefined);
+  return withThumbnail({ ...video, outgoing: { ...video.outgoing, ...videoSize(video.outgoing, poster) } }, poster);
+}
+
+/**
+ * @param {LocalFile} picked @param {FileLimits} limits @param {Services} services @param {Client} client
+ * @returns {Promise<ChosenFile>}
+ */
+export async function prepareFile(picked, limits, services, client) {
+  const source = leftOnDisk(picked, limits, client) ?? chosen(await load(normalized(picked), limits));
+  const { contentType = '' } = source.outgoing;
+  const file = { ...source, mayHaveLocation: /^(video\/|image\/(?!svg|gif))/.test(contentType) };
+  return isPlayable(/** @type {any} */ ({ contentType }), 'video') ? withPoster(file, picked, limits, services) : file;
+}
+
+/** @param {LocalFile} picked @param {FileLimits} limits @param {Client} client @returns {Promise<ChosenFile>} */
+async function videoWithoutLocation(picked, limits, client) {
+  const file = leftOnDisk(picked, limits, client);
+  if (file) {
+    // The outbox removes the location from its own copy.
+    const isCleanable = /** @type {any} */ (client).isCleanableVideo(file.outgoing.uri);
+    return { ...file, outgoing: { ...file.outgoing, stripMetadata: isCleanable }, mayHaveLocation: !isCleanable };
+  }
+  const video = await load(normalized(picked), limits);
+  try {
+    return chosen(withoutLocation(video));
+  } catch {
+    return { ...chosen(video), mayHaveLocation: true };
+  }
 }
 
 /**
  * A video whose location cannot be removed is sent unchanged, and the tray warns of that.
- * @param {LocalFile} picked @param {FileLimits} limits @param {Services} services @param {boolean} acceptsUri
- * @returns {Promise<ChosenFile>}
+ * @type {typeof prepareFile}
  */
-export async function prepareVideo(picked, limits, services, acceptsUri) {
-  const uri = acceptsUri ? picked.fileUri : undefined;
-  const video = await load(normalized(picked), limits);
-  const poster = await services.video
-    ?.poster?.(picked, { maxSide: THUMBNAIL_SIDE })
-    .then((frame) => load(normalized(frame), limits))
-    .then(withoutLocation)
-    .catch(() => undefined);
-  try {
-    return leftOnDisk(chosen(withoutLocation(video), poster), uri);
-  } catch {
-    return leftOnDisk({ ...chosen(video, poster), mayHaveLocation: true }, uri);
-  }
+export async function prepareVideo(picked, limits, services, client) {
+  return withPoster(await videoWithoutLocation(picked, limits, client), picked, limits, services);
 }
 
 /**
@@ -151,8 +169,8 @@ export async function preparePhoto(picked, limits, services) {
   const graphic = await loadGraphic(normalized(picked), limits);
   const source = (!graphic && (await shrink(picked, PHOTO_SIDE))) || picked;
   const photo = withoutLocation(graphic ?? (await load(normalized(source), limits)));
-  const small = photo.bytes.length > SMALL_BYTES && (await shrink(source, THUMBNAIL_SIDE));
+  const small = photo.bytes.length > SMALL_BYTES && (await shrink(source, POSTER_SIDE));
   if (!small) return chosen(photo);
   const thumbnail = load(normalized(small), limits).then(withoutLocation);
-  return chosen(photo, await thumbnail.catch(() => undefined));
+  return withThumbnail(chosen(photo), await thumbnail.catch(() => undefined));
 }

@@ -4,6 +4,7 @@ import { Image, StyleSheet, useWindowDimensions, View } from 'react-native';
 import { formatSize } from '../../../view/format.js';
 import { displaySize, extensionOf, isOwn } from '../../../view/media/attachments.js';
 import { voiceOf } from '../../../view/media/metadata.js';
+import { videoSize } from '../../../view/media/posters.js';
 import { Backdrop } from '../base/backdrop.jsx';
 import { Icon } from '../base/icon.jsx';
 import { Label } from '../base/label.jsx';
@@ -33,7 +34,7 @@ const refOf = ({ message, file }) => (message.seq > 0 && 'ref' in file && isOwn(
 
 export const usePhotoWidthMax = () => Math.min(PHOTO_SIDE, useWindowDimensions().width * WINDOW_SHARE);
 
-/** @param {MessageFile} file */
+/** @param {Pick<File, 'width' | 'height'>} file */
 function usePhotoSize(file) {
   const { width, height } = displaySize(/** @type {File} */ (file));
   const factor = Math.min(1, usePhotoWidthMax() / width);
@@ -58,7 +59,7 @@ function Photo(props) {
   const { message, file, thumbnail, tile, onLongPress } = props;
   const t = useTexts();
   const { openPhoto } = useList();
-  const size = usePhotoSize(file);
+  const size = usePhotoSize(isPhoto(file) ? file : videoSize(file, thumbnail));
   const { url, loading } = useInlineImage(message, thumbnail ?? file);
   const kind = isPhoto(file) ? t.picture : t.video;
   const ref = refOf(props);
@@ -91,6 +92,7 @@ function useOpening(props) {
   const services = useServices();
   const { attempt } = useOverlay();
   const [isBusy, setIsBusy] = useState(false);
+  const [download, setDownload] = useState(/** @type {{received: number, cancel(): void} | undefined} */ (undefined));
   const ref = refOf(props);
   if (!ref || !services.open) return { isBusy };
 
@@ -98,10 +100,22 @@ function useOpening(props) {
     if (isBusy) return;
     setIsBusy(true);
     const source = { chat: message.chat, seq: message.seq, attachment: { ...file, ref } };
-    await attempt(() => openFile(client, services, source, { name: file.name || 'file', purpose: 'view' }));
+    const control = new AbortController();
+    const { signal } = control;
+    /** @param {{received: number, size: number}} progress */
+    const onProgress = ({ received, size }) =>
+      setDownload(received > 0 && received < size ? { received, cancel: () => control.abort() } : undefined);
+    await attempt(() =>
+      openFile(client, services, source, { name: file.name || 'file', purpose: 'view', signal, onProgress }).catch(
+        (error) => {
+          if (!signal.aborted) throw error;
+        },
+      ),
+    );
     setIsBusy(false);
+    setDownload(undefined);
   };
-  return { isBusy, open };
+  return { isBusy, download, open };
 }
 
 /** @param {AttachmentProps} props */
@@ -109,20 +123,28 @@ function Document(props) {
   const { message, file, onLongPress } = props;
   const t = useTexts();
   const { accent, accentText } = useTheme();
-  const { isBusy, open } = useOpening(props);
+  const { isBusy, download, open } = useOpening(props);
   const name = voiceOf(message) ? t.voiceMessage : file.name || t.file;
   const extension = extensionOf(/** @type {File} */ (file)).toUpperCase();
-  const details = [extension, file.size && formatSize(file.size)].filter(Boolean).join(' · ');
+  const size = file.size && formatSize(file.size);
+  const details = [extension, size && download ? t.sentOf(formatSize(download.received), size) : size]
+    .filter(Boolean)
+    .join(' · ');
   return (
     <Inset
       aria-label={details ? `${name}, ${details}` : name}
       aria-busy={isBusy}
-      onPress={open}
+      accessibilityHint={download && t.cancel}
+      onPress={download?.cancel ?? open}
       onLongPress={onLongPress}
       style={[common.row, styles.document]}
     >
       <View style={[common.center, styles.symbol, { backgroundColor: accent }]}>
-        {isBusy ? <Spinner color={accentText} /> : <Icon name="file" size={20} color="accentText" />}
+        {isBusy && !download ? (
+          <Spinner color={accentText} />
+        ) : (
+          <Icon name={download ? 'close' : 'file'} size={20} color="accentText" />
+        )}
       </View>
       <View style={styles.texts}>
         <Label kind="smallBold" numberOfLines={2}>

@@ -4,6 +4,7 @@ import { isImage, isOwn } from '../../../view/media/attachments.js';
 
 /**
  * @typedef {import('../../../index.js').Attachment} Attachment
+ * @typedef {import('../../index.js').DownloadOptions} DownloadOptions
  * @typedef {import('../index.js').MessageFile} MessageFile
  */
 
@@ -39,10 +40,10 @@ export function sourceOf({ chat, seq }, file) {
  * @param {import('../../../offline/index.js').Client} client
  * @param {import('../index.js').Services} services
  * @param {{chat: string, seq: number, attachment: Attachment}} source
- * @param {Pick<import('../index.js').FileToOpen, 'name' | 'purpose'> & {loaded?: string}} how `loaded` is the URL from
- *   useFile(), if the caller has one.
+ * @param {Pick<import('../index.js').FileToOpen, 'name' | 'purpose'> & {loaded?: string} & DownloadOptions} how `loaded` is
+ *   the URL from useFile(), if the caller has one.
  */
-export async function openFile(client, services, source, { name, purpose, loaded }) {
+export async function openFile(client, services, source, { name, purpose, loaded, ...download }) {
   const { chat, seq, attachment } = source;
   const contentType = attachment.contentType || 'application/octet-stream';
   if (!services.open?.byUri) {
@@ -50,7 +51,7 @@ export async function openFile(client, services, source, { name, purpose, loaded
     return services.open?.({ name, contentType, dataUrl });
   }
   if (loaded) return services.open.byUri({ name, contentType, uri: loaded, purpose });
-  const { uri, release } = await loadFile(client, source);
+  const { uri, release } = await loadFile(client, source, download);
   try {
     await services.open.byUri({ name, contentType, uri, purpose });
   } finally {

@@ -1,6 +1,7 @@
 // The area of PhotoViewer that shows one photo or video, or why it cannot.
 import { useCallback, useState } from 'react';
 import { Image, ScrollView, StyleSheet, View } from 'react-native';
+import { formatSize } from '../../../view/format.js';
 import { useAnnouncement } from '../base/announce.js';
 import { Button } from '../base/button.jsx';
 import { Label } from '../base/label.jsx';
@@ -26,10 +27,31 @@ function Card({ children }) {
   );
 }
 
-export function Loading() {
+/** @param {Pick<import('../../../react/index.js').FileUrl, 'progress'>} props */
+export function Loading({ progress }) {
+  const t = useTexts();
+  if (!progress?.size)
+    return (
+      <Card>
+        <Spinner />
+      </Card>
+    );
+  const { received, size } = progress;
   return (
     <Card>
-      <Spinner />
+      <Spinner aria-hidden />
+      <View
+        accessible
+        role="progressbar"
+        aria-label={t.gallery.loading}
+        aria-valuemin={0}
+        aria-valuemax={100}
+        aria-valuenow={Math.round((100 * received) / size)}
+      >
+        <Label kind="small" style={styles.amount}>
+          {t.sentOf(formatSize(received), formatSize(size))}
+        </Label>
+      </View>
     </Card>
   );
 }
@@ -98,7 +120,7 @@ export function Photo({ name, full, thumbnailUrl }) {
         ) : null}
       </ScrollView>
       {hasFailed && <Problem text={failureOf(t, full)} onRetry={retry} />}
-      {!hasFailed && status === 'loading' && <Loading />}
+      {!hasFailed && status === 'loading' && <Loading progress={full.progress} />}
     </View>
   );
 }
@@ -126,7 +148,7 @@ export function Video({ name, full, thumbnailUrl, Player }) {
   return (
     <View style={common.fill}>
       {thumbnailUrl ? <Layer testID="thumbnail" uri={thumbnailUrl} /> : null}
-      {full.loading ? <Loading /> : <Problem text={failureOf(t, full)} onRetry={retry} />}
+      {full.loading ? <Loading progress={full.progress} /> : <Problem text={failureOf(t, full)} onRetry={retry} />}
     </View>
   );
 }
@@ -135,5 +157,6 @@ const styles = StyleSheet.create({
   area: { padding: 2 * GUTTER, pointerEvents: 'box-none' },
   card: { gap: 12, padding: GUTTER, borderRadius: 26 },
   video: { width: '100%', height: '100%' },
+  amount: { fontVariant: ['tabular-nums'] },
   text: { textAlign: 'center' },
 });

@@ -34,8 +34,10 @@ class Playback extends Store {
         if ((deleted || hidden) && 'seq' in source && source.chat === chat && source.seq === seq) this.stop();
       }),
     );
+    const download = new AbortController();
+    atEnd(() => download.abort());
     try {
-      const file = await loadFile(client, source);
+      const file = await loadFile(client, source, { signal: download.signal });
       atEnd(() => file.release?.());
       if (!isCurrent()) return;
       const player = await audio.createPlayer(file.uri, (status) => isCurrent() && this.#update(track, status));
