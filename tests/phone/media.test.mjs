@@ -296,6 +296,8 @@ test("with Expo 57's File, a PDF is cached, and opens in the share sheet", async
     const { prototype } = require('expo-file-system').File;
     Object.assign(prototype, { write: prototype.writeSync, writeSync: undefined, canPreview: undefined });
   });
+  const { prototype: handle } = phone.engine.global.expo.modules.FileSystem.FileSystemFileHandle;
+  Object.assign(handle, { writeBytes: handle.writeBytesSync, writeBytesSync: undefined });
   const bytes = Buffer.from('%PDF');
   await sendFile(world.bob, 'ned', bytes, { name: 'plan.pdf', contentType: 'application/pdf' });
   await tapSettled(phone, button(/^plan\.pdf/));

@@ -43,6 +43,17 @@ export const heic = ({ width, height }) =>
 /** The start of a sound file, as Android's recorder writes it. */
 export const m4a = (size = 2000) => bytesOf(u32(16), 'ftypM4A ', u32(0), u32(8 + size), 'mdat', Buffer.alloc(size, 7));
 
+export const box = (type, ...parts) => bytesOf(u32(8 + bytesOf(...parts).length), type, ...parts);
+
+/** A video of exactly this size. As a camera does, it has `moov` at the end, with the location. */
+export function mp4(size, fill = 7) {
+  const [start, end] = [box('ftyp', 'mp42', u32(0)), box('moov', box('udta', LOCATION))];
+  const bytes = Buffer.alloc(size, fill);
+  bytesOf(start, u32(size - start.length - end.length), 'mdat').copy(bytes);
+  end.copy(bytes, size - end.length);
+  return bytes;
+}
+
 /** Returns true for MP4, QuickTime, WebM and Ogg. ExoPlayer recognizes them by their content. */
 export const isMedia = (bytes) => /^(.{8}66747970|1a45dfa3|4f676753)/.test(bytes.toString('hex', 0, 8));
 

@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { LibraryProcess } from '../../sdk/crypto/lib/process.mjs';
 import { ADDRESS, field, say, startApp, tapSettled } from '../lib/app.mjs';
 import { button, message, startServer } from '../lib/conversations.mjs';
-import { filesWith, play, record, storedFiles } from '../lib/media.mjs';
-import { jpeg, m4a } from '../lib/photos.mjs';
+import { attach, filesWith, LOADED_IMAGE, play, record, storedFiles, watch } from '../lib/media.mjs';
+import { jpeg, LOCATION, m4a, mp4 } from '../lib/photos.mjs';
 
 const PHOTO = {
   type: 'RCTImageView',
@@ -61,6 +61,17 @@ test('an encrypted chat with a photo and a voice message is locked on a second p
     );
   }
   assert.ok(!hasPlaintext(server.data, m4a()));
+
+  // A file on the disk keeps the limits of an encrypted chat.
+  const videos = [26, 20, 21].map((mib) => ({ name: `${mib}.mp4`, bytes: mp4(mib * 1024 * 1024) }));
+  await attach(ann, 'Videos', videos);
+  await ann.see(/26\.mp4.*26 MB.* can’t be larger than 34 MB together/);
+  await ann.tap(button('Send'));
+  await bob.see({ ...LOADED_IMAGE, within: button('Video, 20.mp4') });
+  const { bytes } = await watch(bob, '20.mp4');
+  assert.deepEqual([bytes.length, bytes.includes(LOCATION)], [videos[1].bytes.length, false]);
+  await bob.tap(button('Back'));
+  await bob.until('the plaintext is gone', () => storedFiles(bob, 'temporary').length === 0);
 
   await tapSettled(bob, 'Show key');
   await bob.tap('Copy');

@@ -9,6 +9,7 @@ export default function audio(phone) {
   const players = new Set();
   const recorders = new Set();
   let isGranted = false;
+  const audioMode = { playsInSilentMode: true, shouldPlayInBackground: false, interruptionMode: null };
 
   function requireAlive(object) {
     if (!players.has(object) && !recorders.has(object))
@@ -18,6 +19,7 @@ export default function audio(phone) {
   class AudioRecorder extends SharedObject {
     uri = '';
     isRecording = false;
+    isPaused = false;
     heard = { seconds: 0, decibels: -160, bytes: '' };
     #name;
     #options;
@@ -45,7 +47,7 @@ export default function audio(phone) {
       requireAlive(this);
       const { isRecording, heard } = this;
       const level = isRecording && this.#options.isMeteringEnabled && { metering: heard.decibels };
-      return { isRecording, durationMillis: isRecording ? heard.seconds * 1000 : 0, ...level };
+      return { isRecording, durationMillis: isRecording || this.isPaused ? heard.seconds * 1000 : 0, ...level };
     }
 
     async stop() {
@@ -53,6 +55,7 @@ export default function audio(phone) {
       this.isRecording = false;
       phone.writeFile(this.#name, this.heard.bytes);
       if (options.recorderFailsAt === 'stop') throw new Error('stop failed');
+      return { canRecord: false, isRecording: false, ...(options.recorderFailsAt !== 'result' && { url: this.uri }) };
     }
 
     release() {
@@ -115,11 +118,26 @@ export default function audio(phone) {
     return { granted: isGranted, status: isGranted ? 'granted' : 'denied', canAskAgain: true, expires: 'never' };
   }
 
+  async function setAudioModeAsync({ playsInSilentMode = true, shouldPlayInBackground = false, interruptionMode }) {
+    interruptionMode ??= audioMode.interruptionMode;
+    Object.assign(audioMode, { playsInSilentMode, shouldPlayInBackground, interruptionMode });
+  }
+
+  const runningRecorder = () => [...recorders].find(({ isRecording }) => isRecording);
+
   return {
     expoModules: {
-      ExpoAudio: { AudioPlayer, AudioRecorder, requestRecordingPermissionsAsync, async setAudioModeAsync() {} },
+      ExpoAudio: { AudioPlayer, AudioRecorder, requestRecordingPermissionsAsync, setAudioModeAsync },
     },
     controls: {
+      audioMode,
+      /** Pauses the recorder without an event, as iOS does at a call. */
+      interruptRecording: () => void Object.assign(runningRecorder(), { isRecording: false, isPaused: true }),
+      /** Reports an error of the running recorder. */
+      breakRecording() {
+        const recorder = runningRecorder();
+        engine.post(() => recorder.emit('recordingStatusUpdate', engine.copyIn({ isFinished: true, hasError: true })));
+      },
       /** The players that the app has not released. */
       get audioPlayers() {
         return [...players];
@@ -129,7 +147,7 @@ export default function audio(phone) {
       },
       /** Lets the running recording last longer. `bytes` is the file that it then results in. */
       speak(seconds, { decibels = -10, bytes = m4a() } = {}) {
-        const recorder = [...recorders].find(({ isRecording }) => isRecording);
+        const recorder = runningRecorder();
         recorder.heard = { seconds: recorder.heard.seconds + seconds, decibels, bytes };
       },
     },

@@ -27,6 +27,20 @@ const MIME_TYPES = {
 const VIEWED_TYPES = /^(application\/pdf$|image\/|video\/)/;
 
 export const mimeTypeOf = (path) => MIME_TYPES[extname(path).toLowerCase()] ?? null;
+
+/** Returns a file's `length` and `subarray()`. Like native code, it reads only what is needed. */
+export function onDisk(uri) {
+  const { size } = fs.statSync(new URL(uri));
+  function subarray(from, to) {
+    const descriptor = fs.openSync(new URL(uri));
+    const bytes = Buffer.alloc(Math.min(to, size) - from);
+    fs.readSync(descriptor, bytes, 0, bytes.length, from);
+    fs.closeSync(descriptor);
+    return bytes;
+  }
+  return { length: size, subarray };
+}
+
 const statOf = (path) => fs.statSync(path, { throwIfNoEntry: false });
 const uriOf = (path) => pathToFileURL(path).href;
 
@@ -47,6 +61,10 @@ export default function fileSystem(phone) {
     if (statOf(path) && statOf(path).isDirectory() !== entry instanceof FileSystemDirectory)
       throw new Error(`A ${statOf(path).isFile() ? 'file' : 'folder'} with the same name already exists`);
     return path;
+  }
+
+  function requireSpace() {
+    if (phone.options.isDiskFull) throw new Error('ENOSPC (No space left on device)');
   }
 
   function relocate(entry, destination, { overwrite } = {}, transfer) {
@@ -80,6 +98,7 @@ export default function fileSystem(phone) {
     }
 
     copySync(destination, options) {
+      requireSpace();
       relocate(this, destination, options, fs.cpSync);
     }
 
@@ -162,6 +181,8 @@ export default function fileSystem(phone) {
     }
 
     writeSync(content, { encoding = 'utf8', append } = {}) {
+      if (phone.options.isDiskFull && append) phone.engine.report('iOS would raise an Objective-C exception');
+      requireSpace();
       fs.writeFileSync(pathOf(this), content, { encoding, flag: append ? 'a' : 'w' });
     }
 
@@ -213,14 +234,23 @@ export default function fileSystem(phone) {
     }
 
     async readBytes(length) {
+      return this.readBytesSync(length);
+    }
+
+    async writeBytes(bytes) {
+      this.writeBytesSync(bytes);
+    }
+
+    readBytesSync(length) {
       this.#require('r');
       const bytes = Buffer.alloc(Math.max(0, Math.min(length, this.size - this.offset)));
       this.offset += fs.readSync(this.#descriptor, bytes, 0, bytes.length, this.offset);
       return bytes;
     }
 
-    async writeBytes(bytes) {
+    writeBytesSync(bytes) {
       this.#require('w');
+      requireSpace();
       this.offset += fs.writeSync(this.#descriptor, bytes, 0, bytes.length, this.offset);
     }
 

@@ -16,6 +16,12 @@ function load(uri) {
   }
 }
 
+// Glide's centerInside()
+function fitted({ width, height }, { maxWidth = Infinity, maxHeight = Infinity } = {}) {
+  const scale = Math.min(1, maxWidth / width, maxHeight / height);
+  return { width: Math.max(1, Math.round(width * scale)), height: Math.max(1, Math.round(height * scale)) };
+}
+
 // ResizeTransformer.kt
 function resized(bitmap, options) {
   const ratio = bitmap.width / bitmap.height;
@@ -27,6 +33,7 @@ function resized(bitmap, options) {
 
 export default function imageManipulator(phone) {
   const unreleased = new Set();
+  const decodedSizes = [];
 
   class Releasable extends SharedObject {
     constructor() {
@@ -61,10 +68,12 @@ export default function imageManipulator(phone) {
   class Context extends Releasable {
     static missing = ['rotate', 'flip', 'crop', 'reset'];
     #uri;
+    #bounds;
     #sizes = [];
 
-    constructor(uri) {
+    constructor(uri, bounds) {
       super();
+      this.#bounds = bounds;
       this.#uri = uri;
     }
 
@@ -76,13 +85,17 @@ export default function imageManipulator(phone) {
 
     async renderAsync() {
       requireAlive(this);
-      return new Image(this.#sizes.reduce(resized, load(this.#uri)));
+      const bitmap = fitted(load(this.#uri), this.#bounds);
+      decodedSizes.push(bitmap);
+      return new Image(this.#sizes.reduce(resized, bitmap));
     }
   }
 
   return {
-    expoModules: { ExpoImageManipulator: { Context, Image, manipulate: (uri) => new Context(uri) } },
+    expoModules: { ExpoImageManipulator: { Context, Image, manipulate: (uri, bounds) => new Context(uri, bounds) } },
     controls: {
+      /** The size at which each image was decoded. */
+      decodedSizes,
       /** The number of decoded images and their contexts that the app has not released. */
       get bitmapCount() {
         return unreleased.size;

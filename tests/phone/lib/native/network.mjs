@@ -1,5 +1,12 @@
 // The phone's link, which all sockets and requests share, and NetInfo. It reaches only 127.0.0.1.
 import { request as httpRequest } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+
+const SENT_BYTES = 1024 * 1024;
+
+function* piecesOf(body) {
+  for (let at = 0; at < body.length; at += SENT_BYTES) yield body.subarray(at, at + SENT_BYTES);
+}
 
 export default function network(phone) {
   const { options, engine } = phone;
@@ -44,7 +51,10 @@ export default function network(phone) {
     const response = await new Promise((resolve, reject) => {
       const outgoing = httpRequest(url, { method, headers: sent, signal, agent: false }, resolve).on('error', reject);
       const forget = track(() => outgoing.destroy(new Error('Software caused connection abort')));
-      outgoing.on('close', forget).end(body, onSent);
+      outgoing.on('close', forget);
+      if (!body?.length) return outgoing.end(body, onSent);
+      outgoing.setHeader('Content-Length', body.length);
+      pipeline(piecesOf(body), outgoing).then(onSent, reject);
     });
     response.on('error', () => {}); // receive() throws it
     await gate;

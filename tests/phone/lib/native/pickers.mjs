@@ -22,9 +22,9 @@ export default function pickers(phone) {
   const selections = [];
   const openedPickers = [];
 
-  function select(picker, options, limit) {
+  async function select(picker, options, limit) {
     openedPickers.push({ picker, ...options });
-    const selection = selections.shift() ?? [];
+    const selection = (await selections.shift()) ?? [];
     if (selection instanceof Error) throw selection;
     return selection.slice(0, limit);
   }
@@ -42,19 +42,32 @@ export default function pickers(phone) {
     return assets.length > 0 ? { canceled: false, assets } : CANCELED;
   }
 
+  async function launch(picker, options, limit) {
+    const selection = await select(picker, options, limit);
+    if (!phone.options.diesBehindPicker) return copyMedia(selection, options);
+    phone.kept.pendingPick = copyMedia(selection, options);
+    phone.kill();
+  }
+
+  async function getPendingResultAsync() {
+    const { pendingPick = null } = phone.kept;
+    phone.kept.pendingPick = undefined;
+    return pendingPick;
+  }
+
   async function launchImageLibraryAsync(options) {
     const limit = options.allowsMultipleSelection ? options.selectionLimit || Infinity : 1;
-    return copyMedia(select('photos', options, limit), options);
+    return launch('photos', options, limit);
   }
 
   async function launchCameraAsync(options) {
     if (phone.options.allowsCamera === false)
       throw Object.assign(new Error('User rejected permissions'), { code: 'ERR_USER_REJECTED_PERMISSIONS' });
-    return copyMedia(select('camera', options, 1), options);
+    return launch('camera', options, 1);
   }
 
   async function getDocumentAsync(options) {
-    const files = select('files', options, options.multiple ? Infinity : 1);
+    const files = await select('files', options, options.multiple ? Infinity : 1);
     const assets = files.map(({ bytes, name, mimeType = mimeTypeOf(name), size = bytes.length }) => {
       const copy = `cache/DocumentPicker/${randomUUID()}${extname(name)}`;
       const uri = options.copyToCacheDirectory ? phone.writeFile(copy, bytes) : phone.provideFile(bytes);
@@ -65,7 +78,7 @@ export default function pickers(phone) {
 
   return {
     expoModules: {
-      ExponentImagePicker: { launchImageLibraryAsync, launchCameraAsync },
+      ExponentImagePicker: { launchImageLibraryAsync, launchCameraAsync, getPendingResultAsync },
       ExpoDocumentPicker: { getDocumentAsync },
     },
     controls: {
@@ -73,7 +86,7 @@ export default function pickers(phone) {
       openedPickers,
       /**
        * Sets what the user selects in the next picker: a list of `{name, bytes, mimeType, size}`, or an error. A
-       * provider may report `null` for the last two. Without a selection, the user cancels.
+       * provider may report `null` for the last two. Without a selection, the user cancels. A promise delays it.
        */
       willPick: (selection) => void selections.push(selection),
     },

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { isMedia } from '../photos.mjs';
 import { SharedObject } from '../shared_object.mjs';
 import { View } from '../view.mjs';
+import { onDisk } from './file_system.mjs';
 
 export const VIDEO_SIZE = { width: 1280, height: 720 };
 
@@ -22,10 +23,14 @@ export default function video({ engine }) {
       if (source) this.#load(source);
     }
 
+    get bytes() {
+      return readFileSync(new URL(this.uri));
+    }
+
     #load({ uri }) {
-      Object.assign(this, { uri, bytes: readFileSync(new URL(uri)), status: 'loading' });
+      Object.assign(this, { uri, isMedia: isMedia(onDisk(uri).subarray(0, 8)), status: 'loading' });
       engine.post(() => {
-        this.status = isMedia(this.bytes) ? 'readyToPlay' : 'error';
+        this.status = this.isMedia ? 'readyToPlay' : 'error';
         this.emit('statusChange', engine.copyIn({ status: this.status }));
       });
     }
@@ -40,7 +45,7 @@ export default function video({ engine }) {
 
     async generateThumbnailsAsync(times, { maxWidth, maxHeight }) {
       if (!this.uri) throw new Error('Video source is not set');
-      if (!isMedia(this.bytes)) throw new Error('setDataSource failed');
+      if (!this.isMedia) throw new Error('setDataSource failed');
       const { width, height } = VIDEO_SIZE;
       const scale = Math.min(1, maxWidth / width, maxHeight / height);
       return Array.from(times, () =>

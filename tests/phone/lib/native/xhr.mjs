@@ -1,7 +1,7 @@
 // NetworkingModule.kt, which carries XMLHttpRequest.
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { mimeTypeOf } from './file_system.mjs';
+import { mimeTypeOf, onDisk } from './file_system.mjs';
 
 export default function xhr(phone) {
   const running = new Map();
@@ -18,7 +18,7 @@ export default function xhr(phone) {
     if ((data.string ?? data.base64 ?? data.uri) === undefined) return Buffer.alloc(0);
     if (!hasType) throw new Error('Payload is set but no content-type header specified');
     phone.bodyKinds.push(['uri', 'base64', 'string'].find((kind) => data[kind] !== undefined));
-    if (data.uri) return readFileSync(new URL(data.uri));
+    if (data.uri) return onDisk(data.uri);
     return data.base64 === undefined ? Buffer.from(data.string) : Buffer.from(data.base64, 'base64');
   }
 
