@@ -84,7 +84,13 @@ class _ChatScreenState extends State<ChatScreen> {
           ),
         ),
         if (view.typing.isNotEmpty) Text('Typing: ${view.typing.join(', ')}'),
-        TextField(controller: input, onChanged: (_) => conversation.typing(), onSubmitted: submit),
+        TextField(
+          controller: input,
+          textInputAction: TextInputAction.send,
+          onChanged: (_) => conversation.typing(),
+          onEditingComplete: () {}, // the default closes the keyboard
+          onSubmitted: submit,
+        ),
       ],
     ),
   );

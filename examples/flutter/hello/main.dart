@@ -8,6 +8,12 @@ Future<void> main() async {
   WidgetsFlutterBinding.ensureInitialized();
   final client = await startClient(const String.fromEnvironment('URL'), 'ann', const String.fromEnvironment('TOKEN'));
   final conversation = client.openDirect('bob');
+  final input = TextEditingController();
+  void submit(String text) {
+    if (text.isNotEmpty) client.send(to: 'bob', body: text).ignore(); // `pending` shows a failure
+    input.clear();
+  }
+
   final body = watch(client.encryption.status, (status) {
     if (status.error case final error?) return Text('Encryption is unavailable: $error');
     if (status.state == EncryptionState.loading) return const Text('Loading keys');
@@ -24,8 +30,11 @@ Future<void> main() async {
         FutureBuilder(future: client.encryption.recoveryKey(), builder: (_, key) => Text(key.data ?? '')),
         watch(conversation.view, messages),
         TextField(
-          onSubmitted: (text) => client.send(to: 'bob', body: text).ignore(),
-        ), // `pending` shows a failure
+          controller: input,
+          textInputAction: TextInputAction.send,
+          onEditingComplete: () {}, // the default closes the keyboard
+          onSubmitted: submit,
+        ),
       ],
     );
   });

@@ -149,10 +149,14 @@ class TextButton extends Widget {
 class TextField extends Widget {
   external const TextField({
     TextEditingController? controller,
+    TextInputAction? textInputAction,
     ValueChanged<String>? onChanged,
+    void Function()? onEditingComplete,
     ValueChanged<String>? onSubmitted,
   });
 }
+
+enum TextInputAction { send }
 
 class Image extends Widget {
   external Image.memory(Uint8List bytes);
