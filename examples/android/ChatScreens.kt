@@ -29,7 +29,7 @@ suspend fun attempt(work: suspend () -> Unit) = try {
 fun ChatsScreen(client: ParleyClient, onOpen: (Destination) -> Unit) {
     val chats by client.chats.collectAsStateWithLifecycle()
     LazyColumn {
-        items(chats, key = { "${it.destination}" }) { chat ->
+        items(chats.filter { !it.cleared || it.pending != null }, key = { "${it.destination}" }) { chat ->
             val mark = if (chat.failed) {
                 "Not sent"
             } else if (chat.unread > 0) {

@@ -6,7 +6,7 @@ import kotlinx.coroutines.*
 import kotlinx.coroutines.tasks.await
 import parley.*
 
-private val FIELDS = listOf("chat", "chat_id", "seq", "thread", "tag")
+private val FIELDS = listOf("chat", "chat_id", "seq", "thread", "tenant", "tag")
 val Intent.payload get() = FIELDS.associateWith { getStringExtra(it) }
 
 suspend fun registerForPush(client: ParleyClient) {

@@ -33,7 +33,7 @@ struct ChatsScreen: View {
       ForEach(pending.value.filter { $0.error != nil && $0.chat == nil && $0.request.to.isEmpty }) { reply in
         Button("Discard unsent reply: \(reply.request.body)") { Task { try await client.cancel(reply.id) } }
       }
-      ForEach(chats.value, id: \.key) { chat in
+      ForEach(chats.value.filter { !$0.cleared || $0.pending != nil }, id: \.key) { chat in
         NavigationLink {
           ChatScreen { chat.id.isEmpty ? client.openDirect(chat.peer) : client.open(chat.id) }
         } label: {

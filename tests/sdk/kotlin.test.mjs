@@ -117,4 +117,8 @@ test('the Android example and the guides compile, and the screens work', async (
   const java = app(folder, files, libraries, `-Xplugin=${plugin}`);
   const { stdout } = await run([...java('ScreensKt'), server.url, server.token('ann'), server.token('bob')]);
   assert.match(stdout, /^the screens work$/m);
+
+  const payload = ['chat=0f', 'chat_id=g:1', 'seq=2', 'tag=t', 'tenant=acme', 'thread=1'];
+  const tapped = await run([...java('TapKt', [], true), ...payload]);
+  assert.deepEqual(tapped.stdout.trim().split('\n').sort(), payload);
 });

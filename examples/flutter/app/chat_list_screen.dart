@@ -53,9 +53,11 @@ class _ChatListScreenState extends State<ChatListScreen> {
     body: StreamBuilder(
       stream: client.chats,
       initialData: client.chats.value,
-      builder: (context, snapshot) => ListView(children: [...snapshot.requireData.map(row)]),
+      builder: (context, snapshot) => ListView(children: [...snapshot.requireData.where(isListed).map(row)]),
     ),
   );
+
+  bool isListed(Chat chat) => !chat.cleared || chat.pending != null;
 
   Widget row(Chat chat) => ListTile(
     key: ValueKey(chat.peer.isEmpty ? chat.id : (peer: chat.peer)), // a new direct chat has no ID yet

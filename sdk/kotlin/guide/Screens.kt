@@ -29,6 +29,9 @@ private object Screen : LifecycleOwner {
 private fun ComposeUiTest.shows(text: String) =
     waitUntil(text, TIMEOUT_MS) { onAllNodes(hasText(text)).fetchSemanticsNodes().isNotEmpty() }
 
+private fun ComposeUiTest.hides(text: String) =
+    waitUntil("no $text", TIMEOUT_MS) { onAllNodes(hasText(text)).fetchSemanticsNodes().isEmpty() }
+
 private fun ComposeUiTest.moveTo(state: Lifecycle.State) = runOnUiThread { Screen.lifecycle.currentState = state }
 
 private fun ComposeUiTest.send(text: String) {
@@ -90,6 +93,17 @@ private fun ComposeUiTest.useThread(ann: ParleyClient, bob: ParleyClient) {
     check(bob.chat(root.chat)?.last?.seq == root.seq) { "the reply has left its thread" }
 }
 
+private fun ComposeUiTest.clearChat(ann: ParleyClient, bob: ParleyClient) {
+    val chat = runBlocking { bob.send(to = "ann", body = "Old news") }.chat
+    moveTo(Lifecycle.State.RESUMED)
+    setContent { CompositionLocalProvider(LocalLifecycleOwner provides Screen) { ChatsScreen(ann) {} } }
+    shows("Old news")
+    runBlocking { ann.clearChat(chat) }
+    hides("bob")
+    runBlocking { bob.send(chat, "Fresh news") }
+    shows("Fresh news")
+}
+
 fun main(arguments: Array<String>) {
     val (url, annToken, bobToken) = arguments
     fun start(user: String, token: String) =
@@ -99,6 +113,7 @@ fun main(arguments: Array<String>) {
         runComposeUiTest { useScreens(ann, bob) }
         ann.connect()
         runComposeUiTest { useThread(ann, bob) }
+        runComposeUiTest { clearChat(ann, bob) }
     }
     result.onSuccess { println("the screens work") }.onFailure { it.printStackTrace() }
     exitProcess(if (result.isSuccess) 0 else 1) // Swing's thread would keep the JVM alive

@@ -147,7 +147,7 @@ export function unpackAar(sandbox, { folder, version }) {
  *   use the libraries' runtime dependencies.
  * @param {string[]} libraries The coordinates of its dependencies.
  * @param {string} [compilerOption]
- * @returns {(main: string, options?: string[]) => string[]} `options` are for the JVM.
+ * @returns {(main: string, options?: string[], withAndroid?: boolean) => string[]} `options` are for the JVM.
  */
 export function app(sandbox, files, libraries, compilerOption) {
   const plugins = POM.match(/<build>.*<\/build>/s)[0];
@@ -163,6 +163,6 @@ export function app(sandbox, files, libraries, compilerOption) {
   const jars = dependencies(folder, 'classpath', [ownRepository(sandbox), ...goals]);
   // With Android's classes, the libraries would assume that they run on a phone.
   const desktop = jars.filter((jar) => !jar.includes('android-all'));
-  const classPath = [join(folder, 'target/classes'), join(folder, 'target/test-classes'), ...desktop];
-  return (main, options) => java(classPath, main, options);
+  const own = [join(folder, 'target/classes'), join(folder, 'target/test-classes')];
+  return (main, options, withAndroid) => java([...own, ...(withAndroid ? jars : desktop)], main, options);
 }
