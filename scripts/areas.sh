@@ -6,7 +6,7 @@ areas() { # FILE
     [[ $1 != *crypt* || $1 == *.md ]] || echo encryption
     case "$1" in
     *.md | sdk/crypto/* | tests/sdk/crypto/*) ;;
-    sdk/dart* | tests/sdk/flutter/* | examples/flutter/*) echo dart ;;
+    sdk/dart* | tests/sdk/flutter/* | tests/flutter/* | examples/flutter/*) echo dart ;;
     sdk/kotlin* | examples/android/*) echo kotlin ;;
     sdk/swift* | tests/sdk/apple/* | examples/ios/* | Package.swift) echo swift ;;
     sdk/python/* | tests/sdk/python*) echo python ;;

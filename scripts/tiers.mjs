@@ -78,6 +78,7 @@ const LONG = {
   'long-releases': ['sdk/long/releases'],
   'long-sdk': without(matching(/^sdk\/long\//), 'sdk/long/mutants', 'sdk/long/releases'),
   'long-engines': ['web/engines'],
+  'long-flutter': matching(/^flutter\/long\//),
   'long-phone': matching(/^phone\/long\//),
   'long-dist': without(matching(/^dist\//), 'dist/image'),
   'long-image': ['dist/image'],

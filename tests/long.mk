@@ -10,7 +10,7 @@ LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases 
     long-fuzz long-arm64 long-image long-image-tests long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
     long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
-    long-crypto long-crypto-native long-crypto-mixed long-crypto-groups long-phone long-openapi \
+    long-crypto long-crypto-native long-crypto-mixed long-crypto-groups long-phone long-flutter long-openapi \
     long-debian12-server long-debian12-clients long-debian13-server long-debian13-clients
 LONG_PARTS := $(LONG_RELEASE) $(LONG_OTHER)
 
@@ -154,6 +154,11 @@ long-phone:
 	+$(TEST_MAKE) build-phone build-crypto
 	node tests/phone/lib/bundle.mjs web
 	FILE_SECONDS=1800 NODE_JOBS=1 $(RUN) $(TEST_B) $@
+
+long-flutter:
+	scripts/flutter-root.sh $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/parley/flutter
+	+$(TEST_MAKE) $(TEST_B)/parley
+	$(call run_each,$(TEST_B)/parley)
 
 long-openapi:
 	+$(TEST_MAKE) $(TEST_B)/parley

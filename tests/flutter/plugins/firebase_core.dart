@@ -1,0 +1,3 @@
+class Firebase {
+  static Future<void> initializeApp() async {}
+}
