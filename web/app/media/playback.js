@@ -4,6 +4,7 @@ import { showError, showToast } from '../text.js';
 import { isCleared } from '../../client/view/deleted_chats.js';
 import { t } from '../../client/view/texts.js';
 import { pauseOthers } from './players.js';
+import { ScreenLock } from './screen_lock.js';
 
 /** @typedef {import('../../client/index.js').Attachment} Attachment */
 /** @typedef {{chat: string, seq: number, file: Attachment, title: string, seconds?: number}} Track */
@@ -16,12 +17,15 @@ export class Playback {
   track;
   #model;
   #url = '';
+  #screen = new ScreenLock();
 
   /** @param {import('../view_model.js').Model} model */
   constructor(model) {
     this.#model = model;
     for (const type of ['play', 'pause', 'timeupdate', 'durationchange', 'ratechange'])
       this.audio.addEventListener(type, () => model.changed());
+    for (const type of ['play', 'pause', 'emptied'])
+      this.audio.addEventListener(type, () => this.#screen.set(this.#isPlayingVoice));
     this.audio.onplay = () => pauseOthers(model, this.audio);
     this.audio.onended = () => this.stop();
     this.audio.onerror = () => this.#load(); // a signed URL can expire during playback
@@ -33,6 +37,10 @@ export class Playback {
   /** The length in seconds, or 0 if it is unknown. A browser's recording may not state its length. */
   get duration() {
     return this.track?.seconds ?? (Number.isFinite(this.audio.duration) ? this.audio.duration : 0);
+  }
+  /** Only a voice message has `seconds`. Music may play while the screen is off. */
+  get #isPlayingVoice() {
+    return !this.audio.paused && Boolean(this.track?.seconds);
   }
   /** Returns true if the current track is a file of this message. */
   isIn(/** @type {{chat: string, seq: number}} */ { chat, seq }) {

@@ -1,11 +1,31 @@
 // Records a voice message from the microphone, and measures its volume for the waveform.
 import { BITS_PER_SECOND, SAMPLE_MS, SECONDS_MAX, waveformOf } from '../../client/view/media/waveform.js';
+import { indexMp4 } from './mp4.js';
+import { ScreenLock } from './screen_lock.js';
+import { indexWebm } from './webm.js';
 
 const EXTENSIONS = /** @type {Record<string, string>} */ ({
   'audio/mp4': 'm4a',
   'audio/ogg': 'ogg',
   'audio/webm': 'webm',
 });
+
+const INDEX_BYTES = 64; // for each second
+
+/**
+ * A browser's recording has no index, and Android's player cannot seek without one.
+ * @param {Blob} recording
+ * @returns {Promise<BlobPart[]>}
+ */
+export async function withIndex(recording) {
+  try {
+    if (recording.type === 'audio/webm') return indexWebm(await recording.arrayBuffer());
+    if (recording.type === 'audio/mp4') return indexMp4(await recording.arrayBuffer());
+  } catch {
+    // A recording with an unexpected layout still plays.
+  }
+  return [recording];
+}
 
 export class Recording {
   /** @type {number[]} The peak of each sample so far, from 0 to 1. */
@@ -27,16 +47,20 @@ export class Recording {
     this.#recorder = new MediaRecorder(microphone, { mimeType, audioBitsPerSecond: BITS_PER_SECOND });
     this.#recorder.ondataavailable = ({ data }) => {
       parts.push(data);
-      bytes += data.size;
+      bytes += data.size + INDEX_BYTES;
       if (bytes + 3 * data.size > bytesMax || this.seconds >= SECONDS_MAX) this.stop(); // leaves room for the last part
     };
     this.#recorder.start(1000);
     const stopMeter = this.#startMeter(microphone, onSample);
-    this.result = new Promise((done) => (this.#recorder.onstop = done)).then(() => {
+    const screen = new ScreenLock();
+    screen.set(true);
+    this.result = new Promise((done) => (this.#recorder.onstop = done)).then(async () => {
       stopMeter();
+      screen.set(false);
       const [type] = mimeType.split(';');
       const voice = { seconds: Math.ceil(this.seconds * 10) / 10, waveform: waveformOf(this.levels) };
-      return { file: new File(parts, `voice.${EXTENSIONS[type]}`, { type }), voice };
+      const indexed = await withIndex(new Blob(parts, { type }));
+      return { file: new File(indexed, `voice.${EXTENSIONS[type]}`, { type }), voice };
     });
   }
 
