@@ -311,6 +311,27 @@ test('two chats from the npm package exchange messages', async (t) => {
   assert.deepEqual(problems, []);
 });
 
+test("a video has a poster, and a voice message an index, under the guide's policy", async (t) => {
+  const { page, problems, left, right } = await visitPair(t, `${lib.base}/ui/index.js`, ['ida', 'jon']);
+  await left.locator('#file').setInputFiles(['tests/web/videos/portrait.mp4', 'tests/web/videos/hevc.mp4']);
+  await left.locator('#chosen li').nth(1).waitFor();
+  await say(left, 'Two videos');
+  const { width, height } = await right.locator('video[poster]').boundingBox();
+  assert.ok(height > width, `the player is ${width} by ${height}`);
+  await right.getByText('This browser can’t play this video').waitFor();
+
+  await left.getByRole('button', { name: 'Record voice' }).click();
+  await left.locator('.recording', { hasNotText: '0:00' }).locator('.send').click();
+  await right.locator('.player .waveform').waitFor();
+  const bytes = await page.$eval('#right', async ({ client, chat }) => {
+    const { seq, attachments } = client.chat(chat).last;
+    return [...new Uint8Array(await (await client.file(chat, seq, attachments[0].ref)).arrayBuffer())];
+  });
+  const cues = Buffer.from('1c53bb6b', 'hex');
+  assert.ok([cues, 'sidx'].some((index) => Buffer.from(bytes).includes(index)));
+  assert.deepEqual(problems, []);
+});
+
 test("an encrypted chat loads its worker and WebAssembly from the edge's origin", async (t) => {
   const csp = strictPolicy()
     .replace(/(script|img|media)-src/g, '$& blob:')

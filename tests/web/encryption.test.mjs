@@ -172,6 +172,23 @@ test('encrypted chats', async (t) => {
     await press(bob, 'Pause Voice message from Ann');
   });
 
+  await step('a video has its poster, and one that the browser cannot decode has a notice', async () => {
+    const names = ['portrait.mp4', 'hevc.mp4', 'sound_only.mp4'];
+    await ann.setInputFiles(
+      '#file',
+      names.map((name) => `tests/web/videos/${name}`),
+    );
+    await ann.locator('#chosen li').nth(2).waitFor();
+    await exchange(ann, 'secret videos', bob);
+    const player = (name) => bob.locator('.player', { hasText: name });
+    await player('portrait.mp4').scrollIntoViewIfNeeded();
+    await player('portrait.mp4').locator('video[poster^="blob:"]').waitFor();
+    await player('hevc.mp4').getByText('HEVC. Try saving').waitFor();
+    const sound = player('sound_only.mp4').locator('video[src]');
+    await sound.evaluate((element) => element.play());
+    await until('the sound has played', () => sound.evaluate(({ ended }) => ended));
+  });
+
   await step('replies, edits and search work', async () => {
     await choose(bob, 'secret one', 'Reply');
     await exchange(bob, 'secret reply', ann);

@@ -3,8 +3,7 @@
 // file. File content is never executed.
 import { icon } from '../icons.js';
 import { html, nothing, repeat } from '../lit.js';
-import { voiceOf } from '../../client/view/media/metadata.js';
-import { audioModule, audioViews, pauseOthers } from './players.js';
+import { audioModule, playerViews, videoModule } from './players.js';
 import { LocalPreviews } from './previews.js';
 import { showError, showToast } from '../text.js';
 import { importModule, OnDemand } from '../text/on_demand.js';
@@ -33,15 +32,20 @@ class State {
   retryDelays = new Map();
 }
 
+const isReadable = (/** @type {Model} */ model, /** @type {Attachment} */ { ref }) =>
+  !model.state(State).unreadable.has(ref);
 export const isPicture = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
-  isImage(file) && !model.state(State).unreadable.has(file.ref);
-const isPlayable = (/** @type {Model} */ model, /** @type {Attachment} */ { contentType = '', ref }) =>
-  /^(video|audio)\//.test(contentType) && isOwn(ref) && !model.state(State).unreadable.has(ref);
-const isVideo = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
-  isPlayable(model, file) && Boolean(file.contentType?.startsWith('video/'));
+  isImage(file) && isReadable(model, file);
+const isVideo = (/** @type {Attachment} */ { contentType = '' }) => contentType.startsWith('video/');
 /** Returns true if the viewer can show the file. */
 export const isViewable = (/** @type {Model} */ model, /** @type {Attachment} */ file) =>
-  isOwn(file.ref) && (isPicture(model, file) || isVideo(model, file));
+  isOwn(file.ref) && (isImage(file) || isVideo(file)) && isReadable(model, file);
+
+/** @param {Model} model @param {string} ref */
+export function markUnreadable(model, ref) {
+  model.state(State).unreadable.add(ref);
+  model.changed();
+}
 
 // Placeholder until the image has loaded.
 const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==';
@@ -71,33 +75,23 @@ export function picture(model, file, shown, at) {
 }
 
 /**
- * Renders an audio or video player. A video's URL is set later, when the player is scrolled into view. Returns
- * undefined while the code of the audio player has not loaded.
+ * Renders a button of a player.
+ * @param {Model} model @param {Attachment} file @param {string} verb @param {unknown} sign
+ * @param {() => Promise<unknown>} run
+ */
+export const fileButton = (model, { name }, verb, sign, run) =>
+  html`<button class="quiet" type="button" title=${verb} aria-label="${verb} ${name || t.file}" @click=${() => run().catch((error) => showError(model, error))}>${sign}</button>`;
+
+/**
+ * Renders an audio or video player. Returns undefined for other files, and while the player's code has not loaded.
  * @param {Model} model
- * @param {File} file
+ * @param {Pair} pair
  * @param {Message} at
  */
-function player(model, file, at) {
-  const { ref, width, height } = file;
-  const name = file.name || t.file;
-  /** @type {(verb: string, sign: unknown, run: () => Promise<unknown>) => unknown} */
-  const button = (verb, sign, run) =>
-    html`<button class="quiet" type="button" title=${verb} aria-label="${verb} ${name}" @click=${() => run().catch((error) => showError(model, error))}>${sign}</button>`;
-  const download = button(t.save, icon('download'), () => save(model, file, at));
-  if (!isVideo(model, file)) {
-    const voice = voiceOf(at);
-    const title = voice ? t.voiceFrom(model.names.labelOf(at.forwarded?.sender ?? at.sender)) : name;
-    return audioViews(model)?.audioPlayer(
-      model,
-      { chat: at.chat, seq: at.seq, file, title, seconds: voice?.seconds },
-      voice?.waveform,
-      download,
-    );
-  }
-  return html`<div class="player"><video controls playsinline preload="metadata" aria-label=${name} .style=${`aspect-ratio: ${width && height ? `${width} / ${height}` : '16 / 9'}`}
-      data-ref=${ref} data-chat=${at.chat} data-at=${at.seq} @play=${(/** @type {Event} */ e) => pauseOthers(model, e.target)}></video>
-    <div class="caption"><span class="name" dir="auto">${name}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>
-      ${button(t.open, icon('maximize-2'), () => view(model, file, at))}${download}</div></div>`;
+function player(model, pair, at) {
+  if (isVideo(pair.file)) return playerViews(model, videoModule)?.videoPlayer(model, pair, at);
+  if (pair.file.contentType?.startsWith('audio/'))
+    return playerViews(model, audioModule)?.audioPlayer(model, pair.file, at);
 }
 
 /** @typedef {{file: File, small?: Attachment}} Pair A file and its thumbnail. */
@@ -121,10 +115,13 @@ const isInline = (model, { file, small }, at) =>
  * @param {Message} [at] The message; absent while it is still being sent.
  */
 function one(model, pair, at) {
+  if (isExternal(pair.file)) return externalFile(model, pair.file);
+  return (at && isOwn(pair.file.ref) && player(model, pair, at)) || photoOrCard(model, pair, at);
+}
+
+/** @param {Model} model @param {Pair} pair @param {Message} [at] */
+export function photoOrCard(model, pair, at) {
   const { file, small } = pair;
-  if (isExternal(file)) return externalFile(model, file);
-  const controls = at && isPlayable(model, file) && player(model, file, at);
-  if (controls) return controls;
   const isPhoto = isInline(model, pair, at);
   const inside = isPhoto ? picture(model, file, small ?? file, at) : card(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
@@ -220,7 +217,7 @@ export function thumbnail(model, message) {
  * Checks whether the URL can be downloaded, to tell a decoding error from a network error.
  * @param {string} url
  */
-const isDownloadable = (url) =>
+export const isDownloadable = (url) =>
   url.startsWith('blob:') ||
   fetch(url).then(
     ({ ok, body }) => body?.cancel().then(() => ok) ?? ok,
@@ -245,10 +242,7 @@ async function onError(model, element, ref, url) {
   const isCutOff = 'error' in element && element.error?.code === MediaError.MEDIA_ERR_NETWORK;
   element.onerror = null;
   if (element instanceof HTMLImageElement) element.src = EMPTY;
-  if (url && !isCutOff && (await isDownloadable(url))) {
-    state.unreadable.add(ref);
-    return model.changed();
-  }
+  if (url && !isCutOff && (await isDownloadable(url))) return markUnreadable(model, ref);
   const pause = state.retryDelays.get(ref) ?? RETRY_MS;
   state.retryDelays.set(ref, Math.min(2 * pause, RETRY_MAX_MS));
   model.after(pause, () => element.isConnected && model.state(Watcher).observe(element));

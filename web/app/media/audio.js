@@ -6,7 +6,8 @@ import { html, live, nothing } from '../lit.js';
 import { openChat } from '../open.js';
 import { t } from '../../client/view/texts.js';
 import { formatClock } from '../../client/view/media/clock.js';
-import { BARS } from '../../client/view/media/metadata.js';
+import { BARS, voiceOf } from '../../client/view/media/metadata.js';
+import { fileButton, save } from './attachments.js';
 import { Playback } from './playback.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
@@ -36,12 +37,17 @@ const speedButton = (playback) =>
   html`<button class="quiet speed" type="button" dir="ltr" title=${t.playbackSpeed} @click=${() => playback.nextSpeed()}>${playback.audio.playbackRate}×</button>`;
 
 /**
+ * A voice message has a waveform in place of its title. The download button gives way to the speed during playback.
  * @param {Model} model
- * @param {Track} track
- * @param {string | undefined} waveform Replaces the title.
- * @param {unknown} download A button, which gives way to the speed during playback.
+ * @param {Track['file']} file
+ * @param {import('../../client/index.js').Message} at
  */
-export function audioPlayer(model, track, waveform, download) {
+export function audioPlayer(model, file, at) {
+  const voice = voiceOf(at);
+  const waveform = voice?.waveform;
+  const title = voice ? t.voiceFrom(model.names.labelOf(at.forwarded?.sender ?? at.sender)) : file.name || t.file;
+  const track = { chat: at.chat, seq: at.seq, file, title, seconds: voice?.seconds };
+  const download = fileButton(model, file, t.save, icon('download'), () => save(model, file, at));
   const playback = model.state(Playback);
   const isCurrent = playback.isCurrent(track);
   const [now, length] = isCurrent ? [playback.audio.currentTime, playback.duration] : [0, track.seconds ?? 0];

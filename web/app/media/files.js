@@ -7,6 +7,7 @@ import { icon } from '../icons.js';
 import { html, live, nothing } from '../lit.js';
 import { sanitizeName } from '../../client/view/names.js';
 import { voiceOf } from '../../client/view/media/metadata.js';
+import { FILES_MAX, withRoomForThumbnail } from '../../client/view/media/posters.js';
 import { prepareImage, privateCopy } from './pictures.js';
 import { LocalPreviews } from './previews.js';
 import { hasStorage } from '../storage.js';
@@ -37,7 +38,6 @@ import { formatSize } from '../../client/view/format.js';
  *   end?: (isKept?: boolean) => void}} Upload
  */
 
-const FILES_MAX = 10; // attachments per message, including thumbnails
 const ORDERED_BYTES = 10000000; // later messages wait for an upload up to this size, and overtake a larger one
 
 class State {
@@ -104,7 +104,7 @@ function validate(model, file) {
   return file.size === 0 ? t.fileEmpty(sanitizeName(file.name)) : '';
 }
 
-const isPhoto = (/** @type {File} */ file) => /^image\/(?!svg)/.test(typeOf(file));
+const isPhoto = (/** @type {{type: string}} */ file) => /^image\/(?!svg)/.test(typeOf(file));
 // True for videos and camera image formats. Checks the extension too, because some systems report no MIME type for
 // them.
 const isFromCamera = (/** @type {File} */ file) =>
@@ -429,7 +429,11 @@ async function transfer(model, upload, signal) {
   /** @type {Attachment[]} */
   const attachments = [];
   let before = 0;
-  let room = FILES_MAX - files.length;
+  const withThumbnail = withRoomForThumbnail(
+    files,
+    ({ stored, picture }) => stored?.[1] || (picture?.small && isAllowedType(model, picture.small.type)),
+    isPhoto,
+  );
   for (const [i, one] of files.entries()) {
     const { file, name, size, type } = outgoing(one);
     const { picture, address, stored: [known, knownSmall] = [] } = one;
@@ -441,7 +445,7 @@ async function transfer(model, upload, signal) {
       message.refs = { ...message.refs, [i]: ref };
       keptUploads(model).update(message);
     };
-    const { width, height, small } = picture ?? {};
+    const { width, height, small, smallSize } = picture ?? {};
     const stored =
       known ??
       (await model.client.upload(where, /** @type {Blob} */ (file), {
@@ -455,10 +459,11 @@ async function transfer(model, upload, signal) {
     attachments.push({ ...stored, ...(width && { width, height }) });
     if (address) model.state(LocalPreviews).keep(stored.ref, address);
     before += size;
-    if (!(knownSmall || (small && isAllowedType(model, small.type))) || room-- <= 0) continue;
+    if (!withThumbnail.includes(one)) continue;
     attachments.push(
       knownSmall ?? {
         ...(await model.client.upload(where, /** @type {Blob} */ (small), { name, signal, ...options })),
+        ...smallSize,
         preview: true,
       },
     );

@@ -25,6 +25,7 @@ const STYLES = `
   .gallery .photos { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)); gap: 3px; }
   .gallery .photos button { position: relative; display: block; width: 100%; aspect-ratio: 1; padding: .4rem; border-radius: 6px; background: var(--shade); color: var(--soft); }
   .gallery .picture { position: absolute; inset: 0; width: 100%; height: 100%; object-fit: cover; border-radius: inherit; }
+  .gallery .mark-video { position: relative; z-index: 1; display: inline-flex; padding: .5rem; border-radius: 50%; background: #0009; color: #fff; }
   .gallery .files li { display: flex; }
   .shared-file { flex: 1; min-width: 0; display: grid; grid-template-columns: auto minmax(0, 1fr); gap: 0 .7rem; align-items: center; padding: .4rem; background: none; color: inherit; text-align: start; }
   .shared-file .icon { grid-row: span 2; font-size: 1.3rem; color: var(--strong); }`;
@@ -83,9 +84,12 @@ class Gallery {
 
 /** @param {Model} model @param {Item} item @param {FileHistory} history */
 function tile(model, { file, small, message }, history) {
-  const inside = isPicture(model, file)
-    ? picture(model, file, small ?? file, message)
-    : html`${icon('play')}<span class="name" dir="auto">${file.name || t.file}</span>`;
+  const shown = isPicture(model, file) ? (small ?? file) : small && isPicture(model, small) && small;
+  const mark = shown ? html`<span class="mark-video">${icon('play')}</span>` : icon('play');
+  const label = shown
+    ? picture(model, file, shown, message)
+    : html`<span class="name" dir="auto">${file.name || t.file}</span>`;
+  const inside = html`${isPicture(model, file) ? nothing : mark}${label}`;
   return html`<li><button type="button" title=${formatTimestamp(message.tsMs ?? 0)} @click=${() => view(model, file, message, history)}>${inside}</button></li>`;
 }
 

@@ -1,11 +1,13 @@
 // Resizes images in the browser. Creates thumbnails of sent images, so that recipients need not download the original.
 import { importModule, OnDemand } from '../text/on_demand.js';
 import { t } from '../../client/view/texts.js';
+import { videoModule } from './players.js';
 
 /**
- * An image to send. `small` is its thumbnail, absent if the image is already small. `address` is the data URL of the
- * local preview.
- * @typedef {{width: number, height: number, small?: Blob, address: string}} Picture
+ * An image or video to send. `small` is its thumbnail or poster, absent if the image is already small. `smallSize` is
+ * that of a poster. `address` is the data URL of the local preview.
+ * @typedef {{width: number, height: number, small?: Blob, smallSize?: {width: number, height: number}, address:
+ *   string}} Picture
  */
 
 const SIDE = 640; // longest side of a thumbnail, in px
@@ -93,10 +95,11 @@ export async function read(file, make) {
 
 /**
  * @param {File} file
- * @returns {Promise<Picture | null>} Null if the file is not an image that the browser can decode, or is too large to
- *   decode.
+ * @returns {Promise<Picture | null>} Null if the file is not an image or video that the browser can decode, or is too
+ *   large to decode.
  */
 export async function prepareImage(file) {
+  if (file.type.startsWith('video/')) return (await videoModule.load())?.prepareVideo(file) ?? null;
   if (!file.type.startsWith('image/') || file.size > READ_MAX) return null;
   const bitmap = await createImageBitmap(file).catch(() => null);
   if (!bitmap) return null;

@@ -6,11 +6,12 @@ import { html, nothing, render, repeat } from '../lit.js';
 import { isWide } from '../open.js';
 import { showError } from '../text.js';
 import { direction, t } from '../../client/view/texts.js';
-import { downloadedUrl, isPicture, isViewable, save } from './attachments.js';
+import { downloadedUrl, isDownloadable, isPicture, isViewable, markUnreadable, save } from './attachments.js';
 import { pauseOthers } from './players.js';
 import { fullHistory } from '../timeline.js';
+import { stopIfUndecodable } from './video.js';
 import { Zoom, ZOOM_STEP } from './zoom.js';
-import { withThumbnails } from '../../client/view/media/attachments.js';
+import { isImage, withThumbnails } from '../../client/view/media/attachments.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */
@@ -136,15 +137,36 @@ class Viewer {
     this.draw();
   }
 
+  /** @param {HTMLVideoElement} video */
+  async onVideoError(video) {
+    const { item, url } = this;
+    const isUndecodable = video.error?.code !== MediaError.MEDIA_ERR_NETWORK && (await isDownloadable(url));
+    if (isUndecodable) markUnreadable(this.#model, item.file.ref);
+    if (item !== this.item) return;
+    this.hasFailed = true;
+    this.draw();
+  }
+
+  /** @param {Item} item @param {string} url */
+  video({ file, message }, url) {
+    const videoOf = (/** @type {Event} */ e) => /** @type {HTMLVideoElement} */ (e.target);
+    const failed = (/** @type {Event} */ e) => url === this.url && this.onVideoError(videoOf(e));
+    const check = async (/** @type {Event} */ e) =>
+      (await stopIfUndecodable(this.#model, file, message, videoOf(e))) && this.draw();
+    return html`<video @error=${failed} @loadedmetadata=${check} src=${url} aria-label=${file.name || t.file}
+      @play=${(/** @type {Event} */ e) => pauseOthers(this.#model, e.target)} controls autoplay playsinline></video>`;
+  }
+
   content() {
     const { url, item } = this;
     const { name, width, height } = item.file;
     const failed = () => item === this.item && this.onError();
+    if (!isImage(item.file) && !isViewable(this.#model, item.file)) return html`<p role="alert">${t.videoFailed}</p>`;
     if (this.hasFailed) return html`<p role="alert">${t.fileNotShown}</p>`;
     const element = () =>
       isPicture(this.#model, item.file)
         ? html`<img @error=${failed} src=${url} alt=${name || t.picture} width=${width ?? nothing} height=${height ?? nothing} draggable="false">`
-        : html`<video @error=${failed} src=${url} aria-label=${name || t.file} @play=${(/** @type {Event} */ e) => pauseOthers(this.#model, e.target)} controls autoplay playsinline></video>`;
+        : this.video(item, url);
     // Keying by URL creates a new element for each file. A reused element would keep showing the previous photo.
     return repeat(url ? [url] : [], (key) => key, element);
   }

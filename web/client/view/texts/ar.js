@@ -284,6 +284,7 @@ export default {
   playbackSpeed: 'سرعة التشغيل',
   playbackPosition: 'موضع التشغيل',
   audioFailed: 'يتعذر تشغيل هذا الصوت هنا. جرّب حفظه.',
+  videoFailed: 'يتعذر على هذا المتصفح تشغيل هذا الفيديو، وقد يكون بترميز HEVC. جرّب حفظه.',
   voiceMessage: 'رسالة صوتية',
   recordVoice: 'تسجيل صوت',
   microphoneDenied: 'للتسجيل، اسمح باستخدام الميكروفون في إعدادات الموقع في المتصفح.',

@@ -266,6 +266,7 @@ export default {
   playbackSpeed: 'Wiedergabegeschwindigkeit',
   playbackPosition: 'Wiedergabeposition',
   audioFailed: 'Diese Audiodatei kann hier nicht abgespielt werden. Speichere sie stattdessen.',
+  videoFailed: 'Dieser Browser kann das Video nicht abspielen. Es nutzt möglicherweise HEVC. Speichere es stattdessen.',
   voiceMessage: 'Sprachnachricht',
   recordVoice: 'Sprachnachricht aufnehmen',
   microphoneDenied: 'Erlaube für Aufnahmen das Mikrofon in den Website-Einstellungen deines Browsers.',

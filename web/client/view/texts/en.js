@@ -256,6 +256,7 @@ export default {
   playbackSpeed: 'Playback speed',
   playbackPosition: 'Playback position',
   audioFailed: 'This audio can’t be played here. Try saving it instead.',
+  videoFailed: 'This browser can’t play this video, which may use HEVC. Try saving it instead.',
   voiceMessage: 'Voice message',
   recordVoice: 'Record voice',
   microphoneDenied: 'To record, allow the microphone in your browser’s site settings.',

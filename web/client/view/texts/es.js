@@ -275,6 +275,7 @@ export default {
   playbackSpeed: 'Velocidad de reproducción',
   playbackPosition: 'Posición de reproducción',
   audioFailed: 'Este audio no se puede reproducir aquí. Prueba a guardarlo.',
+  videoFailed: 'Este navegador no puede reproducir este video, que quizá use HEVC. Prueba a guardarlo.',
   voiceMessage: 'Mensaje de voz',
   recordVoice: 'Grabar mensaje de voz',
   microphoneDenied: 'Para grabar, permite el micrófono en la configuración del sitio de tu navegador.',

@@ -265,6 +265,8 @@ export default {
   playbackSpeed: 'Vitesse de lecture',
   playbackPosition: 'Position de lecture',
   audioFailed: 'Impossible de lire cet audio ici. Essayez plutôt de l’enregistrer.',
+  videoFailed:
+    'Ce navigateur ne peut pas lire cette vidéo, qui utilise peut-être HEVC. Essayez plutôt de l’enregistrer.',
   voiceMessage: 'Message vocal',
   recordVoice: 'Enregistrer un message vocal',
   microphoneDenied: 'Pour enregistrer, autorisez le micro dans les paramètres de site de votre navigateur.',

@@ -252,6 +252,7 @@ export default {
   playbackSpeed: '再生速度',
   playbackPosition: '再生位置',
   audioFailed: 'この音声はここでは再生できません。保存してお試しください。',
+  videoFailed: 'このブラウザではこの動画を再生できません。HEVC形式の可能性があります。保存してお試しください。',
   voiceMessage: 'ボイスメッセージ',
   recordVoice: '音声を録音',
   microphoneDenied: '録音するには、ブラウザのサイト設定でマイクを許可してください。',

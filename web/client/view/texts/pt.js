@@ -263,6 +263,7 @@ export default {
   playbackSpeed: 'Velocidade de reprodução',
   playbackPosition: 'Posição da reprodução',
   audioFailed: 'Este áudio não pode ser reproduzido aqui. Tente salvá-lo.',
+  videoFailed: 'Este navegador não consegue reproduzir este vídeo, que pode usar HEVC. Tente salvá-lo.',
   voiceMessage: 'Mensagem de voz',
   recordVoice: 'Gravar mensagem de voz',
   microphoneDenied: 'Para gravar, permita o microfone nas configurações de site do navegador.',

@@ -250,6 +250,7 @@ export default {
   playbackSpeed: '播放速度',
   playbackPosition: '播放位置',
   audioFailed: '无法在此播放该音频。请尝试保存后播放。',
+  videoFailed: '此浏览器无法播放该视频，它可能使用了 HEVC 编码。请尝试保存后播放。',
   voiceMessage: '语音消息',
   recordVoice: '录制语音',
   microphoneDenied: '如需录音，请在浏览器的网站设置中允许使用麦克风。',
