@@ -148,6 +148,25 @@ test('the viewer shows the progress, closing it stops the download, and opening 
   await watch(phone, VIDEO.name);
 });
 
+test('files above 32 MiB have their own room in the cache, unless the app has set a limit', async (t) => {
+  const fetch = (phone, source) =>
+    phone.run(async ({ client }, given) => (await client.localFile(given)).release(), source);
+  async function assertCached(phone, mibs) {
+    const sizes = () => storedFiles(phone, 'cache').map((path) => statSync(join(phone.folder, path)).size);
+    const cached = () => sizes().map((size) => Math.round(size / MIB));
+    await phone.until(`the cache has ${mibs}`, () => `${cached().sort((a, b) => a - b)}` === `${mibs}`);
+  }
+  const receiveMib = (phone, mib) => receive(phone, Buffer.alloc(mib * MIB));
+
+  const phone = await start(t, 'deb');
+  for (const mib of [21, 22, 23, 90, 91, 92]) await fetch(phone, await receiveMib(phone, mib));
+  await assertCached(phone, [22, 23, 91, 92]);
+
+  const limited = await phone.restart({ client: { files: true, fileCacheBytes: 100 * MIB } });
+  await fetch(limited, await receiveMib(limited, 51));
+  await assertCached(limited, [92]);
+});
+
 test('pausing a voice message stops its download', async (t) => {
   const { phone } = await open(t, 'don');
   await receive(phone, video(2 * MIB), { contentType: 'audio/mp4', metadata: { voice: { seconds: 300 } } });

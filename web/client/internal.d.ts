@@ -347,6 +347,7 @@ export interface Platform {
   createBlob?: (bytes: Uint8Array<ArrayBuffer>, type: string) => Promise<Blob>;
   /** Where the offline client keeps the bytes of files, instead of in rows. */
   disk?: Disk;
+  largeFilesBytes?: number;
   rows: (name: string, options: Options) => Promise<Rows>;
   /** Returns the rows of the files that these items still have to upload. */
   readFiles?: (rows: Rows, items: OutboxItem[]) => Promise<Put[]>;
@@ -512,6 +513,8 @@ export interface CachedFile extends Copy {
   holders: Holder[];
   /** The file is only passing through, and has no rows. */
   isTransient?: boolean;
+  /** It counts towards `largeFilesBytes`, so that a video does not evict the thumbnails. */
+  isLarge?: boolean;
 }
 
 // ---- options ----
@@ -521,6 +524,8 @@ export interface OfflineOptions extends EngineOptions {
   fetch?: typeof fetch;
   disk?: Disk;
   fileCacheBytes: number;
+  /** Separate room for the files that are too large for that cache. */
+  largeFilesBytes: number;
   prefetchChats: number;
   pendingInList?: boolean;
   /** True while a call of `once('message')` waits. */

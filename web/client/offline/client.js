@@ -82,6 +82,7 @@ export class OfflineClient extends BaseClient {
       fetch: platform.fetch,
       disk: platform.disk,
       fileCacheBytes,
+      largeFilesBytes: platform.largeFilesBytes ?? 0,
       prefetchChats: prefetchChats ?? PREFETCH_CHATS,
     };
     const { adaptEngine = (given) => given } = platform;

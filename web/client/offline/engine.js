@@ -123,7 +123,7 @@ export function createEngine(options) {
     parts: (context, engine) => ({
       gate: new Gate(context, options),
       uploads: new Uploads(context, options),
-      files: new FileCache(context, options.fileCacheBytes, options.disk),
+      files: new FileCache(context, options),
       downloads: new Downloads(context, options),
       changes: new Changes(context),
       overlay: new Overlay(context),

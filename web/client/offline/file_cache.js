@@ -23,6 +23,7 @@ const rowOf = (file) => [`i/${file.id}`, { ...file }];
 export class FileCache {
   #context;
   #bytesMax;
+  #largeBytesMax;
   #disk;
   /** @type {Map<string, CachedFile>} */
   #files = new Map();
@@ -32,13 +33,14 @@ export class FileCache {
   #isClosed = false;
 
   /**
-   * @param {import('../internal.js').OfflineContext} context @param {number} bytesMax
-   * @param {import('../internal.js').Disk} [disk]
+   * @param {import('../internal.js').OfflineContext} context
+   * @param {import('../internal.js').OfflineOptions} options
    */
-  constructor(context, bytesMax, disk) {
+  constructor(context, { fileCacheBytes, largeFilesBytes, disk }) {
     this.#disk = disk;
     this.#context = context;
-    this.#bytesMax = bytesMax;
+    this.#bytesMax = fileCacheBytes;
+    this.#largeBytesMax = largeFilesBytes;
   }
 
   connected() {
@@ -71,6 +73,7 @@ export class FileCache {
     const file = this.#files.get(ref) ?? {
       ...{ id: this.#context.newId(), chunks: 0, size: 0, type: '', isComplete: false },
       ...{ ref, used: 0, holders: [], isTransient: !this.#fits(size) || this.#isFormerMember(holder) },
+      ...(this.#isLarge(size) && { isLarge: true }),
     };
     const others = file.holders.filter(({ chat, seq }) => chat !== holder.chat || seq !== holder.seq);
     Object.assign(file, { used: ++this.#used, holders: [...others, holder].slice(-HOLDERS_MAX) });
@@ -137,7 +140,7 @@ export class FileCache {
   #grow(file, change) {
     if (file.isTransient || !this.has(file) || this.#isClosed) return false;
     if (this.#fits(change.size)) {
-      Object.assign(file, change, { used: ++this.#used });
+      Object.assign(file, change, { used: ++this.#used }, this.#isLarge(change.size) && { isLarge: true });
       this.#evict();
     } else {
       this.#release(file);
@@ -251,16 +254,22 @@ export class FileCache {
 
   /** @param {number} size */
   #fits(size) {
-    return this.#bytesMax > 0 && size <= this.#bytesMax / 2;
+    return this.#isLarge(size) || (this.#bytesMax > 0 && size <= this.#bytesMax / 2);
+  }
+
+  /** @param {number} size */
+  #isLarge(size) {
+    return size > this.#bytesMax / 2 && size <= this.#largeBytesMax;
   }
 
   /** Deletes the least recently used files beyond the limits. */
   #evict() {
     const files = [...this.#files.values()].filter(({ isTransient }) => !isTransient).sort((a, b) => b.used - a.used);
-    let bytes = 0;
+    const room = { usual: this.#bytesMax, large: this.#largeBytesMax };
     for (const [i, file] of files.entries()) {
-      bytes += file.size;
-      if (bytes > this.#bytesMax || i >= FILES_MAX) this.#release(file);
+      const kind = file.isLarge && this.#largeBytesMax > 0 ? 'large' : 'usual';
+      room[kind] -= file.size;
+      if (room[kind] < 0 || i >= FILES_MAX) this.#release(file);
     }
   }
 

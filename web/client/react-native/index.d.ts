@@ -19,7 +19,7 @@ export interface Options extends Omit<OfflineOptions, 'file'> {
   /**
    * The result of `fileStore()` from `@parley/client/react-native/expo`. Unsent and cached files are then kept as files,
    * and not as base64 in `storage`, which blocks the JavaScript thread. `useFile` then returns the URIs of `localFile()`.
-   * The default of `fileCacheBytes` becomes 256 MiB.
+   * Unless you set `fileCacheBytes`, files above 32 MiB share a further 256 MiB of cache.
    */
   files?: FileStore;
   /** `AppState` from `react-native`. The user is active only while the app is. */

@@ -16,8 +16,8 @@ export { sqliteStorage } from './sqlite.js';
 /** @type {Record<string, import('../internal.js').Activity>} iOS reports `inactive` under a system dialog. */
 const ACTIVITIES = { active: 'active', inactive: 'away' };
 
-/** With a file store. A file may take half of the cache, and a server allows 100 MiB by default. */
-const FILE_CACHE_BYTES = 256 * 1024 * 1024;
+/** For files on the disk that exceed half of the default cache. A server allows 100 MiB for each by default. */
+const LARGE_FILES_BYTES = 256 * 1024 * 1024;
 
 /**
  * Returns true for a Blob that is not React Native's own, such as the `File` of expo-file-system. XMLHttpRequest cannot
@@ -50,8 +50,8 @@ export class Client extends OfflineClient {
     // Unlike a browser, do not fall back to memory if the storage is locked, because messages would be lost.
     const rows = () => OwnRows.open(options.storage, options.user);
     const fetch = fetchInPieces(Boolean(disk));
-    if (disk && options.fileCacheBytes === undefined) options.fileCacheBytes = FILE_CACHE_BYTES;
-    super(options, { newId, open, put, fetch, createBlob, disk, rows, adaptEngine: withFence });
+    const largeFilesBytes = disk && options.fileCacheBytes === undefined ? LARGE_FILES_BYTES : 0;
+    super(options, { newId, open, put, fetch, createBlob, disk, largeFilesBytes, rows, adaptEngine: withFence });
     this.#appState = appState;
     this.#netInfo = netInfo;
     this.#disk = disk;
