@@ -70,6 +70,21 @@ for (const appMode of [undefined, { interruptionMode: 'duckOthers', shouldPlayIn
   });
 }
 
+test('the export `audio` leaves the mode that an app of 1.4.0 may rely on', async (t) => {
+  const { phone } = await open(t, 'ben');
+  await phone.run((bench) => {
+    const { audio } = bench.require('@parley/client/react-native/expo/audio');
+    bench.setProps({ services: { audio } });
+  });
+  const modes = [];
+  const { ExpoAudio } = phone.engine.global.expo.modules;
+  ExpoAudio.setAudioModeAsync = async (mode) => void modes.push(mode);
+  await record(phone, 2);
+  await phone.tap(button('Discard'));
+  const { playsInSilentMode, interruptionMode } = await phone.until('the recorder is closed', () => modes[1]);
+  assert.deepEqual([playsInSilentMode, interruptionMode], [true, 'doNotMix']);
+});
+
 test('an interrupted recording moves to the tray, and a failed one is reported', async (t) => {
   const { phone } = await open(t, 'cat');
   await record(phone, 2);

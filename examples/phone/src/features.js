@@ -1,12 +1,12 @@
 // Everything that the screens offer only on request.
 import { services as basics, takePhoto } from '@parley/client/react-native/expo';
-import { audio } from '@parley/client/react-native/expo/audio';
+import { createAudio } from '@parley/client/react-native/expo/audio';
 import { video } from '@parley/client/react-native/expo/video';
 
 export const services = {
   ...basics,
   takePhoto,
-  audio,
+  audio: createAudio(),
   video,
   emoji: () => require('emoji-picker-element-data/en/iamcal/data.json'), // evaluated when the picker first opens
 };

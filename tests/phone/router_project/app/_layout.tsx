@@ -1,9 +1,11 @@
 import { services } from '@parley/client/react-native/expo';
-import { audio } from '@parley/client/react-native/expo/audio';
+import { createAudio } from '@parley/client/react-native/expo/audio';
 import { video } from '@parley/client/react-native/expo/video';
 import { ParleyUi } from '@parley/client/react-native/ui';
 import { Stack } from 'expo-router';
 import { client } from '../client';
+
+const audio = createAudio();
 
 export default function Layout() {
   return (

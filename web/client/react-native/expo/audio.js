@@ -141,4 +141,5 @@ export function createAudio({ appMode } = {}) {
   };
 }
 
-export const audio = createAudio();
+// An app that plays its own sounds on a silent iPhone would be muted by Expo's initial mode.
+export const audio = createAudio({ appMode: { playsInSilentMode: true, interruptionMode: 'doNotMix' } });

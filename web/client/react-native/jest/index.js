@@ -14,7 +14,7 @@ function replaceIfInstalled(name, factory) {
 jest.doMock('../sqlite.js', () => require('./storage.js'));
 // Without these, files stay in the storage, and the screens show recordings as files.
 jest.doMock('../expo/file_store.js', () => ({ fileStore: () => undefined }));
-jest.doMock('../expo/audio.js', () => ({ audio: undefined }));
+jest.doMock('../expo/audio.js', () => ({ audio: undefined, createAudio: () => undefined }));
 jest.doMock('../expo/video.js', () => ({ video: undefined }));
 // Importing it would fail without its native module.
 replaceIfInstalled('expo-sqlite', () => ({}));
