@@ -332,6 +332,15 @@ test("a video has a poster, and a voice message an index, under the guide's poli
   assert.deepEqual(problems, []);
 });
 
+test('a video is sent and loads under the policy of 1.4.0, which forbids decoding it first', async (t) => {
+  const csp = strictPolicy().replace('media-src blob:', 'media-src');
+  const { left, right } = await visitPair(t, `${lib.base}/ui/index.js`, ['kim', 'lou'], csp);
+  await left.locator('#file').setInputFiles('tests/web/videos/portrait.mp4');
+  await left.locator('#chosen li').waitFor();
+  await say(left, 'A video');
+  await until('it has loaded', () => right.locator('video:not([poster])').evaluate((video) => video.videoWidth));
+});
+
 test("an encrypted chat loads its worker and WebAssembly from the edge's origin", async (t) => {
   const csp = strictPolicy()
     .replace(/(script|img|media)-src/g, '$& blob:')
