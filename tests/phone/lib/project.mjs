@@ -1,7 +1,7 @@
 // A new Expo project outside the checkout, without any configuration for Metro.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -21,6 +21,15 @@ export const REQUIRED = [
 const example = JSON.parse(readFileSync(join(EXAMPLE, 'package.json'), 'utf8'));
 /** The example's packages, with their versions. */
 export const VERSIONS = { ...example.dependencies, ...example.devDependencies };
+
+/** Returns the example's lock file without its other direct dependencies. npm would keep the SDK's optional peers. */
+function lockFileFor(dependencies) {
+  const lock = JSON.parse(readFileSync(join(EXAMPLE, 'package-lock.json'), 'utf8'));
+  lock.packages[''] = { dependencies };
+  const needed = Object.values(lock.packages).flatMap((one) => Object.keys(one.dependencies ?? {}));
+  for (const name of Object.keys(VERSIONS)) if (!needed.includes(name)) delete lock.packages[`node_modules/${name}`];
+  return lock;
+}
 
 export class Project {
   folder = tempDir('expo-project');
@@ -62,8 +71,7 @@ export class Project {
     const dependencies = { ...Object.fromEntries(names.map((name) => [name, VERSIONS[name]])), ...others };
     this.write('package.json', { name: 'shop', main, dependencies });
     // The lock file selects the versions that npm has cached. npm drops the packages that this project does not need.
-    if (dependencies.expo === VERSIONS.expo)
-      copyFileSync(join(EXAMPLE, 'package-lock.json'), join(this.folder, 'package-lock.json'));
+    if (dependencies.expo === VERSIONS.expo) this.write('package-lock.json', lockFileFor(dependencies));
     return this.npm('install');
   }
 
