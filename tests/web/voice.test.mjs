@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { withIndex } from '../../web/app/media/recording.js';
+import { withIndex } from '../../web/client/view/media/seek_index.js';
 import { browser, login, say, startChat, until } from './lib.mjs';
 
 Object.assign(process.env, { PARLEY_MEDIA_FREE_MIN_MIB: '1' });

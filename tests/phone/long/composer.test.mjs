@@ -64,3 +64,20 @@ test('a browser completes a mention, sends a photo and a file, and saves a file'
   assert.deepEqual([download.suggestedFilename(), readFileSync(await download.path(), 'utf8')], ['page.html', 'Hi']);
   await page.evaluate(() => bench.require('@parley/client/react-native/expo').deleteTemporaryFiles());
 });
+
+test("a browser's recording has an index, and decodes", async (t) => {
+  const browser = await startBrowser(t);
+  const page = await browser.open({});
+  await page.evaluate(async () => {
+    const audio = bench.require('@parley/client/react-native/expo/audio').createAudio();
+    window.recording = await audio.record({ bitsPerSecond: 32000 });
+  });
+  await until('it has two seconds', () => page.evaluate(() => window.recording.status().seconds > 2));
+  const { bytes, seconds } = await page.evaluate(async () => {
+    const recorded = await window.recording.stop();
+    const { duration } = await new OfflineAudioContext(1, 1, 48000).decodeAudioData(recorded.slice().buffer);
+    return { bytes: [...recorded], seconds: duration };
+  });
+  assert.ok(Buffer.from(bytes).includes('sidx'));
+  assert.ok(seconds > 1, `it has ${seconds} s`);
+});

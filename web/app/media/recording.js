@@ -1,8 +1,7 @@
 // Records a voice message from the microphone, and measures its volume for the waveform.
+import { withIndex } from '../../client/view/media/seek_index.js';
 import { BITS_PER_SECOND, SAMPLE_MS, SECONDS_MAX, waveformOf } from '../../client/view/media/waveform.js';
-import { indexMp4 } from './mp4.js';
 import { ScreenLock } from './screen_lock.js';
-import { indexWebm } from './webm.js';
 
 const EXTENSIONS = /** @type {Record<string, string>} */ ({
   'audio/mp4': 'm4a',
@@ -11,21 +10,6 @@ const EXTENSIONS = /** @type {Record<string, string>} */ ({
 });
 
 const INDEX_BYTES = 64; // for each second
-
-/**
- * A browser's recording has no index, and Android's player cannot seek without one.
- * @param {Blob} recording
- * @returns {Promise<BlobPart[]>}
- */
-export async function withIndex(recording) {
-  try {
-    if (recording.type === 'audio/webm') return indexWebm(await recording.arrayBuffer());
-    if (recording.type === 'audio/mp4') return indexMp4(await recording.arrayBuffer());
-  } catch {
-    // A recording with an unexpected layout still plays.
-  }
-  return [recording];
-}
 
 export class Recording {
   /** @type {number[]} The peak of each sample so far, from 0 to 1. */

@@ -5,9 +5,9 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { t } from '../../client/view/texts.js';
 import { displaySize, isImage, isOwn } from '../../client/view/media/attachments.js';
+import { hasVideoTrack } from '../../client/view/media/mp4.js';
 import { POSTER_SIDE, videoSize } from '../../client/view/media/posters.js';
 import { fileButton, isViewable, markUnreadable, photoOrCard, save, view } from './attachments.js';
-import { hasVideoTrack } from './mp4.js';
 import { dataUrlOf, encode } from './pictures.js';
 import { pauseOthers } from './players.js';
 

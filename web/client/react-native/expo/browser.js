@@ -1,5 +1,6 @@
 // The functions of device.js for a browser, where a temporary file is an object URL.
 import { fromChunks } from '../../offline/copies.js';
+import { withIndex } from '../../view/media/seek_index.js';
 import { safeFileName } from './names.js';
 
 /** @typedef {typeof import('./device.js')} Device */
@@ -33,7 +34,10 @@ export function keepScreenOn() {
 export function markRecording() {}
 
 /** @type {Device['readRecording']} */
-export const readRecording = async (uri) => new Uint8Array(await (await fetch(uri)).arrayBuffer());
+export async function readRecording(uri) {
+  const parts = await withIndex(await (await fetch(uri)).blob());
+  return new Uint8Array(await new Blob(parts).arrayBuffer());
+}
 
 /** @type {Device['deleteRecording']} */
 export const deleteRecording = (uri) => URL.revokeObjectURL(uri);
