@@ -26,6 +26,22 @@ static cmd_data_plan default_size(unsigned n)
                             .push = n < 2 ? 1 : 2 };
 }
 
+/* Checks that the nodes other than stores survive the loss of a region. */
+static bool check_regions(const cmd_data_plan *plan)
+{
+    const unsigned homes = cmd_layout_homes(plan->layout, plan->replicas);
+    if (plan->routers < homes) {
+        cmd_args_fail("--routers is %u, but each of the %u home regions needs a router", plan->routers, homes);
+        return false;
+    }
+    if (plan->edges == 1 || plan->push == 1) {
+        cmd_args_fail("--%s is 1, so the loss of one region would leave none; use at least 2",
+                      plan->edges == 1 ? "edges" : "push");
+        return false;
+    }
+    return true;
+}
+
 static bool check_plan(const cmd_data_plan *plan)
 {
     if (plan->media != NULL) {
@@ -43,7 +59,11 @@ static bool check_plan(const cmd_data_plan *plan)
             return false;
         }
     }
-    return plan->layout == NULL || cmd_layout_check(plan->layout, plan->shards, plan->replicas);
+    if (plan->layout == NULL) {
+        return true;
+    }
+    return cmd_layout_check(plan->layout, plan->shards, plan->replicas) &&
+           (!plan->layout->has_regions || check_regions(plan));
 }
 
 static void print_next_steps(const cmd_data_plan *plan)
@@ -73,12 +93,14 @@ static void print_next_steps(const cmd_data_plan *plan)
 int cmd_init_run(int argc, char **argv)
 {
     const char *dir = NULL, *edges = NULL, *routers = NULL, *shards = NULL, *replicas = NULL, *push = NULL,
-               *port = NULL, *hosts = NULL, *media = NULL, *from = NULL, *node = NULL, *token_key = NULL;
+               *port = NULL, *hosts = NULL, *media = NULL, *from = NULL, *node = NULL, *token_key = NULL,
+               *regions = NULL;
     cmd_pod_seeds seeds = { 0 };
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory to create (required)", &dir },
         { "hosts", "A,B,C",
           "addresses or names of the hosts, each optionally followed by @ZONE (default: this host only)", &hosts },
+        { "regions", NULL, "the zones in --hosts are regions, and the first ones hold the leaders", &regions },
         { "edges", "N", "number of edge nodes (default: 2)", &edges },
         { "routers", "N", "number of router nodes (default: 2)", &routers },
         { "shards", "N", "number of shards (default: 1)", &shards },
@@ -119,7 +141,7 @@ int cmd_init_run(int argc, char **argv)
         return cmd_args_fail("--data is required (usage: %s)", args.usage);
     }
     const bool is_for_pod = from || seeds.current || seeds.next || seeds.previous || node;
-    const bool has_plan = hosts || edges || routers || shards || replicas || push || port || media;
+    const bool has_plan = hosts || regions || edges || routers || shards || replicas || push || port || media;
     if (token_key) {
         if (is_for_pod || has_plan) {
             return cmd_args_fail("--token-key allows only --data");
@@ -134,7 +156,10 @@ int cmd_init_run(int argc, char **argv)
         return cmd_pod_init(dir, from, &seeds, node) ? 0 : 1;
     }
     cmd_layout layout = { .n_hosts = 0 };
-    if (hosts != NULL && !cmd_layout_parse(hosts, &layout)) {
+    if (regions != NULL && hosts == NULL) {
+        return cmd_args_fail("--regions needs --hosts, with each host as ADDRESS@REGION");
+    }
+    if (hosts != NULL && !(regions != NULL ? cmd_layout_parse_regions : cmd_layout_parse)(hosts, &layout)) {
         return CMD_EXIT_USAGE;
     }
     const cmd_data_plan size = default_size(layout.n_hosts);

@@ -150,7 +150,8 @@ void cmd_conf_text_merge(mesh_buf *text, const char *from)
         }
         int n = snprintf(name, sizeof name, "%.*s.%.*s", (int)strcspn(section, NAME_END), section,
                          (int)strcspn(name_of(line), NAME_END), name_of(line));
-        bool is_placement = strncmp(name, "node.", 5) == 0 || strcmp(name, "edge.host") == 0;
+        bool is_placement = strncmp(name, "node.", 5) == 0 || strcmp(name, "edge.host") == 0 ||
+                            strcmp(name, "cluster.home_regions") == 0;
         if (n < NAME_SIZE && !is_placement && find((const char *)text->data, name) == NULL) {
             put_block(text, name, (mesh_slice){ (const uint8_t *)line, (size_t)(block_end(line) - line) });
         }

@@ -106,6 +106,9 @@ static mesh_err put_node(mesh_buf *text, const cmd_data_plan *plan, const char *
     if (host != NULL) {
         mesh_buf_printf(text, "        zone = %s\n", host->zone);
     }
+    if (host != NULL && plan->layout->has_regions) {
+        mesh_buf_printf(text, "        region = %s\n", host->zone);
+    }
     return host != NULL ? bundle_key(plan, keys, name, host) : MESH_OK;
 }
 
@@ -120,7 +123,7 @@ static mesh_err put_role(mesh_buf *text, const cmd_data_plan *plan, const char *
         snprintf(name, sizeof name, "%s%u", role, i + 1);
         err = put_node(text, plan, keys, role, name, port > 0 ? port + (int)i : 0,
                        per_shard > 0 ? (int)(i / per_shard) : -1,
-                       plan->layout != NULL ? cmd_layout_place(plan->layout, role, i) : NULL);
+                       plan->layout != NULL ? cmd_layout_place(plan->layout, role, i, plan->replicas) : NULL);
     }
     return err;
 }
@@ -141,6 +144,15 @@ static mesh_err put_nodes(mesh_buf *text, const cmd_data_plan *plan, const char 
         err = put_role(text, plan, keys, "edge", plan->edges, 0, 0);
     }
     return err == MESH_OK && !plan->one_process ? put_node(text, plan, keys, "operator", "operator", 0, -1, NULL) : err;
+}
+
+static void put_home_regions(mesh_buf *text, const cmd_data_plan *plan)
+{
+    mesh_buf_puts(text, "    home_regions = \"");
+    for (unsigned i = 0; i < cmd_layout_homes(plan->layout, plan->replicas); i++) {
+        mesh_buf_printf(text, "%s%s", i > 0 ? " " : "", plan->layout->hosts[i].zone);
+    }
+    mesh_buf_puts(text, "\"\n");
 }
 
 static mesh_err make_token_key(const char *path)
@@ -173,6 +185,9 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
                     hash_key);
     if (!plan->restored) {
         mesh_buf_puts(&text, "    list_subscribers = off\n    recreate_chats = on\n");
+    }
+    if (plan->layout != NULL && plan->layout->has_regions) {
+        put_home_regions(&text, plan);
     }
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {

@@ -10,6 +10,7 @@
 
 #include "command/node/args.h"
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 #define ZONES_FOR_REPLICATION 3 /* With fewer zones, a single zone would hold a majority of each shard's replicas. */
@@ -98,12 +99,19 @@ bool cmd_layout_parse(const char *text, cmd_layout *layout)
     return ok;
 }
 
-const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index)
+/* Counts the hosts of a zone among the first `n` hosts. */
+static unsigned count_in_zone(const cmd_layout *layout, unsigned zone, unsigned n)
 {
-    if (strcmp(role, "edge") == 0 || strcmp(role, "router") == 0) {
-        return &layout->hosts[index % layout->n_hosts];
+    unsigned count = 0;
+    for (unsigned i = 0; i < n; i++) {
+        count += layout->hosts[i].zone_index == zone;
     }
-    unsigned zone = index % layout->n_zones, skip = index / layout->n_zones;
+    return count;
+}
+
+/* Returns a zone's host number `skip`. After the last one, the numbers continue with the first. */
+static const cmd_layout_host *host_in_zone(const cmd_layout *layout, unsigned zone, unsigned skip)
+{
     for (unsigned i = 0;; i = (i + 1) % layout->n_hosts) {
         if (layout->hosts[i].zone_index == zone && skip-- == 0) {
             return &layout->hosts[i];
@@ -111,8 +119,74 @@ const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *ro
     }
 }
 
+bool cmd_layout_parse_regions(const char *text, cmd_layout *layout)
+{
+    cmd_layout listed;
+    if (!cmd_layout_parse(text, &listed)) {
+        return false;
+    }
+    if (strchr(text, '@') == NULL) {
+        cmd_args_fail("with --regions, --hosts must list each host as ADDRESS@REGION");
+        return false;
+    }
+    if (listed.n_zones < ZONES_FOR_REPLICATION) {
+        cmd_args_fail("--regions needs hosts in at least %d regions, but --hosts has %u. One of them would hold a "
+                      "majority of each shard, and its loss would stop the cluster",
+                      ZONES_FOR_REPLICATION, listed.n_zones);
+        return false;
+    }
+    *layout = (cmd_layout){ .n_zones = listed.n_zones, .has_regions = true };
+    for (unsigned round = 0; layout->n_hosts < listed.n_hosts; round++) {
+        for (unsigned zone = 0; zone < listed.n_zones; zone++) {
+            if (round < count_in_zone(&listed, zone, listed.n_hosts)) {
+                layout->hosts[layout->n_hosts++] = *host_in_zone(&listed, zone, round);
+            }
+        }
+    }
+    return true;
+}
+
+const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index, unsigned replicas)
+{
+    if (layout->has_regions && strcmp(role, "store") == 0) {
+        const unsigned shard = index / replicas, replica = index % replicas, zone = layout->hosts[replica].zone_index;
+        const unsigned earlier = shard * count_in_zone(layout, zone, replicas) + count_in_zone(layout, zone, replica);
+        return host_in_zone(layout, zone, earlier);
+    }
+    if (strcmp(role, "edge") == 0 || strcmp(role, "router") == 0) {
+        return &layout->hosts[index % layout->n_hosts];
+    }
+    return host_in_zone(layout, index % layout->n_zones, index / layout->n_zones);
+}
+
+unsigned cmd_layout_homes(const cmd_layout *layout, unsigned replicas)
+{
+    return layout->has_regions ? (unsigned)mesh_min(layout->n_zones, replicas) : 0;
+}
+
+static bool check_regions(const cmd_layout *layout, unsigned replicas)
+{
+    if (replicas == 1) {
+        cmd_args_fail("--regions needs 3 or 5 replicas");
+        return false;
+    }
+    bool fits = replicas <= layout->n_hosts;
+    for (unsigned zone = 0; fits && zone < layout->n_zones; zone++) {
+        fits = 2 * count_in_zone(layout, zone, replicas) < replicas;
+    }
+    if (!fits) {
+        cmd_args_fail("%u replicas need as many hosts, with at most %u of them in one region: add hosts, or lower "
+                      "--replicas",
+                      replicas, replicas / 2);
+    }
+    return fits;
+}
+
 bool cmd_layout_check(const cmd_layout *layout, unsigned shards, unsigned replicas)
 {
+    if (layout->has_regions) {
+        return check_regions(layout, replicas);
+    }
     if (replicas > 1 && layout->n_zones < ZONES_FOR_REPLICATION) {
         cmd_args_fail(
             "%u replicas need hosts in at least %d zones, but --hosts has %u: add hosts, or list them without zones",
@@ -120,9 +194,9 @@ bool cmd_layout_check(const cmd_layout *layout, unsigned shards, unsigned replic
         return false;
     }
     for (unsigned store = 0; replicas > 1 && store < shards * replicas; store++) {
-        const cmd_layout_host *host = cmd_layout_place(layout, "store", store);
+        const cmd_layout_host *host = cmd_layout_place(layout, "store", store, replicas);
         for (unsigned other = store - store % replicas; other < store; other++) {
-            if (cmd_layout_place(layout, "store", other) == host) {
+            if (cmd_layout_place(layout, "store", other, replicas) == host) {
                 cmd_args_fail("%s would hold two replicas of shard %u: add hosts, or lower --replicas", host->address,
                               store / replicas);
                 return false;

@@ -17,15 +17,24 @@ typedef struct cmd_layout {
     cmd_layout_host hosts[CMD_LAYOUT_HOSTS_MAX];
     unsigned n_hosts;
     unsigned n_zones;
+    bool has_regions; /* each zone is also a region */
 } cmd_layout;
 
 /* Parses a comma-separated list of ADDRESS or ADDRESS@ZONE. Without zones, each host is a zone of its own. Returns
  * false after printing an error. */
 bool cmd_layout_parse(const char *text, cmd_layout *layout);
 
+/* Like cmd_layout_parse, for a list of ADDRESS@REGION with at least three regions. Reorders the hosts, so that the
+ * first host of every region precedes the second host of any. */
+bool cmd_layout_parse_regions(const char *text, cmd_layout *layout);
+
 /* Returns the host for node number `index` (from 0) of a role. Edges and routers are assigned to the hosts round-robin.
- * Stores and push nodes are assigned round-robin first to a zone, and then to a host in that zone. */
-const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index);
+ * Stores and push nodes are assigned round-robin first to a zone, and then to a host in that zone. With regions, every
+ * shard has its `replicas` stores in the regions of the first `replicas` hosts. */
+const cmd_layout_host *cmd_layout_place(const cmd_layout *layout, const char *role, unsigned index, unsigned replicas);
+
+/* Returns the number of home regions, which are those of the first hosts. Each has a store of every shard. */
+unsigned cmd_layout_homes(const cmd_layout *layout, unsigned replicas);
 
 /* Checks that each shard has its replicas on different hosts and survives the loss of a zone. Returns false after
  * printing an error. */

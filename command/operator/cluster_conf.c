@@ -48,6 +48,9 @@ static void put_node(mesh_buf *out, const mesh_node_conf *node)
     if (node->zone[0] != '\0') {
         mesh_buf_printf(out, "        zone = %s\n", node->zone);
     }
+    if (node->region[0] != '\0') {
+        mesh_buf_printf(out, "        region = %s\n", node->region);
+    }
     if (node->role == MESH_STORE) {
         mesh_buf_printf(out, "        shard = %u\n", node->shard);
     }

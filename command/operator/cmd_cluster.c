@@ -7,10 +7,11 @@
 #include "command/node/data.h"
 #include "command/operator/cluster.h"
 #include "command/operator/message_question.h"
+#include "mesh/conf/regions.h"
 #include "mesh/num.h"
 
 typedef struct cluster_args { /* command-line arguments */
-    const char *dir, *json, *shard, *endpoint, *zone, *exec, *copy, *wait, *to, *count, *slots, *from;
+    const char *dir, *json, *shard, *endpoint, *zone, *region, *exec, *copy, *wait, *to, *count, *slots, *from;
     const char *words[3];
     int n; /* number of positional arguments after the subcommand */
 } cluster_args;
@@ -161,6 +162,26 @@ static int move_slots(cmd_cluster *c, const cluster_args *g)
     return cmd_cluster_move(c, (uint32_t)shard, slots);
 }
 
+/* Copies the name of a zone or region, which may be NULL, to `out`. Returns false after printing an error. */
+static bool copy_place(const char *kind, const char *name, char out[MESH_NODE_NAME_MAX + 1])
+{
+    const char *text = name != NULL ? name : "";
+    if (strlen(text) > MESH_NODE_NAME_MAX || text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
+        cmd_args_fail("invalid %s '%s': use 1 to %d characters from a-z 0-9 -", kind, text, MESH_NODE_NAME_MAX);
+        return false;
+    }
+    snprintf(out, MESH_NODE_NAME_MAX + 1, "%s", text);
+    return true;
+}
+
+static bool has_home_regions(const char *dir)
+{
+    mesh_conf *conf = cmd_data_conf_of(dir);
+    const bool has_homes = conf != NULL && mesh_regions_homes(conf) > 0;
+    mesh_conf_destroy(&conf);
+    return has_homes;
+}
+
 /* Adds a node to the config file without contacting any running node. */
 static int extend(const cluster_args *g, mesh_role role)
 {
@@ -182,11 +203,12 @@ static int extend(const cluster_args *g, mesh_role role)
     if (strlen(endpoint) >= sizeof node.endpoint || (role != MESH_EDGE && strncmp(endpoint, "tcp://", 6) != 0)) {
         return cmd_args_fail("invalid endpoint '%s': expected tcp://HOST:PORT", endpoint);
     }
-    const char *zone = g->zone != NULL ? g->zone : "";
-    if (strlen(zone) > MESH_NODE_NAME_MAX || zone[strspn(zone, "abcdefghijklmnopqrstuvwxyz0123456789-")] != '\0') {
-        return cmd_args_fail("invalid zone '%s': use 1 to %d characters from a-z 0-9 -", zone, MESH_NODE_NAME_MAX);
+    if (!copy_place("zone", g->zone, node.zone) || !copy_place("region", g->region, node.region)) {
+        return CMD_EXIT_USAGE;
     }
-    snprintf(node.zone, sizeof node.zone, "%s", zone);
+    if (node.region[0] == '\0' && has_home_regions(g->dir)) {
+        return cmd_args_fail("%s: a new node requires --region NAME, because cluster.home_regions is set", name);
+    }
     snprintf(node.name, sizeof node.name, "%s", name);
     snprintf(node.endpoint, sizeof node.endpoint, "%s", endpoint);
     node.shard = (uint32_t)shard;
@@ -247,7 +269,8 @@ static int run(size_t i, const cluster_args *g)
         bool edge = strcmp(commands[i].name, "add-edge") == 0, push = strcmp(commands[i].name, "add-push") == 0;
         return extend(g, edge ? MESH_EDGE : push ? MESH_PUSH : MESH_ROUTER);
     }
-    if (commands[i].run == add_store && (g->shard != NULL || g->endpoint != NULL || g->zone != NULL)) {
+    if (commands[i].run == add_store &&
+        (g->shard != NULL || g->endpoint != NULL || g->zone != NULL || g->region != NULL)) {
         return extend(g, MESH_STORE);
     }
     if (!cmd_cluster_open(&c, g->dir)) {
@@ -268,6 +291,7 @@ int cmd_cluster_run(int argc, char **argv)
         { "endpoint", "TCP",
           "add-store, add-router, add-push: address on which the new node listens, as tcp://HOST:PORT", &g.endpoint },
         { "zone", "NAME", "add-store, add-router, add-edge, add-push: failure domain of the new node", &g.zone },
+        { "region", "NAME", "add-store, add-router, add-edge, add-push: region of the new node", &g.region },
         { "to", "SHARD", "move-slots: destination shard", &g.to },
         { "count", "N", "move-slots: move N slots, taken from the shards that have the most", &g.count },
         { "slots", "A-B", "move-slots: move the slots in this range", &g.slots },

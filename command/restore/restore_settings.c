@@ -28,14 +28,15 @@ static bool is_ignored(const mesh_setting *setting)
            strcmp(setting->name, "edge.web_dir") == 0;
 }
 
-/* An earlier value of the others could bring back a revoked credential, or point to storage that is gone. */
+/* An earlier value of the others could bring back a revoked credential, or point to storage or a region that
+ * is gone. */
 static bool is_revertible(const mesh_setting *setting)
 {
     const char *name = setting->name;
     return setting->type != MESH_SETTING_PATH && (setting->flags & (MESH_FACT_LOCAL | MESH_FACT_HIDDEN)) == 0 &&
            !is_ignored(setting) && !starts_with(name, "backup.") && !starts_with(name, "edge.token_") &&
            (strstr(name, ".s3_") == NULL || strcmp(name, "media.s3_clean") == 0) && strcmp(name, "cluster.name") != 0 &&
-           strcmp(name, "cluster.tenants") != 0;
+           strcmp(name, "cluster.tenants") != 0 && strcmp(name, "cluster.home_regions") != 0;
 }
 
 void cmd_restore_settings_revert(mesh_buf *text, const char *earlier)

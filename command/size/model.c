@@ -51,11 +51,24 @@ static double nodes_for_cpu(const size_costs *costs, size_role role, const size_
     return nodes;
 }
 
+/* Any region may become the home, with the whole ring. The edges of the remaining regions must serve all clients. */
+static void add_spare_nodes(const size_input *in, size_plan *p)
+{
+    size_tier *edges = &p->tiers[SIZE_EDGE];
+    edges->for_cpu = SIZE_REGIONS * ceil(edges->for_cpu / (SIZE_REGIONS - 1));
+    edges->for_capacity = SIZE_REGIONS * ceil(edges->for_capacity / (SIZE_REGIONS - 1));
+    if (in->edges < 1) {
+        edges->nodes = fmax(edges->for_cpu, edges->for_capacity);
+    }
+    p->standbys.nodes = (SIZE_REGIONS - 1) * p->tiers[SIZE_ROUTER].nodes;
+}
+
 static void count_nodes(const size_input *in, const size_costs *costs, size_plan *p)
 {
     const double share = in->utilization / 100;
-    /* A replicated cluster needs a second edge and router to survive the loss of one. */
-    const double spare = in->replicas > 1 ? 2 : 1;
+    /* A replicated cluster needs a second edge and router to survive the loss of one. With regions, those are in
+     * the other regions. */
+    const double spare = in->replicas > 1 && !in->regions ? 2 : 1;
     const struct {
         size_role role;
         double fixed, least, capacity;
@@ -69,6 +82,9 @@ static void count_nodes(const size_input *in, const size_costs *costs, size_plan
         t->for_cpu = nodes_for_cpu(costs, rules[r].role, p, share);
         t->for_capacity = ceil(rules[r].capacity);
         t->nodes = rules[r].fixed > 0 ? rules[r].fixed : fmax(rules[r].least, fmax(t->for_cpu, t->for_capacity));
+    }
+    if (in->regions) {
+        add_spare_nodes(in, p);
     }
     p->tiers[SIZE_FOLLOWER].nodes = p->tiers[SIZE_LEADER].nodes * (in->replicas - 1);
     p->replica_bytes = p->history.copy_bytes / p->tiers[SIZE_LEADER].nodes;
@@ -102,7 +118,7 @@ static void add_frames(const size_costs *costs, size_role peer, double per_messa
 
 static void add_resources(const size_input *in, const size_costs *costs, size_plan *p)
 {
-    const double edges = p->tiers[SIZE_EDGE].nodes, routers = p->tiers[SIZE_ROUTER].nodes,
+    const double edges = p->tiers[SIZE_EDGE].nodes, routers = p->tiers[SIZE_ROUTER].nodes + p->standbys.nodes,
                  shards = p->tiers[SIZE_LEADER].nodes;
     const double links[SIZE_ROLES] = { routers, edges + shards * in->replicas, routers + in->replicas - 1,
                                        routers + in->replicas - 1 };
@@ -125,6 +141,11 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
         p->total.memory_bytes += t->memory_bytes;
         p->total.network_bytes_s += t->network_bytes_s;
     }
+    p->standbys.cores = p->standbys.nodes * costs->roles[SIZE_ROUTER].link_cores * links[SIZE_ROUTER];
+    p->standbys.memory_bytes = p->standbys.nodes * costs->roles[SIZE_ROUTER].base_bytes;
+    p->total.nodes += p->standbys.nodes;
+    p->total.cores += p->standbys.cores;
+    p->total.memory_bytes += p->standbys.memory_bytes;
 }
 
 static size_costs with_tls(const size_costs *plain)
@@ -140,14 +161,33 @@ static size_costs with_tls(const size_costs *plain)
     return costs;
 }
 
+/* Returns the cores and memory of the home region, with `replicas` stores of each shard, after another region's loss.
+ */
+static size_tier home_region(const size_input *in, const size_plan *p, double replicas)
+{
+    const double parts[SIZE_ROLES] = { [SIZE_EDGE] = 1.0 / (SIZE_REGIONS - 1),
+                                       [SIZE_ROUTER] = 1,
+                                       [SIZE_LEADER] = 1,
+                                       [SIZE_FOLLOWER] = (replicas - 1) / (in->replicas - 1) };
+    size_tier home = { 0 };
+    for (size_role r = 0; r < SIZE_ROLES; r++) {
+        home.cores += parts[r] * p->tiers[r].cores;
+        home.memory_bytes += parts[r] * p->tiers[r].memory_bytes;
+    }
+    return home;
+}
+
+/* With regions, each one gets the machines of the home region. */
 static void count_machines(const size_input *in, size_plan *p)
 {
     const double share = in->utilization / 100;
-    p->for_cores = ceil(p->total.cores / (in->machine_cores * share));
-    p->for_memory = ceil(p->total.memory_bytes / (in->machine_memory_gb * 1e9 * share));
-    p->for_disk = ceil(p->disk_bytes / (in->machine_disk_gb * 1e9 * share));
+    const double regions = in->regions ? SIZE_REGIONS : 1, replicas = ceil(in->replicas / regions);
+    const size_tier load = in->regions ? home_region(in, p, replicas) : p->total;
+    p->for_cores = regions * ceil(load.cores / (in->machine_cores * share));
+    p->for_memory = regions * ceil(load.memory_bytes / (in->machine_memory_gb * 1e9 * share));
+    p->for_disk = regions * ceil(p->history.copy_bytes * replicas / (in->machine_disk_gb * 1e9 * share));
     p->fewest_machines = fmax(p->for_cores, fmax(p->for_disk, in->replicas));
-    p->machine_memory_bytes = p->total.memory_bytes / p->fewest_machines / share;
+    p->machine_memory_bytes = load.memory_bytes / floor(p->fewest_machines / regions) / share;
     p->machines = fmax(p->fewest_machines, p->for_memory);
 }
 

@@ -6,6 +6,7 @@
 
 #define SIZE_DAY_S 86400.0
 #define SIZE_MIB 1048576.0
+#define SIZE_REGIONS 3
 #define SIZE_TURN_US 750 /* the value of cluster.turn_us that a large plan assumes */
 
 /* The totals of all nodes of one role. */
@@ -31,6 +32,7 @@ typedef struct size_plan {
     double extra_frames;              /* per second, beyond those of routers with one edge and one shard */
     size_archive archive;
     size_tier tiers[SIZE_ROLES], total;
+    size_tier standbys; /* the routers of the other regions, which `total` includes */
     double machines, for_cores, for_memory, for_disk;
     /* the number of machines if memory were no limit, and the memory that each of them then needs */
     double fewest_machines, machine_memory_bytes;

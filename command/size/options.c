@@ -77,8 +77,8 @@ static bool parse_number(const number_option *n, const char *text, size_input *i
 
 bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
 {
-    const char *texts[N_NUMBERS] = { 0 }, *json = NULL, *print_costs = NULL, *tls = NULL;
-    cmd_option options[N_NUMBERS + 5] = { 0 };
+    const char *texts[N_NUMBERS] = { 0 }, *json = NULL, *print_costs = NULL, *tls = NULL, *regions = NULL;
+    cmd_option options[N_NUMBERS + 6] = { 0 };
     *o = (size_options){ 0 };
     for (size_t i = 0; i < N_NUMBERS; i++) {
         options[i] = (cmd_option){ numbers[i].name, numbers[i].value_name, numbers[i].help, &texts[i] };
@@ -88,6 +88,9 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
         (cmd_option){ "costs", "FILE", "your own unit costs (default: the built-in ones)", &o->costs };
     options[N_NUMBERS + 2] = (cmd_option){ "print-costs", NULL, "print the unit costs as JSON and exit", &print_costs };
     options[N_NUMBERS + 3] = (cmd_option){ "json", NULL, "print the result as JSON", &json };
+    options[N_NUMBERS + 4] =
+        (cmd_option){ "regions", NULL, "span three regions, and survive the loss of one; --routers is then per region",
+                      &regions };
     const cmd_args args = {
         .usage = "parley size --users N [options]",
         .about = "Calculates the nodes, machines, memory, disk and network that a workload needs, from measured unit "
@@ -99,6 +102,7 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
     }
     *exit_code = CMD_EXIT_USAGE;
     o->input.tls = tls != NULL;
+    o->input.regions = regions != NULL;
     o->json = json != NULL;
     o->print_costs = print_costs != NULL;
     for (size_t i = 0; i < N_NUMBERS; i++) {
@@ -118,6 +122,10 @@ bool size_options_parse(size_options *o, int argc, char **argv, int *exit_code)
     if (o->input.tls && o->input.edge_sockets > (double)tls_sockets) {
         cmd_args_fail("--edge-sockets is %.0f; with --tls, an edge has file descriptors for at most %zu",
                       o->input.edge_sockets, tls_sockets);
+        return false;
+    }
+    if (o->input.regions && o->input.replicas < 3) {
+        cmd_args_fail("--regions needs 3 or 5 replicas");
         return false;
     }
     if ((unsigned)o->input.replicas % 2 == 0) {

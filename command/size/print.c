@@ -155,6 +155,12 @@ static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
             mesh_buf_printf(out, "sockets at %g%% of %s each\n", in->utilization, COUNT(sockets[r]));
         }
     }
+    if (in->regions) {
+        mesh_buf_printf(
+            out, "regions    %d: each has %.0f %s and the machines to be the home, and any %d have enough edges\n",
+            SIZE_REGIONS, p->tiers[SIZE_ROUTER].nodes, p->tiers[SIZE_ROUTER].nodes > 1 ? "routers" : "router",
+            SIZE_REGIONS - 1);
+    }
     mesh_buf_printf(out, "machines   %.0f: %.0f for CPU, %.0f for memory, %.0f for disk, %g to separate the replicas\n",
                     p->machines, p->for_cores, p->for_memory, p->for_disk, in->replicas);
     mesh_buf_printf(out, "           each uses at most %g%% of %g cores, %s of memory and %s of disk\n",
@@ -239,6 +245,9 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_tier(size_costs_roles[r], &p->tiers[r], out);
     }
+    if (in->regions) {
+        put_tier("standby", &p->standbys, out);
+    }
     put_tier("total", &p->total, out);
     mesh_buf_printf(out, "\ncosts      %s\n", costs->source);
     put_warnings(in, p, out);
@@ -272,6 +281,9 @@ void size_print_json(const size_input *in, const size_costs *costs, const size_p
     mesh_buf_printf(out, ",\"exceeds_node_limit\":%s", p->total.nodes > MESH_NODES_MAX ? "true" : "false");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_json_tier(size_costs_roles[r], &p->tiers[r], out);
+    }
+    if (in->regions) {
+        put_json_tier("standby", &p->standbys, out);
     }
     put_json_tier("total", &p->total, out);
     mesh_buf_printf(out, ",\"machines_for\":{\"cpu\":%.0f,\"memory\":%.0f,\"disk\":%.0f}", p->for_cores, p->for_memory,

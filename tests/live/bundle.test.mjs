@@ -108,6 +108,31 @@ test('replicas spread over named zones, and fewer than three hosts get one copy'
   assert.match(init('a,b').out, /hosts\/b: router2 push2 edge2\n.*The data has one copy/s);
 });
 
+test('--regions writes a layout that survives the loss of each region', () => {
+  for (const [hosts, replicas, homes, stores] of [
+    ['a1@a,b1@b,c1@c', '3', 'a b c', 'abc'],
+    ['a1@a,a2@a,a3@a,b1@b,c1@c,d1@d', '3', 'a b c', 'abc'],
+    ['c1@c,c2@c,a1@a,b1@b,b2@b', '5', 'c a b', 'cabcb'],
+  ]) {
+    const { data } = init(hosts, '--regions', '--replicas', replicas, '--shards', '2');
+    const conf = read(data, 'cluster.conf');
+    assert.match(conf, new RegExp(`^    home_regions = "${homes}"$`, 'm'));
+    assert.equal(conf.match(/(?<=shard = \d\s+zone = \w\s+region = )\w/g)?.join(''), stores + stores);
+    assert.doesNotMatch(succeeds('config', 'check', join(data, 'cluster.conf')), /region/);
+  }
+  assert.doesNotMatch(read(init('a1@a,b1@b,c1@c').data, 'cluster.conf'), /region/);
+});
+
+test('with home regions, a new node needs a region', () => {
+  const { data } = init('a1@a,b1@b,c1@c', '--regions');
+  const add = ['cluster', 'add-router', 'router4', '--endpoint', 'tcp://a2:7101', '--zone', 'a', '--data', data];
+  fails(/requires --region NAME/, ...add);
+  fails(/invalid region 'East'/, ...add, '--region', 'East');
+  succeeds(...add, '--region', 'a');
+  assert.match(read(data, 'cluster.conf'), /^    router4\n(        .*\n)*        region = a$/m);
+  succeeds('config', 'check', join(data, 'cluster.conf'));
+});
+
 test('an unusable host list is rejected before anything is written', () => {
   const data = join(tempDir('bundle'), 'data');
   for (const [pattern, ...words] of [
@@ -121,6 +146,12 @@ test('an unusable host list is rejected before anything is written', () => {
     [/for every host or for none/, 'a@x,b,c'],
     [/at least 3 zones, but --hosts has 2/, 'a@x,b@x,c@y'],
     [/a would hold two replicas of shard 0/, 'a,b,c', '--replicas', '5'],
+    [/each host as ADDRESS@REGION/, 'a,b,c', '--regions'],
+    [/at least 3 regions, but --hosts has 2/, 'a@x,b@x,c@y', '--regions'],
+    [/needs 3 or 5 replicas/, 'a@x,b@y,c@z', '--regions', '--replicas', '1'],
+    [/at most 2 of them in one region/, 'a@x,b@x,c@x,d@y,e@z', '--regions', '--replicas', '5'],
+    [/each of the 3 home regions needs a router/, 'a@x,b@y,c@z', '--regions', '--routers', '2'],
+    [/--edges is 1/, 'a@x,b@y,c@z', '--regions', '--edges', '1'],
     [/--media must be the absolute path/, 'a,b,c', '--media', 'media'],
     [/without spaces/, 'a,b,c', '--media', '/mnt/my files'],
   ])

@@ -431,6 +431,20 @@ TEST(small_replicated_cluster_survives_the_loss_of_a_machine)
     assert_near(plan_for("--users 100 --replicas 1").total.nodes, 3);
 }
 
+TEST(each_region_has_the_routers_of_the_whole_ring)
+{
+    const size_plan one = plan_for("--users 50e6"), three = plan_for("--users 50e6 --regions");
+    assert_true(three.tiers[SIZE_ROUTER].nodes >= one.tiers[SIZE_ROUTER].nodes);
+    assert_near(three.standbys.nodes, 2 * three.tiers[SIZE_ROUTER].nodes);
+    assert_true(2 * three.tiers[SIZE_EDGE].nodes >= 3 * one.tiers[SIZE_EDGE].nodes);
+    assert_true(three.machines > one.machines && fmod(three.machines, 3) == 0);
+    assert_near(plan_for("--users 100 --regions").total.nodes, 3 + 3 + 3);
+    assert_true(prints("--users 100 --regions", "standby"));
+    assert_false(prints("--users 100", "standby"));
+    size_options o;
+    assert_false(parse("--users 100 --regions --replicas 1", &o));
+}
+
 TEST(output_shows_the_arithmetic_and_warns_of_limits)
 {
     assert_true(prints("--users 50e6", "50M users x 25% = 12.5M"));
