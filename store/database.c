@@ -142,6 +142,11 @@ int store_database_status(const store_database *d)
     return d->status;
 }
 
+uint64_t store_database_elections(const store_database *d)
+{
+    return mesh_stats_get(d->core_stats, STORE_M_ELECTIONS);
+}
+
 store_core *store_database_core(const store_database *d)
 {
     return d->core;

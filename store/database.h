@@ -50,6 +50,7 @@ mesh_out *store_database_out(const store_database *database);
 const char *store_database_path(const store_database *database);
 /* Returns true if the disk is full or has less than `store.free_min_mib` free. */
 bool store_database_lacks_space(const store_database *database);
+uint64_t store_database_elections(const store_database *database); /* the value of STORE_M_ELECTIONS */
 
 /* The next three functions notify the core that a message has arrived, that a peer has connected, or that a peer has
  * disconnected. A core that is opened later is notified of the peers that are already connected.

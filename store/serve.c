@@ -27,6 +27,7 @@
 #include "store/core/row_check.h"
 #include "store/crash_log.h"
 #include "store/database.h"
+#include "store/incidents.h"
 #include "store/kv/kv_read.h"
 
 /* A loop iteration that takes this long counts as slow, and run_core() then spends extra time applying the Raft log. */
@@ -49,6 +50,7 @@ typedef struct serve {
     store_database *database;
     mesh_peer_levels levels;
     mesh_distances distances;
+    store_incidents incidents;
     mesh_huge_pages heap;
 } serve;
 
@@ -146,6 +148,7 @@ static void print_stats(void *arg, mesh_buf *out)
 {
     serve *s = arg;
     store_database_print_stats(s->database, out);
+    store_incidents_print(&s->incidents, s->node, mesh_clock_now(), out);
     mesh_link_print_stats(s->link, s->node->name, out);
 }
 
@@ -255,6 +258,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     bool more = (s->state != SERVE_FINISH || !s->alone) && mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);
     next = mesh_earlier(next, run_core(s, now));
+    store_incidents_set_elections(&s->incidents, store_database_elections(s->database), now);
     if (s->state == SERVE_GRACE) {
         next = mesh_earlier(next, now.mono + GRACE_POLL_MS); /* store_serve_hold does not wake the loop */
     } else if (s->state == SERVE_FINISH) {
@@ -308,6 +312,7 @@ static int start(serve *s)
         return 1;
     }
     mesh_link_measure(s->link, &s->distances);
+    store_incidents_start(&s->incidents, store_database_path(s->database), mesh_clock_now());
     dial_peers(s);
     mesh_log(MESH_INFO, "store_started", "version=%s endpoint=%s shard=%" PRIu32 " path=%s boot=%016" PRIx64,
              MESH_VERSION, s->node->endpoint, s->node->shard, store_database_path(s->database), boot);
@@ -333,6 +338,9 @@ int store_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
         mesh_loop_run(s->loop);
         mesh_admin_leave(admin, s->loop);
         status = store_database_status(s->database);
+        if (status == 0) {
+            store_incidents_stop(&s->incidents, store_database_path(s->database), mesh_clock_now());
+        }
         mesh_log(MESH_INFO, "store_stopped", "status=%d quiet=%d", status, is_quiet(s));
     }
     mesh_link_destroy(&s->link);

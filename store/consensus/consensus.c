@@ -333,6 +333,11 @@ unsigned store_consensus_failed_elections(const store_consensus *cons)
     return cons->failed_elections;
 }
 
+bool store_consensus_is_handed_over(const store_consensus *cons)
+{
+    return cons->offered_term == store_consensus_term(cons);
+}
+
 uint64_t store_consensus_done(const store_consensus *cons)
 {
     return mesh_max(cons->applied, cons->passed);

@@ -182,6 +182,8 @@ uint64_t store_consensus_commit(const store_consensus *cons);
 uint64_t store_consensus_stored(const store_consensus *cons); /* index of the last entry on this replica's disk */
 /* Returns how many terms have had no leader since the last commit, as far as this replica knows. */
 unsigned store_consensus_failed_elections(const store_consensus *cons);
+/* Returns true if the previous leader has asked this replica to lead the current term. */
+bool store_consensus_is_handed_over(const store_consensus *cons);
 uint64_t store_consensus_first(const store_consensus *cons); /* index of the first log entry */
 /* Returns the index that another replica's log must reach for that replica to catch up from this log. A replica with a
  * shorter log needs a snapshot. */

@@ -347,6 +347,7 @@ static mesh_err on_elect_now(store_consensus *cons, const Mesh__Raft *msg, mesh_
     m.timeout_now.term = msg->term;
     m.timeout_now.last_log_index = msg->index;
     m.timeout_now.last_log_term = msg->index_term;
+    cons->offered_term = msg->term + 1;
     return feed(cons, msg, &m, now);
 }
 

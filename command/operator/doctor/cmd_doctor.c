@@ -66,8 +66,8 @@ int cmd_doctor_run(int argc, char **argv)
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "json", NULL, "print the findings as JSON", &json },
         { "strict", NULL,
-          "exit with status 1 on warnings too, except for disk reads, jobs, paths, retention, rows, slow nodes and web "
-          "app",
+          "exit with status 1 on warnings too, except for disk reads, jobs, paths, retention, rows, slow nodes, "
+          "stability and web app",
           &strict },
         { "check-rows", NULL, "first have every replica read and compare all its rows, and show the progress",
           &check_rows },
@@ -78,8 +78,9 @@ int cmd_doctor_run(int argc, char **argv)
         .about =
             "Checks every running node for differing settings and keys, unreadable key files, an unshared media\n"
             "directory, damaged or differing rows, damaged attachments, an overdue backup, a lagging or damaged\n"
-            "archive, cold storage failures, late background jobs, low file limits, slow disks, clock skew, expiring\n"
-            "certificates and a web app of another version. Exits with status 1 if it finds a problem.",
+            "archive, cold storage failures, late background jobs, low file limits, slow disks, repeated crashes and\n"
+            "elections, clock skew, expiring certificates and a web app of another version. Exits with status 1 if it\n"
+            "finds a problem.",
         .options = options,
     };
     int code;

@@ -209,6 +209,7 @@ static const struct {
     { "fsync", cmd_check_fsync, NULL },
     { "disk reads", cmd_check_disk_reads, NULL },
     { "slow nodes", check_slowness, NULL },
+    { "stability", cmd_check_stability, NULL },
     { "clocks", cmd_check_clocks, NULL },
     { "retention", cmd_check_retention, NULL },
     { "certificates", cmd_check_certificates, NULL },

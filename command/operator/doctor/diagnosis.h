@@ -9,6 +9,7 @@
 #define CMD_DIAGNOSIS_SYNC_WARN_MS 25
 #define CMD_DIAGNOSIS_READ_WARN_MS 10
 #define CMD_DIAGNOSIS_REOPENS_WARN 100
+#define CMD_DIAGNOSIS_INCIDENTS_WARN 3 /* as in monitoring/alerts.yml */
 #define CMD_DIAGNOSIS_SKEW_WARN_MS 1000
 #define CMD_DIAGNOSIS_SKEW_FAIL_MS 30000 /* half of the largest edge.token_skew_s */
 #define CMD_DIAGNOSIS_CERTIFICATE_WARN_DAYS 14
@@ -76,6 +77,8 @@ void cmd_check_jobs(cmd_diagnosis *d);
 void cmd_check_recovery(cmd_diagnosis *d);
 /* check_rows.c */
 void cmd_check_rows(cmd_diagnosis *d);
+/* check_stability.c */
+void cmd_check_stability(cmd_diagnosis *d);
 /* check_hosts.c */
 void cmd_check_file_limits(cmd_diagnosis *d);
 void cmd_check_fsync(cmd_diagnosis *d);

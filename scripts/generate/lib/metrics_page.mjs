@@ -46,7 +46,7 @@ const SECTIONS = [
   ['### Outbox', 'store_(outbox|parcels|gap|inboxes|marks|repeated|channel)_'],
   [
     '### Raft',
-    'store_(leader|reigns|term|vote|former|.*generation|outdated|replaced|level|entries|ops|.*index$|gathered|log|tail)',
+    'store_(leader|reigns|(recent_)?elections|term|vote|former|.*generation|outdated|replaced|level|entries|ops|.*index$|gathered|log|tail)',
   ],
   ['### Row check', 'store/core/row_check'],
   ['### Snapshots', 'store_(copy|copies)_'],

@@ -144,6 +144,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     COUNTER(STORE_M_SLOT_STEPS, "slot_steps_total",
             "Batches of a moving slot's rows that were sent or deleted. It stops increasing if a move is stuck."),
     COUNTER(STORE_M_REIGNS, "reigns_total", "Times this replica became the leader"),
+    COUNTER(STORE_M_ELECTIONS, "elections_total", "Elections won without a handover"),
     GAUGE(STORE_M_TERM, "term", "Raft term"),
     GAUGE(STORE_M_FAILED_ELECTIONS, "failed_elections", "Terms without a leader since the last commit"),
     GAUGE(STORE_M_VOTERS, "voters", "Voters in the shard's Raft group"),
