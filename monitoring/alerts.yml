@@ -59,6 +59,26 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is not a voter in its shard"
           next: "Run parley cluster status"
+      # The other reasons have alerts of their own.
+      - alert: ParleyReplicaUnfit
+        expr: max by (node) (parley_store_unfit{reason=~"lagging|slow_reads"}) == 1
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} is unfit to lead, because it applies its log late or reads slowly"
+          next: "Run parley cluster status, and check the store's CPU and the IOPS limit of its volume"
+      - alert: ParleyStoreKeepsCrashing
+        expr: parley_store_recent_crashes > 2
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.node }} has crashed or failed {{ $value }} times in the last hour"
+          next: "Read its log; see repeated crashes in docs/operations/troubleshooting.md"
+      - alert: ParleyElectionsRepeat
+        expr: sum by (shard) (parley_store_recent_elections) > 2
+        labels: { severity: ticket }
+        annotations:
+          summary: "Shard {{ $labels.shard }} has had {{ $value }} elections without a handover in the last hour"
+          next: "Run parley doctor; see repeated elections in docs/operations/troubleshooting.md"
       - alert: ParleyDiskFull
         expr: parley_store_space_low == 1
         for: 10s
@@ -213,9 +233,12 @@ groups:
           next: "See deferred deliveries in docs/operations/troubleshooting.md"
       - alert: ParleyAnswersSlowly
         # Edges of release 1.3.0 have only the second histogram, which omits moderation and timeouts.
+        # Between regions, a request takes up to two round trips, and the wide buckets can double the estimate.
         expr: >-
-          1000 * histogram_quantile(0.99, sum by (le) (rate(parley_edge_request_duration_seconds_bucket[5m]))) > 200
-          or histogram_quantile(0.99, sum by (le) (rate(parley_edge_answer_ms_bucket[5m]))) > 200
+          (1000 * histogram_quantile(0.99, sum by (le) (rate(parley_edge_request_duration_seconds_bucket[5m])))
+          > 200 + 4000 * scalar(max(parley_link_distance_seconds) or vector(0)))
+          or (histogram_quantile(0.99, sum by (le) (rate(parley_edge_answer_ms_bucket[5m])))
+          > 200 + 4000 * scalar(max(parley_link_distance_seconds) or vector(0)))
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -292,7 +315,7 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: "Every link of {{ $labels.node }} has a round-trip time above 100 ms, beyond any distance between regions"
+          summary: "Every link of {{ $labels.node }} takes over 100 ms, beyond any distance between regions"
           next: "Run parley cluster status, and check the network and the load of the node that it names"
       - alert: ParleyDiskSlow
         expr: parley_store_log_sync_microseconds > 250000
@@ -334,7 +357,10 @@ groups:
           summary: "{{ $labels.node }} lost a node link {{ $value }} times in 10 minutes"
           next: "Check the network and look for a CPU-starved node"
       - alert: ParleyStranger
-        expr: increase(parley_link_refused_total[10m]) > 0
+        # A node that has hung finds outdated connections of its own peers (late) and of operator commands (full).
+        expr: >-
+          increase(parley_link_refused_total{reason!~"late|full"}[10m]) > 0
+          or label_replace(increase(parley_link_duplicates_total[10m]) > 0, "reason", "duplicate", "", "")
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.node }} rejected a connection from another node: {{ $labels.reason }}"
@@ -362,7 +388,10 @@ groups:
           summary: "Echo messages through {{ $labels.edge }} and shard {{ $labels.shard }} are not delivered"
           next: "Run parley probe --once --name manual to see which edges and shards fail, and why"
       - alert: ParleyProbeSlow
-        expr: histogram_quantile(0.9, sum by (le, shard) (rate(parley_probe_latency_ms_bucket[10m]))) > 200
+        # The limit allows for the distance between regions, as in ParleyAnswersSlowly.
+        expr: >-
+          histogram_quantile(0.9, sum by (le, shard) (rate(parley_probe_latency_ms_bucket[10m])))
+          > 200 + 4000 * scalar(max(parley_link_distance_seconds) or vector(0))
         for: 10m
         labels: { severity: ticket }
         annotations:

@@ -49,6 +49,8 @@ static const mesh_stat_info stat_infos[LINK_STATS] = {
     [LINK_STAT_REFUSED_VERSION] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"version\"" },
     [LINK_STAT_REFUSED_LATE] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"late\"" },
     [LINK_STAT_REFUSED_FULL] = { "parley_link_refused_total", REFUSED_HELP, MESH_COUNTER, "reason=\"full\"" },
+    [LINK_STAT_DUPLICATES] = { "parley_link_duplicates_total", "Times that two running processes used one node name.",
+                               MESH_COUNTER, NULL },
     [LINK_STAT_DENIED] = { "parley_link_denied_total",
                            "Messages rejected because the sending node is not permitted to send them.", MESH_COUNTER,
                            NULL },

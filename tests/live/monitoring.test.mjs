@@ -198,6 +198,13 @@ test('alerts name slow nodes, but not their peers', { skip }, () => {
     'link_round_trip_seconds{node="far",peer="fine"}': '0.3',
     'link_round_trip_seconds{node="fine",peer="far"}': '0.3',
     'link_round_trip_seconds{node="fine",peer="near"}': '0.001',
+    'link_round_trip_seconds{node="abroad",peer="fine"}': '0.3',
+    'link_distance_seconds{node="abroad",peer="fine"}': '0.25',
+    'link_round_trip_seconds{node="congested",peer="fine"}': '0.4',
+    'link_distance_seconds{node="congested",peer="fine"}': '0.25',
+    'store_unfit{node="lagging",reason="lagging"}': '1',
+    'store_unfit{node="throttled",reason="slow_reads"}': '1',
+    'store_unfit{node="recovered",reason="lagging"}': '0 1 1 1 1 0 1',
     'cpu_wait_ratio{node="starved"}': '0.9',
     'cpu_wait_ratio{node="fine"}': '0.3',
     'store_log_sync_microseconds{node="throttled"}': '400000',
@@ -211,7 +218,8 @@ test('alerts name slow nodes, but not their peers', { skip }, () => {
     'store_cold_wait_seconds{node="cold"}': '0+60',
   }).map(([series, values]) => ({ series: `parley_${series}`, values: `${values}x8` }));
   const expected = {
-    NetworkSlow: ['far'],
+    NetworkSlow: ['far', 'congested'],
+    ReplicaUnfit: ['lagging', 'throttled'],
     DiskSlow: ['throttled'],
     CpuStarved: ['starved'],
     LogBlocked: ['unread', 'lossy'],
@@ -226,6 +234,45 @@ test('alerts name slow nodes, but not their peers', { skip }, () => {
   };
   const tests = [{ interval: '1m', input_series: input, promql_expr_test: [firing] }];
   assertRules(tests);
+});
+
+test('the latency alerts allow for the distance between regions', { skip }, () => {
+  // Everything takes 200 to 500 ms.
+  const histograms = [
+    ['edge_request_duration_seconds', '0.2', '0.5'],
+    ['edge_answer_ms', '200', '500'],
+    ['probe_latency_ms', '200', '500'],
+  ].flatMap(([name, ...bounds]) =>
+    [...bounds, '+Inf'].map((le, i) => ({
+      series: `parley_${name}_bucket{le="${le}"}`,
+      values: `0+${Math.min(i, 1)}x15`,
+    })),
+  );
+  const expectAlerts = (/** @type {number} */ distance, /** @type {string[]} */ names) => ({
+    interval: '1m',
+    input_series: [...histograms, { series: 'parley_link_distance_seconds', values: `${distance}x15` }],
+    promql_expr_test: [
+      {
+        expr: 'sum by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: names.map((name) => ({ labels: `{alertname="Parley${name}"}`, value: 1 })),
+      },
+    ],
+  });
+  assertRules([expectAlerts(0.1, []), expectAlerts(0.01, ['AnswersSlowly', 'ProbeSlow'])]);
+});
+
+test('an alert reports a wrong key and a duplicate node, but not the backlog of a node that has hung', { skip }, () => {
+  const input = [
+    ...['key', 'late', 'full'].map((reason) => `parley_link_refused_total{reason="${reason}"}`),
+    'parley_link_duplicates_total',
+  ].map((series) => ({ series, values: '0 0 1' }));
+  const firing = {
+    expr: 'sum by (reason) (ALERTS{alertstate="firing",alertname="ParleyStranger"})',
+    eval_time: '2m',
+    exp_samples: ['key', 'duplicate'].map((reason) => ({ labels: `{reason="${reason}"}`, value: 1 })),
+  };
+  assertRules([{ interval: '1m', input_series: input, promql_expr_test: [firing] }]);
 });
 
 test('an alert names a store whose disk hangs, even if that blocks its event loop', { skip }, () => {

@@ -207,6 +207,17 @@ const FAULTS = {
   NotReady: [[`ready{${STORE}`, 1, 0]],
   DiskHangs: [[`store_disk_wait_seconds{${STORE}`, 4, 5]],
   ReplicaDoesNotCount: [[`store_votes{${STORE}`, 1, 0]],
+  ReplicaUnfit: [
+    [`store_unfit{${STORE}.*lagging`, 0, 1],
+    ['store_unfit{.*(no_vote|space_low)', 1],
+    ['store_unfit{', 0],
+  ],
+  StoreKeepsCrashing: [[`store_recent_crashes{${STORE}`, 2, 3]],
+  ElectionsRepeat: [
+    [`store_recent_elections{${STORE}`, 0, 1],
+    [`store_recent_elections{${SHARD}`, 1],
+    ['store_recent_elections{', 0],
+  ],
   DiskFull: [[`store_space_low{${STORE}`, 0, 1]],
   BadDisk: [[`store_quarantines_total{${STORE}`, 1, '0+1']],
   StoreHalted: [[`store_halted{${STORE}`, 0, 1]],
@@ -269,7 +280,10 @@ const FAULTS = {
   LogBlocked: [[`log_wait_seconds{${STORE}`, 5, 6]],
   DirectoryHangs: [[`config_wait_seconds{${EDGE}`, 5, 6]],
   LinksFlap: [[`link_node_downs_total{${STORE}`, 20, '0+1']],
-  Stranger: [[`link_refused_total{${STORE}.*"key"`, 1, '0+1']],
+  Stranger: [
+    [`link_refused_total{${STORE}.*"key"`, 1, '0+1'],
+    ['link_refused_total{.*"(late|full)"', '0+1'],
+  ],
   InboxBacklog: [['router_inbox_backlog_age_ms{', 30000, 30001]],
   RegistryStale: [[`edge_registry_age_ms{${EDGE}`, 30000, 30001]],
   ProbeSlow: [

@@ -107,5 +107,6 @@ test('of two processes with one name, both sides log it, and the one that remain
       await second.ended;
     }),
   );
+  await cluster.metric(/^parley_link_duplicates_total\S+ [1-9]/m);
   await send(cluster);
 });
