@@ -69,7 +69,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
         n->votes = !cmd_metrics_next(&at, "parley_store_votes", &sample) || sample.value != 0;
         n->copies = cmd_metrics_sum(text, "parley_store_copy_index", NULL) != 0;
         n->lags = cmd_metrics_sum(text, "parley_store_unfit", "reason=\"lagging\"") != 0;
-        n->apply_lag_ms = cmd_metrics_sum(text, "parley_store_apply_lag_ms", NULL);
+        n->apply_lag_s = cmd_metrics_sum(text, "parley_store_apply_lag_seconds", NULL);
         n->failed_elections = (unsigned)cmd_metrics_sum(text, "parley_store_failed_elections", NULL);
         n->term = cmd_metrics_sum(text, "parley_store_term", NULL);
         n->last = cmd_metrics_sum(text, "parley_store_last_index", NULL);
@@ -278,10 +278,10 @@ static void check_store(cmd_view *view, const cmd_node_view *n)
     if (n->space_low) {
         add_problem(view, true, "%s is low on disk space and rejects writes", name);
     }
-    if (n->lags && n->apply_lag_ms >= CMD_VIEW_APPLY_LAG_MS) {
+    if (n->lags && n->apply_lag_s >= CMD_VIEW_APPLY_LAG_S) {
         add_problem(view, true,
                     "%s applies its log %" PRIu64 " s late, so it is unfit to lead (check its disk and CPU)", name,
-                    n->apply_lag_ms / 1000);
+                    n->apply_lag_s);
     }
     if (n->halted) {
         add_problem(view, true, "%s has halted, because a log entry needs a bad row (run parley doctor)", name);

@@ -12,8 +12,8 @@
 #define CMD_VIEW_LINK_S 3
 /* A login that has waited this long is a problem, because the SDKs abandon it after 10 s. */
 #define CMD_VIEW_LOGIN_WAIT_S 8
-#define CMD_VIEW_APPLY_LAG_MS 3000 /* a lagging replica (store/replica/fitness.h) is reported from this lag on */
-#define CMD_VIEW_DISK_S 5          /* a disk is reported once an I/O has made no progress for this long */
+#define CMD_VIEW_APPLY_LAG_S 3 /* a lagging replica (store/replica/fitness.h) is reported from this lag on */
+#define CMD_VIEW_DISK_S 5      /* a disk is reported once an I/O has made no progress for this long */
 
 typedef enum cmd_member_role {
     CMD_NO_MEMBER,      /* the shard's leader does not list this store as a member, or the shard has no leader */
@@ -50,7 +50,7 @@ typedef struct cmd_node_view {
     bool votes;          /* it is one of these voters, and has current data */
     bool copies;         /* it is receiving a snapshot */
     bool lags;           /* it applies entries later than another replica, and is therefore unfit to lead */
-    uint64_t apply_lag_ms;
+    uint64_t apply_lag_s;
     unsigned failed_elections;
     cmd_member_role role;
     uint64_t term, last, commit;

@@ -622,7 +622,7 @@ static void count(store_core *core)
         mesh_stats_set(core->stats, STORE_M_LOG_BYTES, store_consensus_log_written(core->cons));
         mesh_stats_set(core->stats, STORE_M_COMMIT, store_consensus_commit(core->cons));
         mesh_stats_set(core->stats, STORE_M_DONE, store_consensus_done(core->cons));
-        mesh_stats_set(core->stats, STORE_M_APPLY_LAG_MS, (uint64_t)core->handover.apply_lag_ms);
+        mesh_stats_set(core->stats, STORE_M_APPLY_LAG_US, 1000 * (uint64_t)core->handover.apply_lag_ms);
         mesh_stats_set(core->stats, STORE_M_FORMER, store_group_is_former(core->cons) ? 1 : 0);
     }
     store_generation_count(core);

@@ -182,7 +182,7 @@ TEST(balancing_waits_until_the_preferred_leader_has_applied_its_log)
     assert_true(leads(c.s, "store2"));
     assert_int_equal(fitness(c.s, "store2", "store1"), STORE_UNFIT_LAGGING);
     assert_int_equal(fitness(c.s, "store1", "store1"), STORE_UNFIT_LAGGING);
-    assert_in_range(scenario_store_metric(c.s, "store1", "parley_store_apply_lag_ms"), 3000, 20000);
+    assert_in_range(scenario_store_metric(c.s, "store1", "parley_store_apply_lag_seconds"), 3, 20);
 
     set_iops(c.s, "store1", 0);
     WITHIN(c.s, 10000, leads(c.s, "store1"));

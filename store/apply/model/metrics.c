@@ -229,7 +229,9 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     DISK_WAIT(STORE_M_WAIT_LOG, "log"),
     DISK_WAIT(STORE_M_WAIT_FLUSH, "flush"),
     DISK_WAIT(STORE_M_WAIT_READ, "read"),
-    GAUGE(STORE_M_APPLY_LAG_MS, "apply_lag_ms", "Age of the oldest log entry that is committed, but not applied"),
+    [STORE_M_APPLY_LAG_US] = { .name = "parley_store_apply_lag_seconds",
+                               .help = "Age of the oldest log entry that is committed, but not applied",
+                               .type = MESH_GAUGE_US },
     COUNTER(STORE_M_KV_BATCHES, "kv_batches_total", "Batches written to LevelDB"),
     GAUGE(STORE_M_KV_QUEUED, "kv_queued_bytes", "Bytes not yet on disk, or held in memory for LevelDB"),
 };

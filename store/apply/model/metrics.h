@@ -161,7 +161,7 @@ enum store_metric {
     STORE_M_WAIT_LOG, /* one for each store_kv_io */
     STORE_M_WAIT_FLUSH,
     STORE_M_WAIT_READ,
-    STORE_M_APPLY_LAG_MS,
+    STORE_M_APPLY_LAG_US,
     STORE_M_KV_BATCHES,
     STORE_M_KV_QUEUED,
     STORE_METRICS

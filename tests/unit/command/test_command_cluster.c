@@ -304,7 +304,7 @@ TEST(a_store_that_applies_its_log_late_is_named_only_if_another_is_faster)
 {
     world *w = world_new();
     put_leader(w, STORE1, voters, all_there);
-    line(w, STORE2, "parley_store_apply_lag_ms{node=\"store2\"} 7000\n");
+    line(w, STORE2, "parley_store_apply_lag_seconds{node=\"store2\"} 7.000000\n");
     look(w);
     assert_int_equal(cmd_view_problems(w->view), 0);
     line(w, STORE2, "parley_store_unfit{node=\"store2\",reason=\"lagging\"} 1\n");
