@@ -133,7 +133,17 @@ export class Cluster {
   // Creates a cluster without starting it.
   // env: settings such as { STORE_FREE_MIN_MIB: 0 }, keyed by node name, role or `all`.
   // binary: used for nodes and commands. c.binaries[name] overrides it from the next start of that node.
-  static async make({ edges = 2, routers = 2, shards = 1, replicas = 1, push = 0, env = {}, binary = parley } = {}) {
+  // init: further arguments of `parley init`.
+  static async make({
+    edges = 2,
+    routers = 2,
+    shards = 1,
+    replicas = 1,
+    push = 0,
+    env = {},
+    binary = parley,
+    init = [],
+  } = {}) {
     const c = new this();
     c.binary = binary;
     c.binaries = {};
@@ -158,6 +168,7 @@ export class Cluster {
       ...(push ? ['--push', push] : []),
       '--port',
       c.port,
+      ...init,
     ]);
     mkdirSync(join(c.data, 'log'));
     for (const line of execFileSync(binary, ['config', 'nodes', join(c.data, 'cluster.conf')], {

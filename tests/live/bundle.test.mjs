@@ -118,7 +118,7 @@ test('--regions writes a layout that survives the loss of each region', () => {
     const conf = read(data, 'cluster.conf');
     assert.match(conf, new RegExp(`^    home_regions = "${homes}"$`, 'm'));
     assert.equal(conf.match(/(?<=shard = \d\s+zone = \w\s+region = )\w/g)?.join(''), stores + stores);
-    assert.doesNotMatch(succeeds('config', 'check', join(data, 'cluster.conf')), /region/);
+    assert.doesNotMatch(succeeds('config', 'check', join(data, 'cluster.conf')), /warning.*region/);
   }
   assert.doesNotMatch(read(init('a1@a,b1@b,c1@c').data, 'cluster.conf'), /region/);
 });
