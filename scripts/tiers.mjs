@@ -71,7 +71,14 @@ const DISASTERS = matching(/^live\/long\/(archive|drill)/);
 const LONG = {
   'long-mixed-versions': UPGRADES,
   'long-disasters': DISASTERS,
-  'long-live': without(matching(/^live\/long\//), ...UPGRADES, ...DISASTERS, 'live/long/sick_nodes'),
+  'long-live': without(
+    matching(/^live\/long\//),
+    ...UPGRADES,
+    ...DISASTERS,
+    'live/long/sick_nodes',
+    'live/long/regions',
+  ),
+  'long-regions': ['live/long/regions'],
   'long-sick': ['live/long/sick_nodes'],
   'long-client': matching(/^client\/long\//),
   'long-mutants': ['sdk/long/mutants'],

@@ -5,7 +5,7 @@ LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
 LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swift python)
 
 # The three lists of docs/internals/testing.md.
-LONG_FEATURE := long-helm long-recovery long-sick $(LONG_AGREEMENT) long-random
+LONG_FEATURE := long-helm long-recovery long-sick long-regions $(LONG_AGREEMENT) long-random
 LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
     long-fuzz long-arm64 long-image long-image-tests long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
@@ -145,8 +145,8 @@ long-upgrade: $(LONG_UPGRADES)
 $(LONG_UPGRADES): long-upgrade-%:
 	PREVIOUS=$* $(MAKE) upgrade
 
-# Without sanitizers, because the test limits the length of pauses.
-long-sick:
+# Without sanitizers, because the tests limit the length of pauses, or the number of elections.
+long-sick long-regions:
 	$(MAKE) -s -j$(JOBS) MODE=plain build/plain/parley
 	FILE_SECONDS=1800 $(RUN) build/plain $@
 
