@@ -37,7 +37,7 @@ int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer);
  * all running nodes report the same config. */
 int cmd_cluster_reload(cmd_cluster *c);
 /* Transfers the shard's leadership to the store named `to`. If `to` is "", the leader chooses its successor
- * (store_group_transfer). */
+ * (store_fitness_transfer). */
 int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */

@@ -37,7 +37,7 @@ static mesh_err execute(store_core *core, const Mesh__Operate *command)
 {
     switch (command->op) {
     case MESH__OPERATE_OP__OPERATE_TRANSFER:
-        return store_group_transfer(core->group, core->cons, command->node, core->now);
+        return store_fitness_transfer(core->group, core->cons, command->node, core->now);
     case MESH__OPERATE_OP__OPERATE_REMOVE:
         return store_group_remove(core->cons, command->node, core->now);
     case MESH__OPERATE_OP__OPERATE_ADD:

@@ -106,7 +106,7 @@ static void leave(store_core *core)
 {
     if (may_try(core, RETRY_MS)) {
         core->handover.tried_at = core->now.mono;
-        (void)!store_group_transfer(core->group, core->cons, "", core->now);
+        (void)!store_fitness_transfer(core->group, core->cons, "", core->now);
     }
 }
 

@@ -135,3 +135,12 @@ size_t store_fitness_count(const store_group *group, const store_consensus *cons
     }
     return n;
 }
+
+mesh_err store_fitness_transfer(const store_group *group, store_consensus *cons, const char *node, mesh_time now)
+{
+    if (node[0] == '\0') {
+        return store_consensus_transfer(cons, store_fitness_successor(group, cons, STORE_UNFIT_LAGGING), now);
+    }
+    const uint64_t id = store_group_voter_on(cons, node);
+    return id != 0 ? store_consensus_transfer(cons, id, now) : MESH_NOT_FOUND;
+}

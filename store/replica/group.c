@@ -9,7 +9,6 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/replica/fitness.h"
 #include "store/replica/group_priv.h"
 
 store_group *store_group_new(const mesh_conf *conf, mesh_peer self, bool lost)
@@ -515,14 +514,9 @@ mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now)
                               node, now);
 }
 
-mesh_err store_group_transfer(const store_group *group, store_consensus *cons, const char *node, mesh_time now)
+uint64_t store_group_voter_on(const store_consensus *cons, const char *node)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
-    size_t n = members(cons, list);
-    store_replica_role *to = node[0] != '\0' ? find_member(list, n, node, STORE_VOTER) : NULL;
-    if (node[0] != '\0' && to == NULL) {
-        return MESH_NOT_FOUND;
-    }
-    const uint64_t id = to != NULL ? to->raft_id : store_fitness_successor(group, cons, STORE_UNFIT_LAGGING);
-    return store_consensus_transfer(cons, id, now);
+    const store_replica_role *voter = find_member(list, members(cons, list), node, STORE_VOTER);
+    return voter != NULL ? voter->raft_id : 0;
 }

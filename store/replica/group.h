@@ -186,10 +186,7 @@ MESH_MUST mesh_err store_group_remove(store_consensus *cons, const char *node, m
 /* Allows a node that an operator has removed to rejoin. Does nothing for any other node. Returns MESH_OK if the change
  * was submitted or is not needed. Errors: as store_consensus_change. */
 MESH_MUST mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now);
-/* Transfers leadership to `node` or, if `node` is "", to the fittest successor, or else to any voter. Errors:
- * MESH_NOT_FOUND if `node` is not a voter; others as store_consensus_transfer. */
-MESH_MUST mesh_err store_group_transfer(const store_group *group, store_consensus *cons, const char *node,
-                                        mesh_time now);
+uint64_t store_group_voter_on(const store_consensus *cons, const char *node); /* its Raft ID, or 0 */
 
 /* ---- status ---- */
 

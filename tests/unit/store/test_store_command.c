@@ -9,7 +9,7 @@
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
-#include "store/replica/group.h"
+#include "store/replica/fitness.h"
 #include "tests/fixtures/replica/group.h"
 #include "tests/fixtures/test.h"
 
@@ -132,7 +132,7 @@ TEST(leader_and_last_voter_cannot_be_removed)
     assert_int_equal(store_group_remove(leader(g)->cons, leader(g)->name, g->now), MESH_DENIED);
     mesh_conf *conf = conf_new();
     store_group *stores = store_group_new(conf, (mesh_peer)leader(g)->self, false);
-    assert_int_equal(store_group_transfer(stores, leader(g)->cons, "", g->now), MESH_NOT_FOUND);
+    assert_int_equal(store_fitness_transfer(stores, leader(g)->cons, "", g->now), MESH_NOT_FOUND);
     store_group_destroy(&stores);
     mesh_conf_destroy(&conf);
     put(g, 10);
