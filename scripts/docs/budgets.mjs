@@ -8,8 +8,8 @@ export const BUDGETS = {
   docs: 4_500,
   'docs/guides': 34_200,
   'docs/clients': 20_500,
-  'docs/operations': 42_300,
-  'docs/reference': 41_000,
+  'docs/operations': 44_100,
+  'docs/reference': 41_200,
   'docs/internals': 34_400,
 };
 
