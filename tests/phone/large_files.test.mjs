@@ -257,15 +257,16 @@ test('a download outlasts an emptied cache and a purged folder, but not its mess
   assertSame(await during(() => rmSync(join(phone.folder, 'cache/parley-store'), { recursive: true })), bytes);
 });
 
-test('a full disk fails a large download and a send with `storage`, and leaves no file', async (t) => {
+test('a full disk fails localFile() and send() with `storage`, but not fileDataUrl(), and leaves no file', async (t) => {
   const phone = await start(t, 'fay');
   const bytes = video(5 * MIB);
   const [large, small] = [await receive(phone, bytes), await receive(phone, Buffer.from('Hi'))];
   const uri = phone.writeFile('cache/trip.mp4', bytes);
   phone.options.isDiskFull = true;
-  assert.match(await localUri(phone, large), /cannot store a download/);
+  for (const source of [large, small]) assert.match(await localUri(phone, source), /cannot store a download/);
   const dataUrl = ({ client }, { chat, seq, attachment }) => client.fileDataUrl(chat, seq, attachment.ref);
   assert.equal(await phone.run(dataUrl, small), 'data:video/mp4;base64,SGk=');
+  assert.ok((await phone.run(dataUrl, large)) === `data:video/mp4;base64,${bytes.toString('base64')}`);
   const send = ({ client }, file) => client.send({ to: 'bob', files: [file] }).catch(({ name }) => name);
   for (const file of [{ uri }, { bytes }]) assert.equal(await phone.run(send, file), 'storage');
   await phone.until('no file is left', () => storedFiles(phone).length === 0);

@@ -9,16 +9,13 @@ import { CHUNK_BYTES, fromChunks } from './copies.js';
  * @typedef {import('../internal.js').CachedFile} CachedFile
  * @typedef {{type: string} & ({bytes: Uint8Array} | {chunks: string[]} | {path: string, release?: () => void})} Content
  *   A cached file is left in base64, or on the disk, where it stays until `release()`.
- * @typedef {{signal?: AbortSignal, onReceived?: (bytes: number) => void}} Caller
+ * @typedef {{signal?: AbortSignal, onReceived?: (bytes: number) => void, needsPath?: boolean}} Caller
  * @typedef {object} Transfer
  * @property {AbortController} control
  * @property {Set<Caller>} callers
  * @property {number} receivedBytes
  * @property {() => void} [release] Lets the disk delete the file.
  */
-
-/** If the disk is full, a file up to this size is downloaded into memory. */
-const FALLBACK_BYTES = 4 * 1024 * 1024;
 
 const notFound = (/** @type {string} */ ref) =>
   new ParleyError({ name: 'not_found', message: `the message has no readable file ${ref}` });
@@ -179,7 +176,9 @@ export class Downloads {
         try {
           return await this.#receive(file, this.#diskSink(disk, file, expected, transfer), transfer);
         } catch (error) {
-          if (Object(error).name !== 'storage' || (size ?? 0) > FALLBACK_BYTES) throw error;
+          // A full disk does not fail a caller that reads the file into memory anyway.
+          const needsDisk = [...transfer.callers].every(({ needsPath }) => needsPath);
+          if (Object(error).name !== 'storage' || needsDisk) throw error;
           file.isTransient = true;
         }
       }

@@ -106,7 +106,7 @@ export class Client extends OfflineClient {
       queueMicrotask(
         () => signal?.aborted || onProgress?.({ received, size: Math.max(received, attachment.size ?? 0) }),
       );
-    const callerOf = () => ({ signal, onReceived });
+    const callerOf = () => ({ signal, onReceived, needsPath: true });
     const content = await BaseClient.callEngine(this, 'fileContent', chat, seq, attachment.ref, callerOf);
     return localUriOf(disk, content, this.#encryption);
   }
