@@ -87,6 +87,16 @@ test('the screen stays on while a voice message records or plays, and no longer'
   await startChat(page, 'someone');
   await press(page, 'Stop playing');
   await holds(0, 'after a stop');
+
+  await startChat(page, 'awake');
+  await page.evaluate(async () => {
+    const { client } = (await import('/app/model.js')).model;
+    client.fileUrl = () => new Promise((_, fail) => (window.failLoad = fail));
+  });
+  await play.dblclick();
+  await holds(1, 'after a second click during the load');
+  await page.evaluate(() => window.failLoad(new Error('the load has failed')));
+  await holds(0, 'after a failed load');
   assert.deepEqual(page.problems, []);
 });
 

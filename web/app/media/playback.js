@@ -70,6 +70,7 @@ export class Playback {
     URL.revokeObjectURL(this.#url);
     this.#url = '';
     this.track = undefined;
+    this.#screen.set(false); // an element without a source raises no event
     this.#model.changed();
   }
 
