@@ -131,6 +131,29 @@ test('a photo returns to its own composer after Android has killed the app behin
   assert.ok(later.kept.pendingPick, "the composer has taken the result of the app's own picker");
 });
 
+test("a picker that has lost its activity does not make the composer take the app's own result later", async (t) => {
+  const { phone } = await open(t, 'eli');
+  const photo = (name) => ({ name, bytes: jpeg({ width: 8, height: 8 }) });
+  async function reopenWith({ name, bytes }) {
+    await phone.setProps({ screen: 'ChatList' });
+    const uri = phone.writeFile(`cache/ImagePicker/${name}`, bytes);
+    phone.kept.pendingPick = { canceled: false, assets: [{ type: 'image', uri, fileName: name }] };
+    await phone.setProps({ screen: 'Chat' });
+    await phone.see(button('Attach files'));
+    await phone.settle();
+  }
+  phone.willPick(new Promise(() => {})); // the JavaScript outlives the activity
+  await phone.tap(button('Attach files'));
+  await phone.tap(button('Camera'));
+  await reopenWith(photo('lost.jpg'));
+  await phone.see(button('Remove lost.jpg'));
+
+  await attach(phone, 'Photos', [photo('next.jpg')]);
+  await phone.see(button('Remove next.jpg'));
+  await reopenWith(photo('avatar.jpg'));
+  assert.ok(phone.kept.pendingPick, "the composer has taken the result of the app's own picker");
+});
+
 test('the tray is busy until the video picker returns, or the composer is gone', async (t) => {
   const { phone } = await open(t, 'fay');
   const SPINNER = { label: texts.gallery.loading, within: { type: 'AndroidHorizontalScrollContentView' } };

@@ -44,19 +44,21 @@ function mediaOf({ assets }, defaultType) {
   return Promise.all(files);
 }
 
-let runningPicks = 0;
+/** @type {Set<() => unknown>} */
+const runningPicks = new Set();
 
 /**
  * Records the composer on the disk while the picker is open, for recoverPick().
  * @param {string | undefined} tray @param {() => Promise<import('expo-image-picker').ImagePickerResult>} launch
  */
 async function launchFor(tray, launch) {
-  runningPicks++;
+  runningPicks.add(launch);
   platform.setPickingTray(tray);
   try {
     return await launch().catch(rethrow);
   } finally {
-    if (--runningPicks === 0) platform.setPickingTray(undefined);
+    runningPicks.delete(launch);
+    if (runningPicks.size === 0) platform.setPickingTray(undefined);
   }
 }
 
@@ -64,7 +66,8 @@ async function launchFor(tray, launch) {
 export async function recoverPick(tray) {
   if (platform.pickingTray() !== tray) return [];
   const result = await getPendingResultAsync();
-  if (result || runningPicks === 0) platform.setPickingTray(undefined);
+  if (result) runningPicks.clear(); // a call that has lost its activity never returns
+  if (runningPicks.size === 0) platform.setPickingTray(undefined);
   if (!result || !('assets' in result)) return [];
   return mediaOf(result, result.assets?.[0]?.type === 'video' ? 'video/mp4' : 'image/jpeg');
 }
