@@ -68,7 +68,10 @@ groups:
           summary: "{{ $labels.node }} is unfit to lead, because it applies its log late or reads slowly"
           next: "Run parley cluster status, and check the store's CPU and the IOPS limit of its volume"
       - alert: ParleyStoreKeepsCrashing
-        expr: parley_store_recent_crashes > 2
+        # If each leader crashes in turn, no store does so often, and each forgets the election that it has won.
+        expr: >-
+          parley_store_recent_crashes > 2 or parley_store_recent_crashes > 0 and on (shard)
+          sum by (shard) (parley_store_recent_crashes) > count by (shard) (parley_store_recent_crashes) > 2
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.node }} has crashed or failed {{ $value }} times in the last hour"

@@ -93,8 +93,8 @@ void store_incidents_print(const store_incidents *incidents, const mesh_node_con
     mesh_buf_printf(out,
                     "# HELP parley_store_recent_crashes Starts in the last hour after a crash or a fatal error.\n"
                     "# TYPE parley_store_recent_crashes gauge\n"
-                    "parley_store_recent_crashes{node=\"%s\"} %" PRIu64 "\n",
-                    node->name, recent(&incidents->crashes, now.wall).n);
+                    "parley_store_recent_crashes{node=\"%s\",shard=\"%" PRIu32 "\"} %" PRIu64 "\n",
+                    node->name, node->shard, recent(&incidents->crashes, now.wall).n);
     mesh_buf_printf(out,
                     "# HELP parley_store_recent_elections Elections won without a handover in the last hour.\n"
                     "# TYPE parley_store_recent_elections gauge\n"

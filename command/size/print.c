@@ -156,10 +156,11 @@ static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
         }
     }
     if (in->regions) {
-        mesh_buf_printf(
-            out, "regions    %d: each has %.0f %s and the machines to be the home, and any %d have enough edges\n",
-            SIZE_REGIONS, p->tiers[SIZE_ROUTER].nodes, p->tiers[SIZE_ROUTER].nodes > 1 ? "routers" : "router",
-            SIZE_REGIONS - 1);
+        mesh_buf_printf(out,
+                        "regions    %d: each has %.0f of the %.0f routers and the machines to be the home; any %d have "
+                        "enough edges\n",
+                        SIZE_REGIONS, p->tiers[SIZE_ROUTER].nodes, p->tiers[SIZE_ROUTER].nodes + p->standbys.nodes,
+                        SIZE_REGIONS - 1);
     }
     mesh_buf_printf(out, "machines   %.0f: %.0f for CPU, %.0f for memory, %.0f for disk, %g to separate the replicas\n",
                     p->machines, p->for_cores, p->for_memory, p->for_disk, in->replicas);

@@ -249,6 +249,8 @@ static bool is_duplicate(mesh_link *link, mesh_link_peer *peer, const char *rid,
         mesh_log(MESH_ERROR, "duplicate_node", "name=%s next=%s", peer->node->name,
                  "two processes use this name; stop one");
         peer->rival_logged = true;
+    }
+    if (!peer->broken && peer->rival_logged) {
         mesh_stats_add(link->stats, LINK_STAT_DUPLICATES, 1);
     }
     return !peer->broken;

@@ -168,11 +168,10 @@ void store_leader_check(store_core *core)
     core->leads = store_consensus_leader(core->cons);
     if (core->leads) {
         mesh_stats_add(core->stats, STORE_M_REIGNS, 1);
-        if (store_consensus_voters(core->cons) > 1 && !store_consensus_is_handed_over(core->cons)) {
-            mesh_stats_add(core->stats, STORE_M_ELECTIONS, 1);
-        }
-        mesh_log(MESH_INFO, "leading", "shard=%u term=%llu", core->fsm->shard,
-                 (unsigned long long)store_consensus_term(core->cons));
+        const bool is_elected = store_consensus_voters(core->cons) > 1 && !store_consensus_is_handed_over(core->cons);
+        mesh_stats_add(core->stats, STORE_M_ELECTIONS, is_elected);
+        mesh_log(MESH_INFO, "leading", "shard=%u term=%llu elected=%d", core->fsm->shard,
+                 (unsigned long long)store_consensus_term(core->cons), is_elected);
     }
 }
 

@@ -212,7 +212,11 @@ const FAULTS = {
     ['store_unfit{.*(no_vote|space_low)', 1],
     ['store_unfit{', 0],
   ],
-  StoreKeepsCrashing: [[`store_recent_crashes{${STORE}`, 2, 3]],
+  StoreKeepsCrashing: [
+    [`store_recent_crashes{${STORE}`, 1, 2],
+    [`store_recent_crashes{${SHARD}`, 1],
+    ['store_recent_crashes{', 0],
+  ],
   ElectionsRepeat: [
     [`store_recent_elections{${STORE}`, 0, 1],
     [`store_recent_elections{${SHARD}`, 1],

@@ -41,6 +41,17 @@ test('graceful restarts of the leaders cause no warning, and repeated crashes of
   assert.match(await warnings(cluster), /^warning: store2 has crashed or failed 3 times in the last hour/);
 });
 
+test('crashes that move between the stores of a shard cause a warning', async (t) => {
+  const cluster = await start(t);
+  for (const store of ['store1', 'store2', 'store3', 'store1']) {
+    assert.doesNotMatch(await warnings(cluster), /crashed/);
+    await cluster.kill(store);
+    cluster.start(store);
+    await cluster.green();
+  }
+  assert.match(await warnings(cluster), /^warning: The stores of shard 0 have crashed or failed 4 times/);
+});
+
 test('handovers cause no warning, and leaders that keep hanging do, without looking like strangers', async (t) => {
   const cluster = await start(t);
   for (let i = 0; i < 4; i++) {
