@@ -1,7 +1,7 @@
 // Tests files of the sizes that a camera produces. They must stay on the disk.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync, statSync } from 'node:fs';
+import { chmodSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { stripMetadata } from '../../web/client/metadata/index.js';
@@ -127,6 +127,16 @@ test("the outbox's copy is clean before send() returns, and the picked file is u
   const damaged = Buffer.concat([box('ftyp', 'mp42'), box('moov', box('udta', LOCATION)).subarray(0, -1)]);
   await attach(phone, 'Videos', [{ name: 'cut.mp4', bytes: damaged }]);
   await phone.see(/location/);
+});
+
+test('a read-only video loses its location too', async (t) => {
+  const phone = await start(t, 'ria');
+  const bytes = video(MIB + 1);
+  const uri = phone.writeFile('cache/locked.mp4', bytes);
+  chmodSync(new URL(uri), 0o444);
+  const file = { ...VIDEO, uri, stripMetadata: true };
+  await phone.run(({ client }, given) => void client.send({ to: 'bob', files: [given] }), file);
+  assert.ok((await receiveFiles(phone, world.bob)).contents[0].equals(stripMetadata(bytes)));
 });
 
 test('the viewer shows the progress, closing it stops the download, and opening it continues', async (t) => {

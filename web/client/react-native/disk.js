@@ -154,7 +154,18 @@ export class Disk {
       return this.append(path, stripMetadata(store.readNow(source)));
     }
     store.copy(source, this.uriOf(path));
-    if (found !== 'unknown') store.withFile(this.uriOf(path), 'write', (copy) => blankBoxes(copy, found));
+    if (found === 'unknown') return;
+    const blank = () => store.withFile(this.uriOf(path), 'write', (copy) => blankBoxes(copy, found));
+    try {
+      blank();
+    } catch {
+      // On iOS, the copy of a read-only file is read-only too.
+      store.delete(this.uriOf(path));
+      store.withFile(source, 'read', ({ size, read }) => {
+        for (let at = 0; at < size; at += COPY_BYTES) this.append(path, read(at, Math.min(COPY_BYTES, size - at)));
+      });
+      blank();
+    }
   }
 
   /** Protects a file from sweep(). @param {string} path */
