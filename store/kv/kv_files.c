@@ -110,22 +110,37 @@ bool store_kv_files_any(const char *path, char *name, size_t name_size)
     return any;
 }
 
+/* A compaction that was running at the close leaves a file that the manifest does not list. Both databases may reuse
+ * its number, and would then write to the same file. */
+static bool is_listed(const store_kv_manifest *manifest, const char *name)
+{
+    const uint64_t number = has_suffix(name, ".ldb") ? strtoull(name, NULL, 10) : 0;
+    for (size_t i = 0; i < manifest->n && number != 0; i++) {
+        if (manifest->files[i]->number == number) {
+            return true;
+        }
+    }
+    return false;
+}
+
 mesh_err store_kv_files_clone(const char *from, const char *to)
 {
     DIR *dir = mesh_file_make_dirs(to) == MESH_OK ? opendir(from) : NULL;
     if (dir == NULL) {
         return mesh_file_error();
     }
-    mesh_err err = MESH_OK;
+    store_kv_manifest manifest = { 0 };
+    mesh_err err = store_kv_manifest_update(&manifest, from);
     for (const struct dirent *e; err == MESH_OK && (e = readdir(dir)) != NULL;) {
         char source[MESH_FILE_PATH], copy[MESH_FILE_PATH];
         snprintf(source, sizeof source, "%s/%s", from, e->d_name);
         snprintf(copy, sizeof copy, "%s/%s", to, e->d_name);
-        const bool is_shared = has_suffix(e->d_name, ".ldb") && mesh_hard_link(source, copy);
+        const bool is_shared = is_listed(&manifest, e->d_name) && mesh_hard_link(source, copy);
         if (!is_shared && store_kv_files_is_needed(e->d_name)) {
             err = mesh_file_copy(source, copy, 0600);
         }
     }
+    store_kv_manifest_fini(&manifest);
     closedir(dir);
     return err;
 }

@@ -44,8 +44,8 @@ bool store_kv_files_is_needed(const char *name);
 /* Returns true if directory path contains a data file, and writes the first one found to name. */
 bool store_kv_files_any(const char *path, char *name, size_t name_size);
 
-/* Copies the closed database in `from` to the new directory `to`. Table files never change, so the copy shares them
- * where mesh_hard_link can. Errors: as mesh_file_copy. */
+/* Copies the closed database in `from` to the new directory `to`. Complete table files never change, so the copy shares
+ * them where mesh_hard_link can. Errors: as mesh_file_copy. */
 MESH_MUST mesh_err store_kv_files_clone(const char *from, const char *to);
 
 /* Returns true if another process has the database open, that is, holds LevelDB's lock on <path>/LOCK. */

@@ -1,6 +1,7 @@
 /* Tests replacing the live database with an incoming snapshot, including recovery from an interrupted switch. */
 #include "mesh/rand.h"
 #include "store/kv/kv.h"
+#include "store/kv/kv_files.h"
 #include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/omap.h"
@@ -202,6 +203,20 @@ TEST(switch_rejects_a_corrupt_database)
     view_fixture_shell("cp -r %s %s.old && rm %1$s/CURRENT", path);
     expect_open_error(path, MESH_CORRUPT, "CURRENT is missing");
     assert_true(exists(path, "/outgoing/CURRENT"));
+}
+
+TEST(a_clone_shares_only_the_table_files_that_the_manifest_lists)
+{
+    const char *path = view_fixture_dir_named("original");
+    char copy[256];
+    snprintf(copy, sizeof copy, "%s.clone", path);
+    build(path, false, false);
+    expect_settled(path, "old", false); /* opening it turns the write-ahead log into a table file */
+    view_fixture_shell("echo unfinished >%s/000099.ldb", path);
+    assert_int_equal(store_kv_files_clone(path, copy), MESH_OK);
+    view_fixture_shell("test $(stat -c %%h %s/000099.ldb) = 1", path);
+    view_fixture_shell("test -n \"$(find %s -name '*.ldb' -links 2)\"", path);
+    expect_settled(copy, "old", false);
 }
 
 int main(void)
