@@ -52,10 +52,12 @@ int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq);
 int cmd_cluster_finalize(cmd_cluster *c);
 
 /* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise `count`
- * slots are moved one by one, each from whichever other shard has the most slots at that moment. */
+ * slots are moved one by one, each from whichever other shard has the most slots at that moment. With `fills`,
+ * slots are moved in that way until the shard has its equal share. */
 typedef struct cmd_slots {
     mesh_slot first, last;
     unsigned count;
+    bool fills;
 } cmd_slots;
 int cmd_cluster_move(cmd_cluster *c, uint32_t shard, cmd_slots slots);
 /* Returns the next slot to move, or MESH_SLOTS if none is left. */

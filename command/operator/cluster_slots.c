@@ -1,5 +1,6 @@
 /* `parley cluster move-slots`: rebalances shards by moving one slot at a time, and waits for the slot map to show each
- * move. It is safe to interrupt: a move in progress still completes, and running the command again moves the rest. */
+ * move. It is safe to interrupt: a move in progress still completes, and running the command again moves the rest,
+ * except with --count. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -34,9 +35,21 @@ static unsigned slot_of_largest_shard(const cmd_view *view, uint32_t shard)
     return best;
 }
 
+static unsigned slots_of(const cmd_view *view, uint32_t shard)
+{
+    unsigned n = 0;
+    for (unsigned slot = 0; slot < MESH_SLOTS; slot++) {
+        n += cmd_view_shard_of(view, (mesh_slot)slot) == shard;
+    }
+    return n;
+}
+
 unsigned cmd_cluster_next_slot(const cmd_view *view, uint32_t shard, cmd_slots slots)
 {
-    if (slots.count > 0) {
+    if (slots.fills && slots_of(view, shard) >= MESH_SLOTS / cmd_view_shards(view)) {
+        return MESH_SLOTS;
+    }
+    if (slots.fills || slots.count > 0) {
         return slot_of_largest_shard(view, shard);
     }
     for (unsigned slot = slots.first; slot <= slots.last; slot++) {

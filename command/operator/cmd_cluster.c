@@ -141,11 +141,11 @@ static int rotate_keys(const cluster_args *g)
 static int move_slots(cmd_cluster *c, const cluster_args *g)
 {
     int64_t shard, count;
-    cmd_slots slots = { 0, MESH_SLOTS - 1, 0 };
+    cmd_slots slots = { .last = MESH_SLOTS - 1, .fills = g->count == NULL && g->slots == NULL };
     unsigned first, last;
     char end;
-    if (g->to == NULL || (g->count == NULL) == (g->slots == NULL)) {
-        return cmd_args_fail("move-slots requires --to SHARD and either --count N or --slots A-B");
+    if (g->to == NULL || (g->count != NULL && g->slots != NULL)) {
+        return cmd_args_fail("move-slots requires --to SHARD, and allows either --count N or --slots A-B");
     }
     if (!cmd_args_int("to", g->to, 0, 0, last_shard(c), &shard) ||
         !cmd_args_int("count", g->count, 0, 1, MESH_SLOTS, &count)) {
@@ -292,8 +292,8 @@ int cmd_cluster_run(int argc, char **argv)
           "add-store, add-router, add-push: address on which the new node listens, as tcp://HOST:PORT", &g.endpoint },
         { "zone", "NAME", "add-store, add-router, add-edge, add-push: failure domain of the new node", &g.zone },
         { "region", "NAME", "add-store, add-router, add-edge, add-push: region of the new node", &g.region },
-        { "to", "SHARD", "move-slots: destination shard", &g.to },
-        { "count", "N", "move-slots: move N slots, taken from the shards that have the most", &g.count },
+        { "to", "SHARD", "move-slots: destination shard; without --count or --slots, it gets its equal share", &g.to },
+        { "count", "N", "move-slots: move N more slots, taken from the shards that have the most", &g.count },
         { "slots", "A-B", "move-slots: move the slots in this range", &g.slots },
         { "from", "NODE", "rebuild-store: copy the rows of this store, even if the other is not outdated", &g.from },
         { "exec", "CMD",

@@ -176,6 +176,7 @@ test('a new router and shard reach all nodes through a rolling restart', async (
 });
 
 test('slots move to the new shard', async () => {
+  assert.match(await done('move-slots', '--to', '0'), /^0 slots moved; shard 0 has 4096$/m);
   assert.match(await done('move-slots', '--to', '1', '--count', '40'), /^40 slots moved; shard 1 has 40$/m);
   assert.match(await done('move-slots', '--to', '0', '--slots', '4090-4095'), /^6 slots moved; shard 0 has 4062$/m);
   const { shards } = await status();

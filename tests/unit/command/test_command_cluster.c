@@ -494,8 +494,10 @@ TEST(next_slot_to_move_is_selected)
      * shard 1. */
     assert_int_equal(cmd_cluster_next_slot(w->view, 2, (cmd_slots){ .count = 1 }), 4094);
     assert_int_equal(cmd_cluster_next_slot(w->view, 1, (cmd_slots){ .count = 1 }), 1999);
-    assert_int_equal(cmd_cluster_next_slot(w->view, 0, (cmd_slots){ 1990, 2010, 0 }), 2000);
-    assert_int_equal(cmd_cluster_next_slot(w->view, 1, (cmd_slots){ 2000, 4094, 0 }), MESH_SLOTS);
+    assert_int_equal(cmd_cluster_next_slot(w->view, 0, (cmd_slots){ .first = 1990, .last = 2010 }), 2000);
+    assert_int_equal(cmd_cluster_next_slot(w->view, 1, (cmd_slots){ .first = 2000, .last = 4094 }), MESH_SLOTS);
+    assert_int_equal(cmd_cluster_next_slot(w->view, 2, (cmd_slots){ .fills = true }), 4094);
+    assert_int_equal(cmd_cluster_next_slot(w->view, 0, (cmd_slots){ .fills = true }), MESH_SLOTS);
     world_destroy(w);
 }
 
