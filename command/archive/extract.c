@@ -16,6 +16,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/permission.h"
+#include "store/recovery/budget.h"
 
 #define PROGRESS_MS 2000
 
@@ -33,7 +34,8 @@ static int rebuild_shard(void *arg, size_t number)
     cmd_storage *storage = cmd_storage_new(j->e->conf, NULL);
     cmd_storage_be_patient(storage);
     if (cmd_storage_read_key(storage) == MESH_OK) {
-        cmd_extract_shard_run(shard, storage, j->conf, j->e->dir, j->cut_ms);
+        cmd_extract_shard_run(shard, storage, j->conf, j->e->dir, j->cut_ms,
+                              store_budget_share(mesh_min(j->e->jobs, j->n_shards)));
     } else {
         snprintf(shard->result->why, sizeof shard->result->why, "%.1000s", cmd_storage_why(storage));
     }
@@ -169,6 +171,7 @@ bool cmd_extract_run(cmd_extract *e)
     cmd_extract_job j = { .e = e, .cut_ms = e->at_ms };
     cmd_storage *storage = cmd_storage_new(e->conf, NULL);
     cmd_storage_be_patient(storage);
+    cmd_rebuild_prepare();
     const bool has_catalog = begin(&j, storage);
     outcome state = has_catalog ? REPEAT : FAILED;
     while (state == REPEAT) { /* each round has an earlier cut, or one base less */
@@ -203,7 +206,8 @@ bool cmd_extract_parse(cmd_extract *e, const cmd_location *location, const char 
         cmd_args_fail("--at: %s", why);
         return false;
     }
-    if (!cmd_args_int("jobs", jobs, mesh_later(sysconf(_SC_NPROCESSORS_ONLN), 1), 1, MESH_SLOTS, &n_jobs)) {
+    const size_t cpus = (size_t)mesh_later(sysconf(_SC_NPROCESSORS_ONLN), 1);
+    if (!cmd_args_int("jobs", jobs, (int64_t)store_budget_workers(cpus, CMD_REBUILD_MIB), 1, MESH_SLOTS, &n_jobs)) {
         return false;
     }
     *e = (cmd_extract){ .conf = mesh_conf_new(),

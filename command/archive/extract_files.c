@@ -12,9 +12,11 @@
 #include "command/node/point_in_time.h"
 #include "mesh/alloc.h"
 #include "mesh/permission.h"
+#include "store/recovery/budget.h"
 
 #define DIRECTORY_WORKERS 8
 #define BUCKET_WORKERS 32 /* they mostly wait for responses */
+#define WORKER_MIB 16
 #define PROGRESS_MS 5000
 
 bool cmd_extract_files_fail(const char *path)
@@ -105,7 +107,8 @@ bool cmd_extract_files_mirrors(const cmd_extract_job *j)
 {
     const cmd_extract *e = j->e;
     const Store__ArchiveOwner *owner = j->catalog.owner;
-    const size_t n = mesh_conf_str(e->conf, "backup.s3_url")[0] != '\0' ? BUCKET_WORKERS : DIRECTORY_WORKERS;
+    const bool is_bucket = mesh_conf_str(e->conf, "backup.s3_url")[0] != '\0';
+    const size_t n = store_budget_workers(is_bucket ? BUCKET_WORKERS : DIRECTORY_WORKERS, WORKER_MIB);
     char time[CMD_POINT_IN_TIME_SIZE], key[MESH_FILE_PATH];
     /* Without the owner object, only the listings tell which kinds of files there are. */
     copying c = { .extract = e,

@@ -248,7 +248,10 @@ static mesh_err close_after(cmd_rebuild *rebuild, mesh_err err)
 static mesh_err replay_on_copy(work *w, FILE *out, bool *is_complete_p)
 {
     char scratch[STORE_BACKUP_PATH], from[STORE_BACKUP_PATH], to[STORE_BACKUP_PATH];
-    cmd_rebuild later = { .storage = w->rebuild.storage, .conf = w->rebuild.conf, .dir = file_of(scratch, w, "later") };
+    cmd_rebuild later = { .storage = w->rebuild.storage,
+                          .conf = w->rebuild.conf,
+                          .dir = file_of(scratch, w, "later"),
+                          .memory = w->rebuild.memory };
     store_backup_path(from, w->rebuild.dir, w->number);
     store_backup_path(to, scratch, w->number);
     if (!cmd_backup_files_remove(scratch) || store_kv_files_clone(from, to) != MESH_OK) {
@@ -301,13 +304,13 @@ static mesh_err list_undone(work *w)
 }
 
 void cmd_extract_shard_run(const cmd_extract_shard *shard, cmd_storage *storage, const mesh_conf *conf, const char *dir,
-                           uint64_t cut_ms)
+                           uint64_t cut_ms, uint64_t memory)
 {
     char path[STORE_BACKUP_PATH];
     cmd_extract_result *result = shard->result;
     work w = { .shard = shard,
                .number = shard->base->id.shard,
-               .rebuild = { .storage = storage, .conf = conf, .dir = dir } };
+               .rebuild = { .storage = storage, .conf = conf, .dir = dir, .memory = memory } };
     load_progress(&w, cut_ms);
     mesh_err err = begin(&w);
     if (err == MESH_OK) {

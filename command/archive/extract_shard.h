@@ -23,7 +23,7 @@ typedef struct cmd_extract_shard {
 /* Writes DIR/shard-N as of cut_ms, or of the end of the path if that is 0. Also writes the files of
  * cmd_extract_shard_file. Continues an interrupted call with the same base and cut. `conf` is the archived config. */
 void cmd_extract_shard_run(const cmd_extract_shard *shard, cmd_storage *storage, const mesh_conf *conf, const char *dir,
-                           uint64_t cut_ms);
+                           uint64_t cut_ms, uint64_t memory);
 
 #define CMD_EXTRACT_CHANGES "changes"               /* an array of store_replay_change */
 #define CMD_EXTRACT_UNDONE "undone"                 /* lines of command/archive/undone.h */

@@ -1,5 +1,6 @@
 /* Prints what an archive can restore, and what is damaged in it. */
 #include "command/archive/inspect.h"
+#include "store/recovery/budget.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -68,7 +69,8 @@ static cmd_rebuild *prepare_replay(void *arg, uint64_t from_ms)
     }
     in->archived = err == MESH_OK ? cmd_config_copy_extract(mesh_buf_slice(&rows), in->dir, NULL) : NULL;
     mesh_buf_fini(&rows);
-    in->rebuild = (cmd_rebuild){ .storage = in->storage, .conf = in->archived, .dir = in->dir };
+    in->rebuild =
+        (cmd_rebuild){ .storage = in->storage, .conf = in->archived, .dir = in->dir, .memory = store_budget_share(1) };
     if (err == MESH_OK && in->archived == NULL) {
         (void)cmd_storage_fail(in->storage, MESH_CLOSED, "the log cannot be replayed without the config");
     }
@@ -199,6 +201,7 @@ static int inspect(const cmd_inspect *options, bool checks)
                                cmd_storage_location(in.storage));
     }
     if (err == MESH_OK && checks) {
+        cmd_rebuild_prepare();
         err = make_temp(&in);
     }
     if (err == MESH_OK) {

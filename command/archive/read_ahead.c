@@ -58,7 +58,7 @@ static void *read_objects(void *arg)
 }
 
 cmd_read_ahead *cmd_read_ahead_new(cmd_storage *storage, cmd_read_ahead_name *name, const void *arg, size_t first,
-                                   size_t end, uint64_t mean_size)
+                                   size_t end, uint64_t mean_size, size_t readers_max)
 {
     const size_t wanted = mesh_min(mesh_max(WINDOW_BYTES / (mean_size + 1), READERS_MIN), CMD_READ_AHEAD_MAX);
     cmd_read_ahead *a = mesh_alloc(sizeof *a);
@@ -67,7 +67,7 @@ cmd_read_ahead *cmd_read_ahead_new(cmd_storage *storage, cmd_read_ahead_name *na
     a->arg = arg;
     a->first = a->next = first;
     a->end = end;
-    a->n_readers = mesh_min(wanted, end - first);
+    a->n_readers = mesh_min(mesh_min(wanted, readers_max), end - first);
     for (size_t i = 0; i < a->n_readers; i++) {
         reader *r = &a->readers[i];
         *r = (reader){ .ahead = a, .storage = cmd_storage_clone(storage, &a->stop), .first = first + i };

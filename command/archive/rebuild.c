@@ -3,18 +3,50 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "command/backup/backup_files.h"
+#include "mesh/num.h"
+#include "mesh/system.h"
+#include "store/apply/model/cache_limits.h"
 #include "store/apply/model/metrics.h"
 #include "store/kv/kv_rows.h"
 #include "store/recovery/backup.h"
+#include "store/recovery/budget.h"
 
 #define WHY_SIZE 512
-#define PART_SIZE (512u * 1024) /* typical, in the archive */
+#define AMPLE_MIB 1024
+#define PART_SIZE (512u * 1024)  /* typical, in the archive */
+#define READER_BYTES (16u << 20) /* of the memory, for each thread that reads ahead */
 
-static const store_kv_options options = { .write_buffer = 32u << 20, .block_cache = 32u << 20, .max_open_files = 500 };
+static store_kv_options options_of(const cmd_rebuild *r)
+{
+    const store_kv_options wanted = { .write_buffer = 32u << 20, .block_cache = 32u << 20, .max_open_files = 500 };
+    return store_budget_options(r->memory, wanted);
+}
+
+static size_t readers_of(const cmd_rebuild *r)
+{
+    return (size_t)mesh_max(r->memory / READER_BYTES, 1);
+}
+
+void cmd_rebuild_prepare(void)
+{
+    const uint64_t mib = mesh_system_memory() >> 20;
+    if (mib < AMPLE_MIB) {
+        /* By default, glibc raises this threshold, and its heaps then keep the freed buffers. */
+        (void)mallopt(M_MMAP_THRESHOLD, 256 * 1024);
+    }
+    if (mib < STORE_BUDGET_LIMIT_MIN_MIB) {
+        fprintf(stderr,
+                "parley: warning: the memory limit is %" PRIu64
+                " MiB, so the kernel may kill this command; raise it to at least %d MiB\n",
+                mib, STORE_BUDGET_LIMIT_MIN_MIB);
+    }
+}
 
 static mesh_err fail_locally(const cmd_rebuild *r, mesh_err err, const char *why)
 {
@@ -109,6 +141,7 @@ static mesh_err open_incoming(const cmd_rebuild *r, const char *path, cmd_rebuil
                               store_kv_incoming **in_p)
 {
     char why[WHY_SIZE] = "";
+    const store_kv_options options = options_of(r);
     if (loaded->parts > 0 && store_kv_incoming_open(path, &options, in_p, why, sizeof why) == MESH_OK &&
         store_kv_incoming_last_key(*in_p).size > 0) {
         return MESH_OK;
@@ -150,7 +183,8 @@ mesh_err cmd_rebuild_resume_load(cmd_rebuild *r, const cmd_catalog_run *run, cmd
     if (save != NULL) {
         err = save(arg);
     }
-    cmd_read_ahead *ahead = cmd_read_ahead_new(r->storage, part_name, run, loaded->parts, run->base->parts, PART_SIZE);
+    cmd_read_ahead *ahead =
+        cmd_read_ahead_new(r->storage, part_name, run, loaded->parts, run->base->parts, PART_SIZE, readers_of(r));
     while (err == MESH_OK && loaded->parts < run->base->parts) {
         err = load_part(r, run, ahead, in, loaded);
         if (err == MESH_OK && save != NULL) {
@@ -182,10 +216,15 @@ mesh_err cmd_rebuild_load(cmd_rebuild *r, const cmd_catalog_run *run)
 mesh_err cmd_rebuild_open(cmd_rebuild *r, uint32_t shard)
 {
     char path[STORE_BACKUP_PATH], why[WHY_SIZE] = "";
+    const store_kv_options options = options_of(r);
     mesh_err err = store_kv_open(store_backup_path(path, r->dir, shard), &options, &r->kv, why, sizeof why);
     r->stats = store_metrics_new();
     if (err == MESH_OK) {
         err = store_fsm_new(r->conf, shard, r->kv, r->stats, &r->replay.fsm, why, sizeof why);
+    }
+    if (err == MESH_OK) {
+        store_cache_limits_fit(r->replay.fsm, r->memory);
+        r->replay.queue_max = store_budget_buffer(r->memory, STORE_KV_QUEUE_MAX);
     }
     return fail_locally(r, err, why);
 }
@@ -229,7 +268,7 @@ cmd_read_ahead *cmd_rebuild_read_ahead(const cmd_rebuild *r, const cmd_catalog_p
         bytes += path->steps[i].size;
     }
     const uint64_t mean_size = first < path->n_steps ? bytes / (path->n_steps - first) : 0;
-    return cmd_read_ahead_new(r->storage, step_name, path, first, path->n_steps, mean_size);
+    return cmd_read_ahead_new(r->storage, step_name, path, first, path->n_steps, mean_size, readers_of(r));
 }
 
 mesh_err cmd_rebuild_apply_next(cmd_rebuild *r, const cmd_catalog_step *step, cmd_read_ahead *ahead)

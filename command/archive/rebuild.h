@@ -9,19 +9,25 @@
 #include "command/archive/read_ahead.h"
 #include "store/archive/replay.h"
 
+#define CMD_REBUILD_MIB 128 /* with less memory for each, fewer shards are rebuilt at once */
+
 typedef struct cmd_rebuild_loaded { /* how much of a base is on the disk; all zeros for nothing */
     crypto_generichash_state hash;  /* of the rows of these parts */
     uint64_t parts;
 } cmd_rebuild_loaded;
 
-typedef struct cmd_rebuild { /* set the first three fields, and zero the rest */
+typedef struct cmd_rebuild { /* set the first four fields, and zero the rest */
     cmd_storage *storage;
     const mesh_conf *conf; /* the archived config */
     const char *dir;
+    uint64_t memory; /* from store_budget_share */
     store_kv *kv;
     mesh_stats *stats;
     store_replay replay;
 } cmd_rebuild;
+
+/* Adapts the allocator to a low memory limit, and prints a warning if that is too low for even one shard. */
+void cmd_rebuild_prepare(void);
 
 /* Checks that a base has all of its parts, and reads those whose number is `phase` modulo `one_in`. Adds their sizes to
  * *bytes_p. The manifest must have been read. A `one_in` of 0 reads none. */

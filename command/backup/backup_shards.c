@@ -16,6 +16,7 @@
 #include "command/operator/view.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
+#include "store/recovery/budget.h"
 #include "store/replica/fetch.h"
 
 #define LEADER_MS 30000        /* timeout for a shard to have a leader; long enough for an election */
@@ -23,6 +24,7 @@
 #define CHUNK_TIMEOUT_MS 60000 /* The backup fails if no chunk, or only repeated ones, arrive for this long. */
 #define WHY_SIZE 5000
 #define WRITE_BUFFER (16u << 20)
+#define WORKER_MIB 48
 #define EXIT_NO_SPACE 2 /* of a worker that cmd_backup_space_allows has stopped */
 
 typedef struct worker {
@@ -217,8 +219,8 @@ bool cmd_backup_shards_copy(const cmd_backup_shards *plan, store_backup *backup)
 {
     const size_t size = backup->n_shards * sizeof *backup->shards;
     copying c = { plan, memcpy(cmd_workers_share(size), backup->shards, size) };
-    const int status =
-        cmd_workers_run(&(cmd_workers){ "backup failed", backup->n_shards, plan->jobs, run_worker, NULL, &c });
+    const size_t jobs = store_budget_workers(plan->jobs, WORKER_MIB);
+    const int status = cmd_workers_run(&(cmd_workers){ "backup failed", backup->n_shards, jobs, run_worker, NULL, &c });
     plan->space->is_exhausted = status == EXIT_NO_SPACE;
     if (status == 0) {
         memcpy(backup->shards, c.summaries, size);

@@ -302,7 +302,7 @@ int cmd_backup_run(int argc, char **argv)
         { "to", "DIR", "destination: a new directory, or the directory of an unfinished backup", &to },
         { "no-secrets", NULL, "leave out keys, API keys, webhook secrets and credentials", &no_secrets },
         { "no-media", NULL, "leave out uploaded files", &no_media },
-        { "jobs", "N", "copy at most N shards at once (default: all)", &jobs },
+        { "jobs", "N", "copy at most N shards at once, if the memory allows (default: all)", &jobs },
         { "shard-to", "PATTERN", "write each shard to its own directory, such as /disk{shard}/today", &shard_to },
         { "shard", "N", "back up only this shard; a restore needs every shard (default: all)", &shard },
         { "skip-shard", "N", "back up all shards but this one, whose data is lost", &skip },

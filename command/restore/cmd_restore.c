@@ -146,7 +146,7 @@ int cmd_restore_run(int argc, char **argv)
         { "at", "TIME", "with --archive: the time to restore, such as '2030-01-31 14:04' (default: the latest)", &at },
         { "earlier-settings", NULL, "use the settings of the restored time, such as store.keep_days, not the newest",
           &earlier },
-        { "jobs", "N", "with --archive: rebuild at most N shards at once (default: the number of CPUs)", &jobs },
+        { "jobs", "N", "with --archive: rebuild at most N shards at once (default: as CPUs and memory allow)", &jobs },
         { NULL, NULL, NULL, NULL },
     };
     const cmd_args args = {

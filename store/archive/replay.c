@@ -67,6 +67,12 @@ static void on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *a
     }
 }
 
+static bool is_queue_full(const store_replay *replay)
+{
+    const store_kv *kv = replay->fsm->kv;
+    return replay->queue_max != 0 ? store_kv_counted(kv).queued_bytes > replay->queue_max : store_kv_full(kv);
+}
+
 static mesh_err apply_entry(store_replay *replay, uint64_t index, uint64_t term, mesh_slice payload)
 {
     store_fsm *fsm = replay->fsm;
@@ -79,7 +85,7 @@ static mesh_err apply_entry(store_replay *replay, uint64_t index, uint64_t term,
     if (err == MESH_OK && replay->slots_touched) {
         note_change(replay, stamp);
     }
-    if (err == MESH_OK && store_kv_full(fsm->kv)) {
+    if (err == MESH_OK && is_queue_full(replay)) {
         store_kv_request_flush(fsm->kv, fsm->ticket);
         err = store_kv_wait(fsm->kv, fsm->ticket);
     }

@@ -15,6 +15,7 @@ typedef struct store_replay { /* zero it, set `fsm`, and free it with store_repl
     store_fsm *fsm;           /* borrowed */
     /* The replay stops before the first entry with a later time or index. 0 means no limit. */
     uint64_t until_ms, until_index;
+    uint64_t queue_max; /* the replay waits for the disk if more bytes are queued; 0 for STORE_KV_QUEUE_MAX */
     store_fsm_on_response *answered; /* may be NULL */
     void *arg;
     mesh_buf changes; /* an array of store_replay_change; the first has the time 0 */

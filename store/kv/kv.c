@@ -16,8 +16,11 @@
 #include <unistd.h>
 
 #include "mesh/alloc.h"
+#include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_overlay.h"
+
+#define LOOKUP_BYTES_MIN (4u * 1024 * 1024)
 
 void store_kv_fail(store_kv *kv, mesh_err err)
 {
@@ -57,8 +60,10 @@ static void destroy(store_kv *kv)
     free(kv);
 }
 
-static store_kv *new (const char *path)
+/* A write buffer below the default shows that memory is short, so it also limits the filter and the cache. */
+static store_kv *new (const char *path, const store_kv_options *options)
 {
+    const uint64_t bytes_max = mesh_max(options->write_buffer, LOOKUP_BYTES_MIN);
     store_kv *kv = mesh_alloc(sizeof *kv);
     pthread_condattr_t attr;
     pthread_condattr_init(&attr);
@@ -71,8 +76,8 @@ static store_kv *new (const char *path)
     pthread_condattr_destroy(&attr);
     kv->path = mesh_strdup(path);
     kv->group = leveldb_writebatch_create();
-    kv->filter = store_kv_filter_new(kv, STORE_KV_FILTER_BYTES_MAX);
-    kv->cache = store_kv_cache_new(STORE_KV_CACHE_ROWS);
+    kv->filter = store_kv_filter_new(kv, mesh_min(STORE_KV_FILTER_BYTES_MAX, bytes_max));
+    kv->cache = store_kv_cache_new(mesh_min(STORE_KV_CACHE_ROWS, bytes_max / STORE_KV_CACHE_VALUE));
     kv->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     store_kv_queue_open(kv);
     return kv;
@@ -80,7 +85,7 @@ static store_kv *new (const char *path)
 
 static mesh_err open_at(const char *path, const store_kv_options *options, store_kv **kv_p, char *why, size_t why_size)
 {
-    store_kv *kv = new (path);
+    store_kv *kv = new (path, options);
     kv->purge_rate_max = options->purge_rate_max;
     kv->read_threads = options->read_threads;
     mesh_err err = store_kv_settle(path, why, why_size);

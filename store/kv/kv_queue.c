@@ -45,7 +45,7 @@ static void pending_free(kv_pending *p)
 static void pending_release(store_kv *kv, kv_pending *p)
 {
     kv->counts.queued_bytes -= p->rows.size;
-    if (kv->spare_bytes + p->rows.cap > SPARE_BYTES_MAX) {
+    if (kv->spare_bytes + p->rows.cap > mesh_min(SPARE_BYTES_MAX, kv->base.write_buffer)) {
         pending_free(p);
         return;
     }

@@ -25,6 +25,7 @@
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/scan.h"
+#include "store/recovery/budget.h"
 
 #define READ_BYTES (1024u * 1024)
 #define HEX STORE_BACKUP_HEX
@@ -81,9 +82,10 @@ char *store_backup_path(char out[STORE_BACKUP_PATH], const char *dir, size_t sha
 mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char *why, size_t why_size)
 {
     char path[STORE_BACKUP_PATH], file[STORE_BACKUP_PATH + 16];
-    store_kv_options options = {
+    const store_kv_options wanted = {
         .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = 500, .read_only = true
     };
+    const store_kv_options options = store_budget_options(store_budget_share(1), wanted);
     store_backup_path(path, dir, shard);
     snprintf(file, sizeof file, "%s/CURRENT", path);
     /* Check that the database exists, because store_kv_open would otherwise create an empty one. */

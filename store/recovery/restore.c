@@ -24,6 +24,7 @@
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_rows.h"
 #include "store/kv/scan.h"
+#include "store/recovery/budget.h"
 #include "store/recovery/restore_rows.h"
 
 #define READ_BYTES (256u * 1024)
@@ -221,7 +222,8 @@ static mesh_err link_files(restore *r, size_t i, const store_backup_shard *sourc
 static mesh_err fill(restore *r, size_t i, const store_backup_shard *source)
 {
     char path[STORE_BACKUP_PATH];
-    store_kv_options options = { .write_buffer = 64u << 20, .block_cache = 4u << 20, .max_open_files = 500 };
+    const store_kv_options wanted = { .write_buffer = 64u << 20, .block_cache = 4u << 20, .max_open_files = 500 };
+    const store_kv_options options = store_budget_options(store_budget_share(1), wanted);
     store_kv_incoming *in = NULL;
     (void)data_dir_of(r, restore_first_store(r->conf, i), path);
     mesh_err err = note_hooks(r, r->shards[i].kv);

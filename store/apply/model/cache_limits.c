@@ -16,15 +16,25 @@ static size_t limit_of(int64_t setting, uint64_t memory, uint64_t item_bytes)
     return mesh_max(setting != 0 ? (uint64_t)setting : derived, STORE_CACHE_LIMITS_MIN);
 }
 
-void store_cache_limits_set(store_fsm *fsm, uint64_t memory)
+static void set_limits(store_fsm *fsm, uint64_t memory, int64_t users_setting, int64_t chats_setting)
 {
-    const size_t users = limit_of(mesh_conf_int(fsm->conf, "store.cache_users"), memory, USER_BYTES);
+    const size_t users = limit_of(users_setting, memory, USER_BYTES);
     store_users_set_limit(fsm->users, users);
     store_rows_set_limit(fsm->rows, STORE_ROWS_HOT_PER_USER * users);
     mesh_stats_set(fsm->stats, STORE_M_CACHED_USERS_LIMIT, users);
 
-    const int64_t setting = mesh_conf_int(fsm->conf, "store.cache_chats");
-    const size_t chats = limit_of(setting, memory, DIRECT_CHAT_BYTES);
-    store_chats_set_limits(fsm->chats, chats, setting == 0 ? chats * DIRECT_CHAT_BYTES : 0);
+    const size_t chats = limit_of(chats_setting, memory, DIRECT_CHAT_BYTES);
+    store_chats_set_limits(fsm->chats, chats, chats_setting == 0 ? chats * DIRECT_CHAT_BYTES : 0);
     mesh_stats_set(fsm->stats, STORE_M_CACHED_CHATS_LIMIT, chats);
+}
+
+void store_cache_limits_set(store_fsm *fsm, uint64_t memory)
+{
+    set_limits(fsm, memory, mesh_conf_int(fsm->conf, "store.cache_users"),
+               mesh_conf_int(fsm->conf, "store.cache_chats"));
+}
+
+void store_cache_limits_fit(store_fsm *fsm, uint64_t memory)
+{
+    set_limits(fsm, mesh_min(memory, TOOL_MEMORY), 0, 0);
 }
