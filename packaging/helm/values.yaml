@@ -69,7 +69,7 @@ edges:
     requests: { cpu: 500m, memory: 256Mi }
   nodeSelector: {}
 
-# The pod that runs `parley probe` and your commands in a cluster. The backup and restore jobs have the same resources.
+# The pod that runs `parley probe` and your commands in a cluster. The jobs have the same resources.
 operator:
   resources:
     requests: { cpu: 10m, memory: 128Mi }
@@ -86,11 +86,23 @@ ingress:
   host: ""
   tlsSecret: ""
   annotations:
-    # The timeouts must exceed edge.heartbeat_ms, and the body size must fit media.max_mib.
+    # For ingress-nginx. The timeouts must exceed edge.heartbeat_ms, and the body size must fit media.max_mib.
     nginx.ingress.kubernetes.io/proxy-read-timeout: "120"
     nginx.ingress.kubernetes.io/proxy-send-timeout: "120"
     nginx.ingress.kubernetes.io/proxy-body-size: 100m
     nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
+
+# A route of the Gateway API. TLS ends at the Gateway.
+httpRoute:
+  enabled: false
+  parentRefs: [] # such as [{ name: public, namespace: gateways, sectionName: https }]
+  hostnames: []
+  requestTimeout: 0s # no limit, for WebSockets and uploads; "" omits the field
+  annotations: {}
+
+# A job that runs before each upgrade. It refuses an invalid config, and a cluster in which a node is down.
+upgradeCheck:
+  enabled: false
 
 backup:
   enabled: false

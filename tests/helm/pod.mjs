@@ -65,6 +65,8 @@ export class Pod {
   makeVolume({ name, configMap, secret, persistentVolumeClaim: claim }, find) {
     const dir = this.makeDir(claim ? claimDir(claim.claimName) : join(this.dir, name));
     const source = secret ? find('Secret', secret.secretName) : configMap && find('ConfigMap', configMap.name);
+    const wanted = secret ?? configMap;
+    assert.ok(source || !wanted || wanted.optional, `the volume ${name} has no source`);
     for (const [file, text] of Object.entries(source?.data ?? {})) {
       writeFileSync(join(dir, file), text, secret ? 'base64' : 'utf8');
       this.share(join(dir, file), secret?.defaultMode ?? 0o644);

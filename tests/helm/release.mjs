@@ -65,11 +65,16 @@ export class Release {
   }
 
   /**
-   * Installs or upgrades the release, and waits until its pods are ready.
+   * Installs or upgrades the release, and waits until its pods are ready. Like Argo CD, it also runs the upgrade check
+   * before an installation.
    * @param {object} values
    */
   async apply(values) {
-    this.objects = await render(this.name, values);
+    const objects = await render(this.name, values);
+    const isHook = ({ metadata }) => metadata.annotations?.['helm.sh/hook'] === 'pre-upgrade';
+    this.objects = [...this.objects.filter((object) => !isHook(object)), ...objects.filter(isHook)];
+    if (objects.some(isHook)) this.checkLog = await this.runJob('Job', 'upgrade-check');
+    this.objects = objects;
     this.secrets = [...this.secrets, ...this.objects.filter(({ kind }) => kind === 'Secret')];
     this.service ??= this.startService();
     await this.reconcile();

@@ -35,10 +35,24 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{/* Writes the config and the pod's own keys to /data. No other container sees the seed. Takes (list $ ROLE). */}}
+{{/* The options of `parley init` that name the seeds. */}}
+{{- define "parley.seedOptions" -}}
+{{- $seeds := include "parley.seeds" . | fromJson -}}
+{{- if not $seeds.seed }} --seed /etc/parley/keys/node.seed{{ end }}
+{{- range $option, $_ := $seeds }} --{{ $option }} /etc/parley/{{ $option }}/node.seed{{ end }}
+{{- end }}
+
+{{- define "parley.initMounts" -}}
+- { name: config, mountPath: /etc/parley/config, readOnly: true }
+- { name: keys, mountPath: /etc/parley/keys, readOnly: true }
+{{- range $option, $_ := include "parley.seeds" . | fromJson }}
+- { name: {{ $option }}, mountPath: /etc/parley/{{ $option }}, readOnly: true }
+{{- end }}
+{{- end }}
+
+{{/* Writes the config and the pod's own keys to /data. The main container does not see the seed. Takes (list $ ROLE). */}}
 {{- define "parley.init" -}}
 {{- $role := last . -}}
-{{- $seeds := include "parley.seeds" (first .) | fromJson -}}
 initContainers:
   - name: init
     {{- include "parley.container" . | nindent 4 }}
@@ -49,8 +63,7 @@ initContainers:
       - |
         export PARLEY_CLUSTER_HASH_KEY="$(cat /etc/parley/keys/hash.key)"
         parley init --data /data --from /etc/parley/config/cluster.conf
-        {{- if not $seeds.seed }} --seed /etc/parley/keys/node.seed{{ end }}
-        {{- range $option, $_ := $seeds }} --{{ $option }} /etc/parley/{{ $option }}/node.seed{{ end }}
+        {{- include "parley.seedOptions" (first .) }}
         {{- if has $role (list "operator" "archive") }} --node operator{{ end }}
         {{- if has $role (list "single" "edge" "operator" "archive") }}
         install -m 600 /etc/parley/keys/token.key /data/
@@ -61,11 +74,7 @@ initContainers:
         {{- end }}
     volumeMounts:
       - { name: data, mountPath: /data }
-      - { name: config, mountPath: /etc/parley/config, readOnly: true }
-      - { name: keys, mountPath: /etc/parley/keys, readOnly: true }
-      {{- range $option, $_ := $seeds }}
-      - { name: {{ $option }}, mountPath: /etc/parley/{{ $option }}, readOnly: true }
-      {{- end }}
+      {{- include "parley.initMounts" (first .) | nindent 6 }}
 {{- end }}
 
 {{/* The fields of every pod. They end with the volumes, so that the caller can add more. Takes (list $ ROLE). */}}

@@ -11,3 +11,8 @@ data:
   {{- range $option, $secret := include "parley.seeds" . | fromJson }}
   {{ $option }}: {{ quote $secret }}
   {{- end }}
+  {{- /* upgrade-check.yaml reads these. */}}
+  edges: {{ quote .Values.edges.replicas }}
+  {{- if .Values.restore.from }}
+  restoring: "yes"
+  {{- end }}

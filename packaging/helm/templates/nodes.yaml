@@ -3,20 +3,28 @@
 {{- $selector := dict "matchLabels" (include "parley.labels" (list $ .name) | fromYaml) | toJson }}
 {{- $store := eq .role "store" }}
 {{- $archives := and (eq .role "single") (include "parley.archives" $) }}
+{{- $autoscales := and (eq .role "edge") $.Values.edges.autoscaling.enabled }}
+{{- $running := dict }}
+{{- if $autoscales }}
+{{- $running = lookup "apps/v1" "StatefulSet" $.Release.Namespace (print (include "parley.name" $) "-edge") }}
+{{- end }}
+{{- /* A recorded number of edges would conflict with the autoscaler's in a rollback. But removing the field would reset
+a running pool to one edge, so only a StatefulSet that has never had it can omit it. */}}
+{{- $omitsReplicas := and $autoscales (or (not $running) (dig "metadata" "annotations" "parley/replicas" "" $running)) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "parley.metadata" (list $ .name) }}
+  {{- if $omitsReplicas }}
+  annotations: { parley/replicas: omitted }
+  {{- end }}
 spec:
   {{- if ne .role "edge" }}
   replicas: {{ .nodes }}
-  {{- else if not $.Values.edges.autoscaling.enabled }}
+  {{- else if not $autoscales }}
   replicas: {{ $.Values.edges.replicas }}
-  {{- else }}
-  {{- /* Removing the field would reset a running pool to one edge. */}}
-  {{- with (lookup "apps/v1" "StatefulSet" $.Release.Namespace (print (include "parley.name" $) "-edge")).spec }}
-  replicas: {{ .replicas }}
-  {{- end }}
+  {{- else if not $omitsReplicas }}
+  replicas: {{ $running.spec.replicas }}
   {{- end }}
   serviceName: {{ include "parley.name" $ }}-nodes
   {{- /* A store is not ready until its peers run. */}}

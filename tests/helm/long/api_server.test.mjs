@@ -1,5 +1,6 @@
 // Submits the chart to a real Kubernetes API server. There is no controller and no kubelet, so no pod runs.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -15,15 +16,18 @@ const servers = [];
 const serve = (program, words) =>
   servers.push(run(program, words.split(/\s+/), { env, cwd: env.HOME, stdio: 'ignore' }));
 
-// Replaces the Prometheus Operator's definition, and accepts any spec.
-const podMonitors = {
+// Replaces the definition of a custom resource, and accepts any spec.
+const definition = (group, kind, plural = `${kind.toLowerCase()}s`) => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
-  metadata: { name: 'podmonitors.monitoring.coreos.com' },
+  metadata: {
+    name: `${plural}.${group}`,
+    annotations: { 'api-approved.kubernetes.io': 'unapproved, for tests' },
+  },
   spec: {
-    group: 'monitoring.coreos.com',
+    group,
     scope: 'Namespaced',
-    names: { kind: 'PodMonitor', plural: 'podmonitors' },
+    names: { kind, plural },
     versions: [
       {
         name: 'v1',
@@ -33,7 +37,7 @@ const podMonitors = {
       },
     ],
   },
-};
+});
 
 before(async () => {
   await tool(['kube-apiserver', '--version']);
@@ -56,7 +60,8 @@ before(async () => {
      --service-account-key-file accounts.key --service-account-signing-key-file accounts.key`,
   );
   await until('the API server is ready', () => kubectl('get --raw /readyz').catch(() => sleep(2000)), 240000);
-  await kubectl('create -f -', podMonitors);
+  await kubectl('create -f -', definition('monitoring.coreos.com', 'PodMonitor'));
+  await kubectl('create -f -', definition('gateway.networking.k8s.io', 'HTTPRoute'));
   await kubectl('create serviceaccount default');
   await kubectl('create serviceaccount chat');
   await kubectl('label namespace default pod-security.kubernetes.io/enforce=restricted');
@@ -92,6 +97,8 @@ const large = {
   stores: { shards: 2, replicas: 5, separateZones: true },
   edges: { autoscaling: { enabled: true } },
 };
+const upgradeCheck = { enabled: true };
+const httpRoute = { enabled: true, parentRefs: [{ name: 'public' }], hostnames: ['chat.example'] };
 const restore = { from: 'chat-parley/20260101T030000Z' };
 const archive = { enabled: true, existingClaim: 'archive' };
 const fromArchive = { archive: { ...archive, existingSecret: 'key' }, restore: { from: 'archive', at: '14:04' } };
@@ -117,6 +124,12 @@ for (const [name, values, kinds] of [
     'CronJob Deployment HorizontalPodAutoscaler Ingress NetworkPolicy PodDisruptionBudget PodMonitor StatefulSet',
   ],
   ['the restore of a cluster', { ...large, restore }, 'Ingress Job NetworkPolicy PersistentVolumeClaim PodMonitor'],
+  ['a single pod with a route and the upgrade check', { httpRoute, upgradeCheck }, 'HTTPRoute Job Secret StatefulSet'],
+  [
+    'a cluster with the upgrade check',
+    { ...cluster, upgradeCheck },
+    'Deployment Job PodDisruptionBudget Secret StatefulSet',
+  ],
   ['a single pod with an archive', { archive }, 'Secret StatefulSet'],
   ['a cluster with an archive', { ...cluster, archive }, 'Deployment PodDisruptionBudget Secret StatefulSet'],
   ['a restore from the archive', { ...cluster, keys: options.keys, ...fromArchive }, 'Job PersistentVolumeClaim'],
@@ -188,6 +201,7 @@ test('values that would lose data or cannot work are refused with the reason', a
     [{ ...cluster, stores: { replicas: 2 } }, /schema.*replicas/s],
     [{ ...cluster, clusterDomain: 'x'.repeat(80) }, /longer than 127/],
     [{ persistence: { enabled: false } }, /schema.*enabled/s],
+    [{ httpRoute: { enabled: true } }, /Set httpRoute.parentRefs/],
     [{ backup: { enabled: true } }, /outlives the release/],
     [{ backup: options.backup, restore }, /needs keys.existingSecret/],
     [{ archive: { enabled: true } }, /either settings.backup.s3_url or archive.existingClaim/],
@@ -325,3 +339,124 @@ test('a restored volume outlives its job, a new volume size and the release', as
   await assert.rejects(helm('install', 'new', {}), /New keys cannot read/);
   await assert.rejects(helm('install', 'new', { ...options, ...cluster }), /without the existing volume/);
 });
+
+const objectOf = async (kind, values) => (await render('chat', values)).find((object) => object.kind === kind);
+
+test('the route leads to the Service, without a timeout', async () => {
+  assert.deepEqual((await objectOf('HTTPRoute', { httpRoute, service: { port: 80 } })).spec, {
+    parentRefs: httpRoute.parentRefs,
+    hostnames: httpRoute.hostnames,
+    rules: [
+      {
+        matches: [{ path: { type: 'PathPrefix', value: '/' } }],
+        backendRefs: [{ name: 'chat-parley', port: 80 }],
+        timeouts: { request: '0s' },
+      },
+    ],
+  });
+  const plain = await objectOf('HTTPRoute', { httpRoute: { ...httpRoute, requestTimeout: '' } });
+  assert.equal(plain.spec.rules[0].timeouts, undefined);
+});
+
+test('the operator leaves a lost host after 30 s, and its rollout does not wait for the old pod', async () => {
+  const { spec } = await objectOf('Deployment', { ...cluster, tolerations: options.tolerations });
+  assert.deepEqual(spec.strategy.rollingUpdate, { maxSurge: 0, maxUnavailable: 1 });
+  assert.deepEqual(
+    spec.template.spec.tolerations.map(({ key, tolerationSeconds }) => `${key} ${tolerationSeconds}`),
+    ['chat undefined', 'node.kubernetes.io/not-ready 30', 'node.kubernetes.io/unreachable 30'],
+  );
+});
+
+test('the upgrade check does not need the service account that the release creates', async () => {
+  const accountWith = async (serviceAccount) =>
+    (await objectOf('Job', { upgradeCheck, serviceAccount })).spec.template.spec.serviceAccountName;
+  assert.equal(await accountWith({ create: true }), undefined);
+  assert.equal(await accountWith({ name: 'chat' }), 'chat');
+});
+
+// ---- upgrades and rollbacks ----
+
+const autoscaled = { ...cluster, edges: { autoscaling: { enabled: true } } };
+const withTag = (tag, values = autoscaled) => ({ ...values, image: { tag } });
+const rollback = (release, ...options) => tool(['helm', 'rollback', release, ...options]);
+const autoscale = (release, replicas) =>
+  kubectl(
+    `patch statefulset ${release}-parley-edge --subresource scale --field-manager kube-controller-manager --type merge -p {"spec":{"replicas":${replicas}}}`,
+  );
+async function edgesOf(release) {
+  const { spec } = JSON.parse(await kubectl(`get statefulset ${release}-parley-edge -o json`));
+  return `${spec.replicas} ${spec.template.spec.containers[0].image.split(':')[1]}`;
+}
+
+function installRelease14(release, values) {
+  const archived = execFileSync('git', ['archive', '--prefix=chart-1.4/', '5ab93400:packaging/helm']);
+  execFileSync('tar', ['-x', '-C', env.HOME], { input: archived });
+  return tool(['helm', 'install', release, 'chart-1.4', '-f', '-'], values);
+}
+
+/** Does the job controller's part, once the upgrade check of a release exists. Resolves with its number of edges. */
+async function endCheck(release, passes) {
+  const name = `${release}-parley-upgrade-check`;
+  const isWaiting = async () => (await kubectl(`get job ${name} -o jsonpath={.status}`).catch(() => '')) === '{}';
+  await until('the check exists', isWaiting);
+  const edges = await kubectl(`get configmap ${name} -o jsonpath={.data.edges}`);
+  const now = new Date().toISOString();
+  const types = passes ? ['SuccessCriteriaMet', 'Complete'] : ['FailureTarget', 'Failed'];
+  const conditions = types.map((type) => ({ type, status: 'True' }));
+  const status = { startTime: now, conditions, ...(passes && { completionTime: now }) };
+  await kubectl(`patch job ${name} --subresource status --type merge -p ${JSON.stringify({ status })}`);
+  return edges;
+}
+
+test("a release that has always had the autoscaler keeps the autoscaler's edges in a rollback", async () => {
+  await helm('install', 'auto', withTag('v1'));
+  await autoscale('auto', 3);
+  await helm('upgrade', 'auto', withTag('v2'));
+  await autoscale('auto', 4);
+  await helm('upgrade', 'auto', withTag('v3'));
+  await autoscale('auto', 9);
+  await rollback('auto');
+  assert.equal(await edgesOf('auto'), '9 v2');
+});
+
+test('a release that has had a fixed number of edges never falls to one, and rolls back as documented', async () => {
+  await helm('install', 'late', withTag('v1'));
+  await helm('upgrade', 'late', withTag('v1', { ...cluster, edges: { replicas: 3 } }));
+  for (const tag of ['v2', 'v3']) {
+    await helm('upgrade', 'late', withTag(tag));
+    assert.equal(await edgesOf('late'), `3 ${tag}`);
+  }
+  await autoscale('late', 9);
+  await helm('upgrade', 'late', withTag('v2'));
+  assert.equal(await edgesOf('late'), '9 v2');
+  await rollback('late', '--force-conflicts');
+  assert.equal(await edgesOf('late'), '3 v3');
+});
+
+for (const [release, edges] of Object.entries({
+  fixed: { replicas: 3 },
+  scaled: { ...autoscaled.edges, replicas: 3 },
+})) {
+  test(`a release of 1.4.0 with ${release} edges is checked, upgraded with its values, and rolled back`, async () => {
+    await installRelease14(release, withTag('v1', { ...cluster, edges }));
+    if (edges.autoscaling) await autoscale(release, 5);
+    if (edges.autoscaling) await tool(['helm', 'upgrade', release, 'chart-1.4', '--reuse-values']);
+    const count = edges.autoscaling ? 5 : 3;
+    const upgrade = (values) => tool(['helm', 'upgrade', release, chart, '--reuse-values', '-f', '-'], values);
+
+    const checked = withTag('v2', { upgradeCheck, httpRoute });
+    const refused = assert.rejects(upgrade({ ...checked, edges: { replicas: 4 } }), /pre-upgrade hooks failed/);
+    assert.equal(await endCheck(release, false), '3');
+    await refused;
+    assert.equal(await edgesOf(release), `${count} v1`);
+
+    await upgrade(withTag('v2', {}));
+    assert.equal(await edgesOf(release), `${count} v2`);
+    await Promise.all([upgrade(checked), endCheck(release, true)]);
+    assert.equal(await kubectl(`get httproute ${release}-parley -o jsonpath={..timeouts.request}`), '0s');
+
+    await rollback(release, edges.autoscaling ? '2' : '1');
+    assert.equal(await edgesOf(release), `${count} v1`);
+    assert.equal(await kubectl(`get deploy ${release}-parley-operator -o jsonpath={.spec.strategy.type}`), 'Recreate');
+  });
+}

@@ -20,6 +20,7 @@ before(startNetwork);
 
 const PAUSE_MAX_MS = 5000;
 const backup = { enabled: true, existingClaim: 'backups', keep: 1 };
+const upgradeCheck = { enabled: true };
 const backend = tempDir('backend'); // has the token key
 
 async function install(t, name, values, secrets) {
@@ -117,7 +118,9 @@ test('the single pod keeps its data through an upgrade, and is restored from a b
   assert.match(await release.pod('single-0').exec(['env']), /^PARLEY_EDGE_HOST=::$/m);
   assert.match(await (await fetch(release.url, { headers: { connection: 'close' } })).text(), /<html/);
   const { chat } = await request(release, 'send', { to: 'bob', body: 'kept', client_msg_id: 'first' });
-  const values = { backup, settings: { router: { sessions_max: 2000000 }, cluster: { recreate_chats: false } } };
+  await assert.rejects(release.apply({ upgradeCheck, settings: { edge: { raet: 5 } } }), /raet.*upgrade refused/s);
+  const settings = { router: { sessions_max: 2000000 }, cluster: { recreate_chats: false } };
+  const values = { backup, upgradeCheck, settings };
   await release.apply(values);
   assert.match(
     await release.command('config show /data/cluster.conf'),
@@ -150,6 +153,7 @@ for (const mode of ['single', 'cluster']) {
     const values = {
       mode,
       backup,
+      upgradeCheck,
       archive: { enabled: true, existingClaim: bucket ? '' : name },
       files: { existingSecret: bucket ? 'files' : '' },
       settings: { backup: { interval_s: 1, ...bucket?.settings } },
@@ -183,7 +187,7 @@ for (const mode of ['single', 'cluster']) {
 }
 
 test('a cluster loses nothing, and pauses for at most 5 s', async (t) => {
-  const values = { mode: 'cluster', backup };
+  const values = { mode: 'cluster', backup, upgradeCheck };
   const release = await install(t, 'parley', values);
   const upgrade = (changes) => release.apply(Object.assign(values, changes));
   const step = (name, action) => t.test(name, (t) => underLoad(t, release, action));
@@ -264,6 +268,29 @@ test('a cluster loses nothing, and pauses for at most 5 s', async (t) => {
   await t.test('a backup is restored into a new release', (t) => backUpAndRestore(t, release, values));
 });
 
+test('the upgrade check refuses a misspelled setting, and a cluster that has lost a node', async (t) => {
+  const values = { mode: 'cluster', upgradeCheck, stores: { replicas: 1 }, push: { replicas: 1 } };
+  const release = await install(t, 'parley-checked', values);
+  assert.match(release.checkLog, /nothing is installed yet/);
+  async function refuses(changes, reason) {
+    const pods = [...release.pods.values()];
+    const advice = 'See "[\\w ]+" in docs/operations/kubernetes.md.*upgradeCheck.enabled=false';
+    await assert.rejects(release.apply({ ...values, ...changes }), new RegExp(`${reason}.*${advice}`, 's'));
+    assert.ok(pods.every((pod) => release.pods.get(pod.name) === pod));
+  }
+  await refuses({ settings: { store: { block_cache_mb: 64 } } }, 'block_cache_mb.*the new config or keys are invalid');
+
+  const fewerEdges = { edges: { replicas: 1 }, image: { tag: 'next' } };
+  await release.delete(release.pod('edge-1')); // the status does not list an edge that has drained
+  await refuses(fewerEdges, 'only 1 of 2 edges are up');
+  for (const name of ['store-0-0', 'router-1', 'push-0']) await release.crash(release.pod(name));
+  await refuses(fewerEdges, 'these nodes are down: router-1 push-0 store-0-0');
+
+  await release.apply({ ...values, ...fewerEdges, upgradeCheck: { enabled: false } });
+  await release.apply({ ...values, edges: { replicas: 3 } });
+  assert.match(release.checkLog, /all nodes are up/);
+});
+
 test('the seed is rotated under load with the documented values', async (t) => {
   for (const i of [0, 1, 2]) rmSync(claimDir(`store-parley-store-0-${i}`), { recursive: true, force: true });
   const release = await install(t, 'parley', { mode: 'cluster', push: { replicas: 1 } });
@@ -274,7 +301,7 @@ test('the seed is rotated under load with the documented values', async (t) => {
   await underLoad(t, release, async () => {
     for (const step of steps) {
       const keys = Object.fromEntries([...step.matchAll(/keys\.(\w+)=([\w-]+)/g)].map((match) => match.slice(1)));
-      await release.apply({ mode: 'cluster', push: { replicas: 1 }, keys });
+      await release.apply({ mode: 'cluster', push: { replicas: 1 }, upgradeCheck, keys });
       if (step !== steps.at(-1)) await assert.rejects(release.command('doctor'), /key rotation is unfinished/);
     }
   });

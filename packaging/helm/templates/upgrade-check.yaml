@@ -1,0 +1,98 @@
+{{- /* Refuses an upgrade to an invalid config, or of a cluster that has lost a node. It runs before the release changes,
+so the release's ConfigMap still has the running config. Argo CD also runs it before the first sync, when nothing
+exists yet. */}}
+{{- if (.Values.upgradeCheck).enabled }}
+{{- $name := include "parley.name" . }}
+{{- $cluster := eq .Values.mode "cluster" }}
+
+{{- $pod := include "parley.pod" (list . "operator") | fromYaml }}
+{{- if (.Values.serviceAccount).create }}{{ $_ := unset $pod "serviceAccountName" }}{{ end }}
+{{- range $pod.volumes }}
+  {{- with .secret | default .configMap }}{{ $_ := set . "optional" true }}{{ end }}
+{{- end }}
+{{- $volumes := append $pod.volumes (dict "name" "new" "configMap" (dict "name" (print $name "-upgrade-check"))) }}
+{{- if not $cluster }}{{ $volumes = append $volumes (dict "name" "data" "emptyDir" (dict "medium" "Memory")) }}{{ end }}
+{{- $_ := set $pod "volumes" $volumes }}
+
+{{- /* The ConfigMap of release 1.4.0 lacks the running value of edges.replicas. */}}
+{{- $edges := (lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-edge")).spec | default .Values.edges }}
+{{- $edges = $edges.replicas }}
+{{- if .Values.edges.autoscaling.enabled }}
+  {{- with (lookup "autoscaling/v2" "HorizontalPodAutoscaler" .Release.Namespace (print $name "-edge")).spec }}
+    {{- $edges = .minReplicas }}
+  {{- end }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+{{ include "parley.metadata" (list . "upgrade-check") }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+data:
+  cluster.conf: | {{- include "parley.config" . | nindent 4 }}
+  edges: {{ quote $edges }}
+---
+apiVersion: batch/v1
+kind: Job
+{{ include "parley.metadata" (list . "upgrade-check") }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  backoffLimit: 0
+  activeDeadlineSeconds: 600 # as for an image that does not exist
+  ttlSecondsAfterFinished: 86400
+  template:
+    metadata:
+      labels: {{- include "parley.podLabels" (list . "upgrade-check") | nindent 8 }}
+    spec:
+      restartPolicy: Never
+      containers:
+        - name: check
+          {{- include "parley.container" (list . "operator") | nindent 10 }}
+          {{- include "parley.env" (list .) | nindent 10 }}
+          command:
+            - sh
+            - -ec
+            - |
+              running=/etc/parley/config
+              [ -e $running/cluster.conf ] || { echo "passed: nothing is installed yet"; exit; }
+              refuse() {
+                echo "upgrade refused: $1. Nothing has changed."
+                echo "See \"$2\" in docs/operations/kubernetes.md."
+                echo "If this upgrade is itself the repair, set upgradeCheck.enabled=false."
+                exit 1
+              }
+              init() {
+                PARLEY_CLUSTER_HASH_KEY="$(cat /etc/parley/keys/hash.key)" parley init --data "$1" --from "$2/cluster.conf"
+                {{- include "parley.seedOptions" . }}{{ if $cluster }} --node operator{{ end }} >/dev/null &&
+                  install -m 600 /etc/parley/keys/token.key "$1/"
+              }
+              init /data/new /etc/parley/new && parley config check /data/new/cluster.conf ||
+                refuse "the new config or keys are invalid" Upgrading
+              {{- if $cluster }}
+              [ ! -e $running/restoring ] || { echo "passed: the restored cluster has not started yet"; exit; }
+              init /data/running $running || refuse "the new image rejects the running config" Upgrading
+              edges=$(cat $running/edges 2>/dev/null || cat /etc/parley/new/edges)
+              # A DNS cache can hide a pod that has just restarted for 30 s.
+              for pause in 0 10 10 15; do
+                sleep $pause
+                parley cluster status --data /data/running >/tmp/status 2>&1 || true
+                down=$(sed -nE 's/^([^ ]+) +(store|router|push) +[-0-9]+ +down .*/\1/p' /tmp/status | xargs)
+                up=$(grep -cE '^[^ ]+ +edge +- +up ' /tmp/status || true)
+                [ -n "$down" ] || [ "$up" -lt "$edges" ] || { echo "passed: all nodes are up"; exit; }
+              done
+              cat /tmp/status
+              [ -z "$down" ] || refuse "these nodes are down: $down" "A lost host"
+              refuse "only $up of $edges edges are up" "A lost host"
+              {{- else }}
+              echo passed
+              {{- end }}
+          volumeMounts:
+            {{- include "parley.mounts" (list . "operator") | nindent 12 }}
+            {{- include "parley.initMounts" . | nindent 12 }}
+            - { name: new, mountPath: /etc/parley/new, readOnly: true }
+      {{- toYaml $pod | nindent 6 }}
+{{- end }}
