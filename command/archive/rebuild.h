@@ -9,7 +9,7 @@
 #include "command/archive/read_ahead.h"
 #include "store/archive/replay.h"
 
-#define CMD_REBUILD_MIB 128 /* with less memory for each, fewer shards are rebuilt at once */
+#define CMD_REBUILD_MIB 512 /* with less memory for each, fewer shards are rebuilt at once */
 
 typedef struct cmd_rebuild_loaded { /* how much of a base is on the disk; all zeros for nothing */
     crypto_generichash_state hash;  /* of the rows of these parts */

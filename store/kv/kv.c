@@ -20,8 +20,6 @@
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_overlay.h"
 
-#define LOOKUP_BYTES_MIN (4u * 1024 * 1024)
-
 void store_kv_fail(store_kv *kv, mesh_err err)
 {
     pthread_mutex_lock(&kv->lock);
@@ -60,10 +58,8 @@ static void destroy(store_kv *kv)
     free(kv);
 }
 
-/* A write buffer below the default shows that memory is short, so it also limits the filter and the cache. */
 static store_kv *new (const char *path, const store_kv_options *options)
 {
-    const uint64_t bytes_max = mesh_max(options->write_buffer, LOOKUP_BYTES_MIN);
     store_kv *kv = mesh_alloc(sizeof *kv);
     pthread_condattr_t attr;
     pthread_condattr_init(&attr);
@@ -76,8 +72,9 @@ static store_kv *new (const char *path, const store_kv_options *options)
     pthread_condattr_destroy(&attr);
     kv->path = mesh_strdup(path);
     kv->group = leveldb_writebatch_create();
-    kv->filter = store_kv_filter_new(kv, mesh_min(STORE_KV_FILTER_BYTES_MAX, bytes_max));
-    kv->cache = store_kv_cache_new(mesh_min(STORE_KV_CACHE_ROWS, bytes_max / STORE_KV_CACHE_VALUE));
+    kv->cache_bytes_max = options->cache_bytes_max != 0 ? options->cache_bytes_max : UINT64_MAX;
+    kv->filter = store_kv_filter_new(kv, mesh_min(STORE_KV_FILTER_BYTES_MAX, kv->cache_bytes_max));
+    kv->cache = store_kv_cache_new(mesh_min(STORE_KV_CACHE_ROWS, kv->cache_bytes_max / STORE_KV_CACHE_VALUE));
     kv->fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     store_kv_queue_open(kv);
     return kv;

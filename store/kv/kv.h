@@ -64,9 +64,11 @@ typedef struct store_kv_options {
     uint64_t write_buffer; /* size of LevelDB's memtable, in bytes */
     /* The memtable of a large database may grow to this size, in steps of write_buffer; 0 if it may not grow. */
     uint64_t write_buffer_max;
-    uint64_t block_cache;    /* size of LevelDB's block cache, in bytes */
-    int max_open_files;      /* 0 derives the limit from `memory` (store/kv/kv_disk.h) */
-    uint64_t memory;         /* the database's share of the machine's memory, in bytes */
+    uint64_t block_cache; /* size of LevelDB's block cache, in bytes */
+    int max_open_files;   /* 0 derives the limit from `memory` (store/kv/kv_disk.h) */
+    uint64_t memory;      /* the database's share of the machine's memory, in bytes */
+    /* A power of two that lowers the limits of the key filter, the row cache and the spare buffers; or 0. */
+    uint64_t cache_bytes_max;
     unsigned read_threads;   /* threads that warm rows (store/kv/kv_warm.h) */
     uint64_t purge_rate_max; /* maximum bytes per second that store_kv_purge rewrites; 0 for no limit */
     /* If NULL, store_kv_open rejects damaged Raft log files. Otherwise store_kv_open reports the damage in *log_damage

@@ -140,6 +140,7 @@ struct store_kv {
     kv_pending *entries_last;
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
+    uint64_t cache_bytes_max; /* as in store_kv_options, but UINT64_MAX for 0 */
     unsigned iterators;
     uint64_t merge_due_us;   /* when the purge should be complete; immutable while it runs */
     uint64_t purge_rate_max; /* as in store_kv_options */

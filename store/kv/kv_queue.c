@@ -45,7 +45,7 @@ static void pending_free(kv_pending *p)
 static void pending_release(store_kv *kv, kv_pending *p)
 {
     kv->counts.queued_bytes -= p->rows.size;
-    if (kv->spare_bytes + p->rows.cap > mesh_min(SPARE_BYTES_MAX, kv->base.write_buffer)) {
+    if (kv->spare_bytes + p->rows.cap > mesh_min(SPARE_BYTES_MAX, kv->cache_bytes_max)) {
         pending_free(p);
         return;
     }

@@ -15,6 +15,7 @@
 #include "mesh/alloc.h"
 #include "mesh/clock.h"
 #include "mesh/file.h"
+#include "mesh/num.h"
 #include "mesh/permission.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
@@ -27,6 +28,7 @@
 #include "store/kv/scan.h"
 #include "store/recovery/budget.h"
 
+#define OPEN_TABLE_BYTES (1u << 20) /* of the memory, for the index and filter of a large table file */
 #define READ_BYTES (1024u * 1024)
 #define HEX STORE_BACKUP_HEX
 
@@ -82,10 +84,12 @@ char *store_backup_path(char out[STORE_BACKUP_PATH], const char *dir, size_t sha
 mesh_err store_backup_open(const char *dir, size_t shard, store_kv **kv_p, char *why, size_t why_size)
 {
     char path[STORE_BACKUP_PATH], file[STORE_BACKUP_PATH + 16];
+    const uint64_t share = store_budget_share(1);
+    const int tables = (int)mesh_min(500, mesh_max(share / OPEN_TABLE_BYTES, 64));
     const store_kv_options wanted = {
-        .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = 500, .read_only = true
+        .write_buffer = 4u << 20, .block_cache = 16u << 20, .max_open_files = tables, .read_only = true
     };
-    const store_kv_options options = store_budget_options(store_budget_share(1), wanted);
+    const store_kv_options options = store_budget_options(share, wanted);
     store_backup_path(path, dir, shard);
     snprintf(file, sizeof file, "%s/CURRENT", path);
     /* Check that the database exists, because store_kv_open would otherwise create an empty one. */

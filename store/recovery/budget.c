@@ -19,12 +19,17 @@ uint64_t store_budget_share(size_t workers)
 
 uint64_t store_budget_buffer(uint64_t share, uint64_t wanted)
 {
-    return mesh_min(wanted, mesh_max(share / BUFFERS, MIB));
+    uint64_t bytes = MIB;
+    while (2 * bytes <= share / BUFFERS) {
+        bytes *= 2;
+    }
+    return mesh_min(wanted, bytes);
 }
 
 store_kv_options store_budget_options(uint64_t share, store_kv_options wanted)
 {
     wanted.write_buffer = store_budget_buffer(share, wanted.write_buffer);
     wanted.block_cache = store_budget_buffer(share, wanted.block_cache);
+    wanted.cache_bytes_max = store_budget_buffer(share, UINT64_MAX);
     return wanted;
 }

@@ -10,7 +10,7 @@
 /* Returns how many of `wanted` processes fit if each needs `mib`. That is at least 1. */
 size_t store_budget_workers(size_t wanted, unsigned mib);
 uint64_t store_budget_share(size_t workers); /* the bytes for each of that many processes or databases */
-/* Returns the size of one of the largest buffers in a share: `wanted`, or less if the share is too small for that. */
+/* Returns the size of one of the largest buffers in a share: `wanted`, or a lower power of two if that is too much. */
 uint64_t store_budget_buffer(uint64_t share, uint64_t wanted);
 store_kv_options store_budget_options(uint64_t share, store_kv_options wanted); /* with its buffers limited likewise */
 

@@ -238,6 +238,7 @@ static mesh_err fill(restore *r, size_t i, const store_backup_shard *source)
     }
     if (err == MESH_OK && !source->is_scratch) {
         err = copy_rows(r, &r->shards[i], in);
+        store_kv_close(&r->shards[i].kv); /* the indexes of its table files would add up over the shards */
     }
     if (err == MESH_OK) {
         err = store_kv_incoming_finish(&in, r->shards[i].extra);

@@ -36,5 +36,7 @@ void store_cache_limits_set(store_fsm *fsm, uint64_t memory)
 
 void store_cache_limits_fit(store_fsm *fsm, uint64_t memory)
 {
-    set_limits(fsm, mesh_min(memory, TOOL_MEMORY), 0, 0);
+    if (memory < TOOL_MEMORY) {
+        set_limits(fsm, memory, 0, 0);
+    }
 }

@@ -11,7 +11,7 @@
 
 /* `memory` is the number of bytes that this store may use, or 0 in a tool that works on the data of a stopped store. */
 void store_cache_limits_set(store_fsm *fsm, uint64_t memory);
-/* For a tool that has only `memory` bytes. It ignores the settings, which were chosen for the store's machine. */
+/* For a tool that has `memory` bytes. If that is little, it overrides the settings, which suit the store's machine. */
 void store_cache_limits_fit(store_fsm *fsm, uint64_t memory);
 
 #endif
