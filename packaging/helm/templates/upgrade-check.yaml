@@ -6,7 +6,9 @@ exists yet. */}}
 {{- $cluster := eq .Values.mode "cluster" }}
 
 {{- $pod := include "parley.pod" (list . "operator") | fromYaml }}
-{{- if (.Values.serviceAccount).create }}{{ $_ := unset $pod "serviceAccountName" }}{{ end }}
+{{- if and (.Values.serviceAccount).create (not (lookup "v1" "ServiceAccount" .Release.Namespace $pod.serviceAccountName)) }}
+  {{- $_ := unset $pod "serviceAccountName" }}
+{{- end }}
 {{- range $pod.volumes }}
   {{- with .secret | default .configMap }}{{ $_ := set . "optional" true }}{{ end }}
 {{- end }}
@@ -72,6 +74,10 @@ spec:
               }
               init /data/new /etc/parley/new && parley config check /data/new/cluster.conf ||
                 refuse "the new config or keys are invalid" Upgrading
+              for setting in media.s3_key_file media.s3_ref_key_file backup.s3_key_file; do
+                file=$(parley config get /data/new/cluster.conf $setting)
+                [ -z "$file" ] || [ -r "$file" ] || refuse "$setting is $file, which cannot be read" Upgrading
+              done
               {{- if $cluster }}
               [ ! -e $running/restoring ] || { echo "passed: the restored cluster has not started yet"; exit; }
               init /data/running $running || refuse "the new image rejects the running config" Upgrading

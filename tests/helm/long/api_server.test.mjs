@@ -419,7 +419,7 @@ test("a release that has always had the autoscaler keeps the autoscaler's edges 
   assert.equal(await edgesOf('auto'), '9 v2');
 });
 
-test('a release that has had a fixed number of edges never falls to one, and rolls back as documented', async () => {
+test('a release that has had a fixed number of edges never falls to one, and keeps its edges when it returns', async () => {
   await helm('install', 'late', withTag('v1'));
   await helm('upgrade', 'late', withTag('v1', { ...cluster, edges: { replicas: 3 } }));
   for (const tag of ['v2', 'v3']) {

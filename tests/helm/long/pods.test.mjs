@@ -279,6 +279,8 @@ test('the upgrade check refuses a misspelled setting, and a cluster that has los
     assert.ok(pods.every((pod) => release.pods.get(pod.name) === pod));
   }
   await refuses({ settings: { store: { block_cache_mb: 64 } } }, 'block_cache_mb.*the new config or keys are invalid');
+  const media = { s3_url: `http://${GATEWAY}:9/files`, s3_key_file: '/etc/parley/files/s3.kye' };
+  await refuses({ settings: { media } }, 'media.s3_key_file is /etc/parley/files/s3.kye');
 
   const fewerEdges = { edges: { replicas: 1 }, image: { tag: 'next' } };
   await release.delete(release.pod('edge-1')); // the status does not list an edge that has drained
