@@ -223,7 +223,7 @@ export default function fileSystem(phone) {
       super();
       const { O_RDONLY, O_RDWR, O_CREAT } = fs.constants;
       this.#mode = mode;
-      // The tests may run as root, whom permissions do not stop.
+      // The tests may run as root, which ignores permissions.
       if (mode !== 'r' && (statOf(path)?.mode & 0o600) === 0o400) throw new Error(`${path} is read-only`);
       this.#descriptor = fs.openSync(path, mode === 'r' ? O_RDONLY : O_RDWR | O_CREAT);
       handles.add(this.#descriptor);
