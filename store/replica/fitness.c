@@ -37,7 +37,8 @@ static uint64_t id_at(const store_group *group, const store_consensus *cons, siz
 static bool votes(const store_consensus *cons, uint64_t id)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
-    const store_replica_role *member = member_of(list, members(cons, list), id);
+    const size_t n = members(cons, list);
+    const store_replica_role *member = member_of(list, n, id);
     return member != NULL && member->role == STORE_VOTER;
 }
 

@@ -517,6 +517,7 @@ mesh_err store_group_add(store_consensus *cons, const char *node, mesh_time now)
 uint64_t store_group_voter_on(const store_consensus *cons, const char *node)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
-    const store_replica_role *voter = find_member(list, members(cons, list), node, STORE_VOTER);
+    const size_t n = members(cons, list);
+    const store_replica_role *voter = find_member(list, n, node, STORE_VOTER);
     return voter != NULL ? voter->raft_id : 0;
 }
