@@ -70,12 +70,12 @@ groups:
       - alert: ParleyStoreKeepsCrashing
         # If each leader crashes in turn, no store does so often, and each forgets the election that it has won.
         expr: >-
-          parley_store_recent_crashes > 2 or parley_store_recent_crashes > 0 and on (shard)
+          parley_store_recent_crashes > 2 or on (shard)
           sum by (shard) (parley_store_recent_crashes) > count by (shard) (parley_store_recent_crashes) > 2
         labels: { severity: ticket }
         annotations:
-          summary: "{{ $labels.node }} has crashed or failed {{ $value }} times in the last hour"
-          next: "Read its log; see repeated crashes in docs/operations/troubleshooting.md"
+          summary: '{{ or $labels.node "A shard" }} has had {{ $value }} crashes or fatal errors in the last hour'
+          next: "Run parley doctor; see repeated crashes in docs/operations/troubleshooting.md"
       - alert: ParleyElectionsRepeat
         expr: sum by (shard) (parley_store_recent_elections) > 2
         labels: { severity: ticket }
