@@ -13,7 +13,7 @@ const token = cluster.token('bad');
 const port = cluster.port;
 const hostname = '127.0.0.1';
 const host = `${hostname}:${port}`;
-let devices = 0;
+let logins = 0;
 
 after(async () => {
   await cluster.stop({ quiet: true });
@@ -39,9 +39,10 @@ async function open(headers = {}) {
   return raw;
 }
 
+// Each login is that of a new user, because one user's logins would reach their rate limit on a fast machine.
 function hello() {
-  devices++;
-  return JSON.stringify({ type: 'hello', id: 1, token, device: `bad-${process.pid}-${devices}` });
+  logins++;
+  return JSON.stringify({ type: 'hello', id: 1, token: cluster.token(`bad${logins}`), device: 'd' });
 }
 
 async function loggedIn() {
