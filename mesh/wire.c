@@ -32,6 +32,29 @@ size_t mesh_wire_elements(const void *message)
     return n;
 }
 
+bool mesh_wire_has_field(const void *message, const ProtobufCFieldDescriptor *field)
+{
+    assert((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0);
+    const void *value = (const char *)message + field->offset;
+    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+        const void *count = (const char *)message + field->quantifier_offset;
+        return *(const size_t *)count > 0;
+    }
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return *(const void *const *)value != NULL;
+    case PROTOBUF_C_TYPE_STRING:
+        return **(const char *const *)value != '\0';
+    case PROTOBUF_C_TYPE_BYTES:
+        return ((const ProtobufCBinaryData *)value)->len > 0;
+    case PROTOBUF_C_TYPE_UINT64:
+    case PROTOBUF_C_TYPE_FIXED64:
+        return *(const uint64_t *)value != 0;
+    default: /* protobuf-c stores a bool and an enum in 32 bits too */
+        return *(const uint32_t *)value != 0;
+    }
+}
+
 /* ---- frames ---- */
 
 #define LENGTH_SIZE 4

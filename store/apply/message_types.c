@@ -41,6 +41,7 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/key_requests.h"
 #include "store/apply/last_backup.h"
+#include "store/apply/notice_fields.h"
 #include "store/apply/ownership.h"
 #include "store/apply/predict/predict_account.h"
 #include "store/apply/predict/predict_chat.h"
@@ -156,50 +157,19 @@ static uint32_t inbox_ack_level(const Mesh__Msg *msg)
     return msg->inbox_ack->marks || msg->inbox_ack->seen ? STORE_GROUP_LEVEL_CONVERSATION : 0;
 }
 
-static bool concerns_threads(const Mesh__Entry *entry)
-{
-    size_t i = 0;
-    while (i < entry->n_marks && entry->marks[i]->thread_state == NULL && entry->marks[i]->thread_request == NULL) {
-        i++;
-    }
-    return i < entry->n_marks || entry->thread_only;
-}
-
-static bool has_details_notice(const Mesh__Entry *entry)
-{
-    for (size_t i = 0; i < entry->n_marks; i++) {
-        if (entry->marks[i]->channel_notice != NULL && entry->marks[i]->channel_notice->details_only) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static uint32_t append_level(const Mesh__Msg *msg)
 {
-    if (msg->append->entry != NULL && has_details_notice(msg->append->entry)) {
-        return STORE_GROUP_LEVEL_V1_3;
-    }
-    if (msg->append->entry != NULL && concerns_threads(msg->append->entry)) {
-        return STORE_GROUP_LEVEL_V1_2;
-    }
+    const Mesh__Entry *entry = msg->append->entry;
+    size_t level = entry != NULL && entry->thread_only ? STORE_GROUP_LEVEL_V1_2 : 0;
     for (size_t i = 0; i < msg->append->n_users; i++) {
         if (msg->append->users[i]->update_only) {
-            return STORE_GROUP_LEVEL_REFERENCES;
+            level = mesh_max(level, STORE_GROUP_LEVEL_REFERENCES);
         }
     }
-    size_t n_marks = msg->append->entry != NULL ? msg->append->entry->n_marks : 0;
-    for (size_t i = 0; i < n_marks; i++) {
-        if (msg->append->entry->marks[i]->announcements.len > 0) {
-            return STORE_GROUP_LEVEL_V1_2;
-        }
+    for (size_t i = 0; entry != NULL && i < entry->n_marks; i++) {
+        level = mesh_max(level, store_notice_fields_level(entry->marks[i]));
     }
-    for (size_t i = 0; i < n_marks; i++) {
-        if (msg->append->entry->marks[i]->channel_notice != NULL || msg->append->entry->marks[i]->peers != NULL) {
-            return STORE_GROUP_LEVEL_CHANNELS;
-        }
-    }
-    return n_marks > 0 ? STORE_GROUP_LEVEL_CONVERSATION : 0;
+    return (uint32_t)level;
 }
 
 static bool needs_v1_1(const Mesh__Send *send)
@@ -324,23 +294,26 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_SEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send, .uses_outbox = always, .body_level = send_level,
-        .message_allowance = true, .posts = true, .predict = store_predict_chat_send },
+        .message_allowance = true, .posts = true, .predict = store_predict_chat_send, .purpose = store_purpose_other },
     [MESH__MSG__BODY_SEND_MORE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_more, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level, .message_allowance = true, .posts = true, .predict = store_predict_chat_send },
+        .body_level = send_level, .message_allowance = true, .posts = true, .predict = store_predict_chat_send,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_SEND_PAST] = {
-        .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
+        .kind = STORE_KIND_WRITE, .apply = store_apply_send_past, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_past, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level, .message_allowance = true, .predict = store_predict_chat_send },
+        .body_level = send_level, .message_allowance = true, .predict = store_predict_chat_send,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_SEND_MANY] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send_many, .keyed = true, .validate = store_validate_send_many,
         .content = store_validate_content_send_many, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_many_level, .predict = store_predict_chat_entry },
+        .body_level = send_many_level, .predict = store_predict_chat_entry, .purpose = store_purpose_other },
     [MESH__MSG__BODY_SEND_JUDGED] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_send, .keyed = true, .validate = store_validate_send,
         .content = store_validate_content_send_judged, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
-        .body_level = send_level, .message_allowance = true, .posts = true, .predict = store_predict_chat_send },
+        .body_level = send_level, .message_allowance = true, .posts = true, .predict = store_predict_chat_send,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_CHANGE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_change, .keyed = true, .validate = store_validate_change,
         .content = store_validate_content_change, .level = STORE_GROUP_LEVEL_CONVERSATION, .uses_outbox = always,
@@ -353,11 +326,13 @@ static const store_message_type types[] = {
         .predict = store_predict_chat_change },
     [MESH__MSG__BODY_STREAM_WRITE] = {
         .kind = STORE_KIND_WRITE, .apply = store_stream_apply, .keyed = true, .validate = store_validate_stream_write,
-        .level = STORE_GROUP_LEVEL_V1, .body_level = stream_level, .uses_outbox = always, .message_allowance = true },
+        .level = STORE_GROUP_LEVEL_V1, .body_level = stream_level, .uses_outbox = always, .message_allowance = true,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_CHAT_CREATE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_create, .keyed = true,
         .validate = store_validate_chat_create, .content = store_validate_content_chat_create,
-        .body_level = chat_create_level, .uses_outbox = always, .predict = store_predict_chat_create },
+        .body_level = chat_create_level, .uses_outbox = always, .predict = store_predict_chat_create,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_CHAT_EDIT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_edit, .keyed = true, .validate = store_validate_chat_edit,
         .content = store_validate_content_chat_edit, .body_level = chat_edit_level, .uses_outbox = always,
@@ -375,23 +350,27 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_CHAT_CONVERT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_chat_convert, .keyed = true,
         .validate = store_validate_chat_convert, .content = store_validate_content_chat_convert,
-        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always, .predict = store_predict_chat_entry },
+        .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always, .predict = store_predict_chat_entry,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_READ] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_read, .keyed = true, .validate = store_validate_read,
-        .body_level = read_level, .uses_outbox = always, .predict = store_predict_chat_read },
+        .body_level = read_level, .uses_outbox = always, .predict = store_predict_chat_read,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_CHAT_CLEAR] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_clear, .keyed = true, .validate = store_validate_chat_clear,
-        .level = STORE_GROUP_LEVEL_V1_4, .uses_outbox = always, .predict = store_predict_chat_clear },
+        .level = STORE_GROUP_LEVEL_V1_4, .uses_outbox = always, .predict = store_predict_chat_clear,
+        .purpose = store_purpose_removal },
     [MESH__MSG__BODY_CHAT_NOTIFY] = {
         .kind = STORE_KIND_WRITE, .apply = store_notices_apply_chat_notify, .keyed = true,
-        .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always },
+        .validate = store_validate_chat_notify, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_THREAD_REQUEST] = {
         .kind = STORE_KIND_WRITE, .apply = store_followers_apply, .keyed = true,
         .validate = store_validate_thread_request, .level = STORE_GROUP_LEVEL_V1_2, .uses_outbox = always,
-        .predict = store_predict_chat_thread },
+        .predict = store_predict_chat_thread, .purpose = store_purpose_other },
     [MESH__MSG__BODY_REPORT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report, .keyed = true, .validate = store_validate_report,
-        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = report_level },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = report_level, .purpose = store_purpose_other },
     [MESH__MSG__BODY_REPORT_DONE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report_done, .keyed = true,
         .validate = store_validate_report_done, .level = STORE_GROUP_LEVEL_CONVERSATION, .from_operator = true,
@@ -411,14 +390,15 @@ static const store_message_type types[] = {
         .predict = store_predict_user_ack },
     [MESH__MSG__BODY_PROFILE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_profile, .keyed = true, .validate = store_validate_profile,
-        .content = store_validate_content_profile },
+        .content = store_validate_content_profile, .purpose = store_purpose_other },
     [MESH__MSG__BODY_STATE_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_state_set, .keyed = true, .validate = store_validate_state_set,
         .content = store_validate_content_state_set, .level = STORE_GROUP_LEVEL_CONVERSATION,
         .body_level = state_set_level, .purpose = store_purpose_state_set, .predict = store_predict_user_state_set },
     [MESH__MSG__BODY_LAST_SEEN] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_last_seen, .keyed = true, .validate = store_validate_last_seen,
-        .level = STORE_GROUP_LEVEL_CONVERSATION, .predict = store_predict_account_last_seen },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .predict = store_predict_account_last_seen,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_PUSH_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_push_set, .keyed = true, .validate = store_validate_push_set,
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = push_set_level, .purpose = store_purpose_push_set },
@@ -440,19 +420,20 @@ static const store_message_type types[] = {
         .body_level = user_add_level, .purpose = store_purpose_user_add },
     [MESH__MSG__BODY_USER_PUT] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_user_add, .keyed = true, .validate = store_validate_user_add,
-        .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_APPS, .body_level = user_add_level },
+        .content = store_validate_content_user_add, .level = STORE_GROUP_LEVEL_APPS, .body_level = user_add_level,
+        .purpose = store_purpose_other },
     [MESH__MSG__BODY_CARD_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_card_set, .keyed = true, .validate = store_validate_card_set,
-        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = card_set_level },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = card_set_level, .purpose = store_purpose_other },
     [MESH__MSG__BODY_SPEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_spend, .keyed = true, .validate = store_validate_spend,
-        .level = STORE_GROUP_LEVEL_CONVERSATION },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .purpose = store_purpose_other },
 
     /* Joining, invite links and bans */
     [MESH__MSG__BODY_CHAT_JOIN] = {
         .kind = STORE_KIND_WRITE, .apply = store_join_apply, .keyed = true, .validate = store_validate_chat_join,
         .content = store_validate_content_chat_join, .level = STORE_GROUP_LEVEL_CHANNELS, .uses_outbox = always,
-        .predict = store_predict_chat_entry },
+        .predict = store_predict_chat_entry, .purpose = store_purpose_other },
     [MESH__MSG__BODY_CHAT_PEEK] = {
         .kind = STORE_KIND_READ, .read = store_join_peek, .validate = store_validate_chat_peek,
         .predict = store_predict_read_peek, .priority = STORE_PRIORITY_READ },
@@ -485,10 +466,10 @@ static const store_message_type types[] = {
     /* Slot moves */
     [MESH__MSG__BODY_SLOT_MOVE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_slot_move, .validate = store_validate_slot_move,
-        .from_operator = true },
+        .from_operator = true, .purpose = store_purpose_other },
     [MESH__MSG__BODY_SLOT_ROWS] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_slot_rows, .validate = store_validate_slot_rows,
-        .body_level = slot_rows_level },
+        .body_level = slot_rows_level, .purpose = store_purpose_other },
     [MESH__MSG__BODY_MAP_SET] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_map_set, .validate = store_validate_map_set,
         .purpose = store_purpose_essential },

@@ -37,7 +37,7 @@ typedef struct store_message_type {
     uint32_t (*body_level)(const Mesh__Msg *msg); /* feature level that the body's fields require; may be NULL */
     /* Returns true if the write must be rejected while the outbox backlog is full. NULL means never. */
     bool (*uses_outbox)(const Mesh__Msg *msg);
-    store_purpose (*purpose)(const Mesh__Msg *msg); /* NULL means STORE_PURPOSE_OTHER */
+    store_purpose (*purpose)(const Mesh__Msg *msg); /* required for a write */
     store_predictor *predict; /* the rows beyond the message's chat or user; required for a read */
     store_priority priority;
     uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */

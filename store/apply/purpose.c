@@ -3,10 +3,17 @@
 
 #include "mesh/msg/keys_request.h"
 #include "mesh/wire.h"
+#include "store/apply/notice_fields.h"
 
 static store_purpose removal_if(bool removes)
 {
     return removes ? STORE_PURPOSE_REMOVAL : STORE_PURPOSE_OTHER;
+}
+
+store_purpose store_purpose_other(const Mesh__Msg *msg)
+{
+    (void)msg;
+    return STORE_PURPOSE_OTHER;
 }
 
 store_purpose store_purpose_essential(const Mesh__Msg *msg)
@@ -21,19 +28,13 @@ store_purpose store_purpose_removal(const Mesh__Msg *msg)
     return STORE_PURPOSE_REMOVAL;
 }
 
-static bool notice_removes(const Mesh__Marks *m)
-{
-    return m->erasing != NULL || m->purge_step != 0 || m->keys_drop.len > 0 || m->keys_changed || m->banned ||
-           m->restriction != NULL || m->block != 0 || m->left_seq != 0 || m->hidden_seq != 0 || m->claim != NULL;
-}
-
 store_purpose store_purpose_append(const Mesh__Msg *msg)
 {
     const Mesh__Entry *e = msg->append->entry;
     bool removes = e->kind == MESH__ENTRY_KIND__ENTRY_DELETED || e->kind == MESH__ENTRY_KIND__ENTRY_REMOVED ||
                    e->kind == MESH__ENTRY_KIND__ENTRY_LEFT || e->n_erased_users > 0 || e->expired_seq != 0;
     for (size_t i = 0; i < e->n_marks; i++) {
-        removes = removes || notice_removes(e->marks[i]);
+        removes = removes || store_notice_fields_remove(e->marks[i]);
     }
     return removes ? STORE_PURPOSE_REMOVAL : STORE_PURPOSE_DELIVERY;
 }

@@ -16,6 +16,7 @@ typedef enum store_purpose {
 } store_purpose;
 
 /* For types whose messages all have one purpose. */
+store_purpose store_purpose_other(const Mesh__Msg *msg);
 store_purpose store_purpose_essential(const Mesh__Msg *msg);
 store_purpose store_purpose_removal(const Mesh__Msg *msg);
 

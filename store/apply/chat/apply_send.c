@@ -1,7 +1,6 @@
 /* Handles new messages (send, send_more, send_judged), imported history (send_past, send_many) and read markers (read).
  * The outbox delivers the messages to the members. */
 #include "store/apply/chat/apply_send.h"
-#include "store/apply/chat/delete_chat.h"
 
 #include <string.h>
 
@@ -11,6 +10,7 @@
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_create.h"
+#include "store/apply/chat/delete_chat.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/disappear.h"
 #include "store/apply/chat/epoch.h"
@@ -152,6 +152,7 @@ static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mes
         (store_chat_member(chat, send->user) != NULL || store_admin_allows(fsm, send->chat, send->user))) {
         answer->fault->detail = store_delete_chat_detail(chat);
     }
+    store_bans_explain(fsm, send->chat, send->user, answer->fault);
 }
 
 /* A stream has a timeout, and its timer for disappearing starts only at its end. Imported history has neither. */
@@ -189,107 +190,230 @@ static bool allow_request(store_fsm *fsm, const Mesh__Send *send, Mesh__Msg *ans
     return false;
 }
 
-static Mesh__Entry *new_message(store_fsm *fsm, const store_chat *chat, const Mesh__Send *send, bool past)
+/* ---- the steps that a live send and an import share ---- */
+
+/* A message on its way into a chat. Each step that returns false has set `answer`. */
+typedef struct post {
+    const Mesh__Msg *msg;
+    const Mesh__Send *send;
+    uint64_t hash; /* for the dedupe row */
+    store_chat *chat;
+    const store_member *admin; /* the sender's temporary record with admin access, or NULL */
+    bool enters;               /* the sender joins an open room with this message */
+} post;
+
+/* Returns false for a retry, and for a request that is rejected whatever the state of the chat. */
+static bool begin(store_fsm *fsm, post *p, Mesh__Msg *answer)
+{
+    const Mesh__Send *send = p->send;
+    p->hash = mesh_dedupe_hash(fsm->hash_key, p->msg, &fsm->scratch);
+    return !store_entry_dedupe_check(fsm, send->chat, send->user, send->client_msg_id, p->hash, answer) &&
+           allow_request(fsm, send, answer);
+}
+
+/* A forward without a sender means that router/handler/forward.c did not find the original message. */
+static bool is_lost_forward(const Mesh__Send *send)
+{
+    return send->forwarded != NULL && send->forwarded->sender[0] == '\0';
+}
+
+static bool open_chat(store_fsm *fsm, post *p, Mesh__Msg *answer)
+{
+    const Mesh__Send *send = p->send;
+    mesh_fault fault = FAULT_NOT_FOUND;
+    if (!is_lost_forward(send)) {
+        if (store_recreate_is_allowed(fsm, p->msg) && !store_apply_create_for_send(fsm, send, answer)) {
+            return false;
+        }
+        fault = find_chat(fsm, send, &p->chat, &p->enters);
+    }
+    if (fault != FAULT_NONE) {
+        reject(fsm, send, fault, answer);
+        return false;
+    }
+    if (!store_epoch_allow_send(fsm, p->chat, send, answer)) {
+        return false;
+    }
+    p->admin = store_admin_member(fsm, fsm->arena, p->chat, send->user);
+    return true;
+}
+
+static Mesh__Entry *new_message(store_fsm *fsm, const Mesh__Send *send)
 {
     Mesh__Entry *entry =
         store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_TEXT, send->user, send->user_name, send->client_msg_id);
-    entry->ts_ms = past ? send->past_ms : 0;
-    entry->edited_ms = fsm->message.imports ? send->edited_ms : 0;
     entry->content_type = send->content_type;
     entry->body = send->body;
     entry->metadata = mesh_content_metadata_after(entry->metadata, send->metadata);
     entry->n_attachments = send->n_attachments;
     entry->attachments = send->attachments;
     entry->system = send->system && may_send_system(fsm, send);
-    /* An imported message normally has 0 in `count`, the running total of regular messages, so it counts as read and
-     * causes no notification. A recreated chat continues the old total, and there `silent` has that effect. */
-    entry->silent = send->silent || (past && chat->head_count > 0);
+    entry->silent = send->silent;
     entry->thread_only = send->thread_only;
     entry->poll = send->poll;
     return entry;
 }
 
-static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+static const store_member *find_sender(store_fsm *fsm, const post *p)
 {
-    const Mesh__Send *send = msg->send;
-    bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
-    fsm->message.imports = past && fsm->level >= STORE_GROUP_LEVEL_V1_1;
-    uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
-    if (store_entry_dedupe_check(fsm, send->chat, send->user, send->client_msg_id, hash, answer) ||
-        !allow_request(fsm, send, answer)) {
+    if (p->admin != NULL) {
+        return p->admin;
+    }
+    if (p->enters) {
+        return store_subscriber_newcomer(fsm->arena, p->send->user);
+    }
+    return p->chat->channel ? store_subscriber_lookup(fsm, fsm->arena, p->chat, p->send->user)
+                            : store_chat_ensure_member(p->chat, p->send->user);
+}
+
+/* Adds the quote, the thread and the mentions, as far as the member `by` may see them. */
+static mesh_fault resolve_references(store_fsm *fsm, const post *p, const store_member *by, Mesh__Entry *entry)
+{
+    return by != NULL ? store_reply_prepare(fsm, p->chat, by, p->send, entry) : FAULT_UNAVAILABLE;
+}
+
+static bool is_busy(store_fsm *fsm, const post *p, const Mesh__Entry *entry)
+{
+    return p->chat->channel ? store_notice_budget_spent(fsm) : store_followers_is_busy(fsm, entry);
+}
+
+/* The first step that changes the chat, so it follows all other checks. */
+static mesh_fault admit_sender(store_fsm *fsm, const post *p, Mesh__Entry *entry)
+{
+    const mesh_fault fault = p->enters ? enter_open_room(fsm, p->chat, p->send, entry) : FAULT_NONE;
+    if (fault == FAULT_NONE && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
+        (p->admin == NULL || store_chat_member(p->chat, p->send->user) != NULL)) {
+        store_direct_chat_on_write(fsm, p->chat, p->send->user);
+    }
+    return fault;
+}
+
+static void append(store_fsm *fsm, const post *p, Mesh__Entry *entry)
+{
+    start_timer(fsm, p->chat, p->send, entry);
+    store_entry_append(fsm, p->chat, entry);
+    store_subscriber_on_post(fsm, p->chat, entry);
+}
+
+/* Notifies the subscribers and the thread's followers, and responds. */
+static void finish(store_fsm *fsm, const post *p, Mesh__Entry *entry, Mesh__Msg *answer)
+{
+    const Mesh__Send *send = p->send;
+    store_chat *chat = p->chat;
+    store_notices_posted(fsm, chat, entry);
+    if (entry->thread != 0) {
+        store_followers_on_reply(fsm, chat, entry, store_reply_count(fsm, chat, entry), p->msg->follow_addressees);
+    }
+    store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, p->hash, entry->seq);
+    store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);
+    answer->sent->members = chat->member_count * (send->stream ? 2 : 1); /* the end of a stream is delivered too */
+    answer->sent->bytes = send->forwarded != NULL ? (uint32_t)(send->body.len + strlen(send->metadata)) : 0;
+}
+
+/* ---- live messages ---- */
+
+static void send_live(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    post p = { .msg = msg, .send = msg->send };
+    if (!begin(fsm, &p, answer) || !open_chat(fsm, &p, answer)) {
         return;
     }
-    store_chat *chat;
-    bool enters = false;
-    /* A forward without a sender means that router/handler/forward.c did not find the original message. */
-    bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
-    bool future = past && send->past_ms > fsm->stamp;
-    if (!lost && !future && store_recreate_is_allowed(fsm, msg) && !store_apply_create_for_send(fsm, send, answer)) {
+    if (p.admin == NULL && (!store_bans_allow_write(fsm, fsm->arena, p.chat, p.send->user, fsm->stamp, answer) ||
+                            !store_post_limits_allow(fsm, p.chat, p.send, answer))) {
         return;
     }
-    mesh_fault fault = lost ? FAULT_NOT_FOUND : future ? FAULT_INVALID : find_chat(fsm, send, &chat, &enters);
-    if (fault != FAULT_NONE) {
-        reject(fsm, send, fault, answer);
-        store_bans_explain(fsm, send->chat, send->user, answer->fault);
-        return;
+    Mesh__Entry *entry = new_message(fsm, p.send);
+    mesh_fault fault = FAULT_NONE;
+    if (msg->body_case != MESH__MSG__BODY_SEND) { /* that type has no references */
+        fault = resolve_references(fsm, &p, find_sender(fsm, &p), entry);
     }
-    if (!store_epoch_allow_send(fsm, chat, send, answer)) {
-        return;
-    }
-    const store_member *admin = store_admin_member(fsm, fsm->arena, chat, send->user);
-    const store_member *author = store_import_author_lookup(fsm, chat, send->user);
-    bool exempt = admin != NULL || (author != NULL && !enters);
-    if (!exempt && (!store_bans_allow_write(fsm, fsm->arena, chat, send->user, fsm->stamp, answer) ||
-                    (!past && !store_post_limits_allow(fsm, chat, send, answer)))) {
-        return;
-    }
-    if (past && (fsm->message.imports ? store_chat_is_live(chat) : chat->head_count > 0)) {
-        store_entry_respond_detail(fsm->arena, answer, FAULT_DENIED, FAULT_DETAIL_BEGUN);
-        return;
-    }
-    Mesh__Entry *entry = new_message(fsm, chat, send, past);
-    if (msg->body_case != MESH__MSG__BODY_SEND) {
-        const store_member *by = admin != NULL    ? admin
-                                 : author != NULL ? author
-                                 : enters         ? store_subscriber_newcomer(fsm->arena, send->user)
-                                 : chat->channel  ? store_subscriber_lookup(fsm, fsm->arena, chat, send->user)
-                                                  : store_chat_ensure_member(chat, send->user);
-        fault = by != NULL ? store_reply_prepare(fsm, chat, by, send, entry) : FAULT_UNAVAILABLE;
-    }
-    if (fault == FAULT_NONE && (chat->channel ? store_notice_budget_spent(fsm) : store_followers_is_busy(fsm, entry))) {
-        fault = FAULT_BUSY;
-    }
-    if (fault == FAULT_NONE && author != NULL) {
-        fault = store_import_author_check(fsm, chat, send->user, send->mentions, send->n_mentions);
-    }
-    if (fault == FAULT_NONE && enters) {
-        fault = enter_open_room(fsm, chat, send, entry);
+    if (fault == FAULT_NONE) {
+        fault = is_busy(fsm, &p, entry) ? FAULT_BUSY : admit_sender(fsm, &p, entry);
     }
     if (fault != FAULT_NONE) {
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
-    if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
-        (admin == NULL || store_chat_member(chat, send->user) != NULL)) {
-        store_direct_chat_on_write(fsm, chat, send->user);
+    append(fsm, &p, entry);
+    if (p.admin == NULL) {
+        store_post_limits_record(fsm, p.chat, p.send->user);
+    }
+    finish(fsm, &p, entry, answer);
+}
+
+void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    send_live(fsm, msg, answer);
+    store_epoch_purge_rejected(fsm, msg->send->chat, msg->send->epoch, answer);
+}
+
+/* ---- imports ---- */
+
+/* `author` is from store_import_author_lookup. */
+static bool may_import(store_fsm *fsm, const post *p, const store_member *author, Mesh__Msg *answer)
+{
+    const bool exempt = p->admin != NULL || (author != NULL && !p->enters);
+    if (!exempt && !store_bans_allow_write(fsm, fsm->arena, p->chat, p->send->user, fsm->stamp, answer)) {
+        return false;
+    }
+    if (fsm->message.imports ? store_chat_is_live(p->chat) : p->chat->head_count > 0) {
+        store_entry_respond_detail(fsm->arena, answer, FAULT_DENIED, FAULT_DETAIL_BEGUN);
+        return false;
+    }
+    return true;
+}
+
+static Mesh__Entry *new_imported_message(store_fsm *fsm, const post *p)
+{
+    Mesh__Entry *entry = new_message(fsm, p->send);
+    entry->ts_ms = p->send->past_ms;
+    entry->edited_ms = fsm->message.imports ? p->send->edited_ms : 0;
+    /* An imported message normally has 0 in `count`, the running total of regular messages, so it counts as read and
+     * causes no notification. A recreated chat continues the old total, and there `silent` has that effect. */
+    entry->silent = entry->silent || p->chat->head_count > 0;
+    return entry;
+}
+
+static void import(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    const Mesh__Send *send = msg->send_past;
+    post p = { .msg = msg, .send = send };
+    fsm->message.imports = fsm->level >= STORE_GROUP_LEVEL_V1_1;
+    if (!begin(fsm, &p, answer)) {
+        return;
+    }
+    if (send->past_ms > fsm->stamp && !is_lost_forward(send)) {
+        reject(fsm, send, FAULT_INVALID, answer);
+        return;
+    }
+    if (!open_chat(fsm, &p, answer)) {
+        return;
+    }
+    const store_member *author = store_import_author_lookup(fsm, p.chat, send->user);
+    if (!may_import(fsm, &p, author, answer)) {
+        return;
+    }
+    Mesh__Entry *entry = new_imported_message(fsm, &p);
+    const store_member *by = author != NULL && p.admin == NULL ? author : find_sender(fsm, &p);
+    mesh_fault fault = resolve_references(fsm, &p, by, entry);
+    if (fault == FAULT_NONE && is_busy(fsm, &p, entry)) {
+        fault = FAULT_BUSY;
+    }
+    if (fault == FAULT_NONE && author != NULL) {
+        fault = store_import_author_check(fsm, p.chat, send->user, send->mentions, send->n_mentions);
+    }
+    if (fault == FAULT_NONE) {
+        fault = admit_sender(fsm, &p, entry);
+    }
+    if (fault != FAULT_NONE) {
+        store_entry_respond_fault(fsm->arena, answer, fault);
+        return;
     }
     if (author != NULL) {
-        store_import_author_record(fsm, chat, entry);
+        store_import_author_record(fsm, p.chat, entry);
     }
-    start_timer(fsm, chat, send, entry);
-    store_entry_append(fsm, chat, entry);
-    store_subscriber_on_post(fsm, chat, entry);
-    if (!past && admin == NULL) {
-        store_post_limits_record(fsm, chat, send->user);
-    }
-    store_notices_posted(fsm, chat, entry);
-    if (entry->thread != 0) {
-        store_followers_on_reply(fsm, chat, entry, store_reply_count(fsm, chat, entry), msg->follow_addressees);
-    }
-    store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
-    store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);
-    answer->sent->members = chat->member_count * (send->stream ? 2 : 1); /* the end of a stream is delivered too */
-    answer->sent->bytes = send->forwarded != NULL ? (uint32_t)(send->body.len + strlen(send->metadata)) : 0;
+    append(fsm, &p, entry);
+    finish(fsm, &p, entry, answer);
 }
 
 /* Returns true if the imported message is older than the message before it. The result is only reported in the
@@ -310,11 +434,11 @@ static bool is_out_of_order(store_fsm *fsm, const Mesh__Sent *sent)
     return false;
 }
 
-void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_apply_send_past(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    apply_send(fsm, msg, answer);
+    import(fsm, msg, answer);
     store_epoch_purge_rejected(fsm, msg->send->chat, msg->send->epoch, answer);
-    if (msg->body_case == MESH__MSG__BODY_SEND_PAST && answer->body_case == MESH__MSG__BODY_SENT) {
+    if (answer->body_case == MESH__MSG__BODY_SENT) {
         answer->sent->out_of_order = is_out_of_order(fsm, answer->sent);
     }
 }
@@ -332,7 +456,7 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         Mesh__Msg sent = MESH__MSG__INIT;
         one.body_case = MESH__MSG__BODY_SEND_PAST;
         one.send_past = many->sends[i];
-        store_apply_send(fsm, &one, &sent);
+        store_apply_send_past(fsm, &one, &sent);
         if (sent.body_case != MESH__MSG__BODY_SENT) {
             *answer = sent;
             answer->fault->place = (uint32_t)i + 1;
@@ -343,6 +467,8 @@ void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     answer->body_case = MESH__MSG__BODY_SENT_MANY;
     answer->sent_many = response;
 }
+
+/* ---- read markers ---- */
 
 void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {

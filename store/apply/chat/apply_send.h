@@ -5,6 +5,7 @@
 #include "store/apply/model/fsm_state.h"
 
 store_fsm_handler store_apply_send;
+store_fsm_handler store_apply_send_past;
 store_fsm_handler store_apply_send_many;
 store_fsm_handler store_apply_read;
 

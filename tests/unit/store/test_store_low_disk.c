@@ -43,6 +43,25 @@ TEST(deliveries_leave_most_of_the_spare_space_to_removals)
     assert_true(store_low_disk_admit(&disk, &msg, 1000));
 }
 
+TEST(clearing_a_chat_is_a_removal_on_both_shards)
+{
+    Mesh__ChatClear clear = MESH__CHAT_CLEAR__INIT;
+    MESH_MSG(request, CHAT_CLEAR, chat_clear, &clear);
+    assert_true(store_low_disk_admit(&(store_low_disk){ 0 }, &request, 100));
+
+    Mesh__Marks marks = MESH__MARKS__INIT, *list[] = { &marks };
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    Mesh__Append append = MESH__APPEND__INIT;
+    MESH_MSG(notice, APPEND, append, &append);
+    append.entry = &entry;
+    entry.marks = list;
+    entry.n_marks = 1;
+    marks.cleared_seq = 7;
+    assert_false(store_low_disk_admit(&(store_low_disk){ 0 }, &notice, 100));
+    marks.clears_history = true;
+    assert_true(store_low_disk_admit(&(store_low_disk){ 0 }, &notice, 100));
+}
+
 TEST(removing_a_device_is_a_removal_but_publishing_keys_is_not)
 {
     static char phone[] = "phone";

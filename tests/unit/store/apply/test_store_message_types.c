@@ -3,7 +3,7 @@
 #include "store/apply/message_types.h"
 #include "tests/fixtures/test.h"
 
-#define BODY_CASES 1024 /* well above the highest field number of mesh.Msg */
+#define BODY_CASES (mesh__msg__descriptor.fields[mesh__msg__descriptor.n_fields - 1].id + 1)
 
 #define CHECK(body_case, condition)                                                                                    \
     do {                                                                                                               \
@@ -38,6 +38,14 @@ TEST(every_read_states_its_priority_and_its_predictor)
         const store_message_type *type = type_of(n);
         CHECK(n, type->kind != STORE_KIND_READ || type->priority != STORE_PRIORITY_UNSTATED);
         CHECK(n, type->kind != STORE_KIND_READ || type->predict != NULL);
+    }
+}
+
+/* Otherwise a write that frees space could be rejected on a full disk, unnoticed. */
+TEST(every_write_states_its_purpose)
+{
+    for (unsigned n = 0; n < BODY_CASES; n++) {
+        CHECK(n, type_of(n)->kind != STORE_KIND_WRITE || type_of(n)->purpose != NULL);
     }
 }
 
@@ -76,7 +84,9 @@ TEST(writes_are_keyed_unless_their_handler_checks_the_slot)
     for (unsigned n = 0; n < BODY_CASES; n++) {
         bool checks_slot = n == MESH__MSG__BODY_APPEND || n == MESH__MSG__BODY_SLOT_MOVE ||
                            n == MESH__MSG__BODY_SLOT_ROWS || n == MESH__MSG__BODY_MAP_SET;
-        CHECK(n, type_of(n)->kind != STORE_KIND_WRITE || type_of(n)->keyed != checks_slot);
+        bool has_no_slot =
+            n == MESH__MSG__BODY_OWNER_CHECK || n == MESH__MSG__BODY_TENANT_SET || n == MESH__MSG__BODY_BACKUP_DONE;
+        CHECK(n, type_of(n)->kind != STORE_KIND_WRITE || type_of(n)->keyed != (checks_slot || has_no_slot));
     }
 }
 
