@@ -12,6 +12,7 @@
 #include "edge/session/user_ban.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/version.h"
 
 /* once a page reaches this size, the edge returns it without reading further shards */
 #define PAGE_BYTES (32u * 1024)
@@ -24,6 +25,12 @@ static const char *validate_ban(const edge_ctx *ctx, const Client__UserBan *ban)
     }
     if (ban->off && (ban->until_ms != 0 || ban->reason[0] != '\0')) {
         return "off: cannot be combined with until_ms or reason";
+    }
+    if (ban->delete_until_ms != 0 && !ban->delete_messages) {
+        return "delete_until_ms: requires delete_messages";
+    }
+    if (ban->off && ban->delete_messages && ban->delete_until_ms == 0) {
+        return "off: can be combined with delete_messages only if delete_until_ms is set";
     }
     if (ban->until_ms != 0 && ban->until_ms <= (uint64_t)ctx->turn->now.wall) {
         return "until_ms: must be in the future, in milliseconds since 1970; omit it for a permanent ban";
@@ -38,10 +45,19 @@ void edge_api_moderation_ban(const edge_ctx *ctx, const Client__UserBan *request
         edge_upstream_invalid(ctx, error);
         return;
     }
+    if (request->delete_messages && !edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_5, "delete_messages")) {
+        return;
+    }
     Mesh__UserBan ban = MESH__USER_BAN__INIT;
     ban.until_ms = request->until_ms;
     ban.reason = request->reason;
     ban.off = request->off;
+    if (request->delete_messages) {
+        ban.delete_messages = true;
+        ban.delete_until_ms = request->delete_until_ms;
+        ban.by = ctx->session->user;
+        ban.unlist = (ctx->session->rights & EDGE_RIGHT_MANAGE) != 0;
+    }
     Mesh__Revoke to = MESH__REVOKE__INIT;
     to.user = edge_upstream_qualify_user(ctx, request->user);
     to.ban = &ban;

@@ -44,6 +44,9 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     if (is_for_own_keys(request)) {
         return EDGE_RIGHT_OWN;
     }
+    if (request->body_case == CLIENT__REQUEST__BODY_USER_BAN && request->user_ban->delete_messages) {
+        return (edge_right)(permission | EDGE_RIGHT_ADMIN | EDGE_RIGHT_SEND);
+    }
     if (request->body_case != CLIENT__REQUEST__BODY_SEND) {
         return is_imported_change(request) ? EDGE_RIGHT_IMPORT : permission;
     }

@@ -38,7 +38,7 @@ void edge_handle_ping(const edge_ctx *ctx, const Client__Ping *ping)
     pong.server_time_ms = (uint64_t)ctx->turn->now.wall;
     const edge_api_key *key = api_key_of(ctx);
     if (key != NULL) {
-        static char *features[] = { "moderated" };
+        static char *features[] = { "moderated", "delete_messages" };
         pong.key_features = features;
         pong.n_key_features = sizeof features / sizeof *features;
         pong.key_tenant = mesh_arena_strdup(ctx->turn->arena, key->tenant);

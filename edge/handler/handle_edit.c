@@ -146,6 +146,28 @@ void edge_handle_message_delete(const edge_ctx *ctx, const Client__MessageDelete
     change(ctx, remove->chat, remove->client_msg_id, remove->message_id, remove->cursor_era, &to);
 }
 
+/* Sets to->reactor if the request names another user. Returns false after responding with an error. */
+static bool set_reactor(const edge_ctx *ctx, const Client__MessageReact *react, Mesh__Change *to)
+{
+    if (react->user[0] == '\0') {
+        return true;
+    }
+    if (!mesh_id_user_valid(react->user)) {
+        edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", react->user));
+        return false;
+    }
+    if (!react->off || react->ts_ms != 0) {
+        edge_upstream_invalid(ctx, "user: requires off, and cannot be combined with ts_ms");
+        return false;
+    }
+    char *reactor = edge_upstream_qualify_user(ctx, react->user);
+    if (strcmp(reactor, ctx->session->user) == 0) {
+        return true;
+    }
+    to->reactor = reactor;
+    return edge_upstream_require_level(ctx, STORE_GROUP_LEVEL_V1_5, "user");
+}
+
 void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *react)
 {
     if (!edge_unicode_is_name(react->reaction, MESH_REACTION_MAX)) {
@@ -156,6 +178,9 @@ void edge_handle_message_react(const edge_ctx *ctx, const Client__MessageReact *
         return;
     }
     Mesh__Change to = MESH__CHANGE__INIT;
+    if (!set_reactor(ctx, react, &to)) {
+        return;
+    }
     to.op = MESH__CHANGE_OP__CHANGE_REACT;
     to.seq = react->seq;
     to.past_ms = react->ts_ms;

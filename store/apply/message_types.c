@@ -217,6 +217,9 @@ static uint32_t stream_level(const Mesh__Msg *msg)
 
 static uint32_t change_level(const Mesh__Msg *msg)
 {
+    if (msg->change->reactor[0] != '\0') {
+        return STORE_GROUP_LEVEL_V1_5;
+    }
     if (msg->change->metadata_patch[0] != '\0' || strlen(msg->change->metadata) > MESH_METADATA_MAX ||
         msg->change->past_ms != 0) {
         return STORE_GROUP_LEVEL_V1_1;
@@ -271,7 +274,11 @@ static uint32_t chat_edit_level(const Mesh__Msg *msg)
 
 static uint32_t revoke_level(const Mesh__Msg *msg)
 {
-    return msg->revoke->ban != NULL ? STORE_GROUP_LEVEL_CHANNELS : 0;
+    const Mesh__UserBan *ban = msg->revoke->ban;
+    if (ban != NULL && ban->delete_messages) {
+        return STORE_GROUP_LEVEL_V1_5;
+    }
+    return ban != NULL ? STORE_GROUP_LEVEL_CHANNELS : 0;
 }
 
 static uint32_t hooks_level(const Mesh__Msg *msg)

@@ -19,6 +19,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/encryption/keyring.h"
+#include "store/apply/user/ban_cleanup.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
@@ -47,6 +48,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {
         store_group_presence_apply_notice(fsm, marks);
+    } else if (marks->cleanup != NULL && marks->erasing == NULL) {
+        store_ban_cleanup_step(fsm, marks);
     } else if (marks->erasing != NULL) {
         store_erase_chat_apply_notice(fsm, marks);
     } else if (marks->user[0] != '\0' && marks->recount_seq > 0 && fsm->level >= STORE_GROUP_LEVEL_OPERATIONS) {

@@ -61,6 +61,7 @@ const store_notice_field store_notice_fields[] = {
     FIELD(undelivered_seq, CONVERSATION, DELIVERY),
     FIELD(undelivered_thread, CONVERSATION, DELIVERY),
     FIELD(clears_history, CONVERSATION, REMOVAL),
+    FIELD(cleanup, V1_5, REMOVAL),
 };
 /* clang-format on */
 

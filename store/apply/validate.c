@@ -54,6 +54,8 @@ bool store_validate_change(const Mesh__Msg *msg)
     const Mesh__Change *m = msg->change;
     return user_and_chat(msg->key, m->user, m->chat) && request_id(m->client_msg_id) &&
            short_string(m->user_name, NAME_MAX_BYTES) && short_string(m->reaction, 4 * MESH_REACTION_MAX) &&
+           (m->reactor[0] == '\0' ||
+            (m->op == MESH__CHANGE_OP__CHANGE_REACT && m->off && m->past_ms == 0 && mesh_qid_valid(m->reactor))) &&
            mentions(m->mentions, m->n_mentions, m->user);
 }
 
@@ -178,6 +180,14 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
            (m->chat[0] == '\0' || mesh_qid_chat_valid(m->chat));
 }
 
+/* The notice goes to a chat if it has `erasing`, and otherwise to the banned user. */
+static bool check_cleanup(const Mesh__Marks *m, const char *to)
+{
+    return strcmp(m->to, to) == 0 && mesh_qid_valid(to) && mesh_qid_valid(m->cleanup->by) &&
+           short_string(m->cleanup->after, MESH_QID_MAX) &&
+           (m->erasing == NULL || (m->user[0] != '\0' && m->erasing->by[0] != '\0' && check_erasing(m, to)));
+}
+
 static bool check_channel_notice(const Mesh__Marks *m, const char *to)
 {
     return mesh_qid_valid(to) && strcmp(m->to, to) == 0 && mesh_qid_chat_valid(m->chat) &&
@@ -211,6 +221,9 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
     if (m->undelivered_seq != 0 && !check_undelivered(m, to)) {
         return false;
     }
+    if (m->cleanup != NULL && !check_cleanup(m, to)) {
+        return false;
+    }
     if (m->thread_request != NULL) {
         return check_thread_request(m, to);
     }
@@ -237,8 +250,9 @@ static bool check_notice(const Mesh__Marks *m, const char *to)
     bool of_chat = m->user[0] == '\0' && m->sweep == NULL && mesh_qid_valid(m->person[0] ? m->person : m->chat);
     bool rest =
         m->user[0] == '\0' && m->sweep != NULL && (m->sweep->after[0] == '\0' || mesh_qid_valid(m->sweep->after));
-    return (of_user || of_chat || rest) && short_string(m->name, NAME_MAX_BYTES) && strcmp(m->to, to) == 0 &&
-           mesh_qid_valid(to);
+    bool is_report = m->cleanup != NULL && m->user[0] == '\0' && m->sweep == NULL;
+    return (of_user || of_chat || rest || is_report) && short_string(m->name, NAME_MAX_BYTES) &&
+           strcmp(m->to, to) == 0 && mesh_qid_valid(to);
 }
 
 static bool check_notices(const Mesh__Append *m)

@@ -111,6 +111,7 @@ bool store_validate_revoke(const Mesh__Msg *msg)
            (all || (m->password[0] == '\0' && !m->gone)) &&
            (m->ban == NULL ||
             (all && m->password[0] == '\0' && !m->gone && short_string(m->ban->reason, REASON_MAX_BYTES))) &&
+           (m->ban == NULL || !m->ban->delete_messages || mesh_qid_valid(m->ban->by)) &&
            (m->device[0] == '\0' || (mesh_id_valid(m->device) && m->jti[0] == '\0'));
 }
 

@@ -5547,6 +5547,7 @@ class MessageReactRequest(json: Json) : Request<Sent>("message.react", json) {
         seq: Long? = null,
         reaction: String? = null,
         off: Boolean? = null,
+        user: String? = null,
         tsMs: Long? = null,
         messageId: String? = null,
         cursorEra: String? = null,
@@ -5556,6 +5557,7 @@ class MessageReactRequest(json: Json) : Request<Sent>("message.react", json) {
         Field("seq", seq),
         Field("reaction", reaction),
         Field("off", off),
+        Field("user", user),
         Field("ts_ms", tsMs),
         Field("message_id", messageId),
         Field("cursor_era", cursorEra),
@@ -5579,14 +5581,33 @@ class MessageReactRequest(json: Json) : Request<Sent>("message.react", json) {
         seq: Long? = null,
         reaction: String? = null,
         off: Boolean? = null,
-        tsMs: Long? = null,
+        user: String? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("client_msg_id", clientMsgId),
         Field("seq", seq),
         Field("reaction", reaction),
         Field("off", off),
+        Field("user", user),
+    ))
+    constructor(
+        chat: String? = null,
+        clientMsgId: String? = null,
+        seq: Long? = null,
+        reaction: String? = null,
+        off: Boolean? = null,
+        user: String? = null,
+        tsMs: Long? = null,
+        messageId: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("client_msg_id", clientMsgId),
+        Field("seq", seq),
+        Field("reaction", reaction),
+        Field("off", off),
+        Field("user", user),
         Field("ts_ms", tsMs),
+        Field("message_id", messageId),
     ))
     override val hasIdempotencyKey get() = true
     override fun readResponse(frame: Json) = Sent(frame)
@@ -5598,6 +5619,8 @@ class MessageReactRequest(json: Json) : Request<Sent>("message.react", json) {
     val reaction: String get() = json.string("reaction")
     /** removes the reaction */
     val off: Boolean get() = json.bool("off")
+    /** with `off`, for admins: the user whose reaction to remove */
+    val user: String get() = json.string("user")
     /** backend only: original time of an imported reaction */
     val tsMs: Long get() = json.long("ts_ms")
     val messageId: String get() = json.decimal("message_id")
@@ -6920,6 +6943,21 @@ class UserBanRequest(json: Json) : Request<Done>("user.ban", json) {
         untilMs: Long? = null,
         reason: String? = null,
         off: Boolean? = null,
+        deleteMessages: Boolean? = null,
+        deleteUntilMs: Long? = null,
+    ) : this(jsonOf(
+        Field("user", user),
+        Field("until_ms", untilMs),
+        Field("reason", reason),
+        Field("off", off),
+        Field("delete_messages", deleteMessages),
+        Field("delete_until_ms", deleteUntilMs),
+    ))
+    constructor(
+        user: String? = null,
+        untilMs: Long? = null,
+        reason: String? = null,
+        off: Boolean? = null,
     ) : this(jsonOf(
         Field("user", user),
         Field("until_ms", untilMs),
@@ -6935,6 +6973,10 @@ class UserBanRequest(json: Json) : Request<Done>("user.ban", json) {
     val reason: String get() = json.string("reason")
     /** lifts the ban */
     val off: Boolean get() = json.bool("off")
+    /** also deletes the user's messages and reactions in all chats; needs the permissions `admin` and `send` */
+    val deleteMessages: Boolean get() = json.bool("delete_messages")
+    /** with `delete_messages`: spares what was written after this time; default now */
+    val deleteUntilMs: Long get() = json.long("delete_until_ms")
 }
 
 /** Lists the tenant's current bans, in no particular order. */

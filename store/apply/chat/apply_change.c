@@ -123,6 +123,9 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
     case MESH__CHANGE_OP__CHANGE_HIDE:
         return c->by->subscriber ? FAULT_DENIED : FAULT_NONE;
     case MESH__CHANGE_OP__CHANGE_REACT:
+        if (c->request->reactor[0] != '\0') { /* a moderator must not change the result of a poll */
+            return moderates(c) && c->message->poll == NULL ? FAULT_NONE : FAULT_DENIED;
+        }
         return c->message->poll != NULL ? check_vote(fsm, c) : FAULT_NONE;
     default:
         return FAULT_NONE;
@@ -258,12 +261,25 @@ static mesh_fault hide(store_fsm *fsm, change *c)
     return fault;
 }
 
+/* Clients remove the reaction of the entry's sender, so the entry does not name the moderator. */
+static Mesh__Entry *new_reaction_removal(store_fsm *fsm, const store_chat *chat, uint64_t seq, const char *reactor)
+{
+    Mesh__Entry *entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_REACTED, reactor, empty, empty);
+    entry->chat = chat->id;
+    entry->ref_seq = seq;
+    entry->off = entry->moderated = true;
+    return entry;
+}
+
 static mesh_fault react(store_fsm *fsm, change *c)
 {
+    if (c->request->reactor[0] != '\0') {
+        c->entry = new_reaction_removal(fsm, c->chat, c->message->seq, c->request->reactor);
+    }
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_REACTED;
     c->entry->reaction = reaction_of(fsm, c);
     c->entry->off = c->request->off;
-    return store_reactions_react(fsm, (store_message_ref){ c->chat, c->message }, c->request->user, &c->entry->reaction,
+    return store_reactions_react(fsm, (store_message_ref){ c->chat, c->message }, c->entry->sender, &c->entry->reaction,
                                  c->request->reaction_as_sent, c->request->off, &c->changed);
 }
 
@@ -332,6 +348,20 @@ size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *us
     Mesh__Entry *deletion = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, user, empty, empty);
     deletion->erased = erased;
     return erase_with(fsm, chat, message, deletion);
+}
+
+void store_apply_change_unreact(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message,
+                                char *reaction)
+{
+    Mesh__Entry *entry = new_reaction_removal(fsm, chat, message->seq, user);
+    bool changed = false;
+    entry->reaction = reaction;
+    /* A removal fails only with fsm->error. */
+    (void)store_reactions_react(fsm, (store_message_ref){ chat, message }, user, &entry->reaction, "", true, &changed);
+    if (changed && !chat->channel) {
+        store_entry_append(fsm, chat, entry);
+    }
+    store_cold_select_touch(fsm, chat, message);
 }
 
 Mesh__Entry *store_apply_change_disappear(store_fsm *fsm, store_chat *chat, Mesh__Entry *message)

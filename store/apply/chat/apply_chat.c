@@ -517,6 +517,17 @@ void store_apply_chat_dismiss(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     apply_edit(fsm, msg, true, answer);
 }
 
+void store_apply_chat_unlist(store_fsm *fsm, store_chat *chat, char *by)
+{
+    Mesh__Rules rules = MESH__RULES__INIT;
+    Mesh__ChatEdit request = MESH__CHAT_EDIT__INIT;
+    rules.listed = MESH__SWITCH__SWITCH_OFF;
+    request.user = by;
+    request.op = MESH__EDIT_OP__EDIT_RULES;
+    request.rules = &rules;
+    (void)append_entry(fsm, &(edit){ .request = &request, .chat = chat, .metadata = empty });
+}
+
 void store_apply_chat_admit(store_fsm *fsm, const Mesh__Msg *request, Mesh__Msg *answer)
 {
     const Mesh__ChatJoin *join = request->chat_join;

@@ -12,5 +12,7 @@ store_fsm_handler store_apply_chat_dismiss;
 /* Adds the user of a chat_join to a group or channel, without checking permissions or bans. The limits on members and
  * chats apply, and the response is that of chat_edit. */
 void store_apply_chat_admit(store_fsm *fsm, const Mesh__Msg *request, Mesh__Msg *answer);
+/* Unlists the chat without a client's request or any check. The entry names `by` as its sender. */
+void store_apply_chat_unlist(store_fsm *fsm, store_chat *chat, char *by);
 
 #endif

@@ -1,5 +1,5 @@
-/* Deletes an erased user's content from a chat, in batches. The user's shard starts the work with an internal message
- * (a notice) to the chat. The batches are the steps of a chain (store/apply/common/chain.h). */
+/* Deletes an erased or banned user's content from a chat, in batches. The user's shard starts the work with an internal
+ * message (a notice) to the chat. The batches are the steps of a chain (store/apply/common/chain.h). */
 #include "store/apply/chat/erase_chat.h"
 
 #include <stdio.h>
@@ -12,6 +12,8 @@
 #include "store/apply/chat/cold_jobs.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/chat/group_avatar.h"
+#include "store/apply/chat/listing.h"
+#include "store/apply/chat/reactions.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/block_users.h"
 #include "store/apply/common/chain.h"
@@ -19,6 +21,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/search_index.h"
+#include "store/apply/user/ban_cleanup.h"
 #include "store/apply/user/erase.h"
 
 typedef struct store_erase_job {
@@ -39,16 +42,27 @@ static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
 {
     Mesh__Marks done = MESH__MARKS__INIT;
     done.to = marks->user;
-    done.chat = marks->to;
-    done.erasing = marks->erasing;
+    if (marks->cleanup != NULL) {
+        done.cleanup = marks->cleanup;
+        done.step_id = marks->cleanup->step_id;
+    } else {
+        done.chat = marks->to;
+        done.erasing = marks->erasing;
+    }
     store_chain_finish(fsm, start_of(marks));
     store_notice_enqueue(fsm, &done);
+}
+
+/* Returns false for a deletion that `chat.ban` has started, which the user's shard does not know of. */
+static bool is_awaited(const Mesh__Marks *marks)
+{
+    return marks->erasing->by[0] == '\0' || marks->cleanup != NULL;
 }
 
 /* Returns true if the notice is the one with which the user's shard starts the work. */
 static bool is_start(const Mesh__Marks *marks)
 {
-    return marks->step_id == 0 && marks->erasing->from == 0 && marks->erasing->by[0] == '\0';
+    return marks->step_id == 0 && marks->erasing->from == 0 && is_awaited(marks);
 }
 
 void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
@@ -118,6 +132,15 @@ static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *mar
     store_apply_chat_dismiss(fsm, &msg, &answer);
     flag_departure(fsm, chat, queued);
     return answer.body_case != MESH__MSG__BODY_FAULT || answer.fault->code != FAULT_BUSY;
+}
+
+/* Unlists the chat if only the user runs it. Requires left->texts > 0. */
+static void unlist(store_fsm *fsm, store_chat *chat, const char *user, char *by, budget *left)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_V1_5 && !chat->deleted && store_listing_is_run_only_by(chat, user)) {
+        store_apply_chat_unlist(fsm, chat, by);
+        left->texts--;
+    }
 }
 
 static bool is_of(const Mesh__Entry *entry, const char *user)
@@ -289,6 +312,28 @@ void store_erase_chat_delete_messages(store_fsm *fsm, const store_chat *chat, ch
     queue_continuation(fsm, &marks, at);
 }
 
+/* Removes the banned user's reactions from the message `seq`. In a group, each counts as a deletion. All three are
+ * removed even if the budget has room for only one deletion, which is two chat entries. */
+static void remove_reactions(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, uint64_t seq, budget *left)
+{
+    char **list = NULL;
+    const size_t n = seq > chat->expired_seq
+                         ? store_reactions_list_own(fsm, chat, seq, marks->user, marks->cleanup->until_ms, &list)
+                         : 0;
+    Mesh__Entry *message;
+    const mesh_err err =
+        n > 0 ? store_entry_read_row(fsm, fsm->arena, chat->id, seq, STORE_ON_COLD_SKIP, &message) : MESH_NOT_FOUND;
+    if (err != MESH_OK) {
+        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+        return;
+    }
+    left->bytes = subtract(left->bytes, mesh_wire_size(message));
+    for (size_t i = 0; i < n && message->poll == NULL && !message->deleted; i++) {
+        store_apply_change_unreact(fsm, chat, marks->user, message, list[i]);
+        left->texts = subtract(left->texts, chat->channel ? 0 : 1);
+    }
+}
+
 /* Deletes the message if the user sent it. If the user is being erased, also removes the user's name from the entry. A
  * deletion by a moderator keeps the name. */
 static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, uint64_t seq, budget *left)
@@ -308,7 +353,13 @@ static void delete_message(store_fsm *fsm, store_chat *chat, const Mesh__Marks *
         return;
     }
     left->bytes = subtract(left->bytes, mesh_wire_size(entry));
-    if (has_content(entry) && strcmp(entry->sender, marks->user) == 0) {
+    if (strcmp(entry->sender, marks->user) != 0 ||
+        (marks->cleanup != NULL && entry->ts_ms > marks->cleanup->until_ms)) {
+        return;
+    }
+    if (marks->cleanup != NULL && entry->kind == MESH__ENTRY_KIND__ENTRY_REACTED && !entry->off) {
+        remove_reactions(fsm, chat, marks, entry->ref_seq, left);
+    } else if (has_content(entry)) {
         char *by = mesh_arena_strdup(fsm->arena, marks->erasing->by);
         left->copies = subtract(left->copies, store_apply_change_erase(fsm, chat, by, false, entry));
         count_deletion(fsm, entry, left);
@@ -373,7 +424,57 @@ static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     if (scan.valid) {
         queue_continuation(fsm, marks, at);
     }
-    return store_fsm_close_scan(fsm, &scan) && finish_cold(fsm, chat, marks, &at, left);
+    if (!store_fsm_close_scan(fsm, &scan)) {
+        return false;
+    }
+    if (marks->cleanup != NULL) {
+        report_done(fsm, marks); /* an outage of the cold store must not hold up the user's other chats */
+    }
+    return finish_cold(fsm, chat, marks, &at, left);
+}
+
+/* The first step of the clean-up after a ban. Returns false if it must wait for a later log entry. */
+static bool begin_cleanup(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+{
+    if (!may_continue(fsm, left)) {
+        return false;
+    }
+    if (marks->cleanup->unlist && chat->created_ms <= marks->cleanup->until_ms) {
+        unlist(fsm, chat, marks->user, marks->erasing->by, left);
+    }
+    const uint64_t posts = chat->channel ? mesh_min(chat->head_seq, STORE_BAN_CLEANUP_POSTS) : 0;
+    for (uint64_t back = 0; back < posts && fsm->error == MESH_OK; back++) {
+        remove_reactions(fsm, chat, marks, chat->head_seq - back, left);
+    }
+    left->rows = subtract(left->rows, posts);
+    return true;
+}
+
+static void clean_up(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+{
+    Mesh__Erasing at = *marks->erasing;
+    Mesh__Marks step = *marks;
+    step.erasing = &at;
+    fsm->slot = chat->slot;
+    if (at.upto == 0) {
+        if (!begin_cleanup(fsm, chat, marks, left)) {
+            queue_continuation(fsm, marks, at);
+            return;
+        }
+        at.upto = chat->head_seq;
+    }
+    (void)delete_messages(fsm, chat, &step, at, left);
+}
+
+/* The moderator need not be a member, so the entries are marked as those of a request with admin access. */
+static void clean_up_as_admin(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+{
+    Mesh__ApiKey key = MESH__API_KEY__INIT;
+    key.user = marks->erasing->by;
+    key.admin = true;
+    fsm->message.api_key = &key;
+    clean_up(fsm, chat, marks, left);
+    fsm->message.api_key = NULL;
 }
 
 static void delete_for_moderator(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
@@ -440,9 +541,18 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     if (err != MESH_OK) {
         /* The chat is unreadable, or missing because the shard was restored to a time before it existed. */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
-        if (at.by[0] == '\0') {
+        if (is_awaited(marks)) {
             report_done(fsm, marks);
         }
+        return;
+    }
+    if (marks->cleanup != NULL && chat->deleted) {
+        report_done(fsm, marks);
+        store_chain_forget(fsm, start_of(marks));
+        return;
+    }
+    if (marks->cleanup != NULL) {
+        clean_up_as_admin(fsm, chat, marks, left);
         return;
     }
     if (at.by[0] != '\0') {
@@ -458,6 +568,9 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
             report_done(fsm, marks);
         }
         return;
+    }
+    if (at.from == 0 && left->texts > 0) {
+        unlist(fsm, chat, marks->user, marks->user, left);
     }
     if (at.from == 0 && left->texts > 0 && leave(fsm, chat, marks)) {
         left->texts--;
@@ -481,7 +594,8 @@ void store_erase_chat_settle(store_fsm *fsm)
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
     /* Deleting a message or removing a user can create two chat entries. All chat entries of one Raft log entry must
      * fit in one outbox row. If that row might overflow, postpone the deletions and removals to a later log entry. */
-    if (fsm->entry.n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
+    const size_t reactions = fsm->level >= STORE_GROUP_LEVEL_V1_5 ? 1 : 0; /* see remove_reactions */
+    if (fsm->entry.n_pending + 2 * STORE_ERASE_TEXTS + reactions > STORE_ENTRY_OPS) {
         left.texts = 0;
     }
     for (const store_erase_job *job = fsm->entry.erasing; job != NULL && fsm->error == MESH_OK; job = job->next) {

@@ -2,6 +2,7 @@
 #include "store/apply/chat/listing.h"
 
 #include "store/apply/common/tenant_index.h"
+#include "store/apply/model/permissions.h"
 
 bool store_listing_after(const store_chat *chat, const Mesh__Rules *rules)
 {
@@ -15,6 +16,21 @@ bool store_listing_after(const store_chat *chat, const Mesh__Rules *rules)
 bool store_listing_is_valid(const store_chat *chat, const Mesh__Rules *rules)
 {
     return rules->listed != MESH__SWITCH__SWITCH_ON || store_listing_after(chat, rules);
+}
+
+bool store_listing_is_run_only_by(const store_chat *chat, const char *user)
+{
+    const store_member *own = store_chat_member(chat, user);
+    if (!chat->listed || own == NULL || !store_member_present(own) || !store_permissions_manages(own)) {
+        return false;
+    }
+    for (size_t i = 0; i < chat->n_members; i++) {
+        const store_member *member = chat->members[i];
+        if (member != own && store_member_present(member) && store_permissions_manages(member)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void store_listing_set(store_fsm *fsm, store_chat *chat, bool listed)

@@ -11,6 +11,8 @@
 bool store_listing_is_valid(const store_chat *chat, const Mesh__Rules *rules);
 /* Returns true if the chat is listed once `rules` apply. Closing or encrypting a chat unlists it. */
 bool store_listing_after(const store_chat *chat, const Mesh__Rules *rules);
+/* Returns true if the chat is listed, and the user is its only owner or admin. */
+bool store_listing_is_run_only_by(const store_chat *chat, const char *user);
 void store_listing_set(store_fsm *fsm, store_chat *chat, bool listed); /* the caller saves the chat */
 
 #endif

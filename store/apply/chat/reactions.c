@@ -202,11 +202,26 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
     if (!off) {
         list[n++] = reaction;
     }
+    if (!off && poll == NULL && fsm->level >= STORE_GROUP_LEVEL_V1_5) {
+        own.reacted_ms = fsm->message.imports ? at.message->ts_ms : fsm->stamp;
+    }
     own.reactions = list;
     own.n_reactions = n;
     save_own(fsm, at, user, &own);
     save_note(fsm, at, &note);
     return FAULT_NONE;
+}
+
+size_t store_reactions_list_own(store_fsm *fsm, const store_chat *chat, uint64_t seq, const char *user,
+                                uint64_t until_ms, char ***list_p)
+{
+    Store__OwnNoteRow own;
+    if (load_own(fsm, fsm->arena, chat->slot, chat->id, seq, user, &own) != MESH_OK) {
+        (void)broken(fsm);
+        return 0;
+    }
+    *list_p = own.reactions;
+    return own.reacted_ms <= until_ms ? own.n_reactions : 0;
 }
 
 /* ---- hiding, replies and deletion ---- */

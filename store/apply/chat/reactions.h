@@ -27,6 +27,10 @@ char *store_reactions_poll_option(const store_fsm *fsm, const Mesh__Poll *poll, 
  * can compare reactions byte by byte. In a poll, `choices` replaces STORE_REACTIONS_OWN. */
 mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, char **reaction_p,
                                  const char *as_sent /* see Change.reaction_as_sent */, bool off, bool *changed);
+/* Sets *list_p to the user's reactions to the message `seq`, and returns their number. Returns 0 if the user has added
+ * one of them after until_ms. */
+size_t store_reactions_list_own(store_fsm *fsm, const store_chat *chat, uint64_t seq, const char *user,
+                                uint64_t until_ms, char ***list_p);
 /* Deletes the message for this user only. */
 mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref note, const char *user, bool *changed);
 /* Increments the reply count of the thread that starts at this message. */

@@ -20,14 +20,21 @@ static store_key step_key(const store_fsm *fsm, const Mesh__Marks *step)
     return key;
 }
 
+uint64_t store_chain_reserve(store_fsm *fsm, const Mesh__Marks *step)
+{
+    Mesh__Marks stored = *step;
+    stored.step_id = store_entry_next_id(fsm);
+    const store_key key = step_key(fsm, &stored);
+    /* The row holds the whole step, so that a restore can queue it again (store/recovery/restore_repair.c). */
+    store_rows_pack(fsm->rows, &key, &stored, STORE_ROW_ENTRY);
+    return stored.step_id;
+}
+
 void store_chain_queue(store_fsm *fsm, const Mesh__Marks *step)
 {
     Mesh__Marks queued = *step;
     if (is_enabled(fsm)) {
-        queued.step_id = store_entry_next_id(fsm);
-        const store_key key = step_key(fsm, &queued);
-        /* The row holds the whole step, so that a restore can queue it again (store/recovery/restore_repair.c). */
-        store_rows_pack(fsm->rows, &key, &queued, STORE_ROW_ENTRY);
+        queued.step_id = store_chain_reserve(fsm, step);
     }
     store_notice_enqueue(fsm, &queued);
 }

@@ -19,6 +19,7 @@
  * These files in store/apply/ have chains:
  *   user/receipts_scan.c   a user sends receipts, a name, changed keys or a ban to all of the user's chats
  *   user/erase_user.c      a user's contacts, keys and inbox are erased
+ *   user/ban_cleanup.c     a banned user's chats are cleaned, a few at a time
  *   encryption/keyring.c   a user's set of encryption keys is deleted
  *   chat/erase_chat.c      a chat deletes the messages of an erased or banned user
  *   chat/delete_chat.c     a chat is deleted
@@ -66,6 +67,9 @@
 /* Queues a copy of `step`, to run once in a later log entry. step->to is the owner. This shard must have served it at
  * some point of the current log entry. */
 void store_chain_queue(store_fsm *fsm, const Mesh__Marks *step);
+/* Writes the row of a step without queuing it, and returns its ID. Another user or chat continues the chain by sending
+ * a notice with that step_id, which runs only once. After a restore, `step` itself runs. Needs level 13. */
+uint64_t store_chain_reserve(store_fsm *fsm, const Mesh__Marks *step);
 /* Returns false if the notice is a step that has already run. store_notice_dispatch calls it for every notice. */
 bool store_chain_admit(store_fsm *fsm, const Mesh__Marks *marks);
 

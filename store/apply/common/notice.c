@@ -49,6 +49,12 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
         copy->erasing->by = mesh_arena_strdup(fsm->arena, marks->erasing->by);
         copy->erasing->after = mesh_arena_strdup(fsm->arena, marks->erasing->after);
     }
+    if (marks->cleanup != NULL) {
+        copy->cleanup = mesh_arena_alloc(fsm->arena, sizeof *copy->cleanup);
+        *copy->cleanup = *marks->cleanup;
+        copy->cleanup->by = mesh_arena_strdup(fsm->arena, marks->cleanup->by);
+        copy->cleanup->after = mesh_arena_strdup(fsm->arena, marks->cleanup->after);
+    }
     if (marks->channel_notice != NULL) {
         copy->channel_notice = mesh_arena_alloc(fsm->arena, sizeof *copy->channel_notice);
         *copy->channel_notice = *marks->channel_notice;

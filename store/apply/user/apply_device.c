@@ -15,6 +15,7 @@
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
 #include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/ban_cleanup.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
 #include "store/apply/user/guest_mark.h"
@@ -248,6 +249,9 @@ void store_apply_attach_once(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 static void apply_ban(store_fsm *fsm, store_user *user, const Mesh__UserBan *ban)
 {
     store_user_ban_set(fsm, user, ban);
+    if (ban->delete_messages) {
+        store_ban_cleanup_start(fsm, user, ban);
+    }
     if (!ban->off && user->n_push_devices > 0) {
         store_push_unregister(fsm, user, "");
         store_user_save(user, fsm->rows);

@@ -236,7 +236,7 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     if ((entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT && own) ||
         (entry->kind == MESH__ENTRY_KIND__ENTRY_REMOVED && names(entry, user->id))) {
         answer(fsm, user, entry->chat, position, STORE_STANDING_LEFT);
-    } else if (own && !entry->disappeared) { /* a timer does not accept a message request for the author */
+    } else if (own && !entry->disappeared && !entry->moderated) { /* only the user can accept a message request */
         answer(fsm, user, entry->chat, position, STORE_STANDING_ANSWERED);
     } else if (is_new_member(position) || recreates ||
                (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {

@@ -11,8 +11,8 @@
  *   3. Chats are notified, STORE_ERASE_CHATS at a time, and report back when they are done. Drafts are deleted.
  *   4. Inbox rows are deleted. The newest row stays, without content, to record the inbox's sequence number.
  *
- * On a chat's shard (store/apply/chat/erase_chat.c), the user leaves the chat. Then all entries that the chat has at
- * that time are processed:
+ * On a chat's shard (store/apply/chat/erase_chat.c), the chat is unlisted if only the user runs it, and the user leaves
+ * it. Then all entries that the chat has at that time are processed:
  * - The user's messages, forwarded copies of them, and group avatars that the user set are deleted for everyone, as
  *   with `message.delete`. The resulting entries propagate the deletion to all inboxes and clients.
  * - The user's name and mentions of the user are removed.

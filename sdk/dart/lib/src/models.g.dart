@@ -3585,6 +3585,7 @@ final class MessageReactRequest extends Request<Sent> {
       int? seq,
       String? reaction,
       bool? off,
+      String? user,
       int? tsMs,
       String? messageId,
       String? cursorEra,
@@ -3595,6 +3596,7 @@ final class MessageReactRequest extends Request<Sent> {
       'seq': seq,
       'reaction': reaction,
       'off': off,
+      'user': user,
       'ts_ms': tsMs,
       'message_id': messageId,
       'cursor_era': cursorEra,
@@ -3611,6 +3613,8 @@ final class MessageReactRequest extends Request<Sent> {
   String get reaction => json['reaction'] as String? ?? '';
   /// removes the reaction
   bool get off => json['off'] as bool? ?? false;
+  /// with `off`, for admins: the user whose reaction to remove
+  String get user => json['user'] as String? ?? '';
   /// backend only: original time of an imported reaction
   int get tsMs => json['ts_ms'] as int? ?? 0;
   String get messageId => json['message_id'] as String? ?? '0';
@@ -4506,8 +4510,15 @@ final class UserRevokeRequest extends Request<Done> {
 
 /// Bans a user from the tenant, or lifts the ban. A new ban replaces the previous one.
 final class UserBanRequest extends Request<Done> {
-  UserBanRequest({String? user, int? untilMs, String? reason, bool? off})
-    : super(writeFields({'user': user, 'until_ms': untilMs, 'reason': reason, 'off': off}));
+  UserBanRequest({String? user, int? untilMs, String? reason, bool? off, bool? deleteMessages, int? deleteUntilMs})
+    : super(writeFields({
+      'user': user,
+      'until_ms': untilMs,
+      'reason': reason,
+      'off': off,
+      'delete_messages': deleteMessages,
+      'delete_until_ms': deleteUntilMs,
+  }));
   const UserBanRequest.fromJson(super.json);
   @override String get type => 'user.ban';
   @override Done readResponse(Json frame) => Done.fromJson(frame);
@@ -4519,6 +4530,10 @@ final class UserBanRequest extends Request<Done> {
   String get reason => json['reason'] as String? ?? '';
   /// lifts the ban
   bool get off => json['off'] as bool? ?? false;
+  /// also deletes the user's messages and reactions in all chats; needs the permissions `admin` and `send`
+  bool get deleteMessages => json['delete_messages'] as bool? ?? false;
+  /// with `delete_messages`: spares what was written after this time; default now
+  int get deleteUntilMs => json['delete_until_ms'] as int? ?? 0;
 }
 
 /// Lists the tenant's current bans, in no particular order.

@@ -2265,6 +2265,8 @@ class MessageReactArguments(TypedDict, total=False):
     """ID of the message `seq`; `not_found` if it has another ID, as it can after a restore from backup."""
     cursor_era: str | None
     """Replaces an unknown message ID on a connection; `not_found` if the cursor's era has changed since."""
+    user: UserId | None
+    """With `off`, for admins: the user whose reaction to remove."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None
@@ -3049,6 +3051,10 @@ class UserBanArguments(TypedDict, total=False):
     """A note of up to 500 code points, which the user does not see."""
     off: bool | None
     """Lifts the ban."""
+    delete_messages: bool | None
+    """Also deletes the user's messages and reactions in all chats; needs the permissions `admin` and `send`."""
+    delete_until_ms: int | None
+    """With `delete_messages`: spares what was written after this time; default now."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

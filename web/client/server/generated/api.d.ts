@@ -324,7 +324,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Add a reaction to a message, or remove it. */
   'message.react': {
-    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; tsMs?: number; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat: string; clientMsgId?: string; seq: number; reaction: string; off?: boolean; tsMs?: number; messageId?: string; cursorEra?: string; user?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: protocol.Sent & IgnoredData & { id?: number; type: "ack" };
   };
   /** Check that the server is reachable and get its current time. */
@@ -459,7 +459,7 @@ export interface Requests<M = protocol.Metadata> {
   };
   /** Ban a user from the tenant, permanently or until a time, or lift the ban. */
   'user.ban': {
-    request: { user: string; untilMs?: number; reason?: string; off?: boolean; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { user: string; untilMs?: number; reason?: string; off?: boolean; deleteMessages?: boolean; deleteUntilMs?: number; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the users who are banned from the tenant, paginated: pass `next` of a page as `after`. */

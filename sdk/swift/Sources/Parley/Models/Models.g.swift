@@ -5478,6 +5478,7 @@ public struct MessageReactRequest: ParleyRequest {
     seq: Int? = nil,
     reaction: String? = nil,
     off: Bool? = nil,
+    user: String? = nil,
     tsMs: Int? = nil,
     messageId: String? = nil,
     cursorEra: String? = nil
@@ -5488,6 +5489,7 @@ public struct MessageReactRequest: ParleyRequest {
     json.set("seq", seq)
     json.set("reaction", reaction)
     json.set("off", off)
+    json.set("user", user)
     json.set("ts_ms", tsMs)
     json.set("message_id", messageId)
     json.set("cursor_era", cursorEra)
@@ -5500,14 +5502,34 @@ public struct MessageReactRequest: ParleyRequest {
     json.set("reaction", reaction)
     json.set("off", off)
   }
-  public init(chat: String?, clientMsgId: String?, seq: Int?, reaction: String?, off: Bool?, tsMs: Int?) {
+  public init(chat: String?, clientMsgId: String?, seq: Int?, reaction: String?, off: Bool?, user: String?) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("client_msg_id", clientMsgId)
     json.set("seq", seq)
     json.set("reaction", reaction)
     json.set("off", off)
+    json.set("user", user)
+  }
+  public init(
+    chat: String?,
+    clientMsgId: String?,
+    seq: Int?,
+    reaction: String?,
+    off: Bool?,
+    user: String?,
+    tsMs: Int?,
+    messageId: String?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("client_msg_id", clientMsgId)
+    json.set("seq", seq)
+    json.set("reaction", reaction)
+    json.set("off", off)
+    json.set("user", user)
     json.set("ts_ms", tsMs)
+    json.set("message_id", messageId)
   }
   public var chat: String { json.get("chat", or: "") }
   public var clientMsgId: String { json.get("client_msg_id", or: "") }
@@ -5517,6 +5539,8 @@ public struct MessageReactRequest: ParleyRequest {
   public var reaction: String { json.get("reaction", or: "") }
   /// removes the reaction
   public var off: Bool { json.get("off", or: false) }
+  /// with `off`, for admins: the user whose reaction to remove
+  public var user: String { json.get("user", or: "") }
   /// backend only: original time of an imported reaction
   public var tsMs: Int { json.get("ts_ms", or: 0) }
   public var messageId: String { json.get("message_id", or: "0") }
@@ -6805,7 +6829,23 @@ public struct UserBanRequest: ParleyRequest {
   public var type: String { "user.ban" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(user: String? = nil, untilMs: Int? = nil, reason: String? = nil, off: Bool? = nil) {
+  public init(
+    user: String? = nil,
+    untilMs: Int? = nil,
+    reason: String? = nil,
+    off: Bool? = nil,
+    deleteMessages: Bool? = nil,
+    deleteUntilMs: Int? = nil
+  ) {
+    json = JSONObject()
+    json.set("user", user)
+    json.set("until_ms", untilMs)
+    json.set("reason", reason)
+    json.set("off", off)
+    json.set("delete_messages", deleteMessages)
+    json.set("delete_until_ms", deleteUntilMs)
+  }
+  public init(user: String?, untilMs: Int?, reason: String?, off: Bool?) {
     json = JSONObject()
     json.set("user", user)
     json.set("until_ms", untilMs)
@@ -6820,6 +6860,10 @@ public struct UserBanRequest: ParleyRequest {
   public var reason: String { json.get("reason", or: "") }
   /// lifts the ban
   public var off: Bool { json.get("off", or: false) }
+  /// also deletes the user's messages and reactions in all chats; needs the permissions `admin` and `send`
+  public var deleteMessages: Bool { json.get("delete_messages", or: false) }
+  /// with `delete_messages`: spares what was written after this time; default now
+  public var deleteUntilMs: Int { json.get("delete_until_ms", or: 0) }
 }
 
 /// Lists the tenant's current bans, in no particular order.
