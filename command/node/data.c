@@ -215,7 +215,8 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
         }
         if (!plan->restored) {
             mesh_buf_puts(&text, "store\n    max_open_files = 0\n    follow_addressees = on\n"
-                                 "    cache_chats = 0\n    cache_users = 0\n    guests_inherit_last = on\n");
+                                 "    cache_chats = 0\n    cache_users = 0\n    guests_inherit_last = on\n"
+                                 "    blocks_everywhere = on\n");
         }
         if (plan->media != NULL || !plan->restored) {
             mesh_buf_puts(&text, plan->restored ? "media\n" : "media\n    trash_days = 35\n");

@@ -167,6 +167,7 @@ typedef enum mesh_tenant_limit {
     /* Add new limits at the end, because their positions are part of the fingerprint in mesh/conf/facts.c. */
     MESH_TENANT_ENCRYPTED_MEMBERS, /* members of an encrypted group */
     MESH_TENANT_BACKEND_LISTS,     /* policy: only the backend may list a chat in the directory */
+    MESH_TENANT_BLOCKS_EVERYWHERE, /* policy: a block also holds in groups and channels */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 

@@ -558,6 +558,10 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem
 
 void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
 {
+    if (!mesh_conf_is_explicit(conf, "store.blocks_everywhere")) {
+        warn(arg, "store.blocks_everywhere is not set, so a blocked user can still notify the blocker through a group. "
+                  "Set it to on once no node runs release 1.4, or to off if that is intended.");
+    }
     if (!mesh_conf_is_explicit(conf, "cluster.list_subscribers")) {
         warn(arg, "cluster.list_subscribers is not set, so by default any subscriber of a channel can list all others. "
                   "Set it to off, or to on if that is intended.");

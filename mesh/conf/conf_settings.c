@@ -285,6 +285,8 @@ const mesh_setting mesh_conf_settings[] = {
         "Maximum number of members of an end-to-end encrypted group."),
     { "store.guests_inherit_last", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, a guest inherits a group whose owner leaves only if no other member can. New configs set it to on." },
+    { "store.blocks_everywhere", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
+      "If on, a block also holds in groups and channels. New configs set it to on." },
     INT("store.last_seen_step_s", ROUTER | STORE, 0, "60", 1, 86400,
         "Granularity of the last-seen times that other users see, in seconds."),
     INT("store.lease_ms", STORE, 0, "2500", 500, 60000,
@@ -514,6 +516,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "media.scan_rate", "1.2.0" },
     { "store.check_days", "1.4.0" },
     { "cluster.home_regions", "1.4.0" },
+    { "store.blocks_everywhere", "1.4.0" },
     { NULL, NULL },
 };
 

@@ -38,6 +38,7 @@ static const struct {
     [MESH_TENANT_LIST_SUBSCRIBERS] = { "list_subscribers", "cluster.list_subscribers" },
     [MESH_TENANT_FOLLOW_ADDRESSEES] = { "follow_addressees", "store.follow_addressees" },
     [MESH_TENANT_GUESTS_LAST] = { "guests_inherit_last", "store.guests_inherit_last" },
+    [MESH_TENANT_BLOCKS_EVERYWHERE] = { "blocks_everywhere", "store.blocks_everywhere" },
 };
 
 bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name)

@@ -723,6 +723,7 @@ store_priority store_message_type_priority(const Mesh__Msg *msg)
 void store_message_type_predict(store_prediction *p, const Mesh__Msg *msg)
 {
     const char *user = mesh_msg_body_text(msg, "user");
+    p->author = user;
     if (strcmp(mesh_msg_body_text(msg, "chat"), msg->key) == 0) {
         store_predict_chat_subject(p, msg, user);
     } else if (strcmp(user, msg->key) == 0) {

@@ -77,6 +77,7 @@ static bool is_chained(const Mesh__Marks *marks)
  * - a notice of a chain, because the next step must wait for a later Raft log entry
  * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a notice about a channel, a thread, or being blocked or unblocked, because it must pass through the user's router
+ * - a notice with an author, because the leader must add the tenant's policy (store/apply/user/block_policy.h)
  */
 static void apply_local(store_fsm *fsm)
 {
@@ -84,7 +85,7 @@ static void apply_local(store_fsm *fsm)
     for (size_t i = 0; i < fsm->entry.n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
         if (!is_chained(marks) && marks->person[0] == '\0' && marks->channel_notice == NULL &&
-            marks->thread_state == NULL && store_fsm_owns_id(fsm, marks->to) &&
+            marks->thread_state == NULL && marks->author[0] == '\0' && store_fsm_owns_id(fsm, marks->to) &&
             !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {

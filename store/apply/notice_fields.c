@@ -62,6 +62,7 @@ const store_notice_field store_notice_fields[] = {
     FIELD(undelivered_thread, CONVERSATION, DELIVERY),
     FIELD(clears_history, CONVERSATION, REMOVAL),
     FIELD(cleanup, V1_5, REMOVAL),
+    FIELD(author, V1_5, DELIVERY),
 };
 /* clang-format on */
 

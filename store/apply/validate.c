@@ -213,9 +213,10 @@ static bool check_undelivered(const Mesh__Marks *m, const char *to)
  * user's chats (`sweep`). */
 static bool check_notice(const Mesh__Marks *m, const char *to)
 {
-    /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not
-     * normally use them. */
-    if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
+    /* These fields can become part of a row key, so check their length even for notice types that do not normally use
+     * them. */
+    if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX) ||
+        !short_string(m->author, MESH_QID_MAX)) {
         return false;
     }
     if (m->undelivered_seq != 0 && !check_undelivered(m, to)) {

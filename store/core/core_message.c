@@ -19,6 +19,7 @@
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_push.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
 #include "store/core/core_state.h"
@@ -130,6 +131,7 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     form.follow_addressees = store_followers_wants_addressees(core->fsm, msg, store_message_type_of(msg)->posts);
     form.guests_inherit_last = store_succession_wants_guests_last(core->fsm, msg);
     form.encrypted_members = store_encrypted_size_to_log(core->fsm, msg);
+    store_block_policy_to_log(core->fsm, core->arena, &form);
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
         attach.marks = attach.receipts;
@@ -156,7 +158,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     } else if (form.group_presence == msg->group_presence && form.recreate == msg->recreate &&
                form.follow_addressees == msg->follow_addressees &&
                form.guests_inherit_last == msg->guests_inherit_last &&
-               form.encrypted_members == msg->encrypted_members) {
+               form.encrypted_members == msg->encrypted_members && form.n_blocks_everywhere == 0 &&
+               msg->n_blocks_everywhere == 0) {
         return packed;
     }
     mesh_buf_clear(&core->scratch);

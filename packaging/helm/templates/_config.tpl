@@ -53,6 +53,10 @@ Arguments: the context, the name of the annotation, and the value for a new inst
 {{- include "parley.recorded" (list . "parley/guests-inherit-last" "on") }}
 {{- end }}
 
+{{- define "parley.blocksEverywhere" -}}
+{{- include "parley.recorded" (list . "parley/blocks-everywhere" "on") }}
+{{- end }}
+
 {{/* The settings on which the templates depend. An empty value is not written. */}}
 {{- define "parley.fixed" -}}
 {{- $cluster := eq .Values.mode "cluster" -}}
@@ -95,6 +99,9 @@ backup:
 {{- end }}
 {{- with include "parley.guestsInheritLast" . }}
 {{- $_ := set $settings "store" (mergeOverwrite (dict "guests_inherit_last" .) (default (dict) $settings.store)) }}
+{{- end }}
+{{- with include "parley.blocksEverywhere" . }}
+{{- $_ := set $settings "store" (mergeOverwrite (dict "blocks_everywhere" .) (default (dict) $settings.store)) }}
 {{- end }}
 {{- range $section, $fixed := include "parley.fixed" . | fromYaml }}
 {{- range $key, $value := $fixed }}

@@ -19,6 +19,9 @@ kind: Secret
     {{- with include "parley.guestsInheritLast" . }}
     parley/guests-inherit-last: {{ quote . }}
     {{- end }}
+    {{- with include "parley.blocksEverywhere" . }}
+    parley/blocks-everywhere: {{ quote . }}
+    {{- end }}
 # `helm template` generates new keys every time. The API server must refuse them.
 immutable: true
 data:

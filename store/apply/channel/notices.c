@@ -18,6 +18,7 @@
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"
+#include "store/apply/model/admin.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/user/blocks.h"
 
@@ -36,6 +37,7 @@ typedef struct channel {
     Store__NoticeQueueRow *queue;
     /* the entry that known_count read last; one pass gives many subscribers the same */
     uint64_t cached_seq, cached_count;
+    const char *adder; /* only while a subscriber is added by another user */
 } channel;
 
 static channel open_channel(store_fsm *fsm, const store_chat *chat)
@@ -128,6 +130,18 @@ static void link_notices(Store__SubscriberRow *row, Mesh__Marks *marks)
     }
 }
 
+/* Returns the user who has caused the notice, or "" if that is unknown. */
+static const char *author_of(const channel *c, const Mesh__ChannelNotice *notice)
+{
+    if (c->fsm->level < STORE_GROUP_LEVEL_V1_5) {
+        return "";
+    }
+    if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+        return c->adder != NULL ? c->adder : "";
+    }
+    return notice->mention_seq == 0 || notice->mention_seq == c->queue->post_seq ? c->queue->post_by : "";
+}
+
 /* Queues a channel notice for the subscriber, and records in `row` the last seq that it announces. The caller saves
  * `row`. */
 static void send_notice(const channel *c, const char *user, Store__SubscriberRow *row, Mesh__ChannelNotice *notice)
@@ -136,6 +150,7 @@ static void send_notice(const channel *c, const char *user, Store__SubscriberRow
     marks.to = (char *)(uintptr_t)user;
     marks.chat = c->chat->id;
     marks.channel_notice = notice;
+    marks.author = (char *)(uintptr_t)author_of(c, notice);
     if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
         marks.read_seq = row->read_seq;
         marks.read_count = row->read_count;
@@ -288,7 +303,9 @@ void store_notices_joined(store_fsm *fsm, const store_chat *chat, const char *us
     mesh_qid adder_chat;
     if (!notice.own) {
         notice.assigned = fsm->message.api_key != NULL;
+        notice.by_app = store_admin_is_key_user(fsm, by);
         notice.adder_chat = store_blocks_direct_chat(user, by, &adder_chat);
+        c.adder = by;
     }
     /* A former member's inbox would reject a notice that is older than the chat entry that ended the membership, so
      * raise notice.last_seq to that entry's seq. That seq can be above the chat's head, because the entry might not
@@ -362,6 +379,9 @@ static void announce(channel *c, const Mesh__Entry *post)
 {
     bool was_due = store_notice_queue_is_due(c->queue);
     c->queue->post_seq = post->seq;
+    if (c->fsm->level >= STORE_GROUP_LEVEL_V1_5) {
+        c->queue->post_by = post->sender;
+    }
     if (!was_due && c->queue->taken == c->queue->added) {
         /* No subscriber is queued to be notified of a new post, so mark this post as handled. */
         c->queue->pass_seq = post->seq;

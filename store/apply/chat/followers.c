@@ -99,12 +99,18 @@ static uint64_t version_of(thread *t)
     return t->version;
 }
 
-static void send_notice(store_fsm *fsm, const char *chat, const char *user, Mesh__ThreadState *state)
+static Mesh__Marks notice_of(const char *chat, const char *user, Mesh__ThreadState *state)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = (char *)(uintptr_t)user;
     marks.chat = (char *)(uintptr_t)chat;
     marks.thread_state = state;
+    return marks;
+}
+
+static void send_notice(store_fsm *fsm, const char *chat, const char *user, Mesh__ThreadState *state)
+{
+    const Mesh__Marks marks = notice_of(chat, user, state);
     store_notice_enqueue(fsm, &marks);
 }
 
@@ -126,13 +132,15 @@ static void send_state(thread *t, const follower *f)
     state.unread = set_size(&f->unread);
     state.mentions = set_size(&f->mentions);
     state.cleared = cleared_seq_of(t, f) >= mesh_max(t->root, t->row.last_seq);
+    Mesh__Marks marks = notice_of(t->chat->id, f->user, &state);
     size_t alert = place_of(t, t->row.alert_seq);
     if (set_has(&f->unread, alert)) {
         state.alert_id = t->row.alert_id;
         state.alert_seq = t->row.alert_seq;
         state.alert_mentions = set_has(&f->mentions, alert);
+        marks.author = t->row.alert_by;
     }
-    send_notice(t->fsm, t->chat->id, f->user, &state);
+    store_notice_enqueue(t->fsm, &marks);
 }
 
 /* Tells a user who does not follow the thread that this is so, in case the user's shard disagrees. */
@@ -479,6 +487,15 @@ static void follow_participants(thread *t)
     }
 }
 
+static void set_alert(thread *t, const Mesh__Entry *reply)
+{
+    t->row.alert_id = version_of(t);
+    t->row.alert_seq = reply->seq;
+    if (t->fsm->level >= STORE_GROUP_LEVEL_V1_5) {
+        t->row.alert_by = reply->sender;
+    }
+}
+
 void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *reply, const Mesh__Entry *root,
                               bool addressees)
 {
@@ -500,8 +517,7 @@ void store_followers_on_reply(store_fsm *fsm, const store_chat *chat, const Mesh
     t.row.last_ms = reply->ts_ms;
     list_reply(&t, place, reply);
     if (reply->stream == MESH__STREAM_STATE__STREAM_NONE) {
-        t.row.alert_id = version_of(&t);
-        t.row.alert_seq = reply->seq;
+        set_alert(&t, reply);
     }
     for (follower *f = t.followers; f < t.followers + t.n; f++) {
         set_put(&f->unread, place, true);
@@ -536,8 +552,7 @@ void store_followers_on_change(store_fsm *fsm, const store_chat *chat, const Mes
         return;
     }
     if (change->ends_stream) {
-        t.row.alert_id = version_of(&t);
-        t.row.alert_seq = message->seq;
+        set_alert(&t, message);
     }
     if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED && change->n_users == 0) {
         unlist_reply(&t, place);

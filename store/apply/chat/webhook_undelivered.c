@@ -12,7 +12,7 @@
  *
  * A user who is banned from the tenant is not reported. Only the user's shard knows of the ban, so from level 14 on the
  * check sends it a notice. That shard returns the notice unless the user is banned, and the chat then queues the event.
- */
+ * From level 15 on, the same holds if the user has blocked the message's author (store/apply/user/block_policy.h). */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>
@@ -25,6 +25,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/webhook_queue.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/user_ban.h"
 
 /* A check ends at this number of threads, because it loads the followers of each. Danger: this value affects how log
@@ -185,15 +186,42 @@ static void queue_event(store_fsm *fsm, const store_chat *chat, const store_webh
     store_webhook_queue_put(fsm, chat, news);
 }
 
+static bool has_blocks(store_fsm *fsm, const char *id)
+{
+    store_user *user;
+    if (store_users_get(fsm->users, id, &user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    return user->blocked_ever > 0;
+}
+
+/* Returns the author of the message if a block could apply to it, and otherwise "". */
+static char *author_to_check(store_fsm *fsm, const store_chat *chat, const Mesh__HookNews *news)
+{
+    static char none[] = "";
+    if (fsm->level < STORE_GROUP_LEVEL_V1_5 || chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ||
+        (store_fsm_owns_id(fsm, news->user) && !has_blocks(fsm, news->user))) {
+        return none;
+    }
+    Mesh__Entry *message;
+    mesh_arena_reset(fsm->row_arena);
+    const mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, news->seq, STORE_ON_COLD_SKIP, &message);
+    fsm->error = err == MESH_OK || err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+    return err == MESH_OK ? mesh_arena_strdup(fsm->arena, message->sender) : none;
+}
+
 static void report_member(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, Mesh__HookNews news)
 {
     const bool checks_bans = fsm->level >= STORE_GROUP_LEVEL_V1_4;
-    if (checks_bans && !store_fsm_owns_id(fsm, news.user)) {
+    char *author = author_to_check(fsm, chat, &news);
+    if (author[0] != '\0' || (checks_bans && !store_fsm_owns_id(fsm, news.user))) {
         Mesh__Marks question = MESH__MARKS__INIT;
         question.to = news.user;
         question.chat = chat->id;
         question.undelivered_seq = news.seq;
         question.undelivered_thread = news.thread;
+        question.author = author;
         store_notice_enqueue(fsm, &question);
     } else if (!checks_bans || !store_user_ban_applies(fsm, news.user)) {
         queue_event(fsm, chat, hook, news);
@@ -216,11 +244,24 @@ static void on_not_banned(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
+static bool is_author_blocked(store_fsm *fsm, const Mesh__Marks *question)
+{
+    store_user *user;
+    if (question->author[0] == '\0' || !store_block_policy_applies(fsm, question->to)) {
+        return false;
+    }
+    if (store_users_get(fsm->users, question->to, &user) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    return store_block_policy_silences(fsm, user, question->author);
+}
+
 void store_webhook_undelivered_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
 {
     if (marks->user[0] != '\0') {
         on_not_banned(fsm, marks);
-    } else if (!store_user_ban_applies(fsm, marks->to)) {
+    } else if (!store_user_ban_applies(fsm, marks->to) && !is_author_blocked(fsm, marks)) {
         Mesh__Marks response = MESH__MARKS__INIT;
         response.to = marks->chat;
         response.user = marks->to;

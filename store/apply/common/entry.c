@@ -328,7 +328,11 @@ Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *s
 void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry)
 {
     assert(fsm->entry.n_pending < STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS);
-    fsm->pending[fsm->entry.n_pending++] = (store_pending_entry){ entry, fsm->message.trace, NULL };
+    fsm->pending[fsm->entry.n_pending++] = (store_pending_entry){
+        .entry = entry,
+        .trace = fsm->message.trace,
+        .blocks_everywhere = fsm->message.blocks_everywhere,
+    };
 }
 
 void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)

@@ -31,6 +31,9 @@ void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
     copy->user = mesh_arena_strdup(fsm->arena, marks->user);
     copy->name = mesh_arena_strdup(fsm->arena, marks->name);
     copy->person = mesh_arena_strdup(fsm->arena, marks->person);
+    if (marks->author[0] != '\0') {
+        copy->author = mesh_arena_strdup(fsm->arena, marks->author);
+    }
     if (marks->sweep != NULL) {
         copy->sweep = mesh_arena_alloc(fsm->arena, sizeof *copy->sweep);
         *copy->sweep = *marks->sweep;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "mesh/version.h"
+
 static bool is_of_tenant(const Mesh__ApiKey *key, const char *id)
 {
     return strncmp(key->user, id, strcspn(key->user, "/") + 1) == 0;
@@ -38,6 +40,12 @@ store_member *store_admin_member(const store_fsm *fsm, mesh_arena *arena, const 
     return member;
 }
 
+bool store_admin_is_key_user(const store_fsm *fsm, const char *user)
+{
+    const Mesh__ApiKey *key = fsm->message.api_key;
+    return fsm->level >= STORE_GROUP_LEVEL_V1_5 && key != NULL && strcmp(key->user, user) == 0;
+}
+
 void store_admin_mark_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     const store_member *sender = store_chat_member(chat, entry->sender);
@@ -45,4 +53,5 @@ void store_admin_mark_entry(const store_fsm *fsm, const store_chat *chat, Mesh__
         store_admin_allows(fsm, chat->id, entry->sender) && (sender == NULL || !store_member_present(sender));
     entry->assigned = entry->seq == 1 || entry->kind == MESH__ENTRY_KIND__ENTRY_CREATED ||
                       entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED;
+    entry->by_app = entry->assigned && store_admin_is_key_user(fsm, entry->sender);
 }

@@ -45,6 +45,9 @@ bool store_admin_allows(const store_fsm *fsm, const char *chat_id, const char *u
  * not be saved. Handlers get it through store_subscriber_lookup_requester. */
 store_member *store_admin_member(const store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const char *user);
 
+/* Returns true if `user` sent the current request as an API key's own user. Always false below level 15. */
+bool store_admin_is_key_user(const store_fsm *fsm, const char *user);
+
 /* Call when a request with an API key appends a chat entry, after the entry has its seq. Sets entry->by_admin if the
  * sender has admin access and is not a member. Sets entry->assigned (members were added by an API key) if the entry
  * creates the chat or adds members. */

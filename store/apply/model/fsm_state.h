@@ -67,6 +67,11 @@
  * frequently used rows, such as a user's position in a chat. */
 #define STORE_ROWS_HOT_PER_USER 2
 
+typedef struct store_policy_tenants {
+    char *const *names;
+    size_t n;
+} store_policy_tenants;
+
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */
 typedef struct store_pending_entry {
     Mesh__Entry *entry;
@@ -74,6 +79,7 @@ typedef struct store_pending_entry {
     /* One element per chat member, in the chat's order: the entry's position in that member's inbox, or 0 if it is
      * not there yet. NULL if no inbox has the entry. */
     uint64_t *inbox_seqs;
+    store_policy_tenants blocks_everywhere; /* of the request that created it */
 } store_pending_entry;
 
 /* A configured webhook; see store/apply/common/webhook_queue.h. */
@@ -178,9 +184,10 @@ typedef struct store_fsm_message {
      * FAULT_ASK_ROOM lists these users, and the router then runs the check. */
     char **fault_users;
     size_t n_fault_users;
-    bool guest;         /* the request is a guest's (Msg.guest) */
-    bool imports;       /* the message imports history, under the rules of feature level 11 */
-    bool cold_readable; /* true only during a read that may use cold_cache */
+    store_policy_tenants blocks_everywhere; /* see store/apply/user/block_policy.h */
+    bool guest;                             /* the request is a guest's (Msg.guest) */
+    bool imports;                           /* the message imports history, under the rules of feature level 11 */
+    bool cold_readable;                     /* true only during a read that may use cold_cache */
 } store_fsm_message;
 
 typedef struct store_fsm {

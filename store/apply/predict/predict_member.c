@@ -64,6 +64,16 @@ void store_predict_member_feed_head(store_prediction *p, mesh_slot slot, const c
     }
 }
 
+void store_predict_member_block(store_prediction *p, const store_user *user)
+{
+    if (user->blocked_ever > 0 && p->author != NULL && p->author[0] != '\0' && store_prediction_fits(p->author)) {
+        store_key key;
+        store_predict_member_feed_head(p, user->slot, user->id);
+        store_state_feed_user_key(&key, user->slot, user->id, STORE_STATE_PERSON, p->author);
+        store_prediction_row(p, &key);
+    }
+}
+
 typedef enum state_use { STATE_IF_MARKED, STATE_IF_UNANSWERED, STATE_ALWAYS } state_use;
 
 /* An entry changes the chat's state if the chat is archived or has mentions, or if it accepts a message request. */
@@ -88,6 +98,9 @@ static void position(store_prediction *p, const char *id, const char *chat, stat
         store_predict_member_feed_head(p, slot, id);
         store_key_state(&key, slot, id, chat);
         store_prediction_row(p, &key);
+    }
+    if (user != NULL && !mesh_id_is_direct(chat)) {
+        store_predict_member_block(p, user);
     }
     if (user != NULL && store_fsm_has_totals(p->fsm, user)) {
         totals(p, user, chat);

@@ -16,6 +16,8 @@ void store_predict_member_author(store_prediction *p, const char *user, const ch
 /* The state, and the devices, because reading a chat updates the user's last seen time. */
 void store_predict_member_reader(store_prediction *p, const char *user, const char *chat);
 void store_predict_member_feed_head(store_prediction *p, mesh_slot slot, const char *user);
+/* The user's block of p->author. The functions above include it for a group or channel. */
+void store_predict_member_block(store_prediction *p, const store_user *user);
 /* The user's current name and avatar. */
 void store_predict_member_profile(store_prediction *p, const char *user, bool with_name);
 

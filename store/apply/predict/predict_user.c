@@ -292,6 +292,10 @@ static void undelivered(store_prediction *p, const Mesh__Marks *marks)
     if (marks->user[0] == '\0') {
         store_key_user_ban(&key, slot, marks->to);
         store_prediction_row(p, &key);
+        const store_user *user = marks->author[0] != '\0' ? store_prediction_user(p, marks->to) : NULL;
+        if (user != NULL) {
+            store_predict_member_block(p, user);
+        }
     } else if (hook != NULL && store_prediction_fits(marks->user)) {
         store_prediction_chat(p, marks->to);
         store_key_webhook_update(&key, slot, marks->to, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, marks->user, 0);
@@ -314,6 +318,7 @@ void store_predict_user_append(store_prediction *p, const Mesh__Msg *msg)
     const Mesh__Entry *entry = msg->append->entry;
     for (size_t i = 0; i < entry->n_marks; i++) {
         const Mesh__Marks *marks = entry->marks[i];
+        p->author = marks->author;
         chain_step(p, marks);
         if (marks->undelivered_seq != 0) {
             undelivered(p, marks);
@@ -326,6 +331,7 @@ void store_predict_user_append(store_prediction *p, const Mesh__Msg *msg)
     if (entry->n_marks > 0 || !store_prediction_fits(entry->chat)) {
         return;
     }
+    p->author = entry->sender;
     for (size_t i = 0; i < msg->append->n_users; i++) {
         const char *user = msg->append->users[i]->user;
         if (msg->append->users[i]->prev == 0) { /* the chat is new to the user */

@@ -34,6 +34,7 @@ typedef struct store_prediction { /* one round */
     size_t n_jobs, n_probes;
     bool is_incomplete; /* another round is needed */
     uint64_t work;      /* of the probes, and of loading chats and users (store/kv/work.h) */
+    const char *author; /* the user who has caused the entry or notice that is being predicted; may be NULL */
     /* private */
     store_kv_job *open; /* the job that takes the next probe; may be NULL */
     unsigned open_cost;

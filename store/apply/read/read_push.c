@@ -14,6 +14,7 @@
 #include "store/apply/common/state_feed.h"
 #include "store/apply/common/tenant_rows.h"
 #include "store/apply/read/read_preview.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/followed.h"
 #include "store/apply/user/inbox_row.h"
 #include "store/apply/user/mentions.h"
@@ -182,7 +183,7 @@ static mesh_err add_notice(builder *m, mesh_slice key, Mesh__Entry *row)
 {
     const Mesh__ChannelNotice *notice = row->channel_notice;
     size_t chat;
-    if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+    if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER || notice->blocked) {
         return MESH_OK;
     }
     mesh_err err = chat_of(m, row, &chat);
@@ -224,6 +225,11 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
         return is_gone(m, entry, &reply->gone);
     }
     if (err != MESH_OK || m->chats[chat].silent || count <= m->chats[chat].read_count) {
+        return err;
+    }
+    bool blocked;
+    err = store_block_policy_read(m->fsm, m->arena, m->user, entry->sender, &blocked);
+    if (err != MESH_OK || blocked) {
         return err;
     }
     err = is_gone(m, entry, &gone);

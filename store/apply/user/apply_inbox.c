@@ -380,6 +380,7 @@ static uint64_t append_channel_notice(store_fsm *fsm, const Mesh__Marks *marks)
         fsm->error = MESH_CORRUPT;
         return 0;
     }
+    marks = store_inbox_notice_silence(fsm, user, marks);
     if (store_inbox_notice_is_new(fsm, user, marks, &position)) {
         marks = store_inbox_notice_resolve(fsm, marks, &position);
         Mesh__Entry row = store_inbox_notice_row(fsm, marks, &position);
@@ -540,7 +541,9 @@ void store_apply_inboxes(store_fsm *fsm)
         mesh_err err = store_chats_get(fsm->chats, fsm->pending[i].entry->chat, &chat);
         if (err == MESH_OK && chat->n_members <= room) {
             room -= chat->n_members;
+            fsm->message.blocks_everywhere = fsm->pending[i].blocks_everywhere;
             err = append_own(fsm, &fsm->pending[i], chat);
+            fsm->message.blocks_everywhere = (store_policy_tenants){ 0 };
         } else {
             mesh_stats_add(fsm->stats, STORE_M_LEFT, 1);
         }

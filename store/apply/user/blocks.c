@@ -15,6 +15,7 @@
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/guest_mark.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/receipts_user.h"
@@ -127,19 +128,33 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *dire
     return row.standing != STORE_STANDING_ANSWERED && (row.standing != STORE_STANDING_OLD || row.own_count == 0);
 }
 
-/* Call when another user adds this user to a chat. The chat then counts toward the limit on chats that the user has not
- * responded to, unless the request used an API key (`assigned`). If a stranger added the user and the user's `requests`
- * setting is on, the chat is also marked as waiting for the user to accept it. */
-static void ask(store_fsm *fsm, store_user *user, const char *chat, const char *adder_chat, bool assigned,
-                Store__UserChatRow *position)
+typedef struct adder {  /* the user who has added this user to a chat */
+    const char *direct; /* the direct chat of the two; empty if the adder is unknown */
+    bool assigned;      /* with an API key */
+    bool is_app;        /* as the API key's own user */
+    bool is_blocked;    /* under the policy `blocks_everywhere` */
+} adder;
+
+static bool needs_acceptance(store_fsm *fsm, store_user *user, adder by)
 {
+    if (by.is_blocked) {
+        return true;
+    }
     const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
-    set_standing(fsm, user, position, assigned ? STORE_STANDING_ASSIGNED : STORE_STANDING_ASKED);
-    if (item != NULL && item->row.settings->requests && !is_odd(position->request) &&
-        is_stranger(fsm, user, adder_chat)) {
+    return item != NULL && item->row.settings->requests && !(by.is_app && store_block_policy_applies(fsm, user->id)) &&
+           is_stranger(fsm, user, by.direct);
+}
+
+/* Call when another user adds this user to a chat. The chat then counts toward the limit on chats that the user has not
+ * responded to, unless the request used an API key. It may also become a message request. */
+static void ask(store_fsm *fsm, store_user *user, const char *chat, adder by, Store__UserChatRow *position)
+{
+    const bool is_request = !is_odd(position->request) && needs_acceptance(fsm, user, by);
+    set_standing(fsm, user, position, by.assigned ? STORE_STANDING_ASSIGNED : STORE_STANDING_ASKED);
+    if (is_request) {
         notify_request(fsm, user, chat, ++position->request);
         update_feed(fsm, user, chat, true, false);
-        if (assigned && !user->assigned_requests) {
+        if (by.assigned && !user->assigned_requests) {
             user->assigned_requests = true;
             store_user_save(user, fsm->rows);
         }
@@ -241,8 +256,13 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
     } else if (is_new_member(position) || recreates ||
                (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && names(entry, user->id))) {
         mesh_qid direct;
-        ask(fsm, user, entry->chat, store_blocks_direct_chat(user->id, entry->sender, &direct),
-            entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS, position);
+        const adder by = {
+            .direct = store_blocks_direct_chat(user->id, entry->sender, &direct),
+            .assigned = entry->assigned && fsm->level >= STORE_GROUP_LEVEL_CHANNELS,
+            .is_app = entry->by_app,
+            .is_blocked = !mesh_id_is_direct(entry->chat) && store_block_policy_silences(fsm, user, entry->sender),
+        };
+        ask(fsm, user, entry->chat, by, position);
     } else if (is_odd(position->request) && store_entry_user_is_subscriber(position)) {
         /* A channel's subscriber has just been promoted to its staff, but has not accepted the channel yet. Report that
          * to the channel's shard again, because a promotion does not carry this state over. */
@@ -263,8 +283,17 @@ void store_blocks_on_notice(store_fsm *fsm, store_user *user, const char *chat, 
     } else if (joins) {
         /* Another user has added `user` to the channel. adder_chat is the direct chat of the two, which shows whether
          * the adder is a stranger (is_stranger). Only the notice about the addition sets adder_chat. If a later notice
-         * overtakes that one, adder_chat is empty, and the adder counts as a stranger. */
-        ask(fsm, user, chat, notice->adder_chat, notice->assigned, position);
+         * overtakes that one, adder_chat is empty, and the adder counts as a stranger. The adder could then also be
+         * any user whom `user` has blocked. */
+        const bool may_be_blocked =
+            notice->adder_chat[0] == '\0' && user->blocked_ever > 0 && store_block_policy_applies(fsm, user->id);
+        const adder by = {
+            .direct = notice->adder_chat,
+            .assigned = notice->assigned,
+            .is_app = notice->by_app,
+            .is_blocked = notice->blocked || may_be_blocked,
+        };
+        ask(fsm, user, chat, by, position);
     }
     if (joins) {
         notify_name(fsm, user, chat);

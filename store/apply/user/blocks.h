@@ -2,7 +2,7 @@
  *
  * A message request is a chat that waits for the user to accept it. If the user's `requests` setting is on, every chat
  * that another user adds them to starts as one. The exception is when the user has already created, written in or
- * accepted a direct chat with that other user.
+ * accepted a direct chat with that other user. store/apply/user/block_policy.h adds two rules.
  *
  * Both the chat's shard and the user's shard keep state for these features.
  *

@@ -9,6 +9,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/user/apply_inbox.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/push.h"
 
 #define ROW_WORK 4 /* units of STORE_NOTICE_WORK for each row that a notice removes */
@@ -326,6 +327,9 @@ Mesh__Entry *store_followed_apply_notice(store_fsm *fsm, store_user *user, const
         /* The notice may be older than the end of this follow, or only than the end of another. The chat knows. */
         ask_chat(fsm, user, &state, MESH__THREAD_OP__THREAD_CHECK);
     } else {
+        if (store_block_policy_silences(fsm, user, marks->author)) {
+            state.alert_id = 0;
+        }
         return put_row(fsm, user, old, state);
     }
     return NULL;

@@ -8,6 +8,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/common/trusted_time.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/import_order.h"
 #include "store/apply/user/mentions.h"
@@ -61,6 +62,31 @@ bool store_inbox_notice_is_new(store_fsm *fsm, store_user *user, const Mesh__Mar
            (position->standing != STORE_STANDING_LEFT && is_new_mention(fsm, user, marks, position));
 }
 
+static Mesh__Marks *copy_notice(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    Mesh__Marks *copy = mesh_arena_alloc(fsm->arena, sizeof *copy);
+    *copy = *marks;
+    copy->channel_notice = mesh_arena_alloc(fsm->arena, sizeof *copy->channel_notice);
+    *copy->channel_notice = *marks->channel_notice;
+    return copy;
+}
+
+const Mesh__Marks *store_inbox_notice_silence(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
+{
+    if (!store_block_policy_silences(fsm, user, marks->author)) {
+        return marks;
+    }
+    Mesh__Marks *silent = copy_notice(fsm, marks);
+    Mesh__ChannelNotice *notice = silent->channel_notice;
+    notice->blocked = true;
+    if (notice->reason == MESH__NOTICE_REASON__NOTICE_MENTION) {
+        notice->reason = MESH__NOTICE_REASON__NOTICE_NEWS;
+        notice->mention_seq = 0;
+        notice->reply_only = notice->announcement = false;
+    }
+    return silent;
+}
+
 const Mesh__Marks *store_inbox_notice_resolve(store_fsm *fsm, const Mesh__Marks *marks,
                                               const Store__UserChatRow *position)
 {
@@ -76,15 +102,11 @@ const Mesh__Marks *store_inbox_notice_resolve(store_fsm *fsm, const Mesh__Marks 
     if (!has_news && !joins && !ends_import) {
         return marks;
     }
-    Mesh__ChannelNotice *notice = mesh_arena_alloc(fsm->arena, sizeof *notice);
-    *notice = *marks->channel_notice;
-    notice->details_only = false;
+    Mesh__Marks *resolved = copy_notice(fsm, marks);
+    resolved->channel_notice->details_only = false;
     if (has_news) {
-        notice->reason = MESH__NOTICE_REASON__NOTICE_NEWS;
+        resolved->channel_notice->reason = MESH__NOTICE_REASON__NOTICE_NEWS;
     }
-    Mesh__Marks *resolved = mesh_arena_alloc(fsm->arena, sizeof *resolved);
-    *resolved = *marks;
-    resolved->channel_notice = notice;
     return resolved;
 }
 

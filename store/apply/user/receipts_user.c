@@ -10,6 +10,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
 #include "store/apply/user/hidden_messages.h"
@@ -413,6 +414,9 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
     bool mentioned = !own && mention_in(entry, user->id) != NO_MENTION;
     bool comes_back = position->archived && !own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->silent &&
                       !entry->thread_only;
+    if ((mentioned || comes_back) && store_block_policy_silences(fsm, user, entry->sender)) {
+        mentioned = comes_back = false;
+    }
     if (position->last_seq == 0) {
         notify_hidden_receipts(fsm, user, entry->chat);
     }

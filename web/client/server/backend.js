@@ -49,8 +49,11 @@ function frameOf({ ok, status, url, headers }, text) {
   };
 }
 
-/** @param {Fields} [pong] */
-const canModerate = (pong) => pong?.keyFeatures?.includes('moderated');
+/** The fields that an older server would ignore: the name in a request and in `key_features`, and the first release. */
+const GUARDED_FIELDS = [
+  { field: 'moderated', feature: 'moderated', release: '1.4.0' },
+  { type: 'user.ban', field: 'deleteMessages', feature: 'delete_messages', release: '1.5.0' },
+];
 
 export class Backend {
   #url;
@@ -106,8 +109,9 @@ export class Backend {
     this.#checkActor(type, fields);
     const request = requestOf(type, fields);
     warnOfOptions(type, unknown, request);
-    if (request.moderated) {
-      await this.#requireModeration(request, signal);
+    for (const guarded of GUARDED_FIELDS) {
+      if ((guarded.type ?? type) !== type || !(request[guarded.field] || request[guarded.feature])) continue;
+      await this.#requireFeature(guarded, request, signal);
       request.strict = true; // during an upgrade or after a downgrade, the request can still reach an older edge
     }
     if (!this.#tenant) return this.#send(type, request, signal);
@@ -116,10 +120,15 @@ export class Backend {
     return this.#send(type, withTenant(type, request, this.#tenant, keyTenant), signal);
   }
 
-  /** Throws if the server would ignore the field `moderated`. @param {Fields} request @param {AbortSignal} [signal] */
-  async #requireModeration(request, signal) {
-    if (canModerate(this.#known.pong) || canModerate(await this.#ping(this.#tenant || request.tenant, signal))) return;
-    const message = 'moderated: needs an API key, and a server of release 1.4.0 or later';
+  /**
+   * Throws if the server would ignore the field.
+   * @param {typeof GUARDED_FIELDS[number]} guarded @param {Fields} request @param {AbortSignal} [signal]
+   */
+  async #requireFeature({ field, feature, release }, request, signal) {
+    /** @param {Fields} [pong] */
+    const has = (pong) => pong?.keyFeatures?.includes(feature);
+    if (has(this.#known.pong) || has(await this.#ping(this.#tenant || request.tenant, signal))) return;
+    const message = `${field}: needs an API key, and a server of release ${release} or later`;
     throw new ParleyError({ name: 'unsupported', message });
   }
 

@@ -86,12 +86,13 @@ class Transport:
             await self._ping(self.tenant)
         return with_tenant(type, request, self.tenant, self._known.get("key_tenant", ""))
 
-    async def _require_moderation(self, request: Fields) -> None:
-        """Raises an error if the server would ignore the field `moderated`."""
-        if "moderated" not in self._known.get("key_features", ()):
+    async def _require(self, field: str, release: str, request: Fields) -> None:
+        """Raises an error if the server would ignore the field, and makes the request strict."""
+        if field not in self._known.get("key_features", ()):
             await self._ping(request.get("tenant"))
-        if "moderated" not in self._known.get("key_features", ()):
-            raise ParleyError("unsupported", "moderated: needs an API key, and a server of release 1.4.0 or later")
+        if field not in self._known.get("key_features", ()):
+            raise ParleyError("unsupported", f"{field}: needs an API key, and a server of release {release} or later")
+        request["strict"] = True  # during an upgrade or after a downgrade, it can still reach an older edge
 
     async def _ping(self, tenant: str | None) -> None:
         """Asks the server about the key."""
@@ -102,8 +103,9 @@ class Transport:
         check_actor(type, arguments, strict=self.strict)
         request = await self.address(type, request_of(type, arguments))
         if request.get("moderated"):
-            await self._require_moderation(request)
-            request["strict"] = True  # during an upgrade or after a downgrade, it can still reach an older edge
+            await self._require("moderated", "1.4.0", request)
+        if type == "user.ban" and request.get("delete_messages"):
+            await self._require("delete_messages", "1.5.0", request)
         body = encode(type, request, strict=bool(arguments.get("strict")))
         try:
             frame = await self.retry(lambda: self._post(type, body))

@@ -1,0 +1,31 @@
+/* The policy `blocks_everywhere`, with which a block also holds in groups and channels. Needs STORE_GROUP_LEVEL_V1_5.
+ *
+ * - A chat to which a blocked user adds the user is a message request (store/apply/user/blocks.h).
+ * - A blocked user's message causes no push notification, no mention and no `undelivered` event.
+ * - A chat from an API key's own user is no message request.
+ *
+ * The user's shard decides, because it has the block list. The chat's shard stores the same rows as without a block, so
+ * the blocked user cannot learn of it. A notice names its author for that purpose (Marks.author).
+ *
+ * The replicas' configs can differ, so the leader records the policy in the log (Msg.blocks_everywhere). */
+#ifndef STORE_BLOCK_POLICY_H
+#define STORE_BLOCK_POLICY_H
+
+#include "store/apply/model/fsm_state.h"
+
+/* Sets Msg.blocks_everywhere in the log form of a request. Allocates from `arena`. */
+void store_block_policy_to_log(const store_fsm *fsm, mesh_arena *arena, Mesh__Msg *form);
+
+/* ---- while an entry or a notice is delivered to the user ---- */
+
+bool store_block_policy_applies(const store_fsm *fsm, const char *user);
+/* Returns true if the policy applies, and the user has blocked `author`, which may be empty. */
+bool store_block_policy_silences(store_fsm *fsm, store_user *user, const char *author);
+
+/* ---- outside of the log ---- */
+
+/* Sets *blocked_p like the result of store_block_policy_silences, by this node's config. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_block_policy_read(store_fsm *fsm, mesh_arena *arena, const store_user *user,
+                                           const char *author, bool *blocked_p);
+
+#endif
