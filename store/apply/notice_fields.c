@@ -4,14 +4,10 @@
 #include "mesh/version.h"
 #include "mesh/wire.h"
 
-#define FIELD(name, level, purpose)                                                                                    \
-    {                                                                                                                  \
-#name, STORE_GROUP_LEVEL_##level, STORE_PURPOSE_##purpose                                                      \
-    }
-
 /* CONVERSATION is the level of notices as such. Many later fields have it too: shards send them only after `finalize`,
  * and their handlers work on a shard whose level has yet to rise. Give a new field the level that introduces it. */
 /* clang-format off */
+#define FIELD(name, level, priority) { #name, STORE_GROUP_LEVEL_##level, STORE_NOTICE_##priority }
 const store_notice_field store_notice_fields[] = {
     FIELD(to, CONVERSATION, DELIVERY),
     FIELD(chat, CONVERSATION, DELIVERY),
@@ -88,7 +84,7 @@ uint32_t store_notice_fields_level(const Mesh__Marks *marks)
 bool store_notice_fields_remove(const Mesh__Marks *marks)
 {
     for (size_t i = 0; i < store_notice_fields_count; i++) {
-        if (store_notice_fields[i].purpose == STORE_PURPOSE_REMOVAL && is_set(marks, i)) {
+        if (store_notice_fields[i].priority == STORE_NOTICE_REMOVAL && is_set(marks, i)) {
             return true;
         }
     }

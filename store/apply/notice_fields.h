@@ -5,14 +5,17 @@
 
 #include <stdbool.h>
 
-#include "store/apply/purpose.h"
+#include "mesh.pb-c.h"
+
+/* The store_purpose (store/apply/purpose.h) that a field gives to the write that carries it. */
+typedef enum store_notice_priority { STORE_NOTICE_DELIVERY = 1, STORE_NOTICE_REMOVAL } store_notice_priority;
 
 typedef struct store_notice_field {
     const char *name;
     /* The level that the receiving shard must have reached before it logs a notice with this field. Danger: logging
      * the notice raises the shard to that level, so the value of a released field must not change. */
     uint32_t level;
-    store_purpose purpose; /* STORE_PURPOSE_DELIVERY or STORE_PURPOSE_REMOVAL */
+    store_notice_priority priority;
 } store_notice_field;
 
 /* In the order of mesh__marks__descriptor, which is that of the field numbers. */

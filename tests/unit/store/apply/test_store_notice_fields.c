@@ -7,7 +7,7 @@
 
 #define LAST_FIELD_OF_1_4 2260
 
-TEST(every_field_of_a_notice_declares_its_level_and_its_purpose)
+TEST(every_field_of_a_notice_declares_its_level_and_its_priority)
 {
     for (size_t i = 0; i < mesh__marks__descriptor.n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &mesh__marks__descriptor.fields[i];
@@ -16,7 +16,7 @@ TEST(every_field_of_a_notice_declares_its_level_and_its_purpose)
         }
         const store_notice_field *row = &store_notice_fields[i];
         assert_in_range(row->level, field->id > LAST_FIELD_OF_1_4 ? STORE_GROUP_LEVEL_V1_5 : 1, STORE_GROUP_LEVEL);
-        assert_true(row->purpose == STORE_PURPOSE_DELIVERY || row->purpose == STORE_PURPOSE_REMOVAL);
+        assert_true(row->priority == STORE_NOTICE_DELIVERY || row->priority == STORE_NOTICE_REMOVAL);
     }
     assert_int_equal(store_notice_fields_count, mesh__marks__descriptor.n_fields);
 }
@@ -58,7 +58,8 @@ TEST(an_append_has_the_level_and_the_purpose_of_its_notices_fields)
     for (size_t i = 0; i < store_notice_fields_count; i++) {
         list[1] = notice_with(arena, &mesh__marks__descriptor.fields[i]);
         assert_int_equal(store_message_type_level(&msg), store_notice_fields[i].level);
-        assert_int_equal(store_purpose_append(&msg), store_notice_fields[i].purpose);
+        assert_int_equal(store_purpose_append(&msg) == STORE_PURPOSE_REMOVAL,
+                         store_notice_fields[i].priority == STORE_NOTICE_REMOVAL);
     }
     mesh_arena_destroy(&arena);
 }
