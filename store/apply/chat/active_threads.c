@@ -4,7 +4,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/chat/clear.h"
+#include "store/apply/chat/visibility.h"
 #include "store/apply/common/entry.h"
 
 static Store__ActiveThreadsRow load(store_fsm *fsm, mesh_arena *arena, const store_chat *chat)
@@ -51,14 +51,7 @@ void store_active_threads_put(store_fsm *fsm, const store_chat *chat, uint64_t t
     }
 }
 
-/* A former member sees no thread, because a missing one would reveal that it has had a later reply. After a salvage,
- * the row can name an entry that the chat has lost. */
-static bool may_see(const store_chat *chat, const store_member *member, uint64_t seq)
-{
-    return store_member_present(member) && seq > chat->expired_seq && seq <= chat->head_seq &&
-           seq > store_clear_seq(chat, member) && (store_chat_is_open(chat) || store_member_entitled(member, seq));
-}
-
+/* A former member sees no thread, because a missing one would reveal that it has had a later reply. */
 static Mesh__ThreadList *list_visible(store_fsm *fsm, mesh_arena *arena, const store_chat *chat,
                                       const store_member *member, uint32_t limit)
 {
@@ -66,8 +59,10 @@ static Mesh__ThreadList *list_visible(store_fsm *fsm, mesh_arena *arena, const s
     Mesh__ThreadList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__thread_list__init(list);
     list->threads = mesh_arena_alloc(arena, (row.n_threads + 1) * sizeof *list->threads);
-    for (size_t i = 0; i < row.n_threads && list->n_threads < limit; i++) {
-        if (may_see(chat, member, row.threads[i]->last_seq)) {
+    store_visibility visible;
+    store_visibility_init(&visible, chat, member);
+    for (size_t i = 0; i < row.n_threads && list->n_threads < limit && store_member_present(member); i++) {
+        if (store_visibility_shows(&visible, row.threads[i]->last_seq)) {
             Mesh__ThreadState *item = list->threads[list->n_threads++] = mesh_arena_alloc(arena, sizeof *item);
             mesh__thread_state__init(item);
             item->thread = row.threads[i]->thread;

@@ -411,6 +411,11 @@ static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
             store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
         } else if (err == MESH_OK && row != NULL && row->seq <= sent->seq && !replaced) {
             store_webhook_queue_drop(fsm, &key);
+            if (sent->withdrawn) { /* the backend has not learned of it, so the next message may cause an event */
+                store_key_webhook_update(&key, fsm->slot, done->chat, done->hook, STORE_WEBHOOK_QUEUE_REPORTED,
+                                         sent->user, 0);
+                store_webhook_queue_drop(fsm, &key);
+            }
         }
     }
     return err;

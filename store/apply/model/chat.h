@@ -52,7 +52,7 @@ typedef struct store_member {
     Mesh__Role role; /* ROLE_NONE after removal */
     uint64_t read_seq, read_count;
     uint64_t delivered_seq; /* one of the member's devices has received or read all entries up to this seq */
-    uint64_t cleared_seq;   /* read it with store_clear_seq (store/apply/chat/clear.h) */
+    uint64_t cleared_seq;   /* see store/apply/chat/visibility.h */
     uint64_t hide;          /* increasing counter; odd while the member hides read receipts */
     /* Blocking and message requests; see store/apply/user/blocks.h. */
     uint32_t block;           /* increasing counter; odd while the member blocks the peer of this direct chat */

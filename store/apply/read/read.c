@@ -12,8 +12,8 @@
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/chat/clear.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/chat/visibility.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/deleted_index.h"
 #include "store/apply/common/entry.h"
@@ -223,7 +223,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->mentions = summary->unread > 0 ? ask->mentions : 0;
     err = store_member_present(member) ? put_metadata_entry(fsm, arena, chat, summary) : MESH_OK;
     if (err == MESH_OK) {
-        store_clear_summary(chat, member, summary);
+        store_visibility_filter_summary(chat, member, summary);
     }
     return err;
 }

@@ -1,9 +1,5 @@
-/* Serves history: a page of the chat entries that the user may see, in ascending order. Visibility depends on the
- * chat's history rule:
- * - `all`: a current member sees everything, and a former member sees everything up to their last removal.
- * - `from_join`, and direct chats: members see the entries from their periods of membership (spans; see
- *   store/apply/model/chat.h).
- * Only an export and `with_hidden` include the entries that the user has cleared (store/apply/chat/clear.h).
+/* Serves history: a page of the chat entries that the user may see (store/apply/chat/visibility.h), in ascending order.
+ * Only an export and `with_hidden` include the entries that the user has cleared.
  *
  * A limit of UINT32_MAX marks an export (edge/api/export_walk.h). An export page has as many entries as fit. In an
  * export, another user's change to one of this user's messages, such as a reaction, gets a quote. The quote has only
@@ -19,9 +15,8 @@
 #include "mesh/num.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
-#include "store/apply/chat/clear.h"
-#include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/chat/visibility.h"
 #include "store/apply/cold/cold_miss.h"
 #include "store/apply/common/block_users.h"
 #include "store/apply/common/entry.h"
@@ -56,83 +51,18 @@ typedef struct view { /* the part of a chat that one user may see */
     uint64_t missing_pack; /* the filter pack that an export or a search needs before it can continue; or 0 */
     bool hides_subscribers;
     bool hides_quotes; /* for the export of a non-member, who must not see later edits of other users' messages */
-    bool saw_deletion; /* the user received the entry chat->deleted_seq, which lists the members of the deleted chat */
     bool skips_cold;   /* History.skip_cold */
     bool with_hidden;  /* History.with_hidden */
     const Mesh__SearchCriteria *criteria; /* of a search; or NULL */
     uint64_t thread; /* seq of the first message of the only thread to show; 0 to show all entries */
     /* Used to skip edits, reactions and other changes. NULL unless the request sets messages_only. */
     store_message_finder *messages;
-    uint64_t cleared_seq;
-    store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
-    unsigned n_ranges;
+    store_visibility visible;
     size_t bytes, elements; /* size of the page so far */
     Mesh__Entry *quoted;    /* the message that was last read for a quote, or NULL */
     size_t quoted_bytes;
     store_on_cold on_cold; /* for the entry that is being read */
 } view;
-
-/* Adds a visible range, excluding expired entries (store/apply/chat/message_retention.h). */
-static void add_range(view *v, uint64_t from, uint64_t to)
-{
-    uint64_t picture = v->chat->picture_seq;
-    if (from <= picture && picture <= to && store_group_avatar_is_retained(v->chat, picture)) {
-        v->ranges[v->n_ranges++] = (store_span){ picture, picture };
-    }
-    from = mesh_max(from, v->chat->expired_seq + 1);
-    from = v->saw_deletion ? from : mesh_max(from, v->chat->deleted_seq + 1);
-    if (from <= to) {
-        v->ranges[v->n_ranges++] = (store_span){ from, to };
-    }
-}
-
-static void view_open(view *v, const store_member *member)
-{
-    uint64_t end = store_member_end(member, v->chat->head_seq);
-    v->saw_deletion = !member->subscriber && !member->admin && store_member_entitled(member, v->chat->deleted_seq);
-    if (store_chat_is_open(v->chat)) {
-        add_range(v, 1, end);
-        return;
-    }
-    for (unsigned i = 0; i < member->n_spans; i++) {
-        add_range(v, member->spans[i].from, member->spans[i].to != 0 ? member->spans[i].to : end);
-    }
-}
-
-/* Removes the entries up to seq from the view. */
-static void view_clear(view *v, uint64_t seq)
-{
-    unsigned kept = 0;
-    for (unsigned i = 0; i < v->n_ranges; i++) {
-        if (v->ranges[i].to > seq) {
-            v->ranges[kept++] = (store_span){ mesh_max(v->ranges[i].from, seq + 1), v->ranges[i].to };
-        }
-    }
-    v->n_ranges = kept;
-    v->cleared_seq = seq;
-}
-
-/* Returns the first visible seq >= seq, or 0 if there is none. */
-static uint64_t shown_from(const view *v, uint64_t seq)
-{
-    for (unsigned i = 0; i < v->n_ranges; i++) {
-        if (seq <= v->ranges[i].to) {
-            return seq > v->ranges[i].from ? seq : v->ranges[i].from;
-        }
-    }
-    return 0;
-}
-
-/* Returns the seq of the last visible entry at or before `seq`, or 0 if there is none. */
-static uint64_t shown_upto(const view *v, uint64_t seq)
-{
-    for (unsigned i = v->n_ranges; i-- > 0;) {
-        if (seq >= v->ranges[i].from) {
-            return seq < v->ranges[i].to ? seq : v->ranges[i].to;
-        }
-    }
-    return 0;
-}
 
 /* Returns the thread's first reply >= seq if `up` is set, and otherwise its last reply <= seq. Returns 0 if there is
  * none. */
@@ -165,10 +95,11 @@ static uint64_t wanted_upto(const view *v, uint64_t seq)
     return next == seq && v->messages != NULL ? store_message_finder_upto(v->messages, seq) : next;
 }
 
-/* Like shown_from, but also applies the request's `thread` and `messages_only` filters. */
+/* Like store_visibility_from, but also applies the request's `thread` and `messages_only` filters. */
 static uint64_t visible_from(const view *v, uint64_t seq)
 {
-    for (uint64_t next = shown_from(v, seq); next != 0; next = shown_from(v, seq)) {
+    for (uint64_t next = store_visibility_from(&v->visible, seq); next != 0;
+         next = store_visibility_from(&v->visible, seq)) {
         seq = wanted_from(v, next);
         if (seq == next || seq == 0) {
             return seq;
@@ -179,7 +110,8 @@ static uint64_t visible_from(const view *v, uint64_t seq)
 
 static uint64_t visible_upto(const view *v, uint64_t seq)
 {
-    for (uint64_t next = shown_upto(v, seq); next != 0; next = shown_upto(v, seq)) {
+    for (uint64_t next = store_visibility_upto(&v->visible, seq); next != 0;
+         next = store_visibility_upto(&v->visible, seq)) {
         seq = wanted_upto(v, next);
         if (seq == next) {
             return seq;
@@ -257,7 +189,7 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
  * cleared message has no text. */
 static mesh_err resolve(view *v, Mesh__Entry *entry)
 {
-    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED && entry->ref_seq <= v->cleared_seq) {
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED && entry->ref_seq <= v->visible.cleared_seq) {
         store_entry_resolve_target(entry, NULL);
         return MESH_OK;
     }
@@ -455,13 +387,13 @@ typedef struct filters {
 /* Returns the last visible seq up to `seq` that the search index does not rule out, or at which the read must stop. */
 static uint64_t skip_blocks(view *v, filters *f, uint64_t seq, Mesh__Page *page)
 {
-    seq = shown_upto(v, seq);
+    seq = store_visibility_upto(&v->visible, seq);
     while (seq != 0 && store_search_index_block_of(seq) != f->tested && page->skipped_blocks < STORE_SEARCH_BLOCKS) {
         f->tested = store_search_index_block_of(seq);
         const store_search_verdict verdict = store_search_skipper_test(&f->skipper, f->tested);
         if (verdict == STORE_SEARCH_EXCLUDED) {
             page->skipped_blocks++;
-            seq = shown_upto(v, f->tested - 1);
+            seq = store_visibility_upto(&v->visible, f->tested - 1);
         } else if (verdict == STORE_SEARCH_NEEDS_PACK && !v->skips_cold) {
             v->missing_pack = f->skipper.pack.first;
         }
@@ -521,7 +453,7 @@ static mesh_err search_entries(view *v, store_search_text *search, filters *f, c
 
 static void plan_prefetch(const view *v, filters *f, const Mesh__Page *page)
 {
-    if (v->n_ranges > 0 && page->oldest_available <= v->chat->cold_seq) {
+    if (v->visible.n_ranges > 0 && page->oldest_available <= v->chat->cold_seq) {
         (void)snprintf(v->fsm->cold_miss.chat, sizeof v->fsm->cold_miss.chat, "%s", v->chat->id);
         const store_span seqs = { page->oldest_available, mesh_min(page->last_seq, v->chat->cold_seq) };
         store_search_ahead_plan(&f->skipper, seqs, STORE_SEARCH_AHEAD_PREFETCH);
@@ -560,10 +492,10 @@ mesh_err store_read_entries_after(store_fsm *fsm, mesh_arena *arena, const store
 {
     view v = { .fsm = fsm, .arena = arena, .chat = chat, .user = "" };
     Mesh__History history = MESH__HISTORY__INIT;
-    history.after = after;
+    history.after = mesh_max(after, chat->expired_seq); /* skips a retained avatar */
     history.from_start = true;
     history.limit = STORE_PAGE_ROWS;
-    add_range(&v, chat->expired_seq + 1, chat->head_seq);
+    store_visibility_init_uncleared(&v.visible, chat, NULL);
     return fill_page(&v, &history, page);
 }
 
@@ -581,16 +513,33 @@ static void omit_known_text(const Mesh__History *history, Mesh__Page *page)
     }
 }
 
-/* Starts a page with the bounds of the view, and removes the cleared entries from the view. A client discards what
- * precedes `oldest_available`, so the page reports that bound even if nothing follows it. */
-static Mesh__Page *start_page(view *v, uint64_t cleared_seq)
+/* Returns true for the request with which a download looks up the entry of the current avatar. */
+static bool looks_up_avatar(const store_chat *chat, const Mesh__History *history)
+{
+    return chat->picture_seq != 0 && history->limit == 1 && history->before == chat->picture_seq + 1;
+}
+
+/* Starts a page with the bounds of what `reader` may see, and sets v->visible. `reader` is NULL for the whole chat. A
+ * client discards what precedes `oldest_available`, so the page reports that bound even if nothing follows it. */
+static Mesh__Page *start_page(view *v, const store_member *reader, const Mesh__History *history)
 {
     Mesh__Page *page = mesh_arena_alloc(v->arena, sizeof *page);
     mesh__page__init(page);
     page->chat = mesh_arena_strdup(v->arena, v->chat->id);
-    page->last_seq = shown_upto(v, UINT64_MAX);
-    view_clear(v, cleared_seq);
-    page->oldest_available = v->n_ranges == 0 && cleared_seq > 0 ? cleared_seq + 1 : shown_from(v, 1);
+    store_visibility *visible = &v->visible;
+    store_visibility_init_uncleared(visible, v->chat, reader);
+    page->last_seq = store_visibility_upto(visible, UINT64_MAX);
+    const uint64_t picture = v->chat->picture_seq;
+    const bool shows_avatar = looks_up_avatar(v->chat, history) && store_visibility_shows(visible, picture);
+    if (reader != NULL && !v->names && !v->with_hidden) {
+        store_visibility_init(visible, v->chat, reader);
+    }
+    page->oldest_available = visible->n_ranges == 0 && visible->cleared_seq > 0 ? visible->cleared_seq + 1
+                                                                                : store_visibility_from(visible, 1);
+    if (shows_avatar && picture <= visible->cleared_seq) { /* the chat still has that avatar */
+        visible->ranges[0] = (store_span){ picture, picture };
+        visible->n_ranges = 1;
+    }
     return page;
 }
 
@@ -621,13 +570,11 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     v.with_hidden = history->with_hidden;
     if (exports_all) {
         v.hides_quotes = member == NULL || !store_member_present(member);
-        add_range(&v, 1, chat->head_seq);
     } else {
         v.left = store_member_present(member) ? 0 : store_member_end(member, chat->head_seq);
         v.hides_subscribers = store_privacy_hides_subscribers(fsm, chat, member);
-        view_open(&v, member);
     }
-    Mesh__Page *page = start_page(&v, v.names || v.with_hidden ? 0 : store_clear_seq(chat, member));
+    Mesh__Page *page = start_page(&v, exports_all ? NULL : member, history);
     bool searches = store_search_criteria_is_search(history);
     err = searches                 ? fill_matches(&v, history, page)
           : history->messages_only ? fill_messages(v, history, page)

@@ -7,8 +7,10 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reactions.h"
+#include "store/apply/chat/visibility.h"
 #include "store/apply/chat/webhook_undelivered.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -164,6 +166,20 @@ static mesh_err add_stream(builder *m, Mesh__HookNews *news)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
+/* Sets *obsolete_p if the user has received the overdue message, or can no longer see it. */
+static mesh_err check_undelivered(builder *m, Mesh__HookNews *news, bool *obsolete_p)
+{
+    *obsolete_p = m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news);
+    if (*obsolete_p) {
+        return MESH_OK;
+    }
+    mesh_arena_reset(m->fsm->row_arena);
+    const mesh_err err = store_visibility_is_withdrawn(m->fsm, m->fsm->row_arena, m->chat,
+                                                       store_chat_member(m->chat, news->user), news->seq, obsolete_p);
+    news->withdrawn = *obsolete_p && m->fsm->level >= STORE_GROUP_LEVEL_V1_5;
+    return err;
+}
+
 static mesh_err add_event(builder *m, mesh_slice value)
 {
     Mesh__Entry *of;
@@ -171,9 +187,11 @@ static mesh_err add_event(builder *m, mesh_slice value)
     if (news == NULL) {
         return MESH_CORRUPT;
     }
-    bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
-                   (m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news));
-    if (reached || !store_webhook_queue_covers_chat(m->hook, m->job->chat)) {
+    bool obsolete = false;
+    if (news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED && check_undelivered(m, news, &obsolete) != MESH_OK) {
+        return MESH_CORRUPT;
+    }
+    if (obsolete || !store_webhook_queue_covers_chat(m->hook, m->job->chat)) {
         news->text = mesh_arena_strdup(m->arena, ""); /* nothing else limits the size of these events */
         m->done->news[m->done->n_news++] = news;      /* the event is obsolete, so mark it as done without sending it */
         return MESH_OK;
