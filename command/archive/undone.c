@@ -1,5 +1,5 @@
 /* Turns the writes that removed data or access into requests of the backend API. docs/operations/undo.md describes the
- * lines. */
+ * lines, and tests/live/undone_requests.test.mjs classifies every request. */
 #include "command/archive/undone.h"
 
 #include <inttypes.h>
@@ -317,6 +317,20 @@ static void note_keys_write(const note *n, const Mesh__Msg *msg)
     }
 }
 
+/* ---- Tenants ---- */
+
+/* An erasure's own suspension is not listed, because it would lock out a tenant whose erasure was the mistake. */
+static void note_tenant_set(const note *n, const Mesh__Msg *msg)
+{
+    const Mesh__TenantSet *set = msg->tenant_set;
+    note of_tenant = *n;
+    of_tenant.key = set->name;
+    if (set->suspended != MESH__SWITCH__SWITCH_NONE) {
+        put_request(&of_tenant, "tenant.suspend",
+                    json_pack("{so*}", "off", flag(set->suspended == MESH__SWITCH__SWITCH_OFF)));
+    }
+}
+
 /* ---- Dispatch ---- */
 
 typedef void lister(const note *n, const Mesh__Msg *msg);
@@ -336,6 +350,7 @@ static lister *lister_of(const Mesh__Msg *msg)
         [MESH__MSG__BODY_ERASE] = note_erase,
         [MESH__MSG__BODY_STATE_SET] = note_state_set,
         [MESH__MSG__BODY_KEYS_WRITE] = note_keys_write,
+        [MESH__MSG__BODY_TENANT_SET] = note_tenant_set,
     };
     return (size_t)msg->body_case < sizeof listers / sizeof *listers ? listers[msg->body_case] : NULL;
 }

@@ -1,5 +1,6 @@
-/* Lists the erasures, deletions, bans and revocations that a restore to an earlier time undoes, as requests of the
- * backend API. The restore applies the rest of each shard's log to a scratch copy, and passes every message here. */
+/* Lists the erasures, deletions, bans, suspensions and revocations that a restore to an earlier time undoes, as
+ * requests of the backend API. The restore applies the rest of each shard's log to a scratch copy, and passes every
+ * message here. */
 #ifndef CMD_UNDONE_H
 #define CMD_UNDONE_H
 

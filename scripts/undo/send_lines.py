@@ -44,8 +44,8 @@ def send_lines(api: Api, lines: dict[int, Json], tenant: str, journal: Journal) 
 
 
 def _subject(line: Json) -> str | None:
-    """Identifies the ban or block that the line sets or lifts."""
-    if line.get("type") not in ("user.ban", "chat.ban", "block"):
+    """Identifies the ban, block or suspension that the line sets or lifts."""
+    if line.get("type") not in ("user.ban", "chat.ban", "block", "tenant.suspend"):
         return None
     return json.dumps([line["tenant"], line["type"], *map(line["request"].get, ("chat", "as", "user"))])
 

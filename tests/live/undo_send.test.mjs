@@ -62,6 +62,11 @@ describe('undo send', () => {
     );
   });
 
+  test('a suspension that was lifted does not return', async () => {
+    const file = write({ type: 'tenant.suspend', request: {} }, { type: 'tenant.suspend', request: { off: true } });
+    assert.deepEqual(results(await undo(['send', file], live)), ['skipped', 'sent']);
+  });
+
   test('a damaged file, another tenant or a key without admin access sends nothing', async () => {
     const ban = { type: 'user.ban', request: { user: 'ann' } };
     const foreign = write({ ...ban, tenant: 'shop' });

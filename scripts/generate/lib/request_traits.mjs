@@ -41,7 +41,7 @@ const RULES = {
 };
 
 /** @returns {Row[]} */
-function readRows() {
+export function readRows() {
   const table = readFileSync(new URL('../../../edge/auth/request_types.h', import.meta.url), 'utf8');
   return readModels().requests.map(({ type, fields }) => {
     const row = new RegExp(`X\\(\\w+, ${type.replace('.', '_')},[^"]+`).exec(table)?.[0] ?? '';

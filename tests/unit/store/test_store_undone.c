@@ -356,3 +356,19 @@ TEST(only_the_revocation_of_a_restored_invite_is_listed)
     APPLY(INVITE_SET, invite_set, &set, t.chat);
     assert_lines("chat.uninvite {'invite_id':'ab00000000000000'};");
 }
+
+TEST(a_suspension_is_listed_with_its_lifting_but_not_that_of_an_erasure)
+{
+    prepare();
+    restore();
+    Mesh__TenantSet set = MESH__TENANT_SET__INIT;
+    set.name = "default";
+    set.erasing = MESH__SWITCH__SWITCH_ON;
+    APPLY(TENANT_SET, tenant_set, &set, "");
+    set.erasing = MESH__SWITCH__SWITCH_NONE;
+    set.suspended = MESH__SWITCH__SWITCH_ON;
+    APPLY(TENANT_SET, tenant_set, &set, ""); /* an operator's command has no key */
+    set.suspended = MESH__SWITCH__SWITCH_OFF;
+    APPLY(TENANT_SET, tenant_set, &set, ANN);
+    assert_lines("tenant.suspend {};tenant.suspend {'off':true};");
+}
