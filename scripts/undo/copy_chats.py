@@ -9,7 +9,9 @@ import json
 import secrets
 import sys
 from collections import defaultdict
+from itertools import takewhile
 
+import state_fields
 from api import Api, Json, Rejected
 from message_fields import IMPORTED, losses
 from source import Skipped, Source
@@ -62,6 +64,9 @@ class Copy:
             raise Skipped("it still exists; pass --beside to copy it under a new ID")
         self._pair = source.pair() if source.is_direct else []
         self._hides_history = source.hides_history()
+        self._cleared = source.cleared(self._pair or list(source.roles))
+        for loss in state_fields.losses("Summary", source.summary):
+            self.losses[loss].append("the chat's summary")
         self._open()
         self._is_direct = self.id.startswith("d:")
         self._stored = {entry.get("client_msg_id", ""): entry["seq"] for entry in self._live.history(self.id)}
@@ -78,6 +83,7 @@ class Copy:
             self._copy_roles_and_bans()
         self._copy_rules()
         self._hand_over()
+        self._clear()
 
     def print_losses(self) -> None:
         for what, where in self.losses.items():
@@ -266,9 +272,33 @@ class Copy:
     def _hide_unreceived(self) -> None:
         """An import reaches both users of a direct chat, even with a message that a block had withheld."""
         for user in self._pair:
-            for seq in sorted(self._messages.keys() - self._source.received(user)):
+            uncleared = {seq for seq in self._messages if seq > self._cleared.get(user, 0)}
+            for seq in sorted(uncleared - self._source.received(user)):
                 fields = {"as": user, "seq": self._seq_of(self._messages[seq]), "for_me": True}
                 self._step(f"hide {seq} {user}", "message.delete", fields)
+
+    def _clear(self) -> None:
+        """A user who has cleared every message also clears the copy's other entries, or the chat would be listed."""
+        end = self._last_own_seq() if self._cleared else 0
+        for user, bound in self._cleared.items():
+            covered = [self._seq_of(message) or 0 for seq, message in self._messages.items() if seq <= bound]
+            seq = end if len(covered) == len(self._messages) else max(covered, default=0)
+            try:
+                if seq:
+                    self._live.call("chat.clear", {"chat": self.id, "as": user, "seq": seq})
+            except Rejected as error:
+                if error.name not in ("denied", "no_such_user"):
+                    raise
+                self.losses["the clearing by a user, who sees the messages again"].append(f"{user} ({error})")
+
+    def _last_own_seq(self) -> int:
+        """Returns the seq of the last entry that this tool has written before the first live message."""
+
+        def is_own(entry: Json) -> bool:
+            return bool(entry.get("client_msg_id", "").startswith("copy-"))
+
+        entries = takewhile(lambda entry: is_own(entry) or entry.get("kind") != "text", self._live.history(self.id))
+        return max((entry["seq"] for entry in entries if is_own(entry)), default=0)
 
     # ---- Settings ----
 

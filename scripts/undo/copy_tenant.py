@@ -145,6 +145,8 @@ class TenantCopy:
                     self._once(type, fields)
         for type, fields in user.settings():
             self._once(type, fields)
+        for loss in sorted(user.losses):
+            print(f"{user.id}: left out {loss}", file=sys.stderr)
 
     def _is_member(self, user: str, chat: str) -> bool:
         try:

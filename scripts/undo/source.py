@@ -42,6 +42,20 @@ class Source:
                 return set()
             raise
 
+    def cleared(self, users: list[str]) -> dict[str, int]:
+        """Returns the seq up to which each of the users has cleared the chat, if they have."""
+        if len(users) > GROUP_MAX:  # a request for each subscriber of a large channel would take hours
+            users = [user for user in users if self.roles[user] != "member"]
+        return {user: seq for user in users if (seq := self._cleared_seq(user))}
+
+    def _cleared_seq(self, user: str) -> int:
+        try:
+            return int(self.api.call("chat.get", {"chat": self.id, "as": user}).get("cleared_seq", 0))
+        except Rejected as error:
+            if error.name in ("not_found", "not_member", "no_such_user"):
+                return 0
+            raise
+
     def hides_history(self) -> bool:
         """No response has the rule `history`, so this adds a user to the trial's group and tests what they can read."""
         if self.is_direct or self.summary.get("channel"):

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from itertools import takewhile
 
 from api import Api, Json, has_ended
+from state_fields import losses
 
 Requests = Iterator[tuple[str, Json]]  # the type and the fields of each
 
@@ -17,11 +18,14 @@ class SourceUser:
         self.id: str = card["user"]
         self._card = card
         self._states: list[Json] = []
+        self.losses: set[str] = set()
         for page in takewhile(lambda page: "state" in page, trial.pages("user.export", {"user": self.id})):
             self._card |= page.get("profile", {})
             self._states.append(page["state"])
+            self.losses.update(losses("Exported", page), losses("StateChanges", page["state"]))
         self._blocked: list[str] = [user for state in self._states for user in state.get("blocked", ())]
         self.chats: list[Json] = [chat for state in self._states for chat in state.get("chats", ())]
+        self.losses.update(losses("CardShown", self._card), *(losses("ChatState", chat) for chat in self.chats))
 
     def profile(self) -> Requests:
         yield "user.set", _pick(self._card, "user", "name", "avatar", "locale", "zone", "metadata", "guest")
@@ -52,10 +56,9 @@ class SourceUser:
         place = {"as": self.id, "chat": copy}
         if (until_ms := state.get("muted_until_ms")) and not has_ended(until_ms):
             yield "chat.mute", place | {"until_ms": until_ms}
-        if state.get("pinned"):
-            yield "chat.pin", place
-        if state.get("archived"):
-            yield "chat.archive", place
+        for flag, type in (("pinned", "chat.pin"), ("archived", "chat.archive"), ("marked_unread", "chat.unread")):
+            if state.get(flag):
+                yield type, place
         if state.get("tags"):
             yield "chat.tag", place | {"tags": state["tags"]}
         if state.get("draft"):

@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, describe, test } from 'node:test';
+import { parseProto } from '../../scripts/generate/lib/proto_reader.mjs';
 import { parley, tempDir } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { operate, startUndo, undo } from '../lib/undo.mjs';
@@ -132,10 +133,26 @@ describe('undo copy', () => {
     for (const seq of [gone, lost]) await live.call('message.delete', { chat, seq });
   }
 
+  // Bob has cleared a part of each chat. Cat has cleared a whole group, as has Gil, who is banned.
+  async function createCleared() {
+    ids.cleared = await create({ chat: 'cleared', members: ['bob', 'cat', 'gil'] });
+    ids.clearedDirect = await create({ kind: 'direct', as: 'hal' });
+    ids.clearedChannel = await create({ chat: 'converted' });
+    for (const chat of [ids.cleared, ids.clearedDirect, ids.clearedChannel]) {
+      await live.call('message.delete', { chat, seq: (await say(chat, 'bob', 'shifts the seqs')).seq });
+      await live.call('chat.clear', { chat, as: 'bob', seq: (await say(chat, 'bob', 'earlier')).seq });
+      const { seq } = await say(chat, 'bob', 'later');
+      if (chat === ids.cleared) for (const as of ['cat', 'gil']) await live.call('chat.clear', { chat, as, seq });
+    }
+    await live.call('chat.convert', { chat: ids.clearedChannel, channel: true });
+    await live.call('user.ban', { user: 'gil' });
+  }
+
   before(async () => {
     live = await operate(await startServer({ settings: { EDGE_RATE: 1000 } }), 'live');
     await createChats();
     await createThreads();
+    await createCleared();
     await say(await create({ chat: 'kept' }), 'ann', 'still here');
     live.server.command('backup', '--to', `${dir}/backup`);
     execFileSync(parley, ['restore', `${dir}/backup`, '--data', `${dir}/trial`, '--trial'], { stdio: 'pipe' });
@@ -198,6 +215,35 @@ print(json.dumps([[*f.IMPORTED, *f.TRANSLATED, *f.ASSIGNED, *f.LOST, *f.NOT_IN_M
       'decide in scripts/undo/message_fields.py what a copy does with a new field',
     );
     assert.deepEqual(losses, ['the field new']);
+  });
+
+  test('every field of the state is either copied or a known omission', async () => {
+    const script = `import json, state_fields as f
+print(json.dumps([{name: [*fields] for name, fields in f.FIELDS.items()}, f.losses("ChatState", {"chat": 1, "new": 1})]))`;
+    const cwd = new URL('../../scripts/undo', import.meta.url);
+    const [known, losses] = JSON.parse(execFileSync('python3', ['-B', '-c', script], { cwd, encoding: 'utf8' }));
+    const messages = parseProto(readFileSync(new URL('../../proto/client.proto', import.meta.url), 'utf8'));
+    for (const type of ['Exported', 'CardShown', 'TenantBan', 'StateChanges', 'ChatState', 'Summary', 'TenantState']) {
+      const fields = messages.find(({ name }) => name === type).members.map(({ name }) => name);
+      assert.deepEqual(known[type].sort(), fields.sort(), `classify the fields of ${type} in state_fields.py`);
+    }
+    assert.deepEqual(losses, ['the field new']);
+  });
+
+  test('cleared messages stay cleared, and a repeat clears no later message', async () => {
+    const chat = ids.cleared;
+    const args = ['copy', chat, ids.clearedDirect, ids.clearedChannel];
+    const { status, stderr } = await undo(args, live, trial);
+    assert.equal(status, 0, stderr);
+    assert.deepEqual(await bodies(chat, 'ann'), ['earlier', 'later']);
+    assert.deepEqual(await bodies(chat, 'bob'), ['later']);
+    assert.deepEqual(await bodies(ids.clearedDirect, 'bob'), ['later']);
+    assert.equal((await live.call('chat.get', { chat, as: 'cat' })).last.hidden, true);
+    assert.match(stderr, /^converted: left out the clearing .*: bob \(.*denied/m);
+
+    await say(chat, 'ann', 'live');
+    await undo(args, live, trial);
+    for (const as of ['cat', 'gil']) assert.deepEqual(await bodies(chat, as), ['live']);
   });
 
   test('a channel keeps its ID, and its reactions are reported', async () => {

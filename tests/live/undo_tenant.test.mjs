@@ -60,6 +60,11 @@ async function changeState(call) {
   await call('chat.mute', { as: 'ann', chat: ids.named, until_ms: TOMORROW });
   await call('draft', { as: 'ann', chat: ids.named, body: 'unsent' });
   await call('chat.archive', { as: 'ann', chat: ids.group });
+  await call('chat.unread', { as: 'ann', chat: ids.group });
+  await call('chat.clear', { as: 'ann', chat: ids.named, seq: 2 });
+  await call('draft', { as: 'bob', chat: ids.named, body: 'unsent reply', reply_to: 2 });
+  const { chat } = await call('send', { as: 'bob', to: 'eve', body: 'to a user who will be banned' });
+  await call('send', { as: 'eve', chat, body: 'from that user' });
   for (const chat of [ids.named, ids.cat]) await call('chat.leave', { as: 'cat', chat });
   await call('settings', { as: 'ann', hide_read: true, requests: true, push: { locale: 'de' } });
   await call('block', { as: 'ann', user: 'lou' });
@@ -79,12 +84,12 @@ async function view(call, copies = {}) {
   const chats = {};
   for (const [name, old] of Object.entries(ids)) {
     const chat = copies[old] ?? old;
-    const { pinned, archived, muted_until_ms, tags, draft, request } =
+    const { pinned, archived, muted_until_ms, tags, draft, request, marked_unread } =
       state.chats.find((one) => one.chat === chat) ?? {};
     const { kind } = await call('chat.get', { chat });
     const members = (await call('members', { chat })).members.map(({ user, role }) => `${user} ${role}`);
     const messages = await bodies('ann', old);
-    chats[name] = { kind, members, messages, pinned, archived, muted_until_ms, tags, draft, request };
+    chats[name] = { kind, members, messages, pinned, archived, muted_until_ms, tags, draft, request, marked_unread };
   }
   return {
     profile,
@@ -133,6 +138,8 @@ test('an erased tenant returns under a new name, also after an interruption', as
 test('it returns under its old name, and a repeated run keeps later changes', async () => {
   const first = await undo(command('org-1', 'org-1'), live, trial);
   await assertRestored('org-1', first);
+  assert.match(first.stderr, /^bob: left out the message that a draft replies to$/m);
+  assert.doesNotMatch(first.stderr, /the field/);
   const call = within(live, 'org-1');
   await call('profile', { as: 'ann', name: 'Anna' });
   await call('block', { as: 'ann', user: 'lou', off: true });
