@@ -43,13 +43,22 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
 /* Sends the user's job to the node if a notification is due. The user must not be in any list. */
 static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
-    Mesh__PushJob *job;
-    uint64_t later_ms;
+    Mesh__PushJob *job = NULL;
+    uint64_t later_ms = 0;
+    bool is_searched;
     mesh_arena_reset(arena);
+    mesh_err err = store_read_push_search(p->fsm, arena, user->id, &user->backlog, &is_searched);
+    if (err == MESH_OK && !is_searched) {
+        store_push_wait(p, user, now.mono, now); /* the next step follows the other ready users */
+        return;
+    }
     bool test = user->test;
     user->test = false;
-    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, test, &job, &later_ms, &user->saw_earlier) !=
-        MESH_OK) {
+    if (err == MESH_OK) {
+        err = store_read_push_job(p->fsm, arena, user->id, &user->backlog, (uint64_t)now.wall, test, &job, &later_ms,
+                                  &user->saw_earlier);
+    }
+    if (err != MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
         store_pusher_remove_user(p, user);
         return;

@@ -42,6 +42,7 @@ void store_pusher_destroy(store_pusher **p_p)
     }
     for (push_user *user; (user = mesh_table_take(p->users)) != NULL;) {
         store_push_lookup_stop(p, user);
+        store_read_push_backlog_fini(&user->backlog);
         free(user);
     }
     mesh_table_destroy(&p->users);
@@ -91,6 +92,7 @@ void store_pusher_remove_user(store_pusher *p, push_user *user)
         TAILQ_REMOVE(&p->asks, user, link);
     }
     store_push_lookup_stop(p, user);
+    store_read_push_backlog_fini(&user->backlog);
     mesh_fair_queue_remove(p->shares, &user->share);
     mesh_table_remove(p->users, mesh_table_str(user->id));
     free(user);
@@ -337,8 +339,8 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         return false;
     }
     TAILQ_REMOVE(&p->to_suspend, user, link);
-    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, false, &job, &later, &saw_earlier) !=
-        MESH_OK) {
+    if (store_read_push_job(p->fsm, arena, user->id, &user->backlog, (uint64_t)now.wall, false, &job, &later,
+                            &saw_earlier) != MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
     }
     mesh__push_fates__init(log);

@@ -6,6 +6,7 @@
  *     the notification waits for STORE_PUSH_WAIT_MS. If so, or without a response, it waits for STORE_PUSH_ACTIVE_MS,
  *     so that the session can acknowledge the message and make the notification unnecessary.
  *   - ready: the wait is over. As soon as a push node has capacity, it gets a PushJob built from the current rows.
+ *     If more rows await a notification than a job reads, the user first gets a turn for each step of a search.
  *   - out: a push node has the job, for at most STORE_PUSH_TIMEOUT_MS.
  *   - logged: the node has responded. Its results (PushFates) are in the Raft log, but not yet applied. They record
  *     how far each device has been notified.

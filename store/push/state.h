@@ -6,6 +6,7 @@
 
 #include "mesh/fair_queue.h"
 #include "mesh/table.h"
+#include "store/apply/read/read_push.h"
 #include "store/push/pusher.h"
 
 typedef enum push_state { PUSH_WAITS, PUSH_READY, PUSH_OUT, PUSH_LOGGED } push_state;
@@ -34,6 +35,7 @@ typedef struct push_user {
      * active sessions. Only in PUSH_WAITS. */
     bool unasked;
     struct push_lookup *lookup; /* in PUSH_WAITS and PUSH_READY: previews requested from other shards, or NULL */
+    store_push_backlog backlog;
     /* The user is in at most one list at a time. In PUSH_WAITS that is `asks`, if `unasked` is set. In PUSH_READY it is
      * `ready`, `alone` or `to_suspend`, depending on `crashes`. In PUSH_OUT it is the push node's list of jobs, `out`.
      * In PUSH_LOGGED it is `idle`, if the user needed no notification. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/alloc.h"
 #include "mesh/msg/stream_entry.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
@@ -24,10 +25,13 @@
 typedef struct unseen_message { /* a message from another user that the user has not seen on any device */
     size_t chat;
     uint64_t inbox_seq, seq;
-    Mesh__Entry *row; /* the message's inbox row, or else a notice of it */
-    uint64_t thread;  /* the followed thread in which it is unread, or 0 */
-    bool mentions;    /* it mentions the user in that thread */
-    bool gone;        /* it is a reply that was deleted after its notice */
+    uint64_t other_inbox_seq; /* the position of a reply's second row, or 0 */
+    Mesh__Entry *row;         /* the message's inbox row, or else a notice of it */
+    uint64_t thread;          /* the followed thread in which it is unread, or 0 */
+    bool mentions;            /* it mentions the user in that thread */
+    bool gone;                /* it is a reply that was deleted after its notice */
+    bool notifies;            /* it warrants a notification */
+    bool leads;               /* it is the newest such message of its chat, or the newest mention */
 } unseen_message;
 
 typedef struct unseen_chat { /* a chat with unseen messages */
@@ -169,7 +173,11 @@ static mesh_err add_reply(builder *m, mesh_slice key, Mesh__Entry *row)
     mesh_err err = chat_of(m, row, &chat);
     if (err == MESH_OK && !m->chats[chat].silent) {
         unseen_message *reply = find_unseen(m, chat, notice->alert_seq);
-        reply = reply != NULL ? reply : add_unseen(m, chat, key, notice->alert_seq, row);
+        if (reply == NULL) {
+            reply = add_unseen(m, chat, key, notice->alert_seq, row);
+        } else {
+            reply->other_inbox_seq = store_key_number(key);
+        }
         reply->thread = notice->thread;
         reply->mentions = notice->alert_mentions && now->mentions > 0;
         m->has_replies = true;
@@ -222,6 +230,7 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     unseen_message *reply = m->has_replies ? find_unseen(m, chat, message_seq(entry)) : NULL;
     if (err == MESH_OK && reply != NULL) {
         reply->row = entry;
+        reply->other_inbox_seq = store_key_number(key);
         return is_gone(m, entry, &reply->gone);
     }
     if (err != MESH_OK || m->chats[chat].silent || count <= m->chats[chat].read_count) {
@@ -251,20 +260,46 @@ static uint64_t notified_all(const store_user *user)
     return upto;
 }
 
-/* Collects the unseen inbox entries, newest first. The scan normally stops at the entries that earlier notifications
- * covered. If it has found a newer unseen message, it includes those entries too. */
-static mesh_err read_inbox(builder *m)
+/* Returns the inbox position up to which all messages have been seen or announced. */
+static uint64_t settled_upto(const store_user *user)
 {
-    uint64_t seen = store_push_seen_upto(m->user);
-    uint64_t notified = notified_all(m->user);
+    return mesh_max(store_push_seen_upto(user), notified_all(user));
+}
+
+/* Returns the inbox position above which a job reads every row. */
+static uint64_t job_start(const store_user *user)
+{
+    return user->head - mesh_min(user->head, STORE_PUSH_ENTRIES);
+}
+
+static bool seek_row(const builder *m, store_scan *scan, uint64_t inbox_seq)
+{
+    store_key key;
+    store_key_inbox(&key, m->user->slot, m->user->id, inbox_seq);
+    return store_scan_seek_back(scan, store_key_slice(&key));
+}
+
+/* Collects the unseen inbox entries from `upto` down to above `after`, and then those of the backlog. The scan normally
+ * stops at the entries that earlier notifications covered. If it has found a newer unseen message, it includes those
+ * entries too. */
+static mesh_err read_inbox(builder *m, uint64_t after, uint64_t upto, const store_push_backlog *backlog)
+{
+    const uint64_t seen = store_push_seen_upto(m->user), settled = settled_upto(m->user);
+    m->unseen = mesh_arena_alloc(m->arena, (upto - after + backlog->n_rows) * sizeof *m->unseen);
+    m->chats = mesh_arena_alloc(m->arena, (upto - after + backlog->n_rows) * sizeof *m->chats);
     store_key key;
     store_key_inboxes(&key, m->user->slot, m->user->id);
     store_scan scan = store_scan_prefix(m->fsm->kv, &key);
     mesh_err err = MESH_OK;
-    for (size_t n = 0; store_scan_prev(&scan) && err == MESH_OK && n < STORE_PUSH_ENTRIES &&
-                       store_key_number(scan.key) > (m->n_unseen > 0 ? seen : mesh_max(seen, notified));
-         n++) {
+    for (bool valid = seek_row(m, &scan, upto);
+         valid && err == MESH_OK && store_key_number(scan.key) > mesh_max(after, m->n_unseen > 0 ? seen : settled);
+         valid = store_scan_prev(&scan)) {
         err = add_row(m, scan.key, scan.value);
+    }
+    for (size_t i = 0; i < backlog->n_rows && err == MESH_OK && backlog->rows[i] > settled; i++) {
+        if (seek_row(m, &scan, backlog->rows[i]) && store_key_number(scan.key) == backlog->rows[i]) {
+            err = add_row(m, scan.key, scan.value);
+        }
     }
     return store_scan_close(&scan, err);
 }
@@ -280,7 +315,7 @@ typedef struct sums {
 static void count_messages(builder *m, sums *all)
 {
     for (size_t i = 0; i < m->n_unseen; i++) {
-        const unseen_message *g = &m->unseen[i];
+        unseen_message *g = &m->unseen[i];
         unseen_chat *w = &m->chats[g->chat];
         if (g->gone) {
             continue;
@@ -295,7 +330,9 @@ static void count_messages(builder *m, sums *all)
             w->chat->thread = g->thread;
         }
         /* A message that arrived while the chat was muted triggers no notification, even after the mute ends. */
-        if (mention || g->thread != 0 || w->chat->muted_until_ms <= g->row->ts_ms) {
+        g->notifies = mention || g->thread != 0 || w->chat->muted_until_ms <= g->row->ts_ms;
+        if (g->notifies) {
+            g->leads = w->newest == 0 || (mention && w->chat->mentions == 1);
             w->newest = mesh_max(w->newest, g->inbox_seq);
             all->newest = mesh_max(all->newest, g->inbox_seq);
             all->oldest = g->inbox_seq;
@@ -483,8 +520,71 @@ static mesh_err get_user(store_fsm *fsm, const char *id, store_user **user_p)
     return err == MESH_OK && (*user_p)->n_push_devices > 0 ? store_users_load_devices(fsm->users, *user_p) : err;
 }
 
-mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, bool test,
-                             Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier)
+void store_read_push_backlog_fini(store_push_backlog *backlog)
+{
+    free(backlog->rows);
+    *backlog = (store_push_backlog){ 0 };
+}
+
+static int compare_descending(const void *a, const void *b)
+{
+    const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return (x < y) - (x > y);
+}
+
+/* Replaces the backlog's rows. Leading messages have their own limit, so that one chat cannot displace the others. */
+static void keep_pending(const builder *m, store_push_backlog *backlog)
+{
+    uint64_t rows[4 * STORE_PUSH_OLDER];
+    size_t n = 0, n_leading = 0, n_others = 0;
+    for (size_t i = 0; i < m->n_unseen; i++) {
+        const unseen_message *g = &m->unseen[i];
+        size_t *kept = g->leads ? &n_leading : &n_others;
+        if (g->notifies && *kept < STORE_PUSH_OLDER) {
+            ++*kept;
+            rows[n++] = g->inbox_seq;
+            if (g->other_inbox_seq != 0) {
+                rows[n++] = g->other_inbox_seq;
+            }
+        }
+    }
+    qsort(rows, n, sizeof *rows, compare_descending);
+    free(backlog->rows);
+    backlog->rows = n > 0 ? mesh_memdup(rows, n * sizeof *rows) : NULL;
+    backlog->n_rows = n;
+}
+
+mesh_err store_read_push_search(store_fsm *fsm, mesh_arena *arena, const char *id, store_push_backlog *backlog,
+                                bool *done_p)
+{
+    store_user *user;
+    *done_p = true;
+    mesh_err err = get_user(fsm, id, &user);
+    if (err != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot)) {
+        return err;
+    }
+    if (backlog->era != store_fsm_era(fsm, user->slot) || backlog->upto > job_start(user)) {
+        store_read_push_backlog_fini(backlog);
+        backlog->era = store_fsm_era(fsm, user->slot);
+    }
+    const uint64_t after = mesh_max(backlog->upto, mesh_max(user->trimmed, settled_upto(user)));
+    if (after >= job_start(user)) {
+        return MESH_OK;
+    }
+    builder m = { .fsm = fsm, .arena = arena, .user = user };
+    const uint64_t upto = mesh_min(after + STORE_PUSH_ENTRIES, job_start(user));
+    err = read_inbox(&m, after, upto, backlog);
+    if (err == MESH_OK) {
+        count_messages(&m, &(sums){ 0 });
+        keep_pending(&m, backlog);
+        backlog->upto = upto;
+        *done_p = upto == job_start(user);
+    }
+    return err;
+}
+
+mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, const store_push_backlog *backlog,
+                             uint64_t now_ms, bool test, Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier)
 {
     store_user *user;
     sums all = { 0 };
@@ -500,9 +600,7 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
     Mesh__PushJob *job = mesh_arena_alloc(arena, sizeof *job);
     mesh__push_job__init(job);
     job->test = test;
-    m.unseen = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.unseen);
-    m.chats = mesh_arena_alloc(arena, STORE_PUSH_ENTRIES * sizeof *m.chats);
-    err = read_inbox(&m);
+    err = read_inbox(&m, job_start(user), user->head, backlog);
     if (err != MESH_OK) {
         return err;
     }

@@ -5,11 +5,28 @@
 
 #include "store/apply/model/fsm_state.h"
 
+/* The result of searching a user's inbox below the STORE_PUSH_ENTRIES newest rows. It starts zeroed. The search moves
+ * upward, so a backlog that is kept between jobs reads each row once, however long a notification is deferred. */
+typedef struct store_push_backlog {
+    uint64_t era;
+    uint64_t upto;  /* the inbox position that the search has reached */
+    uint64_t *rows; /* positions of messages that warranted a notification, descending; each job checks them again */
+    size_t n_rows;
+} store_push_backlog;
+
+void store_read_push_backlog_fini(store_push_backlog *backlog);
+
+/* Searches up to STORE_PUSH_ENTRIES more rows. Sets *done_p if the search has reached the rows that a job reads itself.
+ * Until then, the results of a job would move notified_upto past pending messages. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_read_push_search(store_fsm *fsm, mesh_arena *arena, const char *user,
+                                          store_push_backlog *backlog, bool *done_p);
+
 /* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL, and *later_ms is the time at
  * which a deferred notification becomes due (0 if there is none). Sets *saw_earlier if the user has seen all messages
  * that earlier notifications announced. If `test` is set, the job covers all registered devices, even if nothing is
  * pending. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
+MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user,
+                                       const store_push_backlog *backlog, uint64_t now_ms, bool test,
                                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier);
 
 /* Call after store_read_push_job found nothing to send. That function rereads the inbox back to the last position that

@@ -362,7 +362,8 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         }
         store_user_save_device(user, device, fsm->rows);
         mesh_stats_add(fsm->stats, STORE_M_ACKS, 1);
-        store_inbox_acked(fsm, user, before, ack->inbox_seq, mesh_min(acked_by_all(fsm, user), store_push_needs(user)));
+        store_inbox_acked(fsm, user, before, ack->inbox_seq,
+                          mesh_min(acked_by_all(fsm, user), store_push_needs(fsm, user)));
     } else if (looks) {
         store_user_save_device(user, device, fsm->rows);
     }

@@ -76,7 +76,7 @@ uint64_t store_push_seen_upto(const store_user *user)
     return seen;
 }
 
-uint64_t store_push_needs(const store_user *user)
+uint64_t store_push_needs(const store_fsm *fsm, const store_user *user)
 {
     uint64_t needs = UINT64_MAX;
     for (size_t i = 0; i < user->n_devices && user->n_push_devices > 0; i++) {
@@ -84,11 +84,10 @@ uint64_t store_push_needs(const store_user *user)
             needs = mesh_min(needs, user->devices[i].push->notified_upto);
         }
     }
-    if (needs == UINT64_MAX) {
-        return needs;
+    if (fsm->level < STORE_GROUP_LEVEL_V1_5 && user->head > STORE_PUSH_ENTRIES) {
+        needs = mesh_max(needs, user->head - STORE_PUSH_ENTRIES);
     }
-    uint64_t oldest = user->head > STORE_PUSH_ENTRIES ? user->head - STORE_PUSH_ENTRIES : 0;
-    return mesh_max(needs, mesh_max(oldest, store_push_seen_upto(user)));
+    return mesh_max(needs, store_push_seen_upto(user));
 }
 
 void store_push_release(store_fsm *fsm, store_user *user)

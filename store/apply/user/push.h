@@ -35,8 +35,9 @@
 /* Danger: STORE_PUSH_LOG_MAX and STORE_PUSH_ENTRIES affect how log entries are applied. To change one, follow rule 6 in
  * proto/README.md. */
 #define STORE_PUSH_LOG_MAX 100
-/* A push job examines at most this many of the newest inbox entries. Entries that devices have acked are normally
- * trimmed from the inbox, but these entries are kept while they await a notification. */
+/* A push job reads this many of the newest inbox entries. Older ones are searched in steps of this size
+ * (store_read_push_search). Below STORE_GROUP_LEVEL_V1_5, the older ones are trimmed once all devices have acked them.
+ */
 #define STORE_PUSH_ENTRIES 500
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
@@ -46,7 +47,10 @@
 /* A push job reads each message to check that it was not deleted. Long messages are expensive to read, so the job stops
  * checking after this many of them. */
 #define STORE_PUSH_REFERENCED 100
-#define STORE_PUSH_CHATS 20         /* maximum chats per job; those with the newest messages are chosen */
+#define STORE_PUSH_CHATS 20 /* maximum chats per job; those with the newest messages are chosen */
+/* Of the older messages, a search keeps the newest of this many chats, and this many others. It exceeds
+ * STORE_PUSH_CHATS, because the user may read some of the chats before the job is built. */
+#define STORE_PUSH_OLDER 40
 #define STORE_PUSH_BADGE_CHATS 1000 /* chats counted for the badge */
 /* Once the user has read all unmuted chats, a silent push removes the outdated notification from a device. This is the
  * minimum interval between such pushes to one device. */
@@ -70,8 +74,8 @@ void store_push_read(store_fsm *fsm, store_user *user);
  * therefore need no push notification. The caller saves the device. */
 void store_push_seen(store_user *user, store_device *device, uint64_t upto);
 /* Returns the inbox_seq above which inbox rows must be kept for pending push notifications, or UINT64_MAX if no rows
- * are needed. */
-uint64_t store_push_needs(const store_user *user);
+ * are needed. The rows still expire after STORE_INBOX_KEEP_MS. */
+uint64_t store_push_needs(const store_fsm *fsm, const store_user *user);
 /* Returns the highest inbox_seq that the user has viewed on any device. */
 uint64_t store_push_seen_upto(const store_user *user);
 /* Call when the user's notification preferences change. Ends the delay of deferred push notifications, so that the

@@ -1,4 +1,5 @@
 /* Tests which devices get push notifications, what the jobs contain, and how the results of push nodes are stored. */
+#include "mesh/version.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
@@ -467,9 +468,11 @@ TEST(notification_log_is_limited_by_size_and_age)
     fixture_destroy(r);
 }
 
-/* Acks normally let the inbox be trimmed. Rows that may still cause a notification are kept, up to a limit. */
+/* Acks normally let the inbox be trimmed. Rows that may still cause a notification are kept. Below level 15, that has
+ * a limit. */
 TEST(inbox_keeps_rows_that_may_still_be_pushed)
 {
+    fixture_at_level(STORE_GROUP_LEVEL_V1_4);
     harness *r = fixture_with_phone();
     uint64_t head = 0;
     for (; head < 2 * STORE_PUSH_ENTRIES; head++) {
