@@ -56,6 +56,16 @@ test("a user finds and joins only the tenant's listed rooms, and sees no private
   assert.equal((await bob.join({ chat: 'cafe' })).rules.listed, 'on');
 });
 
+test('a room has the member count that its members see, which omits the app user', async (t) => {
+  const { backend, enter } = site(t, 'org-app');
+  await backend.call('chat.create', { chat: 'lobby', name: 'Lobby', members: ['ann'] });
+  await backend.call('chat.rules', { chat: 'lobby', ...LISTED });
+  const bob = await enter('bob');
+  assert.equal((await findRooms(bob)).rooms[0].memberCount, 1);
+  assert.equal((await bob.join({ chat: 'lobby' })).memberCount, 2);
+  assert.equal((await backend.call('chat.list')).chats[0].memberCount, 3);
+});
+
 test('a room is not shown after its last member has left', async (t) => {
   const { backend, enter, create } = site(t, 'org-empty');
   await create('empty', LISTED);

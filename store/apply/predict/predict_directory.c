@@ -43,6 +43,16 @@ static void predict_user(const walk *w, uint32_t slot, const char *id)
     }
 }
 
+static void predict_room(walk *w, uint32_t slot, const char *id)
+{
+    store_key key;
+    store_key_chat(&key, (mesh_slot)slot, id);
+    const Store__ChatRow *row = store_prediction_load(w->p, &key, &store__chat_row__descriptor);
+    if (row != NULL && store_read_directory_shows(&w->step, row)) {
+        store_prediction_chat(w->p, id);
+    }
+}
+
 /* Returns true if the ID is an item of the step. */
 static bool visit_id(walk *w, uint32_t slot, const char *id, mesh_slice value)
 {
@@ -57,9 +67,7 @@ static bool visit_id(walk *w, uint32_t slot, const char *id, mesh_slice value)
         if (w->step.index_kind == STORE_TENANT_INDEX_USERS) {
             predict_user(w, slot, id);
         } else if (w->step.index_kind == STORE_TENANT_INDEX_LISTED) {
-            store_key key;
-            store_key_chat(&key, (mesh_slot)slot, id);
-            store_prediction_row(w->p, &key);
+            predict_room(w, slot, id);
         }
     }
     return is_item;

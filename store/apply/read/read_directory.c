@@ -197,22 +197,28 @@ static mesh_err add_chat(scanner *s, const char *id, mesh_slice value)
 }
 
 /* The chat's own row decides, because a salvage can restore the two rows from different times. */
+bool store_read_directory_shows(store_directory_step *step, const Store__ChatRow *row)
+{
+    const bool is_abandoned = row->member_count + row->subscribers == 0; /* no user could moderate or unlist it */
+    return row->rules != NULL && row->rules->listed && !is_abandoned &&
+           (step->request->prefix[0] == '\0' || is_match(&step->search, row->name));
+}
+
 static mesh_err add_listed(scanner *s, const char *id)
 {
     const Store__ChatRow *row;
     store_key key;
     store_key_chat(&key, (mesh_slot)s->scan->slot, id);
     mesh_err err = store_rows_read(s->fsm->rows, &key, &store__chat_row__descriptor, s->arena, &row);
-    if (err != MESH_OK || row->rules == NULL || !row->rules->listed) {
+    if (err != MESH_OK || !store_read_directory_shows(&s->step, row)) {
         return err;
     }
-    if (row->member_count + row->subscribers == 0) {
-        return MESH_OK; /* no user could moderate or unlist an abandoned room */
+    store_chat *chat;
+    err = store_chats_get(s->fsm->chats, id, &chat); /* only the member rows identify the app users */
+    if (err == MESH_OK) {
+        add_public_fields(s, id, row)->member_count = store_chat_displayed_size(chat);
     }
-    if (s->scan->prefix[0] == '\0' || is_match(&s->step.search, row->name)) {
-        (void)add_public_fields(s, id, row);
-    }
-    return MESH_OK;
+    return err;
 }
 
 static mesh_err add_item(scanner *s, const char *id, mesh_slice value)
