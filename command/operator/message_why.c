@@ -36,6 +36,8 @@ static const struct {
     [VERDICT(ERASED)] = { "erased: the user's data has been erased", false },
     [VERDICT(SENDER)] = { "sender: the user sent this message", false },
     [VERDICT(APP)] = { "app: the user of an API key gets messages by webhook; run `parley hooks`", false },
+    [VERDICT(BANNED)] = { "banned: the user cannot connect until the ban from the tenant ends", true },
+    [VERDICT(SUSPENDED)] = { "suspended: the user cannot connect while the tenant is suspended", true },
 };
 
 /* ---- one recipient ---- */
@@ -52,16 +54,19 @@ static Mesh__DeliveryVerdict refine(Mesh__DeliveryVerdict verdict, const Mesh__D
     if (user->n_devices == 0 && user->erased) {
         return VERDICT(ERASED);
     }
-    if (user->n_devices == 0 && verdict == VERDICT(WAITING)) {
-        return VERDICT(NEVER_LOGGED_IN);
+    if (verdict != VERDICT(WAITING)) {
+        return verdict;
     }
     for (size_t i = 0; i < user->n_devices; i++) {
         /* The receipt is on its way to the chat's shard, or was dropped there during a block. */
-        if (verdict == VERDICT(WAITING) && user->appended_seq >= seq && user->devices[i]->backlog == 0) {
+        if (user->appended_seq >= seq && user->devices[i]->backlog == 0) {
             return VERDICT(DELIVERED);
         }
     }
-    return verdict;
+    if (user->banned || user->suspended) {
+        return user->banned ? VERDICT(BANNED) : VERDICT(SUSPENDED);
+    }
+    return user->n_devices == 0 ? VERDICT(NEVER_LOGGED_IN) : verdict;
 }
 
 static void print_session(FILE *to, const json_t *routers, const char *device)

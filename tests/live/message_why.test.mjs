@@ -160,6 +160,23 @@ test('a verdict in a group follows the membership at the time of the message', a
   await shows(/does not exist, or has been deleted/, ...about(message));
 });
 
+test('a recipient who cannot connect because of a ban or a suspension is not waiting', async () => {
+  const user = idOn(1);
+  (await connect(user)).stop();
+  await backend.call('user.ban', { user });
+  const message = await send('ann', { to: user });
+  await hasVerdict(message, user, 'banned');
+  await backend.call('user.ban', { user, off: true });
+  await hasVerdict(message, user, 'waiting');
+  await attempt(cluster, 'tenant', 'suspend', 'default');
+  try {
+    await hasVerdict(message, user, 'suspended');
+  } finally {
+    await attempt(cluster, 'tenant', 'resume', 'default');
+  }
+  await until('the edge admits users again', () => send('ann', { to: user }).then(({ seq }) => seq, () => false));
+});
+
 test('reading the chat does not count as reading a reply that stays in its thread', async () => {
   const chat = await create('ann', { members: ['bob'] });
   const root = await send('ann', { chat });

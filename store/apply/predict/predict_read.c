@@ -536,6 +536,11 @@ void store_predict_read_delivery(store_prediction *p, const Mesh__Msg *msg)
         Mesh__PushAsk ask = store_read_delivery_push_ask(query);
         MESH_MSG(push, PUSH_ASK, push_ask, &ask);
         store_predict_account_push_log(p, &push);
+        if (store_prediction_owns(p, query->user, &slot)) {
+            store_key ban;
+            store_key_user_ban(&ban, slot, query->user);
+            store_prediction_row(p, &ban);
+        }
     } else if (query->step != MESH__DELIVERY_STEP__DELIVERY_CHATS) {
         delivery_in_chat(p, query);
     } else if (store_prediction_owns(p, query->user, &slot)) {

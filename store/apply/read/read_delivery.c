@@ -6,8 +6,10 @@
 #include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
+#include "store/apply/common/tenant_rows.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/read/read_push.h"
+#include "store/apply/user/user_ban.h"
 
 #define VERDICT(name) MESH__DELIVERY_VERDICT__VERDICT_##name
 
@@ -238,13 +240,17 @@ static mesh_err read_devices(const reader *r)
     const Mesh__PushAsk ask = store_read_delivery_push_ask(r->query);
     Mesh__Msg push = MESH__MSG__INIT;
     store_user *user;
+    Mesh__UserBan *ban;
     store_read_push_log(r->fsm, r->arena, &ask, r->fsm->read_ms, &push);
     if (push.body_case != MESH__MSG__BODY_PUSH_TOLD || store_users_get(r->fsm->users, ask.user, &user) != MESH_OK ||
-        store_users_load_devices(r->fsm->users, user) != MESH_OK) {
+        store_users_load_devices(r->fsm->users, user) != MESH_OK ||
+        store_user_ban_get(r->fsm, r->arena, user, r->fsm->read_ms, &ban) != MESH_OK) {
         return MESH_CORRUPT;
     }
     r->report->push = push.push_told;
     r->report->erased = user->erasing != NULL;
+    r->report->banned = ban != NULL;
+    r->report->suspended = store_tenant_rows_is_suspended(r->fsm, user->id);
     r->report->devices = mesh_arena_alloc(r->arena, STORE_DEVICES_MAX * sizeof *r->report->devices);
     for (size_t i = 0; i < user->n_devices; i++) {
         Mesh__DeliveryDevice *to = mesh_arena_alloc(r->arena, sizeof *to);
