@@ -83,6 +83,13 @@ test('usage counts users, active users and chats, but not erased or deleted ones
   );
 });
 
+test('a user without a device is not active, whatever the backend does as that user', async () => {
+  const tenant = backend.tenant('org-4');
+  const { chat, seq } = await tenant.call('send', { as: 'ann', to: 'bob', body: 'hello' });
+  await tenant.call('read', { as: 'bob', chat, seq });
+  assert.equal((await tenant.usage()).activeMonth, 0);
+});
+
 test('the usage of a large tenant is the sum of its pages', async () => {
   const tenant = backend.tenant('org-large');
   assert.ok((await tenant.call('tenant.usage')).next);

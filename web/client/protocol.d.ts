@@ -1360,7 +1360,7 @@ export interface ChatPage<M = Metadata> {
 export interface UsagePage {
   /** number of users, as in `user.list` */
   users?: number;
-  /** users who logged in, received a message or read a chat in the last 24 hours */
+  /** users with a device who logged in, received a message or read a chat in the last 24 hours */
   activeDay?: number;
   /** users who did so in the last 30 days */
   activeMonth?: number;

@@ -3621,7 +3621,7 @@ class UsagePage(json: Json) : Model(json) {
     ))
     /** number of users, as in `user.list` */
     val users: Long get() = json.long("users")
-    /** users who logged in, received a message or read a chat in the last 24 hours */
+    /** users with a device who logged in, received a message or read a chat in the last 24 hours */
     val activeDay: Long get() = json.long("active_day")
     /** users who did so in the last 30 days */
     val activeMonth: Long get() = json.long("active_month")

@@ -111,7 +111,7 @@ type Arguments<T extends RequestType, M> =
     ? [fields?: RequestOf<T, M>, options?: CallOptions]
     : [fields: RequestOf<T, M>, options?: CallOptions];
 
-/** The counts of a tenant. A user is active if they logged in, received a message or read a chat. */
+/** The counts of a tenant. A user with a device is active if they logged in, received a message or read a chat. */
 export interface Usage {
   users: number;
   /** Users who were active in the last 24 hours. */

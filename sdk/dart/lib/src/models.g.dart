@@ -2337,7 +2337,7 @@ final class UsagePage extends Model {
   const UsagePage.fromJson(super.json);
   /// number of users, as in `user.list`
   int get users => json['users'] as int? ?? 0;
-  /// users who logged in, received a message or read a chat in the last 24 hours
+  /// users with a device who logged in, received a message or read a chat in the last 24 hours
   int get activeDay => json['active_day'] as int? ?? 0;
   /// users who did so in the last 30 days
   int get activeMonth => json['active_month'] as int? ?? 0;

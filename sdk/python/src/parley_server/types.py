@@ -2879,7 +2879,7 @@ class UsagePage(TypedDict, total=False):
     users: int
     """Number of users, as in `user.list`."""
     active_day: int
-    """Users who logged in, received a message or read a chat in the last 24 hours."""
+    """Users with a device who logged in, received a message or read a chat in the last 24 hours."""
     active_month: int
     """Users who did so in the last 30 days."""
     chats: int

@@ -3558,7 +3558,7 @@ public struct UsagePage: ParleyModel {
   }
   /// number of users, as in `user.list`
   public var users: Int { json.get("users", or: 0) }
-  /// users who logged in, received a message or read a chat in the last 24 hours
+  /// users with a device who logged in, received a message or read a chat in the last 24 hours
   public var activeDay: Int { json.get("active_day", or: 0) }
   /// users who did so in the last 30 days
   public var activeMonth: Int { json.get("active_month", or: 0) }
