@@ -535,7 +535,7 @@ static int compare_descending(const void *a, const void *b)
 /* Replaces the backlog's rows. Leading messages have their own limit, so that one chat cannot displace the others. */
 static void keep_pending(const builder *m, store_push_backlog *backlog)
 {
-    uint64_t rows[4 * STORE_PUSH_OLDER];
+    uint64_t rows[4 * STORE_PUSH_OLDER] = { 0 }; /* two limits, and up to two rows per message */
     size_t n = 0, n_leading = 0, n_others = 0;
     for (size_t i = 0; i < m->n_unseen; i++) {
         const unseen_message *g = &m->unseen[i];
