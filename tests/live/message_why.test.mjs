@@ -174,7 +174,7 @@ test('a recipient who cannot connect because of a ban or a suspension is not wai
   } finally {
     await attempt(cluster, 'tenant', 'resume', 'default');
   }
-  await until('the edge admits users again', () => send('ann', { to: user }).then(({ seq }) => seq, () => false));
+  await until('the edge admits users again', async () => (await send('ann', { to: user }).catch(() => ({}))).seq);
 });
 
 test('reading the chat does not count as reading a reply that stays in its thread', async () => {
