@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "edge/handler/moderation.h"
+#include "edge/media/media.h"
+#include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 #include "mesh/http/webhook_json.h"
 #include "mesh/http/webhook_request.h"
@@ -13,6 +15,7 @@ struct edge_moderation_client {
     const mesh_hook_conf *hook;
     edge_core *core;
     mesh_out *out;
+    bool signs_urls; /* media.moderation_urls */
     mesh_allow allow;
     mesh_http *http;
     mesh_webhook_secret secret;
@@ -74,13 +77,32 @@ static void on_done(void *arg, void *number, const mesh_http_reply *reply)
     free(verdict.body);
 }
 
+typedef struct url_source {
+    const edge_media *media;
+    mesh_ms wall;
+} url_source;
+
+/* The file needs no access check: a handler has verified its ref, or the user can read the message that has it. The URL
+ * names no user, like one for an API key. */
+static void put_url(const void *arg, const Mesh__Attachment *file, mesh_buf *url)
+{
+    const url_source *source = arg;
+    char id[EDGE_MEDIA_ID + 1];
+    if (source->media != NULL && edge_media_can_sign(source->media, source->wall) && edge_media_ref_id(file->ref, id)) {
+        (void)edge_media_put_download(source->media, id, "", file->content_type, file->name, source->wall, url);
+    }
+}
+
 void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
 {
     uint64_t ticket;
     const Mesh__Msg *msg;
     while (client != NULL && edge_moderation_next(client->core, &ticket, &msg)) {
+        const url_source source = { client->core->media, now.wall };
+        const mesh_webhook_signer signer = { put_url, &source };
         mesh_http_request_clear(&client->request);
-        mesh_webhook_json_moderation(client->hook->name, msg, &client->request.body);
+        mesh_webhook_json_moderation(client->hook->name, msg, client->signs_urls ? &signer : NULL,
+                                     &client->request.body);
         const char *error = mesh_webhook_request(client->hook, &client->secret, now, &client->request);
         if (error != NULL) {
             report_verdict(client, ticket, EDGE_VERDICT_UNREACHABLE, error);
@@ -103,6 +125,7 @@ edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_c
     client->hook = hook;
     client->core = core;
     client->out = out;
+    client->signs_urls = mesh_conf_int(conf, "media.moderation_urls") != 0;
     if (mesh_ip_filter_parse(mesh_conf_str(conf, "push.allow"), &client->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "before_hook_failing", "hook=%s reason=%s next=%s", hook->name, "push.allow is malformed",
                  "requests go to public addresses only");

@@ -219,7 +219,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
                                  "    blocks_everywhere = on\n");
         }
         if (plan->media != NULL || !plan->restored) {
-            mesh_buf_puts(&text, plan->restored ? "media\n" : "media\n    trash_days = 35\n");
+            mesh_buf_puts(&text, plan->restored ? "media\n" : "media\n    trash_days = 35\n    moderation_urls = on\n");
         }
         if (plan->media != NULL) {
             mesh_buf_printf(&text, "    dir = \"%s\"\n", plan->media);

@@ -86,6 +86,7 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->hint_sources = edge_hint_source_new(conf->conf);
     core->last_corr = mesh_rand_next(&core->rand);
     core->on_close = edge_session_cleanup_closed;
+    core->on_unanswered = edge_moderation_on_unanswered;
     core->on_event = edge_request_log_end;
     edge_login_init(core, now);
     edge_login_share_init(core);

@@ -17,6 +17,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/msg/forward_source.h"
 #include "mesh/num.h"
 #include "mesh/utf8.h"
 
@@ -32,8 +33,9 @@ struct edge_held_message {
     mesh_ms deadline; /* when the wait for the verdict times out */
     bool called;      /* the message has left the list of calls for the I/O layer */
     bool is_event;
+    bool is_reading; /* a forward that waits for its original; `share` is idle meanwhile */
     edge_verdict_kind kind;
-    /* the replacement text, rejection reason or error; see edge_verdict */
+    /* the replacement text, rejection reason or error (see edge_verdict); NULL without a call */
     char *text;
     edge_on_response *on_response;             /* see edge_moderation_submit_profile */
     TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
@@ -227,10 +229,26 @@ static void destroy(edge_moderation *b, edge_held_message *held)
     free(held);
 }
 
+static edge_on_response on_original;
+
+/* Returns the request that reads the original of a forward, or NULL if it has ended. */
+static edge_request *find_read(const edge_held_message *held)
+{
+    edge_request *r = TAILQ_FIRST(&held->session->requests);
+    while (r != NULL && (r->on_response != on_original || memcmp(r->saved.data, &held, sizeof held) != 0)) {
+        r = TAILQ_NEXT(r, of_session);
+    }
+    return r;
+}
+
 /* Removes a message from its session. A running call still occupies a connection, so it counts until it ends. */
 static void drop(edge_core *core, edge_held_message *held)
 {
     edge_moderation *b = core->moderation;
+    edge_request *read = held->is_reading ? find_read(held) : NULL;
+    if (read != NULL) {
+        edge_pending_remove(core, read);
+    }
     TAILQ_REMOVE(&held->session->held, held, of_session);
     held->session->n_held--;
     held->session = NULL;
@@ -266,19 +284,18 @@ static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_held_message *held;
-    while ((held = TAILQ_FIRST(&s->held)) != NULL && held->share.state == MESH_FAIR_IDLE) {
+    while ((held = TAILQ_FIRST(&s->held)) != NULL && held->share.state == MESH_FAIR_IDLE && !held->is_reading) {
         Mesh__Msg *msg = unpack(held, turn->arena);
         uint64_t id = held->id;
-        edge_verdict verdict = { held->kind, mesh_arena_strdup(turn->arena, held->text) };
+        edge_verdict verdict = { held->kind, held->text != NULL ? mesh_arena_strdup(turn->arena, held->text) : "" };
         edge_on_response *on_response = held->on_response;
         drop(core, held);
         edge_moderation_apply_verdict(&(edge_ctx){ turn, core, s, id }, msg, &verdict, on_response);
     }
 }
 
-/* Adds msg to the session's held messages. If `checked` is true, msg waits for the webhook's verdict. Otherwise it
- * only waits until the session's earlier messages have been sent. */
-static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on_response, bool checked)
+/* Adds msg to the session's held messages. Unless the caller queues a call, it waits only for the earlier ones. */
+static edge_held_message *hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on_response)
 {
     edge_moderation *b = ctx->core->moderation;
     const mesh_fair_owner owner = owner_of(ctx, msg);
@@ -288,6 +305,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
     mesh_fair_queue_note_user(b->shares, owner.user, ctx->turn->now.mono);
     mesh_fair_queue_note_tenant(b->shares, owner.tenant, ctx->turn->now.mono);
     held->is_event = is_event(msg);
+    held->kind = EDGE_VERDICT_NONE;
     held->on_response = on_response;
     held->session = ctx->session;
     held->id = ctx->id;
@@ -300,15 +318,87 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg, edge_on_response *on
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    if (checked && may_ask(b, owner, ctx->turn->now.mono)) {
+    return held;
+}
+
+/* Queues the webhook's call, unless the circuit breaker is open. The message then has no verdict. */
+static void ask(edge_moderation *b, edge_held_message *held, mesh_ms now)
+{
+    if (may_ask(b, held->owner, now)) {
         mesh_fair_queue_set(&held->share, MESH_FAIR_WAITING);
-        start_calls(b, ctx->turn->now.mono);
-    } else {
-        /* The circuit breaker is open or there is nothing to check, so the webhook is not called. The message is held
-         * only to keep it behind the session's earlier messages. */
-        held->kind = checked ? EDGE_VERDICT_NONE : EDGE_VERDICT_ALLOW;
-        held->text = mesh_strdup("");
+        start_calls(b, now);
     }
+}
+
+/* ---- forwards ---- */
+
+/* Puts the original's content into a held forward, if the store's response has any that can be forwarded. */
+static void add_original(const edge_ctx *ctx, edge_held_message *held, const Mesh__Msg *response)
+{
+    edge_moderation *b = ctx->core->moderation;
+    Mesh__Msg *msg = unpack(held, ctx->turn->arena);
+    Mesh__Forwarded *of = msg->send_more->forwarded;
+    const Mesh__Entry *original = mesh_forward_source_find(response, of->seq);
+    of->checked = true;
+    if (original != NULL && mesh_forward_source_obstacle(original) == NULL) {
+        of->checked_version = mesh_forward_source_version(original);
+        mesh_forward_source_copy(original, msg->send_more);
+    }
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(msg, &packed);
+    b->bytes = b->bytes - held->msg.size + packed.size;
+    mesh_buf_fini(&held->msg);
+    held->msg = packed;
+}
+
+/* `saved` is a pointer to the held forward. It is valid, because dropping the forward cancels the read. */
+static bool on_original(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    edge_moderation *b = ctx->core->moderation;
+    edge_held_message *held;
+    memcpy(&held, saved.data, sizeof held);
+    held->is_reading = false;
+    const bool has_failed = mesh_forward_source_has_failed(response);
+    if (has_failed) {
+        drop(ctx->core, held);
+    } else if (b->bytes >= EDGE_MODERATION_BYTES) {
+        drop(ctx->core, held);
+        edge_upstream_busy(ctx);
+    } else {
+        edge_request_log_wait(ctx->session, ctx->id, EDGE_WAIT_MODERATION, ctx->turn->now.mono);
+        add_original(ctx, held, response);
+        ask(b, held, ctx->turn->now.mono);
+    }
+    release(ctx->turn, ctx->core, ctx->session);
+    return !has_failed;
+}
+
+static void hold_forward(const edge_ctx *ctx, const Mesh__Msg *msg)
+{
+    Mesh__History history = mesh_forward_source_query(msg->send_more);
+    MESH_MSG(read, HISTORY, history, &history);
+    read.n_targets = msg->n_targets;
+    read.targets = msg->targets;
+    edge_request *r = edge_upstream_send(ctx, &read, history.chat, MESH__MSG__BODY_PAGE);
+    if (r == NULL) {
+        return;
+    }
+    edge_held_message *held = hold(ctx, msg, NULL);
+    held->is_reading = true;
+    r->on_response = on_original;
+    mesh_buf_put(&r->saved, &held, sizeof held);
+    edge_request_log_wait(ctx->session, ctx->id, EDGE_WAIT_CLUSTER, ctx->turn->now.mono);
+}
+
+void edge_moderation_on_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s)
+{
+    for (edge_held_message *held = TAILQ_FIRST(&s->held), *next; held != NULL; held = next) {
+        next = TAILQ_NEXT(held, of_session);
+        if (held->is_reading && find_read(held) == NULL) {
+            drop(core, held);
+        }
+    }
+    release(turn, core, s);
 }
 
 /* ---- messages ---- */
@@ -391,13 +481,18 @@ static bool make_room(const edge_ctx *ctx, const Mesh__Msg *msg)
 
 static void moderate(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response, bool checked)
 {
-    const edge_moderation *b = ctx->core->moderation;
-    if (!may_ask(b, owner_of(ctx, msg), ctx->turn->now.mono) && TAILQ_EMPTY(&ctx->session->held)) {
+    edge_moderation *b = ctx->core->moderation;
+    const bool can_ask = may_ask(b, owner_of(ctx, msg), ctx->turn->now.mono);
+    if (!can_ask && TAILQ_EMPTY(&ctx->session->held)) {
         edge_moderation_apply_default(ctx, msg, on_response);
     } else if (!make_room(ctx, msg)) {
         edge_upstream_busy(ctx);
+    } else if (!checked) {
+        hold(ctx, msg, on_response)->kind = EDGE_VERDICT_ALLOW;
+    } else if (can_ask && is_forward(msg)) {
+        hold_forward(ctx, msg);
     } else {
-        hold(ctx, msg, on_response, checked);
+        ask(b, hold(ctx, msg, on_response), ctx->turn->now.mono);
     }
 }
 

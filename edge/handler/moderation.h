@@ -16,6 +16,10 @@
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. An allowed message is
  * then sent unchanged. A changed or rejected one is sent as send_judged, or as change_judged if it is an edit.
  *
+ * A forward first waits in its place while the edge reads the original, as the user. The webhook sees that content, and
+ * the router copies no other version (Forwarded.checked). If the original is gone, the forward continues without
+ * content, because it may be a retry.
+ *
  * A client that gets no response retries, and the webhook may then decide differently. If the first attempt was stored,
  * the retry must return that result, whatever the new verdict is. To let the store recognize a retry, send_judged
  * carries the hash of the client's original message (mesh/msg/dedupe_hash.h). Even a rejected message goes to the
@@ -103,13 +107,16 @@ bool edge_moderation_applies(const edge_ctx *ctx, const Mesh__Msg *msg);
  * Otherwise it receives the store's response, and the NUL-terminated name or status text as `saved`. */
 void edge_moderation_submit_profile(const edge_ctx *ctx, Mesh__Msg *msg, edge_on_response *on_response);
 void edge_moderation_forget(edge_core *core, edge_session *s); /* drops the held messages of s */
+/* Call when a request of s has ended without a response. Drops the forwards whose original will not arrive. */
+void edge_moderation_on_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* handles webhook timeouts; returns the next deadline */
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core);
 /* Appends a Prometheus metric with the time and reason of the last webhook error, if there was one. */
 void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *out);
 
 /* ---- for the I/O layer ---- */
-/* Gets the next message to submit to the webhook, or returns false. *msg_p is valid until the next call on core. */
+/* Gets the next message to submit to the webhook, or returns false. *msg_p is valid until the next call on core.
+ * A forward has the content of its original. */
 bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p);
 /* Reports whether the backend uses HTTP/2. */
 void edge_moderation_set_multiplexed(edge_core *core, bool is_multiplexed);

@@ -29,6 +29,11 @@ static inline bool is_piece(const Mesh__Msg *msg)
     return msg->body_case == MESH__MSG__BODY_STREAM_WRITE;
 }
 
+static inline bool is_forward(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_SEND_MORE && msg->send_more->forwarded != NULL;
+}
+
 /* Returns the display name or status text that msg sets, or NULL if msg is addressed to a chat. */
 static inline const char *profile_text(const Mesh__Msg *msg)
 {

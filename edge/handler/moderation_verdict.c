@@ -26,6 +26,11 @@ edge_request *edge_moderation_pass(const edge_ctx *ctx, Mesh__Msg *msg)
     if (is_piece(msg)) {
         return pass_piece(ctx, *msg, msg->stream_write->verdict, NULL);
     }
+    if (is_forward(msg)) { /* The router copies the text. The attachments stay, so that they are marked as in use. */
+        static char none[] = "";
+        msg->send_more->body = (ProtobufCBinaryData){ 0 };
+        msg->send_more->metadata = none;
+    }
     if (is_event(msg)) {
         return edge_upstream_send(ctx, msg, msg->chat_event->chat, MESH__MSG__BODY_DONE);
     }

@@ -18,12 +18,13 @@ static bool is_event_field(const char *name)
     return i == sizeof others / sizeof *others;
 }
 
-static void put_message(edge_json_schemas *to, mesh_buf *out)
+/* Appends the fields of the `message` frame, except the one named `omitted`. */
+static void put_message(edge_json_schemas *to, const char *omitted, mesh_buf *out)
 {
     const ProtobufCMessageDescriptor *desc = &client__message__descriptor;
     for (unsigned i = 0; i < desc->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &desc->fields[i];
-        if (is_event_field(field->name)) {
+        if (is_event_field(field->name) && strcmp(field->name, omitted) != 0) {
             mesh_buf_printf(out, ",\"%s\":", field->name);
             edge_json_schema_put_field(to, desc, field, out);
         }
@@ -69,8 +70,16 @@ static const char BEFORE_FIELDS[] =
     FIELD("body_from", "integer", "With edge.stream_overlap: the number of UTF-8 bytes that precede `body`.") ","
     FIELD("to", "string", "ID of the recipient of a direct message.") ","
     FIELD("encrypted", "boolean", "The content is end-to-end encrypted, so there is no body to check or replace.") ","
-    FIELD("reply_to", "integer", "seq of the message that this one replies to.") ","
-    FIELD("forward", "object", "The chat and seq of the message to forward.");
+    FIELD("reply_to", "integer", "seq of the message that this one replies to.");
+static const char FORWARD_FIELDS[] =
+    FIELD("chat", "string", "ID of the original's chat.") ","
+    FIELD("seq", "integer", "seq of the original.") ","
+    FIELD("content_type", "string", "Media type of the original's body.") ","
+    FIELD("body", "string", "Text of the original. A response cannot replace it.") ","
+    "\"metadata\":{\"description\":\"The original's metadata.\",\"type\":\"object\",\"additionalProperties\":true}";
+static const char FILE_FIELDS[] =
+    FIELD("url", "string", "With media.moderation_urls: a signed download URL, which may be relative to the server's "
+          "URL. Only for unencrypted files from `upload`.");
 static const char VERDICT_FIELDS[] =
     FIELD("body", "string", "Replaces the text.") ","
     FIELD("refuse", "string", "Rejects the content with this reason, which has at most 200 characters.");
@@ -129,13 +138,21 @@ static void put_events(edge_json_schemas *to, bool flat, mesh_buf *out)
                     "},\"events\":{\"description\":\"Up to 100 events of the chat.\",\"type\":\"array\",\"items\":{"
                     "\"type\":\"object\",\"required\":[\"type\",\"seq\"],\"properties\":{%s",
                     EVENT_FIELDS);
-    put_message(to, out);
+    put_message(to, "", out);
     mesh_buf_puts(out, "}");
     if (!flat) { /* OpenAPI Generator drops `properties` that are beside `oneOf` */
         mesh_buf_puts(out, ",");
         put_event_variants(out);
     }
     mesh_buf_puts(out, "}}" END_CALL ",\"responses\":{\"2XX\":{\"description\":\"The events were received.\"}}}}");
+}
+
+static void put_files_to_check(edge_json_schemas *to, mesh_buf *out)
+{
+    mesh_buf_puts(
+        out, ",\"attachments\":{\"description\":\"The attached files.\",\"type\":\"array\",\"items\":{\"allOf\":[");
+    edge_json_schema_refer(to, &client__attachment__descriptor, out);
+    mesh_buf_printf(out, ",{\"type\":\"object\",\"properties\":{%s}}]}}", FILE_FIELDS);
 }
 
 static void put_before(edge_json_schemas *to, mesh_buf *out)
@@ -148,7 +165,15 @@ static void put_before(edge_json_schemas *to, mesh_buf *out)
                     "\"before\":{\"description\":\"The content to check.\",\"type\":\"object\","
                     "\"required\":[\"kind\",\"sender\"],\"properties\":{%s",
                     BEFORE_FIELDS);
-    put_message(to, out);
+    put_message(to, "attachments", out);
+    put_files_to_check(to, out);
+    mesh_buf_printf(
+        out,
+        ",\"forward\":{\"description\":\"The message to forward. It has only chat and seq if the sender cannot "
+        "forward it.\",\"type\":\"object\",\"required\":[\"chat\",\"seq\"],\"properties\":{%s",
+        FORWARD_FIELDS);
+    put_files_to_check(to, out);
+    mesh_buf_puts(out, "}}");
     mesh_buf_printf(out,
                     "}}" END_CALL ",\"responses\":{\"204\":{\"description\":\"Allows the content unchanged.\"},"
                     "\"200\":{\"description\":\"`body` replaces the text and `refuse` rejects the content. With "

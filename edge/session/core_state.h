@@ -95,6 +95,8 @@ struct edge_core {
     mesh_ms stall_at;
     mesh_ms stall_drained_at; /* after a stall, writes are rejected until this time */
     void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */
+    /* set to edge_moderation_on_unanswered */
+    void (*on_unanswered)(const mesh_turn *turn, edge_core *core, edge_session *s);
     /* set to edge_request_log_end */
     void (*on_event)(edge_core *core, edge_session *s, const Client__Event *event, mesh_ms now);
     /* recently accepted HTTP tokens: edge/session/token_cache.h */

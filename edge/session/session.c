@@ -357,6 +357,7 @@ void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_sessio
     } else {
         edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);
     }
+    core->on_unanswered(turn, core, s);
 }
 
 void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)

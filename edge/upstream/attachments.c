@@ -71,5 +71,6 @@ bool edge_attachments_all(edge_core *core, edge_attachments_waiter waiter, const
 
 const Mesh__Forwarded *edge_attachments_forward_source(const edge_core *core, const Mesh__Msg *msg)
 {
-    return core->media != NULL && msg->body_case == MESH__MSG__BODY_SEND_MORE ? msg->send_more->forwarded : NULL;
+    const Mesh__Forwarded *source = msg->body_case == MESH__MSG__BODY_SEND_MORE ? msg->send_more->forwarded : NULL;
+    return core->media != NULL && source != NULL && !source->checked ? source : NULL;
 }

@@ -20,7 +20,7 @@ bool edge_attachments_all(edge_core *core, edge_attachments_waiter waiter, const
 bool edge_attachments_files(edge_core *core, edge_attachments_waiter waiter, const Mesh__Send *send,
                             Mesh__Attachment *const *files, size_t n);
 /* If msg forwards a message, returns the location of the original, whose attachments the copy inherits. Returns NULL
- * if msg is not a forward or file storage is disabled. */
+ * if msg is not a forward, if file storage is disabled, or if moderation has already put the attachments into msg. */
 const Mesh__Forwarded *edge_attachments_forward_source(const edge_core *core, const Mesh__Msg *msg);
 
 #endif

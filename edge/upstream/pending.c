@@ -16,6 +16,7 @@
 #include "edge/upstream/attachments.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
+#include "mesh/msg/forward_source.h"
 #include "mesh/num.h"
 #include "mesh/suspects.h"
 
@@ -195,16 +196,11 @@ static void set_postponed(edge_core *core, edge_request *r)
 
 /* The request r forwards a message. This fetches the original from the store to find its attachments. r itself is sent
  * later, once those files are marked as in use. */
-static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
-                                const Mesh__Forwarded *copied)
+static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Send *send)
 {
-    Mesh__History history = MESH__HISTORY__INIT;
-    history.user = user;
-    history.chat = copied->chat;
-    history.before = copied->seq + 1;
-    history.limit = 1;
+    Mesh__History history = mesh_forward_source_query(send);
     MESH_MSG(msg, HISTORY, history, &history);
-    put(turn, core, r, &msg, copied->chat);
+    put(turn, core, r, &msg, history.chat);
 }
 
 /* Inbox subscriptions (attaches) do not count toward the limit. That of a running session is never rejected, because
@@ -302,7 +298,7 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     if (waits) {
         set_postponed(core, r);
     } else if (copied != NULL) {
-        read_forward_source(turn, core, r, msg->send_more->user, copied);
+        read_forward_source(turn, core, r, msg->send_more);
     } else if (!r->unsent) {
         put(turn, core, r, msg, key);
     }

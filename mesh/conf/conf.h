@@ -225,7 +225,7 @@ const char *mesh_conf_section_str(const mesh_conf *conf, const char *section, co
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports a note for each explicit setting that an earlier release rejects as unknown. */
 void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
-/* Warns about a default that exposes users' data and is kept only for existing installations. */
+/* Warns about each default that exposes users or their data, and is kept only for existing installations. */
 void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Warns about each tenant whose users can stream a text that its message webhook never receives. */
 void mesh_conf_check_streams(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);

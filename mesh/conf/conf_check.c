@@ -566,4 +566,11 @@ void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, voi
         warn(arg, "cluster.list_subscribers is not set, so by default any subscriber of a channel can list all others. "
                   "Set it to off, or to on if that is intended.");
     }
+    const bool has_files =
+        mesh_conf_str(conf, "media.dir")[0] != '\0' || mesh_conf_str(conf, "media.s3_url")[0] != '\0';
+    if (has_files && mesh_conf_moderation_hook(conf) != NULL && !mesh_conf_is_explicit(conf, "media.moderation_urls")) {
+        warn(arg,
+             "media.moderation_urls is not set, so the moderation webhook cannot read files before delivery. Set it "
+             "to on once no node runs release 1.4, or to off if that is intended.");
+    }
 }

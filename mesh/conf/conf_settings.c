@@ -392,6 +392,8 @@ const mesh_setting mesh_conf_settings[] = {
     INT("media.trash_days", EDGE, 0, "3", 1, 36500,
         "Days for which a file is kept after its last message was deleted. With a bucket, it must exceed the age of "
         "your oldest backup. New configs have 35."),
+    { "media.moderation_urls", EDGE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
+      "Whether the moderation webhook gets a signed download URL for each file. New configs set it to on." },
     INT("media.scan_rate", EDGE, 0, "8000", 100, 1000000,
         "Maximum rate at which an edge scans for unused files, in objects per second. A file in a bucket has three "
         "objects, and costs one query to a store."),
@@ -514,6 +516,7 @@ const mesh_new_setting mesh_conf_new_settings[] = {
     { "store.guests_inherit_last", "1.3.0" },
     { "cluster.turn_us", "1.3.0" },
     { "media.scan_rate", "1.2.0" },
+    { "media.moderation_urls", "1.4.0" },
     { "store.check_days", "1.4.0" },
     { "cluster.home_regions", "1.4.0" },
     { "store.blocks_everywhere", "1.4.0" },

@@ -76,7 +76,17 @@ static const char *kind_name(const Mesh__Entry *entry)
     return (size_t)entry->kind < sizeof names / sizeof *names ? names[entry->kind] : names[0];
 }
 
-static void put_attachments(json_t *to, Mesh__Attachment *const *attachments, size_t n)
+static void put_url(json_t *to, const Mesh__Attachment *file, const mesh_webhook_signer *signer)
+{
+    mesh_buf url = { 0 };
+    signer->put_url(signer->arg, file, &url);
+    put_text(to, "url", (const char *)url.data, url.size);
+    mesh_buf_fini(&url);
+}
+
+/* Without a signer, the attachments get no URL. */
+static void put_attachments(json_t *to, Mesh__Attachment *const *attachments, size_t n,
+                            const mesh_webhook_signer *signer)
 {
     json_t *list = json_array();
     for (size_t i = 0; i < n; i++) {
@@ -89,6 +99,9 @@ static void put_attachments(json_t *to, Mesh__Attachment *const *attachments, si
         put_number(one, "width", from->width);
         put_number(one, "height", from->height);
         put_true(one, "preview", from->preview);
+        if (signer != NULL) {
+            put_url(one, from, signer);
+        }
         json_array_append_new(list, one);
     }
     put_list(to, "attachments", list);
@@ -238,7 +251,7 @@ static json_t *event_of_entry(const Mesh__HookJob *job, const Mesh__Entry *entry
     put_text(event, "body", (const char *)entry->body.data, entry->body.len);
     put_metadata(event, entry->metadata);
     put_true(event, "metadata_only", entry->metadata_only);
-    put_attachments(event, entry->attachments, entry->n_attachments);
+    put_attachments(event, entry->attachments, entry->n_attachments, NULL);
     put_poll(event, entry->poll);
     put_users(event, "users", entry->users, entry->n_users);
     put_user_names(event, entry->user_names, entry->n_user_names);
@@ -377,7 +390,30 @@ static void put_body_to_check(json_t *payload, ProtobufCBinaryData body, bool en
     }
 }
 
-static json_t *moderation_of_send(const Mesh__Send *send)
+static void put_content_to_check(json_t *to, const Mesh__Send *send, const mesh_webhook_signer *signer)
+{
+    const bool encrypted = send->epoch != 0;
+    put_string(to, "content_type", send->content_type);
+    put_body_to_check(to, send->body, encrypted);
+    put_metadata(to, send->metadata);
+    put_attachments(to, send->attachments, send->n_attachments, encrypted ? NULL : signer);
+}
+
+/* The original's text must not be in the payload's `body`. A filter would respond with a masked text, which is invalid
+ * for a forward. */
+static void put_forward_to_check(json_t *payload, const Mesh__Send *send, const mesh_webhook_signer *signer)
+{
+    json_t *forward = json_object();
+    put_string(forward, "chat", mesh_qid_bare(send->forwarded->chat));
+    put_number(forward, "seq", send->forwarded->seq);
+    if (send->forwarded->checked_version != 0) {
+        put_content_to_check(forward, send, signer);
+    }
+    put_string(payload, "content_type", "text/plain"); /* the default, because the request cannot have a type */
+    json_object_set_new(payload, "forward", forward);
+}
+
+static json_t *moderation_of_send(const Mesh__Send *send, const mesh_webhook_signer *signer)
 {
     json_t *payload = json_object();
     put_string(payload, "kind", "text");
@@ -385,21 +421,16 @@ static json_t *moderation_of_send(const Mesh__Send *send)
     put_string(payload, "sender_name", send->user_name);
     put_string(payload, "to", send->peer[0] != '\0' ? mesh_qid_bare(send->peer) : "");
     put_string(payload, "client_msg_id", send->client_msg_id);
-    put_string(payload, "content_type", send->content_type);
-    put_body_to_check(payload, send->body, send->epoch != 0);
-    put_metadata(payload, send->metadata);
-    put_attachments(payload, send->attachments, send->n_attachments);
+    if (send->forwarded != NULL) {
+        put_forward_to_check(payload, send, signer);
+    } else {
+        put_content_to_check(payload, send, signer);
+    }
     put_number(payload, "reply_to", send->reply_to);
     put_true(payload, "thread_only", send->thread_only);
     put_stream(payload, send->stream ? MESH__STREAM_STATE__STREAM_OPEN : MESH__STREAM_STATE__STREAM_NONE);
     put_users(payload, "mentions", send->mentions, send->n_mentions);
     put_true(payload, "mention_all", send->mention_all);
-    if (send->forwarded != NULL) {
-        json_t *from = json_object();
-        put_string(from, "chat", mesh_qid_bare(send->forwarded->chat));
-        put_number(from, "seq", send->forwarded->seq);
-        json_object_set_new(payload, "forward", from);
-    }
     return payload;
 }
 
@@ -431,7 +462,7 @@ static json_t *moderation_of_piece(const Mesh__StreamWrite *piece)
     return payload;
 }
 
-static json_t *moderation_of_rename(const Mesh__ChatEdit *edit)
+static json_t *moderation_of_rename(const Mesh__ChatEdit *edit, const mesh_webhook_signer *signer)
 {
     json_t *payload = json_object();
     put_string(payload, "kind", "renamed");
@@ -440,7 +471,7 @@ static json_t *moderation_of_rename(const Mesh__ChatEdit *edit)
     put_string(payload, "client_msg_id", edit->client_msg_id);
     put_string(payload, "name", edit->name);
     put_metadata(payload, edit->metadata);
-    put_attachments(payload, &edit->picture, edit->picture != NULL);
+    put_attachments(payload, &edit->picture, edit->picture != NULL, signer);
     return payload;
 }
 
@@ -488,7 +519,8 @@ static void put_profile_moderation(const char *hook, const Mesh__Msg *msg, mesh_
     finish(root, out);
 }
 
-void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
+void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, const mesh_webhook_signer *signer,
+                                  mesh_buf *out)
 {
     const char *chat;
     json_t *payload;
@@ -509,7 +541,7 @@ void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_b
     case MESH__MSG__BODY_CHAT_EDIT:
     case MESH__MSG__BODY_CHAT_EDIT_MORE:
         chat = msg->chat_edit->chat;
-        payload = moderation_of_rename(msg->chat_edit);
+        payload = moderation_of_rename(msg->chat_edit, signer);
         break;
     case MESH__MSG__BODY_CHAT_CREATE:
         chat = msg->chat_create->chat;
@@ -521,7 +553,7 @@ void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_b
         break;
     default:
         chat = msg->send->chat;
-        payload = moderation_of_send(msg->send);
+        payload = moderation_of_send(msg->send, signer);
         break;
     }
     put_true(payload, "sender_guest", msg->guest);

@@ -8,9 +8,17 @@
 #include "mesh/err.h"
 
 void mesh_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
+
+typedef struct mesh_webhook_signer {
+    /* Appends the URL from which the backend can download the file, or nothing if there is none. */
+    void (*put_url)(const void *arg, const Mesh__Attachment *file, mesh_buf *url);
+    const void *arg;
+} mesh_webhook_signer;
 /* Appends the request body of the moderation webhook. `msg` is the request to moderate: a message, an edit, the
- * creation or renaming of a chat, or a user's display name or status text. */
-void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
+ * creation or renaming of a chat, or a user's display name or status text. If `signer` is NULL, attachments get no
+ * URL. */
+void mesh_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, const mesh_webhook_signer *signer,
+                                  mesh_buf *out);
 
 typedef struct mesh_webhook_verdict { /* the caller frees body and refuse; if both are NULL, the message is allowed */
     char *body;                       /* replacement text */

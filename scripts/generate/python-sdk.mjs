@@ -57,6 +57,7 @@ class Types {
     if (schema.properties) return this.declare(name, schema);
     const values = 'const' in schema ? [schema.const] : schema.enum;
     if (values) return `Literal[${values.map((value) => JSON.stringify(value)).join(', ')}]`;
+    if (schema.items?.allOf) return `list[${this.declare(name.replace(/s$/, ''), schema.items)}]`;
     if (schema.items) return `${isArgument ? 'Sequence' : 'list'}[${this.of(schema.items, name.replace(/s$/, ''))}]`;
     const names = { ...SCALARS, object: `${isArgument ? 'Mapping' : 'dict'}[str, Any]` };
     const types = [schema.type].flat().map((type) => names[type] ?? 'Any');

@@ -83,7 +83,7 @@ static void moderate(void)
     const Mesh__Msg *msg;
     for (uint64_t ticket; edge_moderation_next(cluster.edge, &ticket, &msg);) {
         mesh_buf body = { 0 };
-        mesh_webhook_json_moderation("unused", msg, &body);
+        mesh_webhook_json_moderation("unused", msg, NULL, &body);
         mesh_buf_fini(&body);
         mesh_buf packed = { 0 };
         mesh_wire_pack(msg, &packed);

@@ -38,6 +38,9 @@ static ProtobufCBinaryData body_of(const Mesh__Msg *msg)
     if (msg->body_case == MESH__MSG__BODY_STREAM_WRITE) {
         return (ProtobufCBinaryData){ strlen(msg->stream_write->body), (uint8_t *)msg->stream_write->body };
     }
+    if (msg->body_case == MESH__MSG__BODY_SEND_MORE && msg->send_more->forwarded != NULL) {
+        return (ProtobufCBinaryData){ 0 }; /* this backend ignores a forward's original */
+    }
     return msg->body_case == MESH__MSG__BODY_CHANGE ? msg->change->body : msg->send->body;
 }
 

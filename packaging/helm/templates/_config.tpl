@@ -37,6 +37,10 @@ Arguments: the context, the name of the annotation, and the value for a new inst
 {{- include "parley.recorded" (list . "parley/trash-days" "35") }}
 {{- end }}
 
+{{- define "parley.moderationUrls" -}}
+{{- include "parley.recorded" (list . "parley/moderation-urls" "on") }}
+{{- end }}
+
 {{- define "parley.maxOpenFiles" -}}
 {{- include "parley.recorded" (list . "parley/max-open-files" "0") }}
 {{- end }}
@@ -90,6 +94,9 @@ backup:
 {{- $name := include "parley.name" . }}
 {{- $settings := mergeOverwrite (include "parley.defaults" . | fromYaml) (deepCopy .Values.settings) }}
 {{- with include "parley.trashDays" . }}{{ $_ := merge $settings (dict "media" (dict "trash_days" (int .))) }}{{ end }}
+{{- with include "parley.moderationUrls" . }}
+{{- $_ := set $settings "media" (mergeOverwrite (dict "moderation_urls" .) (default (dict) $settings.media)) }}
+{{- end }}
 {{- with include "parley.maxOpenFiles" . }}{{ $_ := merge $settings (dict "store" (dict "max_open_files" .)) }}{{ end }}
 {{- with include "parley.cacheLimits" . }}
 {{- $_ := merge $settings (dict "store" (dict "cache_chats" . "cache_users" .)) }}

@@ -7,6 +7,9 @@ kind: Secret
     {{- with include "parley.trashDays" . }}
     parley/trash-days: {{ quote . }}
     {{- end }}
+    {{- with include "parley.moderationUrls" . }}
+    parley/moderation-urls: {{ quote . }}
+    {{- end }}
     {{- with include "parley.maxOpenFiles" . }}
     parley/max-open-files: {{ quote . }}
     {{- end }}

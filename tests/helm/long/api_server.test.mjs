@@ -310,8 +310,9 @@ test('only a new installation derives the sizes of the caches', async () => {
   assert.deepEqual(await sizesAfter('upgrade'), []);
 });
 
-for (const policy of ['follow_addressees', 'guests_inherit_last']) {
-  test(`only a new installation turns on store.${policy}`, async () => {
+for (const setting of ['store.follow_addressees', 'store.guests_inherit_last', 'media.moderation_urls']) {
+  test(`only a new installation turns on ${setting}`, async () => {
+    const [section, policy] = setting.split('.');
     const name = policy.replaceAll('_', '-');
     const policyAfter = async (verb, values) => {
       await helm(verb, name, { mode: 'single', ...values });
@@ -319,7 +320,7 @@ for (const policy of ['follow_addressees', 'guests_inherit_last']) {
       return new RegExp(`^ +${policy} = "?(\\w+)`, 'm').exec(config)?.[1];
     };
     assert.equal(await policyAfter('install'), 'on');
-    assert.equal(await policyAfter('upgrade', { settings: { store: { [policy]: false } } }), 'off');
+    assert.equal(await policyAfter('upgrade', { settings: { [section]: { [policy]: false } } }), 'off');
     await kubectl(`annotate secret ${name}-parley-keys parley/${name}-`);
     assert.equal(await policyAfter('upgrade'), undefined);
   });

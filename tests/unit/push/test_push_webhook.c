@@ -103,7 +103,7 @@ TEST(metadata_is_an_object_in_events_and_moderation_calls)
     msg.body_case = MESH__MSG__BODY_SEND_MORE;
     msg.send_more = &send;
     mesh_webhook_json(&job, &events);
-    mesh_webhook_json_moderation(hook, &msg, &moderation);
+    mesh_webhook_json_moderation(hook, &msg, NULL, &moderation);
     mesh_buf_put(&events, "", 1);
     mesh_buf_put(&moderation, "", 1);
     assert_non_null(strstr((const char *)events.data, "\"metadata\":{\"order\":18446744073709551615}"));
@@ -350,4 +350,30 @@ TEST(moderation_response_may_echo_a_large_integer)
     mesh_webhook_verdict verdict;
     assert_int_equal(mesh_webhook_json_read((mesh_slice){ (const uint8_t *)text, strlen(text) }, &verdict), MESH_OK);
     assert_null(verdict.refuse);
+}
+
+static void put_ref_as_url(const void *arg, const Mesh__Attachment *file, mesh_buf *url)
+{
+    (void)arg;
+    mesh_buf_puts(url, file->ref);
+}
+
+TEST(moderation_gets_no_url_for_an_encrypted_file)
+{
+    static char chat[] = "default/g:1", user[] = "default/ann", ref[] = "file";
+    Mesh__Attachment file = MESH__ATTACHMENT__INIT;
+    Mesh__Send send = MESH__SEND__INIT;
+    file.ref = ref;
+    send.chat = chat;
+    send.user = user;
+    send.attachments = (Mesh__Attachment *[]){ &file };
+    send.n_attachments = 1;
+    MESH_MSG(msg, SEND, send, &send);
+    for (send.epoch = 0; send.epoch < 2; send.epoch++) {
+        mesh_buf body = { 0 };
+        mesh_webhook_json_moderation("judge", &msg, &(mesh_webhook_signer){ put_ref_as_url, NULL }, &body);
+        mesh_buf_put(&body, "", 1);
+        assert_int_equal(strstr((const char *)body.data, "\"url\":\"file\"") != NULL, send.epoch == 0);
+        mesh_buf_fini(&body);
+    }
 }

@@ -3656,6 +3656,60 @@ class WebhookEvent(TypedDict, total=False):
     """The message is a poll, and `reactions` are its votes."""
 
 
+class WebhookBeforeAttachment(TypedDict, total=False):
+    ref: Required[str]
+    """From `upload`, or a URL or key in the application's own storage; at most 1,024 bytes."""
+    name: str
+    """File name, at most 255 characters."""
+    content_type: str
+    """Media type, such as image/png."""
+    size: int
+    """File size in bytes."""
+    width: int
+    """In pixels, for laying out an image or video before it loads; 0 if unknown."""
+    height: int
+    """In pixels; 0 if unknown."""
+    preview: bool
+    """This is a thumbnail of the preceding attachment."""
+    url: str
+    """With media.moderation_urls: a signed download URL, which may be relative to the server's URL. Only for unencrypted files from `upload`."""
+
+
+class WebhookBeforeForwardAttachment(TypedDict, total=False):
+    ref: Required[str]
+    """From `upload`, or a URL or key in the application's own storage; at most 1,024 bytes."""
+    name: str
+    """File name, at most 255 characters."""
+    content_type: str
+    """Media type, such as image/png."""
+    size: int
+    """File size in bytes."""
+    width: int
+    """In pixels, for laying out an image or video before it loads; 0 if unknown."""
+    height: int
+    """In pixels; 0 if unknown."""
+    preview: bool
+    """This is a thumbnail of the preceding attachment."""
+    url: str
+    """With media.moderation_urls: a signed download URL, which may be relative to the server's URL. Only for unencrypted files from `upload`."""
+
+
+class WebhookBeforeForward(TypedDict, total=False):
+    """The message to forward. It has only chat and seq if the sender cannot forward it."""
+    chat: Required[str]
+    """ID of the original's chat."""
+    seq: Required[int]
+    """seq of the original."""
+    content_type: str
+    """Media type of the original's body."""
+    body: str
+    """Text of the original. A response cannot replace it."""
+    metadata: dict[str, Any]
+    """The original's metadata."""
+    attachments: list[WebhookBeforeForwardAttachment]
+    """The attached files."""
+
+
 class WebhookBefore(TypedDict, total=False):
     """The content to check."""
     kind: Required[Literal["text", "edited", "renamed", "created", "profile", "status", "event"]]
@@ -3674,8 +3728,6 @@ class WebhookBefore(TypedDict, total=False):
     """The content is end-to-end encrypted, so there is no body to check or replace."""
     reply_to: int
     """seq of the message that this one replies to."""
-    forward: dict[str, Any]
-    """The chat and seq of the message to forward."""
     seq: int
     """Position in the chat: 1, 2, 3 and so on, without gaps."""
     message_id: str
@@ -3692,8 +3744,6 @@ class WebhookBefore(TypedDict, total=False):
     """Media type of the body."""
     body: str
     """Text of the message."""
-    attachments: list[Attachment]
-    """The attached files."""
     count: int
     """Number of messages in the chat up to this entry, counting only those that can be unread. Clients compute unread counts from it; see ChatState.read_count."""
     users: list[str]
@@ -3770,6 +3820,10 @@ class WebhookBefore(TypedDict, total=False):
     """A reply that belongs in its thread, not in the timeline; it repeats the previous `count`."""
     poll: Poll
     """The message is a poll, and `reactions` are its votes."""
+    attachments: list[WebhookBeforeAttachment]
+    """The attached files."""
+    forward: WebhookBeforeForward
+    """The message to forward. It has only chat and seq if the sender cannot forward it."""
 
 
 class Webhook(TypedDict, total=False):

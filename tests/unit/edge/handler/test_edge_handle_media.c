@@ -2,6 +2,7 @@
  * before its message is forwarded. */
 #include "edge/core/response.h"
 #include "edge/handler/handle_media.h"
+#include "edge/handler/moderation.h"
 #include "edge/limit/load_shed.h"
 #include "edge/media/media_marks.h"
 #include "edge/session/core_state.h"
@@ -410,10 +411,11 @@ static void respond_with_original(world *w, char *ref)
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
     assert_string_equal(ask->history->user, "default/alice");
     assert_string_equal(ask->history->chat, "default/c2");
-    assert_true(ask->history->before == 10 && ask->history->limit == 1);
+    assert_true(ask->history->after == 8 && ask->history->limit == 1);
     file.ref = ref;
     own.ref = (char *)"https://files.example/1";
     entry.seq = 9;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
     entry.attachments = files;
     entry.n_attachments = 2;
     page.entries = entries;
@@ -441,6 +443,27 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "n");
     respond_sent(w, w->sent[0].msg);
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
+}
+
+EDGE_TEST(moderated_forward_marks_its_files_without_a_second_read)
+{
+    static const mesh_hook_conf hook = { .before_default = MESH_MODERATION_REFUSE, .before_ms = 1000 };
+    world *w = *state;
+    char ref[EDGE_MEDIA_REF_SIZE];
+    uint64_t ticket;
+    const Mesh__Msg *shown;
+    begin(w);
+    w->core->moderation->hook = &hook;
+    edge_session_id id = login(w);
+    upload(w, id, ref);
+    send_forward(w, id);
+    respond_with_original(w, ref);
+    assert_true(edge_moderation_next(w->core, &ticket, &shown));
+    edge_moderation_on_verdict(w->core, ticket, &(edge_verdict){ EDGE_VERDICT_ALLOW, "" }, w->now, w->out);
+    assert_mesh_idle(w);
+    const edge_media_use named = mark(w);
+    assert_use(&named, ref);
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE);
 }
 
 EDGE_TEST(forward_is_rejected_if_too_many_marks_wait)

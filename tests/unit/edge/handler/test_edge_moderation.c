@@ -610,3 +610,125 @@ TEST_WITH(custom_event_displaces_only_the_messages_of_a_flood, setup, world_tear
     assert_string_equal(read_output(w, other), "");
     w->core->moderation->n -= EDGE_MODERATION_EVENTS_MAX;
 }
+
+/* ---- forwards ---- */
+
+/* Sends a forward, and returns the correlation ID with which the edge reads its original. */
+static uint64_t send_forward(world *w, edge_session_id id, unsigned n)
+{
+    send_json(w, id,
+              "{\"type\":\"send\",\"id\":%u,\"chat\":\"room\",\"client_msg_id\":\"m%u\","
+              "\"forward\":{\"chat\":\"source\",\"seq\":9}}",
+              n, n);
+    const Mesh__Msg *read = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
+    assert_string_equal(read->history->user, "default/alice");
+    assert_string_equal(read->history->chat, "default/source");
+    return read->corr;
+}
+
+static void respond_with_original(world *w, uint64_t corr, const char *body)
+{
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    entry.seq = 9;
+    entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    entry.edited_seq = 12;
+    entry.content_type = (char *)"text/plain";
+    entry.body = (ProtobufCBinaryData){ strlen(body), (uint8_t *)(uintptr_t)body };
+    Mesh__Page page = MESH__PAGE__INIT;
+    page.entries = (Mesh__Entry *[]){ &entry };
+    page.n_entries = 1;
+    MESH_MSG(msg, PAGE, page, &page);
+    answer(w, ROUTER1, corr, &msg);
+}
+
+/* Sends a forward (request 1), and behind it a message that the webhook allows. Returns as send_forward. */
+static uint64_t send_forward_and_comment(world *w, edge_session_id id)
+{
+    const uint64_t read = send_forward(w, id, 1);
+    send(w, id, 2, "comment");
+    respond(w, next_call(w, "comment"), EDGE_VERDICT_ALLOW, "");
+    assert_false(has_call(w));
+    assert_mesh_idle(w);
+    return read;
+}
+
+TEST_WITH(forward_keeps_its_place_while_its_original_is_read_and_checked, setup, world_teardown)
+{
+    world *w = *state;
+    respond_with_original(w, send_forward_and_comment(w, login(w)), "original");
+    assert_mesh_idle(w);
+    respond(w, next_call(w, "original"), EDGE_VERDICT_ALLOW, "");
+    assert_int_equal(edge_collect(w), 2);
+    const Mesh__Send *forward = w->sent[0].msg->send_more;
+    assert_true(forward->forwarded->checked && forward->forwarded->checked_version == 13);
+    assert_int_equal(forward->body.len, 0);
+    assert_string_equal(w->sent[1].msg->send->client_msg_id, "m2");
+    assert_int_equal(w->core->moderation->bytes, 0);
+}
+
+TEST_WITH(forward_fails_and_frees_later_messages_if_its_read_fails, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    fault(w, ROUTER1, send_forward_and_comment(w, id), FAULT_BUSY);
+    assert_error(w, id, 1, FAULT_BUSY);
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
+    assert_false(has_call(w));
+}
+
+TEST_WITH(forward_fails_and_frees_later_messages_if_its_read_times_out, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    (void)send_forward_and_comment(w, id);
+    advance_clock(w, w->core->ttl_ms);
+    assert_error(w, id, 1, FAULT_UNAVAILABLE);
+    (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
+    assert_int_equal(w->core->moderation->n, 0);
+}
+
+TEST_WITH(forwards_fail_with_the_router_of_their_original, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    (void)send_forward(w, id, 1);
+    (void)send_forward(w, id, 2);
+    edge_core_down(w->core, ROUTER1, w->now, w->out);
+    const char *output = read_output(w, id);
+    assert_true(strstr(output, "\"id\":1,") != NULL && strstr(output, "\"id\":2,") != NULL);
+    assert_int_equal(w->core->moderation->n, 0);
+}
+
+TEST_WITH(displaced_forward_cancels_its_read, setup, world_teardown)
+{
+    world *w = *state;
+    w->core->rate = w->core->burst = 10000;
+    edge_session_id id = login(w);
+    send(w, id, 1, "one");
+    send(w, id, 2, "two");
+    const uint64_t read = send_forward(w, id, 3);
+    edge_session_id other = login_user(w, 1);
+    const size_t filler = EDGE_MODERATION_BYTES - w->core->moderation->bytes;
+    w->core->moderation->bytes += filler;
+    send(w, other, 4, "me");
+    w->core->moderation->bytes -= filler;
+    assert_error(w, id, 3, FAULT_BUSY);
+    respond_with_original(w, read, "original");
+    assert_string_equal(read_output(w, id), "");
+    assert_int_equal(w->core->moderation->n, 3);
+}
+
+TEST_WITH(original_counts_towards_the_limit_on_held_bytes, setup, world_teardown)
+{
+    world *w = *state;
+    edge_session_id id = login(w);
+    const uint64_t first = send_forward(w, id, 1), second = send_forward(w, id, 2);
+    const size_t filler = EDGE_MODERATION_BYTES - w->core->moderation->bytes - strlen("original");
+    w->core->moderation->bytes += filler;
+    respond_with_original(w, first, "original");
+    respond_with_original(w, second, "original");
+    w->core->moderation->bytes -= filler;
+    assert_error(w, id, 2, FAULT_BUSY);
+    (void)next_call(w, "original");
+    assert_false(has_call(w));
+}
