@@ -1,0 +1,79 @@
+// A moderation backend that masks profanity, refuses links to other sites, and scans files before they are delivered.
+// See docs/guides/moderation.md.
+// usage: node backend.mjs URL SECRET_FILE PORT SCANNER...
+//   URL          the parley server, for example http://127.0.0.1:8090
+//   SECRET_FILE  the webhook's secret_file
+//   PORT         the port on which this program receives the webhook
+//   SCANNER      a command that reads a file from its standard input, and exits with 0 if it is clean and 1 if it is
+//                not, for example: clamdscan --no-summary -
+//
+// Add this to cluster.conf. In a config from release 1.4 or earlier, also set media.moderation_urls = on.
+//
+//   push
+//       allow = "127.0.0.0/8"    # only if this program runs on the same host
+//   tenant
+//       default
+//           reactions = emoji    # the webhook does not see reactions, which could otherwise be any text
+//   hook
+//       moderation
+//           url = "http://127.0.0.1:8000/"
+//           secret_file = hook.key
+//           before_default = refuse
+//           before_ms = 5000
+//           before_chats = 1
+//           before_profiles = 1
+//
+// Danger: with a bucket, set media.s3_write_once = 1. Otherwise a sender can replace a file after its scan.
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { verifyWebhook } from '../../web/client/server/index.js'; // in your app: '@parley/client/server'
+import { createFileCheck } from './files.mjs';
+import { hasForeignLink, hasProfanity, mask } from './text.mjs';
+
+/** @typedef {import('../../web/client/server/index.js').Webhooks['before']['before']} Before */
+
+const [url, secretFile, port, ...scanner] = process.argv.slice(2);
+if (scanner.length === 0) {
+  console.error('usage: node backend.mjs URL SECRET_FILE PORT SCANNER...');
+  process.exit(2);
+}
+const secret = readFileSync(secretFile, 'utf8');
+const checkFile = createFileCheck(url, scanner);
+
+/** Returns the strings in a JSON value, at any depth. @param {unknown} value @returns {string[]} */
+function stringsOf(value) {
+  if (typeof value === 'string') return [value];
+  return Object.values(value ?? {}).flatMap(stringsOf);
+}
+
+/** @param {Before} before @returns {Promise<{ refuse?: string, body?: string }>} */
+async function moderate(before) {
+  if (before.encrypted) return {}; // neither its text nor its files can be read
+  const { body = '', forward } = before;
+  const files = before.attachments ?? forward?.attachments ?? [];
+  // A response can replace only `body`. Names, status texts, metadata and forwards must be allowed or refused whole.
+  const fixed = stringsOf([before.name, before.text, before.data, before.metadata, forward?.body, forward?.metadata]);
+  const fileNames = files.map(({ name = '' }) => name); // not checked for links, because notes.md looks like one
+
+  if ([body, ...fixed].some(hasForeignLink)) return { refuse: 'Links to other sites are not allowed.' };
+  if ([...fixed, ...fileNames].some(hasProfanity)) return { refuse: 'Please keep it polite.' };
+  const refuse = (await Promise.all(files.map(checkFile))).find(Boolean);
+  if (refuse) return { refuse };
+  return hasProfanity(body) ? { body: mask(body) } : {};
+}
+
+createServer(async (request, response) => {
+  let call;
+  try {
+    call = verifyWebhook(secret, Buffer.concat(await request.toArray()), request.headers);
+  } catch {
+    response.writeHead(401).end();
+    return;
+  }
+  try {
+    response.end(JSON.stringify('before' in call ? await moderate(call.before) : {}));
+  } catch (error) {
+    console.error(error.message); // never log the payload: a file's URL is a credential
+    response.writeHead(503).end(); // with before_default = refuse, the client retries
+  }
+}).listen(Number(port), '127.0.0.1', () => console.log(`listening on port ${port}`));
