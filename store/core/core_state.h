@@ -26,6 +26,7 @@
 #include "store/leader/channel_passes.h"
 #include "store/leader/due_schedule.h"
 #include "store/leader/leases.h"
+#include "store/leader/report_count.h"
 #include "store/leader/retention_scan.h"
 #include "store/leader/search_indexer.h"
 #include "store/leader/slot_move.h"
@@ -129,6 +130,7 @@ struct store_core {
     store_channel_passes passes;
     store_due_schedule due;
     store_tenant_indexer tenant_indexer;
+    store_report_count report_count;
     const mesh_peer_levels *peers;
     const mesh_distances *distances;
     uint32_t majority_distance_ms; /* of a leader */

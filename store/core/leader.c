@@ -127,6 +127,8 @@ static void reset(store_core *core)
     store_check_leadership_changed(core->check);
     core->due = (store_due_schedule){ 0 };
     core->tenant_indexer = (store_tenant_indexer){ 0 };
+    core->report_count = (store_report_count){ 0 };
+    mesh_stats_set(core->stats, STORE_M_OPEN_REPORTS, 0);
     core->passes = (store_channel_passes){ 0 };
     mesh_stats_set(core->stats, STORE_M_PASSES_DUE, 0);
     store_outbox_destroy(&core->outbox);
@@ -329,6 +331,7 @@ static void applied_own(store_core *core, uint64_t index)
         store_allowance_charge_step(core->allowance, charge->user, charge->units, core->now.mono);
     }
     store_due_schedule_update(&core->due, &core->fsm->entry);
+    store_report_count_after_entry(&core->report_count, &core->fsm->entry);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
     store_cold_after_entry(core->cold);
@@ -496,6 +499,11 @@ static mesh_ms log_tenant_index(store_core *core)
     return store_tenant_indexer_deadline(&core->tenant_indexer, core->fsm);
 }
 
+static mesh_ms count_reports(store_core *core)
+{
+    return store_report_count_turn(&core->report_count, core->fsm, core->now);
+}
+
 /* Appends no-op entries to the Raft log while background work on inboxes remains (store/apply/user/inbox_sweep.h). That
  * work advances only when a Raft log entry is applied, so it would otherwise never finish on an idle shard. Returns the
  * next deadline. */
@@ -585,6 +593,7 @@ static mesh_ms (*const jobs[])(store_core *core) = {
     log_passes,
     log_search_filters,
     log_tenant_index,
+    count_reports,
     log_cold,
     store_bad_rows_turn,
     resume_refused,

@@ -32,6 +32,7 @@ static void save(store_fsm *fsm, const char *chat, uint64_t seq, const Mesh__Rep
     store_key key;
     store_key_report(&key, fsm->slot, chat, seq);
     store_rows_pack(fsm->rows, &key, item, STORE_ROW_ENTRY);
+    fsm->entry.reports_changed |= seq == 0;
 }
 
 static void drop(store_fsm *fsm, const char *chat, uint64_t seq)
@@ -362,6 +363,12 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 }
 
 /* ---- listing ---- */
+
+bool store_reports_is_message_key(mesh_slice key)
+{
+    const uint64_t seq = store_key_number(key);
+    return seq != 0 && seq >> EXTRA_SHIFT == 0;
+}
 
 static mesh_err read_page(store_scan *scan, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__ReportPage *page)
 {

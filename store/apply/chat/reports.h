@@ -20,6 +20,8 @@
 #define STORE_REPORTS_MESSAGE 20          /* maximum reporters whose reasons are kept per message */
 #define STORE_REPORTS_BYTES (256u * 1024) /* a row takes later versions of its message up to this size */
 
+/* Returns true for exactly one row of each reported message, given a key of the table. */
+bool store_reports_is_message_key(mesh_slice key);
 /* Returns a page of reports after ask->after, in key order, for the operator. */
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);
 /* For each reported message that is a reply, fills in its quote from the current version of the quoted message. The

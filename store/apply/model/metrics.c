@@ -133,6 +133,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     GAUGE(STORE_M_OUTBOX_ASIDE, "outbox_aside",
           "Deliveries deferred because their router or shard does not confirm them"),
     GAUGE(STORE_M_OUTBOX_ASIDE_AGE_MS, "outbox_aside_age_ms", "Age of the oldest deferred delivery"),
+    GAUGE(STORE_M_OPEN_REPORTS, "open_reports", "Messages with an open abuse report; 0 on a follower"),
     GAUGE(STORE_M_GATHERED_BYTES, "gathered_bytes", "Bytes of requests waiting for the next log entry"),
     GAUGE(STORE_M_RING_EPOCH, "ring_epoch", "Epoch of the current ring"),
     GAUGE(STORE_M_CLUSTER_LEVEL, "cluster_level", "Feature level that the cluster uses"),

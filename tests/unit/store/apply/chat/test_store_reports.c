@@ -180,3 +180,26 @@ TEST(reports_are_paginated_limited_and_removable)
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT);
     fixture_destroy(r);
 }
+
+static uint64_t counted_reports(harness *r)
+{
+    fixture_sleep(r, 2 * STORE_REPORT_COUNT_REST_MS);
+    return mesh_stats_get(store_core_stats(r->core), STORE_M_OPEN_REPORTS);
+}
+
+TEST(open_reports_are_counted_in_several_steps)
+{
+    harness *r = fixture_ready();
+    for (unsigned i = 0; i < STORE_REPORT_COUNT_STEP_ROWS; i++) { /* each chat has two rows */
+        char chat[16];
+        (void)snprintf(chat, sizeof chat, "g%u", i);
+        fixture_create(r, "ann", chat, "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
+        ASSERT_KIND(fixture_post_text(r, "bob", chat, "spam"), SENT);
+        ASSERT_KIND(report(r, "ann", chat, 2, ""), DONE);
+    }
+    ASSERT_KIND(report(r, "cat", "g1", 2, ""), DONE);
+    assert_int_equal(counted_reports(r), STORE_REPORT_COUNT_STEP_ROWS);
+    ASSERT_KIND(resolve_report(r, "g1", 2), DONE);
+    assert_int_equal(counted_reports(r), STORE_REPORT_COUNT_STEP_ROWS - 1);
+    fixture_destroy(r);
+}
