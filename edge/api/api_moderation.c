@@ -12,11 +12,16 @@
 #include "edge/session/user_ban.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/num.h"
 #include "mesh/version.h"
 
 /* once a page reaches this size, the edge returns it without reading further shards */
 #define PAGE_BYTES (32u * 1024)
 #define CURSOR_MAX (2 + MESH_QID_MAX)
+#define INVALID_CURSOR "after: must be the `next` value of a previous page"
+/* `report.resolve` with `user` responds with a cursor after this many store requests, or after this time. */
+#define RESOLVE_STEPS 1000
+#define RESOLVE_MS 3000
 
 static const char *validate_ban(const edge_ctx *ctx, const Client__UserBan *ban)
 {
@@ -65,19 +70,46 @@ void edge_api_moderation_ban(const edge_ctx *ctx, const Client__UserBan *request
     edge_upstream(ctx, &msg, to.user, MESH__MSG__BODY_DONE);
 }
 
-void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolve *request)
+/* ---- cursors ---- */
+
+typedef struct position { /* see TenantPage */
+    uint32_t slot;
+    size_t size;
+    uint8_t after[MESH_QID_MAX];
+} position;
+
+static position position_of(const Mesh__TenantPage *page)
 {
-    Mesh__ReportDone to = MESH__REPORT_DONE__INIT;
-    to.chat = edge_upstream_qualify(ctx, request->chat);
-    to.seq = request->seq;
-    MESH_MSG(msg, REPORT_DONE, report_done, &to);
-    edge_target_add(ctx, &msg, to.chat, to.seq, request->message_id);
-    if (to.chat == NULL || to.seq == 0) {
-        edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", request->chat)
-                                                   : "seq: must be greater than 0");
-    } else {
-        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
+    position at = { .slot = page->slot, .size = mesh_min(page->after.len, sizeof at.after) };
+    if (at.size > 0) {
+        memcpy(at.after, page->after.data, at.size);
     }
+    return at;
+}
+
+static char *cursor_of(mesh_arena *arena, position at)
+{
+    size_t size = 2 * (2 + at.size) + 1;
+    char *text = mesh_arena_alloc(arena, size);
+    text[0] = '\0';
+    if (at.slot < MESH_SLOTS) {
+        (void)snprintf(text, size, "%04x", (unsigned)at.slot);
+        sodium_bin2hex(text + 4, size - 4, at.after, at.size);
+    }
+    return text;
+}
+
+static bool parse_cursor(const char *text, position *at)
+{
+    uint8_t cursor[CURSOR_MAX] = { 0 };
+    size_t size = 2;
+    if (text[0] != '\0' &&
+        (sodium_hex2bin(cursor, sizeof cursor, text, strlen(text), NULL, &size, NULL) != 0 || size < 2)) {
+        return false;
+    }
+    *at = (position){ .slot = (uint32_t)cursor[0] << 8 | cursor[1], .size = size - 2 };
+    memcpy(at->after, cursor + 2, at->size);
+    return at->slot < MESH_SLOTS;
 }
 
 /* ---- lists ---- */
@@ -107,20 +139,6 @@ static void ask(const edge_ctx *ctx, listing list, const Mesh__TenantPage *page,
     }
 }
 
-static char *cursor_of(mesh_arena *arena, const Mesh__TenantPage *page)
-{
-    size_t size = 2 * (2 + page->after.len) + 1;
-    char *text = mesh_arena_alloc(arena, size);
-    text[0] = '\0';
-    if (page->slot < MESH_SLOTS) {
-        (void)snprintf(text, size, "%04x", (unsigned)page->slot);
-    }
-    if (page->slot < MESH_SLOTS && page->after.len > 0) {
-        sodium_bin2hex(text + 4, size - 4, page->after.data, page->after.len);
-    }
-    return text;
-}
-
 static void put_bans(const edge_ctx *ctx, const Mesh__TenantPage *page)
 {
     Client__TenantBanList list = CLIENT__TENANT_BAN_LIST__INIT;
@@ -128,7 +146,7 @@ static void put_bans(const edge_ctx *ctx, const Mesh__TenantPage *page)
     for (; list.n_bans < page->n_bans; list.n_bans++) {
         list.bans[list.n_bans] = edge_user_ban_event(ctx->turn->arena, page->bans[list.n_bans]);
     }
-    list.next = cursor_of(ctx->turn->arena, page);
+    list.next = cursor_of(ctx->turn->arena, position_of(page));
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_USER_BANS;
     event.user_bans = &list;
@@ -177,7 +195,7 @@ static void put_reports(const edge_ctx *ctx, const Mesh__TenantPage *page)
             list.reports[list.n_reports++]->tenant = tenant;
         }
     }
-    list.next = cursor_of(ctx->turn->arena, page);
+    list.next = cursor_of(ctx->turn->arena, position_of(page));
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_REPORTS;
     event.reports = &list;
@@ -229,18 +247,15 @@ static bool on_page(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice s
 
 static void begin_list(const edge_ctx *ctx, bool reports, const char *after, uint32_t limit)
 {
-    uint8_t cursor[CURSOR_MAX] = { 0 };
-    size_t size = 2;
-    bool is_hex =
-        after[0] == '\0' || sodium_hex2bin(cursor, sizeof cursor, after, strlen(after), NULL, &size, NULL) == 0;
-    Mesh__TenantPage page = MESH__TENANT_PAGE__INIT;
-    page.slot = (uint32_t)cursor[0] << 8 | cursor[1];
-    if (!is_hex || size < 2 || page.slot >= MESH_SLOTS) {
-        edge_upstream_invalid(ctx, "after: must be the `next` value of a previous page");
+    position at;
+    if (!parse_cursor(after, &at)) {
+        edge_upstream_invalid(ctx, INVALID_CURSOR);
     } else if (limit > EDGE_PAGE_MAX) {
         edge_upstream_invalid(ctx, edge_field_check_number(ctx, "limit", limit, EDGE_PAGE_MAX));
     } else {
-        page.after = (ProtobufCBinaryData){ size - 2, cursor + 2 };
+        Mesh__TenantPage page = MESH__TENANT_PAGE__INIT;
+        page.slot = at.slot;
+        page.after = (ProtobufCBinaryData){ at.size, at.after };
         ask(ctx, (listing){ limit == 0 ? EDGE_PAGE_MAX : limit, reports }, &page, false);
     }
 }
@@ -253,4 +268,153 @@ void edge_api_moderation_bans(const edge_ctx *ctx, const Client__UserBans *reque
 void edge_api_moderation_reports(const edge_ctx *ctx, const Client__Reports *request)
 {
     begin_list(ctx, true, request->after, request->limit);
+}
+
+/* ---- closing reports ---- */
+
+typedef struct reported {
+    mesh_qid chat;
+    uint64_t seq;
+} reported;
+
+/* No index leads from a sender to the reports, so the edge reads the tenant's list, and closes the matches of each page
+ * one by one. While a step is pending, edge_request.saved holds this struct, followed by the page's open matches. */
+typedef struct closing {
+    mesh_qid sender;
+    position page, next; /* the start of the current page, and of the next one */
+    mesh_ms until;
+    uint32_t steps, pages, closed;
+} closing;
+
+static edge_on_response on_closing_step;
+
+static void reply_closed(const edge_ctx *ctx, const closing *c, position resume_at)
+{
+    Client__Done done = CLIENT__DONE__INIT;
+    done.closed = c->closed;
+    done.next = cursor_of(ctx->turn->arena, resume_at);
+    Client__Event event = CLIENT__EVENT__INIT;
+    event.body_case = CLIENT__EVENT__BODY_DONE;
+    event.done = &done;
+    edge_ctx_reply(ctx, &event);
+}
+
+/* Only the first step is checked against the rate limit. Later ones are charged when their responses arrive. */
+static void send_closing_step(const edge_ctx *ctx, closing *c, mesh_slice matches, Mesh__Msg *msg, const char *key,
+                              Mesh__Msg__BodyCase answer)
+{
+    msg->follow_up = c->steps++ > 0;
+    edge_request *r = (msg->follow_up ? edge_upstream_send : edge_upstream)(ctx, msg, key, answer);
+    if (r != NULL) {
+        r->on_response = on_closing_step;
+        mesh_buf_put(&r->saved, c, sizeof *c);
+        mesh_buf_put(&r->saved, matches.data, matches.size);
+    }
+}
+
+static void read_next_page(const edge_ctx *ctx, closing *c)
+{
+    c->page = c->next;
+    c->pages++;
+    Mesh__TenantScan scan = MESH__TENANT_SCAN__INIT;
+    scan.reports = true;
+    scan.after = (ProtobufCBinaryData){ c->page.size, c->page.after };
+    MESH_MSG(msg, TENANT_SCAN, tenant_scan, &scan);
+    send_closing_step(ctx, c, (mesh_slice){ NULL, 0 }, &msg, edge_upstream_key_in_slot(ctx, c->page.slot),
+                      MESH__MSG__BODY_TENANT_PAGE);
+}
+
+static void close_last_match(const edge_ctx *ctx, closing *c, mesh_slice matches)
+{
+    reported last;
+    matches.size -= sizeof last;
+    memcpy(&last, matches.data + matches.size, sizeof last);
+    Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
+    done.chat = last.chat.s;
+    done.seq = last.seq;
+    MESH_MSG(msg, REPORT_DONE, report_done, &done);
+    send_closing_step(ctx, c, matches, &msg, done.chat, MESH__MSG__BODY_DONE);
+}
+
+static mesh_slice matches_of(mesh_arena *arena, const Mesh__TenantPage *page, const char *sender)
+{
+    reported *matches = mesh_arena_alloc(arena, (page->n_reports + 1) * sizeof *matches);
+    size_t n = 0;
+    for (size_t i = 0; i < page->n_reports; i++) {
+        const Mesh__Entry *entry = page->reports[i]->entry;
+        if (entry != NULL && strcmp(entry->sender, sender) == 0) {
+            matches[n] = (reported){ .seq = entry->seq };
+            (void)snprintf(matches[n].chat.s, sizeof matches[n].chat.s, "%s", entry->chat);
+            n++;
+        }
+    }
+    return (mesh_slice){ (const uint8_t *)matches, n * sizeof *matches };
+}
+
+static bool on_closing_step(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
+{
+    closing c;
+    memcpy(&c, saved.data, sizeof c);
+    mesh_slice matches = { saved.data + sizeof c, saved.size - sizeof c };
+    /* A report is not found if another request has closed it, or if the list had several versions of its message. */
+    if (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code != FAULT_NOT_FOUND) {
+        if (c.closed > 0 || c.pages > 1) {
+            reply_closed(ctx, &c, c.page); /* keeps the progress; the next request gets the error if it lasts */
+            return true;
+        }
+        return false;
+    }
+    bool pauses = c.steps >= RESOLVE_STEPS || ctx->turn->now.mono >= c.until;
+    if (response->body_case == MESH__MSG__BODY_TENANT_PAGE) {
+        const Mesh__TenantPage *page = response->tenant_page;
+        const bool is_slot_moving = page->slot == c.page.slot && !page->full;
+        matches = matches_of(ctx->turn->arena, page, c.sender.s);
+        c.next = position_of(page);
+        pauses = matches.size == 0 && (pauses || is_slot_moving); /* a page with matches must lose at least one */
+    } else if (response->body_case == MESH__MSG__BODY_DONE) {
+        c.closed++;
+    }
+    if (matches.size > 0 && !pauses) {
+        close_last_match(ctx, &c, matches);
+    } else if (!pauses && c.next.slot < MESH_SLOTS) {
+        read_next_page(ctx, &c);
+    } else {
+        reply_closed(ctx, &c, matches.size > 0 ? c.page : c.next);
+    }
+    return true;
+}
+
+static void resolve_sender(const edge_ctx *ctx, const Client__ReportResolve *request)
+{
+    closing c = { .until = ctx->turn->now.mono + RESOLVE_MS };
+    const char *sender = edge_upstream_qualify_user(ctx, request->user);
+    if (sender == NULL) {
+        edge_upstream_invalid(ctx, edge_field_check_user(ctx, "user", request->user));
+    } else if (request->chat[0] != '\0' || request->seq != 0 || request->message_id != 0) {
+        edge_upstream_invalid(ctx, "user: cannot be combined with chat, seq or message_id");
+    } else if (!parse_cursor(request->after, &c.next)) {
+        edge_upstream_invalid(ctx, INVALID_CURSOR);
+    } else {
+        (void)snprintf(c.sender.s, sizeof c.sender.s, "%s", sender);
+        read_next_page(ctx, &c);
+    }
+}
+
+void edge_api_moderation_resolve(const edge_ctx *ctx, const Client__ReportResolve *request)
+{
+    if (request->user[0] != '\0') {
+        resolve_sender(ctx, request);
+        return;
+    }
+    Mesh__ReportDone to = MESH__REPORT_DONE__INIT;
+    to.chat = edge_upstream_qualify(ctx, request->chat);
+    to.seq = request->seq;
+    MESH_MSG(msg, REPORT_DONE, report_done, &to);
+    edge_target_add(ctx, &msg, to.chat, to.seq, request->message_id);
+    if (to.chat == NULL || to.seq == 0) {
+        edge_upstream_invalid(ctx, to.chat == NULL ? edge_field_check_id(ctx, "chat", request->chat)
+                                                   : "seq: must be greater than 0");
+    } else {
+        edge_upstream(ctx, &msg, to.chat, MESH__MSG__BODY_DONE);
+    }
 }

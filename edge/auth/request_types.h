@@ -280,8 +280,8 @@ typedef enum edge_request_flag {
     X(REPORTS, reports, edge_api_moderation_reports, ADMIN_READ, READ, EDGE_REQUEST_AUDIT_ALWAYS, "reports", "",       \
       "List the open reports of the tenant, paginated: pass `next` of a page as `after`.")                             \
     X(REPORT_RESOLVE, report_resolve, edge_api_moderation_resolve, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF,         \
-      "done", "chat seq",                                                                                              \
-      "Close the report of a message.")                                                                                \
+      "done", "chat|user",                                                                                             \
+      "Close the report of the message `seq` in `chat`, or all reports about the messages of `user`.")                 \
     X(TENANT_GET, tenant_get, edge_api_tenant_get, ADMIN, READ, EDGE_REQUEST_CUTS_OFF, "tenant_state", "",             \
       "Get the tenant's plan, and whether it is suspended.")                                                           \
     X(TENANT_PLAN, tenant_plan, edge_api_tenant_plan, ADMIN_MANAGE, WRITE, EDGE_REQUEST_CUTS_OFF, "tenant_state", "",  \

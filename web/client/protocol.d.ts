@@ -1280,6 +1280,10 @@ export interface Pong {
 export interface Done {
   /** for user.revoke and user.ban: the user has never been active on this server */
   neverCame?: boolean;
+  /** for report.resolve with `user`: the number of reports that this request has closed */
+  closed?: number;
+  /** for report.resolve with `user`: reports may remain; repeat the request with this as `after` */
+  next?: string;
 }
 
 /** A new token, valid until until_ms. If the request specified a device, the token is valid only for that device. */

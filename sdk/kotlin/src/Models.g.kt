@@ -3421,11 +3421,24 @@ class Pong(json: Json) : Model(json) {
 class Done(json: Json) : Model(json) {
     constructor(
         neverCame: Boolean? = null,
+        closed: Long? = null,
+        next: String? = null,
+    ) : this(jsonOf(
+        Field("never_came", neverCame),
+        Field("closed", closed),
+        Field("next", next),
+    ))
+    constructor(
+        neverCame: Boolean? = null,
     ) : this(jsonOf(
         Field("never_came", neverCame),
     ))
     /** for user.revoke and user.ban: the user has never been active on this server */
     val neverCame: Boolean get() = json.bool("never_came")
+    /** for report.resolve with `user`: the number of reports that this request has closed */
+    val closed: Long get() = json.long("closed")
+    /** for report.resolve with `user`: reports may remain; repeat the request with this as `after` */
+    val next: String get() = json.string("next")
 }
 
 /**
@@ -7011,8 +7024,28 @@ class ReportsRequest(json: Json) : Request<ReportList>("reports", json) {
     val limit: Long get() = json.long("limit")
 }
 
-/** Closes the report of a message. The message itself is unchanged. */
+/** Closes the report of a message, or all reports about a user's messages. The messages are unchanged. */
 class ReportResolveRequest(json: Json) : Request<Done>("report.resolve", json) {
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+        messageId: String? = null,
+        user: String? = null,
+        after: String? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+        Field("message_id", messageId),
+        Field("user", user),
+        Field("after", after),
+    ))
+    constructor(
+        chat: String? = null,
+        seq: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("seq", seq),
+    ))
     constructor(
         chat: String? = null,
         seq: Long? = null,
@@ -7022,19 +7055,16 @@ class ReportResolveRequest(json: Json) : Request<Done>("report.resolve", json) {
         Field("seq", seq),
         Field("message_id", messageId),
     ))
-    constructor(
-        chat: String? = null,
-        seq: Long? = null,
-    ) : this(jsonOf(
-        Field("chat", chat),
-        Field("seq", seq),
-    ))
     override fun readResponse(frame: Json) = Done(frame)
     /** the chat of the reported message */
     val chat: String get() = json.string("chat")
     /** the seq of the reported message */
     val seq: Long get() = json.long("seq")
     val messageId: String get() = json.decimal("message_id")
+    /** instead of `chat` and `seq`: the sender of the reported messages */
+    val user: String get() = json.string("user")
+    /** with `user`: `next` of the previous response */
+    val after: String get() = json.string("after")
 }
 
 /** Erases everything that the user has written. Repeating the request reports the progress. */

@@ -55,6 +55,15 @@ def test_usage_adds_up_all_pages(site, connect, request):
     assert tenant.usage() == {"users": 2201, "active_day": 0, "active_month": 0, "chats": 11}
 
 
+def test_resolve_reports_closes_those_about_one_sender(site, connect, request):
+    tenant = connect(url=site.url, key=site.family).tenant(f"org-reports-{request.node.callspec.id}")
+    for sender in ("eve", "eve", "ann"):
+        sent = tenant.send(as_=sender, to="bob", body="rude")
+        tenant.report(as_="bob", chat=sent["chat"], seq=sent["seq"])
+    assert tenant.resolve_reports("eve") == 2
+    assert [report["message"]["sender"] for report in tenant.items("reports")] == ["ann"]
+
+
 def test_a_key_never_acts_on_another_tenant_than_the_named_one(site, connect):
     for key, name in ((site.key, "org-1"), (site.family, "default")):
         proxy = Proxy(forward)

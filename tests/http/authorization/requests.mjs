@@ -277,6 +277,9 @@ export const rows = [
     key: ['manage', 'admin'],
     error: 'not_found',
   }),
+  row('report.resolve for a sender', 'done', (f) => ({ user: f.guest }), backend('admin'), {
+    key: ['manage', 'admin'],
+  }),
   row('tenant.get', 'tenant.state', none, backend('admin'), { get: true }),
   row('tenant.plan', 'tenant.state', () => ({ off: true }), TENANT_CHANGE, { familyKey: true }),
   // All columns share the tenant, so these rows must not suspend it.

@@ -12,6 +12,7 @@ import { withTimeout } from '../timeout.js';
 import { apiUrlOf, lacksActor, requestOf, warn, warnOfOptions } from './arguments.js';
 import { eraseTenant } from './erasure.js';
 import { cursorOf, firstRequestOf, itemsOf } from './pagination.js';
+import { resolveReports } from './reports.js';
 import { checkTenantName, withTenant } from './tenants.js';
 import { usageOf } from './usage.js';
 
@@ -100,6 +101,11 @@ export class Backend {
   /** @param {CallOptions} [options] */
   usage(options) {
     return usageOf(this, options);
+  }
+
+  /** @param {string} user @param {CallOptions} [options] */
+  resolveReports(user, options) {
+    return resolveReports(this, user, options);
   }
 
   /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {Promise<any>} */

@@ -99,7 +99,7 @@ export type ResponseOf<T extends RequestType, M = Metadata> = Requests<M>[T]['re
 /** The request types that have a cursor and a list of items. */
 export type ListType = {
   [T in RequestType]: Extract<keyof RequestOf<T>, 'after' | 'before'> extends never ? never : T;
-}[Exclude<RequestType, 'tenant.usage'>];
+}[Exclude<RequestType, 'tenant.usage' | 'report.resolve'>];
 export type ItemOf<T extends ListType, M = Metadata> = Extract<
   ResponseOf<T, M>[Exclude<keyof ResponseOf<T, M>, T extends 'user.export' ? 'threads' : never>],
   object[]
@@ -131,6 +131,11 @@ export declare class Backend<M extends Metadata = Metadata> {
   tenant(name: string): Backend<M>;
   /** Counts the users and chats of this backend's tenant. The key needs the permission `admin`. */
   usage(options?: CallOptions): Promise<Usage>;
+  /**
+   * Closes all open reports about a user's messages, and resolves with their number. The key needs the permissions
+   * `manage` and `admin`.
+   */
+  resolveReports(user: string, options?: CallOptions): Promise<number>;
   /**
    * Erases all chats, users and files of a tenant. Stop issuing its tokens first. After a failure, repeat the call. The
    * key needs the permissions `read`, `manage`, `erase` and `admin`. The tenant is suspended until a call finishes.

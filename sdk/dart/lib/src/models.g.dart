@@ -2186,11 +2186,15 @@ final class Pong extends Model {
 /// and `state` requests that have an ID. never_came is set in the response to user.revoke or user.ban if the user
 /// has never been active on this server. The revocation or ban still applies, but the user ID may be mistyped.
 final class Done extends Model {
-  Done({bool? neverCame})
-    : super(writeFields({'never_came': neverCame}));
+  Done({bool? neverCame, int? closed, String? next})
+    : super(writeFields({'never_came': neverCame, 'closed': closed, 'next': next}));
   const Done.fromJson(super.json);
   /// for user.revoke and user.ban: the user has never been active on this server
   bool get neverCame => json['never_came'] as bool? ?? false;
+  /// for report.resolve with `user`: the number of reports that this request has closed
+  int get closed => json['closed'] as int? ?? 0;
+  /// for report.resolve with `user`: reports may remain; repeat the request with this as `after`
+  String get next => json['next'] as String? ?? '';
 }
 
 /// A new token, valid until until_ms. If the request specified a device, the token is valid only for that device.
@@ -4562,10 +4566,10 @@ final class ReportsRequest extends Request<ReportList> {
   int get limit => json['limit'] as int? ?? 0;
 }
 
-/// Closes the report of a message. The message itself is unchanged.
+/// Closes the report of a message, or all reports about a user's messages. The messages are unchanged.
 final class ReportResolveRequest extends Request<Done> {
-  ReportResolveRequest({String? chat, int? seq, String? messageId})
-    : super(writeFields({'chat': chat, 'seq': seq, 'message_id': messageId}));
+  ReportResolveRequest({String? chat, int? seq, String? messageId, String? user, String? after})
+    : super(writeFields({'chat': chat, 'seq': seq, 'message_id': messageId, 'user': user, 'after': after}));
   const ReportResolveRequest.fromJson(super.json);
   @override String get type => 'report.resolve';
   @override Done readResponse(Json frame) => Done.fromJson(frame);
@@ -4574,6 +4578,10 @@ final class ReportResolveRequest extends Request<Done> {
   /// the seq of the reported message
   int get seq => json['seq'] as int? ?? 0;
   String get messageId => json['message_id'] as String? ?? '0';
+  /// instead of `chat` and `seq`: the sender of the reported messages
+  String get user => json['user'] as String? ?? '';
+  /// with `user`: `next` of the previous response
+  String get after => json['after'] as String? ?? '';
 }
 
 /// Erases everything that the user has written. Repeating the request reports the progress.

@@ -13,6 +13,7 @@ from ._erasure import EraseTenantProgress, OnProgress, erase_tenant
 from ._generated.requests import AsyncRequests, Requests
 from ._io import AsyncIO, BlockingIO, run
 from ._pagination import Pager
+from ._reports import resolve_reports
 from ._stream_source import AsyncSource, Source, stream_async, stream_blocking
 from ._stream_writer import Writer
 from ._transport import RETRY_FOR_S, TIMEOUT_S, Transport
@@ -75,6 +76,13 @@ class Backend(Requests):
     def usage(self) -> Usage:
         """Counts the users and chats of this backend's tenant. The key needs the permission `admin`."""
         return run(usage_of(self._transport))
+
+    def resolve_reports(self, user: str) -> int:
+        """Closes all open reports about a user's messages, and returns their number.
+
+        The key needs the permissions `manage` and `admin`.
+        """
+        return run(resolve_reports(self._transport, user))
 
     def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """Sends any request, and returns the response. Raises ParleyError if it fails.
@@ -167,6 +175,10 @@ class AsyncBackend(AsyncRequests):
     async def usage(self) -> Usage:
         """See Backend.usage."""
         return await usage_of(self._transport)
+
+    async def resolve_reports(self, user: str) -> int:
+        """See Backend.resolve_reports."""
+        return await resolve_reports(self._transport, user)
 
     async def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """See Backend.request."""

@@ -107,6 +107,10 @@ class Done(TypedDict, total=False):
     """Success response without data. It is sent for requests such as `read`, `profile` and `refresh`, and for `ack` and `state` requests that have an ID. never_came is set in the response to user.revoke or user.ban if the user has never been active on this server. The revocation or ban still applies, but the user ID may be mistyped."""
     never_came: bool
     """For user.revoke and user.ban: the user has never been active on this server."""
+    closed: int
+    """For report.resolve with `user`: the number of reports that this request has closed."""
+    next: str
+    """For report.resolve with `user`: reports may remain; repeat the request with this as `after`."""
 
 
 class AccountLoginArguments(TypedDict, total=False):
@@ -2476,12 +2480,16 @@ class ReportArguments(TypedDict, total=False):
 
 class ReportResolveArguments(TypedDict, total=False):
     """The fields of `report.resolve`."""
-    chat: Required[str]
+    chat: str | None
     """The chat of the reported message."""
-    seq: Required[int]
+    seq: int | None
     """The seq of the reported message."""
     message_id: str | None
     """ID of the message `seq`; `not_found` if it has another ID, as it can after a restore from backup."""
+    user: UserId | None
+    """Instead of `chat` and `seq`: the sender of the reported messages."""
+    after: str | None
+    """With `user`: `next` of the previous response."""
     as_: UserId | None
     """The user to act as. Defaults to the key's own user."""
     as_name: str | None

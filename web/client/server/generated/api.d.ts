@@ -362,9 +362,9 @@ export interface Requests<M = protocol.Metadata> {
     request: { chat: string; seq: number; reason?: string; text?: string; messageId?: string; cursorEra?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
-  /** Close the report of a message. */
+  /** Close the report of the message `seq` in `chat`, or all reports about the messages of `user`. */
   'report.resolve': {
-    request: { chat: string; seq: number; messageId?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean };
+    request: { chat?: string; seq?: number; messageId?: string; user?: string; after?: string; as?: string; asName?: string; tenant?: string; moderated?: boolean; strict?: boolean } & ({ chat: string } | { user: string });
     response: DoneData & IgnoredData & { id?: number; type: "done" };
   };
   /** List the open reports of the tenant, paginated: pass `next` of a page as `after`. */
@@ -540,7 +540,7 @@ type DeviceAddressData = { user?: string; device?: string };
 type DeviceAddressFields = { user?: string; device?: string };
 type DeviceMessageFields = { device?: string; body?: string };
 type DeviceUploadFields = { id?: string; keys?: string; dehydrated?: string; oneTimeKeys?: Array<string>; fallbackKey?: string };
-type DoneData = { neverCame?: boolean };
+type DoneData = { neverCame?: boolean; closed?: number; next?: string };
 type EdgeData = { url: string; region?: string };
 type EdgesData = { edges?: Array<EdgeData> };
 type ErasedData = { user?: string; beganMs?: number; chats?: number; left?: number; done?: boolean };

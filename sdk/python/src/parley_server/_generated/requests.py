@@ -347,7 +347,7 @@ class Requests(ABC):
         return cast(types.Done, self.request("report", **known("report", types.ReportArguments, fields)))
 
     def report_resolve(self, **fields: Unpack[types.ReportResolveArguments]) -> types.Done:
-        """Close the report of a message. An API key needs the `manage` and `admin` permissions."""
+        """Close the report of the message `seq` in `chat`, or all reports about the messages of `user`. An API key needs the `manage` and `admin` permissions."""
         return cast(types.Done, self.request("report.resolve", **known("report.resolve", types.ReportResolveArguments, fields)))
 
     def reports(self, **fields: Unpack[types.ReportsArguments]) -> types.ReportList:
@@ -835,7 +835,7 @@ class AsyncRequests(ABC):
         return cast(types.Done, await self.request("report", **known("report", types.ReportArguments, fields)))
 
     async def report_resolve(self, **fields: Unpack[types.ReportResolveArguments]) -> types.Done:
-        """Close the report of a message. An API key needs the `manage` and `admin` permissions."""
+        """Close the report of the message `seq` in `chat`, or all reports about the messages of `user`. An API key needs the `manage` and `admin` permissions."""
         return cast(types.Done, await self.request("report.resolve", **known("report.resolve", types.ReportResolveArguments, fields)))
 
     async def reports(self, **fields: Unpack[types.ReportsArguments]) -> types.ReportList:

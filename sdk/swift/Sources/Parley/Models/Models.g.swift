@@ -3353,12 +3353,22 @@ public struct Pong: ParleyModel {
 public struct Done: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(neverCame: Bool? = nil) {
+  public init(neverCame: Bool? = nil, closed: Int? = nil, next: String? = nil) {
+    json = JSONObject()
+    json.set("never_came", neverCame)
+    json.set("closed", closed)
+    json.set("next", next)
+  }
+  public init(neverCame: Bool?) {
     json = JSONObject()
     json.set("never_came", neverCame)
   }
   /// for user.revoke and user.ban: the user has never been active on this server
   public var neverCame: Bool { json.get("never_came", or: false) }
+  /// for report.resolve with `user`: the number of reports that this request has closed
+  public var closed: Int { json.get("closed", or: 0) }
+  /// for report.resolve with `user`: reports may remain; repeat the request with this as `after`
+  public var next: String { json.get("next", or: "") }
 }
 
 /// A new token, valid until until_ms. If the request specified a device, the token is valid only for that device.
@@ -6900,28 +6910,46 @@ public struct ReportsRequest: ParleyRequest {
   public var limit: Int { json.get("limit", or: 0) }
 }
 
-/// Closes the report of a message. The message itself is unchanged.
+/// Closes the report of a message, or all reports about a user's messages. The messages are unchanged.
 public struct ReportResolveRequest: ParleyRequest {
   public typealias Response = Done
   public var type: String { "report.resolve" }
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(chat: String? = nil, seq: Int? = nil, messageId: String? = nil) {
+  public init(
+    chat: String? = nil,
+    seq: Int? = nil,
+    messageId: String? = nil,
+    user: String? = nil,
+    after: String? = nil
+  ) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("seq", seq)
     json.set("message_id", messageId)
+    json.set("user", user)
+    json.set("after", after)
   }
   public init(chat: String?, seq: Int?) {
     json = JSONObject()
     json.set("chat", chat)
     json.set("seq", seq)
   }
+  public init(chat: String?, seq: Int?, messageId: String?) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("seq", seq)
+    json.set("message_id", messageId)
+  }
   /// the chat of the reported message
   public var chat: String { json.get("chat", or: "") }
   /// the seq of the reported message
   public var seq: Int { json.get("seq", or: 0) }
   public var messageId: String { json.get("message_id", or: "0") }
+  /// instead of `chat` and `seq`: the sender of the reported messages
+  public var user: String { json.get("user", or: "") }
+  /// with `user`: `next` of the previous response
+  public var after: String { json.get("after", or: "") }
 }
 
 /// Erases everything that the user has written. Repeating the request reports the progress.
