@@ -1,6 +1,6 @@
 /* `parley console`: serves a local web dashboard that shows the cluster's health, the reported messages, and a
  * user's sessions and notifications. The dashboard (web/console/) polls this server, which fetches the data over node
- * links with the operator key. With --moderate, it also closes reports.
+ * links with the operator key. With --moderate, it also closes reports, and bans users.
  *
  * libmicrohttpd runs without its own thread. Requests are handled one at a time in the main loop, because the links
  * must be used from a single thread. */
@@ -16,11 +16,12 @@
 #include "command/node/args.h"
 #include "command/operator/directory.h"
 #include "command/operator/message_why.h"
+#include "command/operator/moderation.h"
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
 #include "command/operator/report_names.h"
+#include "command/operator/report_page.h"
 #include "command/operator/report_review.h"
-#include "command/operator/reports.h"
 #include "command/operator/sessions.h"
 #include "command/operator/view.h"
 #include "mesh/admin/admin.h"
@@ -34,11 +35,7 @@
 #define KEY_BYTES 16
 #define SECRET_SIZE (2 * KEY_BYTES + 1)
 #define REQUEST_MS 5000 /* how long to retry a request to a shard */
-#define TENANTS_PATH "/list/tenants"
-#define USERS_PATH "/list/users"
-#define CHATS_PATH "/list/chats"
-#define PHOTO_PATH "/report/photo"
-#define CLOSE_PATH "/report/close" /* the only path that changes anything, and the only one for POST */
+#define CLOSING_MS 1000 /* then the page must repeat its request to close a sender's reports */
 
 /* Defines `name` as the contents of a file, NUL-terminated. */
 #define EMBED(name, path)                                                                                              \
@@ -52,6 +49,11 @@ EMBED(cmd_console_icon, "web/app/icon.svg");
 EMBED(cmd_console_css, "web/console/console.css");
 EMBED(cmd_console_main, "web/console/main.js");
 EMBED(cmd_console_charts, "web/console/charts.js");
+EMBED(cmd_console_actions, "web/console/actions.js");
+EMBED(cmd_console_code, "web/console/code.js");
+EMBED(cmd_console_report_list, "web/console/report_list.js");
+EMBED(cmd_console_user, "web/console/user.js");
+EMBED(cmd_console_views, "web/console/views.js");
 EMBED(cmd_console_directory, "web/console/directory.js");
 EMBED(cmd_console_dom, "web/console/dom.js");
 EMBED(cmd_console_figures, "web/console/figures.js");
@@ -84,6 +86,11 @@ static const page_file page_files[] = {
     { "/reports.js", "text/javascript", cmd_console_reports },
     { "/review.js", "text/javascript", cmd_console_review },
     { "/server.js", "text/javascript", cmd_console_server },
+    { "/actions.js", "text/javascript", cmd_console_actions },
+    { "/code.js", "text/javascript", cmd_console_code },
+    { "/report_list.js", "text/javascript", cmd_console_report_list },
+    { "/user.js", "text/javascript", cmd_console_user },
+    { "/views.js", "text/javascript", cmd_console_views },
 };
 
 typedef struct console {
@@ -92,77 +99,42 @@ typedef struct console {
     /* A random secret that every request for data must include. It is part of the dashboard URL printed at startup, and
      * keeps other users on this host from reading the cluster's data. */
     char key[SECRET_SIZE];
-    /* A second secret, for actions, the lists of tenants, users and chats, and messages that were not reported. The
-     * operator pastes it into the page. It is in no URL, because other users can read a URL in the browser's command
-     * line. */
+    /* A second secret, for actions, the lists of tenants, users and chats, the reasons of bans, and messages that were
+     * not reported. The operator pastes it into the page. It is in no URL, because other users can read a URL in the
+     * browser's command line. */
     char code[SECRET_SIZE];
     bool moderates;
     const char *data;   /* the data directory */
-    const char *tenant; /* the tenant or family whose reports, users and chats are listed; NULL for all */
+    const char *tenant; /* the tenant or family whose data is listed and moderated; NULL for all */
     cmd_user requests;  /* owns op */
 } console;
 
-/* ---- dashboard endpoints ---- */
+/* ---- arguments and access ---- */
 
-static void put_cluster(console *c, mesh_buf *out)
+static const char *argument(struct MHD_Connection *connection, const char *name)
 {
-    c->texts = cmd_operator_poll(c->op);
-    cmd_view *view = cmd_view_new(cmd_operator_conf(c->op), c->texts);
-    cmd_view_add_blocked(view, cmd_operator_blocked(c->op));
-    cmd_view_json(view, out);
-    cmd_view_destroy(&view);
+    const char *value = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, name);
+    return value != NULL ? value : "";
 }
 
-/* Appends the node metrics from the last poll, and polls only if none are cached. The cache is normally fresh, because
- * the dashboard first requests /cluster, which polls the nodes. */
-static void put_metrics(console *c, mesh_buf *out)
+static bool is_on(struct MHD_Connection *connection, const char *name)
 {
-    size_t n = 0, nodes = mesh_conf_nodes(cmd_operator_conf(c->op));
-    c->texts = c->texts != NULL ? c->texts : cmd_operator_poll(c->op);
-    mesh_buf *pages = mesh_alloc(nodes * sizeof *pages);
-    for (size_t i = 0; i < nodes; i++) {
-        if (c->texts[i] != NULL) {
-            mesh_buf_puts(&pages[n++], c->texts[i]);
-        }
-    }
-    mesh_admin_merge(pages, n, out);
-    for (size_t i = 0; i < n; i++) {
-        mesh_buf_fini(&pages[i]);
-    }
-    free(pages);
+    return strcmp(argument(connection, name), "on") == 0;
 }
 
-/* Prepares for requests to the shards. They may poll again, so the metrics are not cached. */
-static cmd_user *fresh_requests(console *c)
+static bool parse_number(const char *text, uint64_t *number_p)
 {
-    c->texts = NULL;
-    cmd_cluster_poll(&c->requests.cluster);
-    return &c->requests;
+    char *end;
+    errno = 0;
+    *number_p = strtoull(text, &end, 10);
+    return text[0] >= '0' && text[0] <= '9' && *end == '\0' && errno == 0;
 }
 
-static void put_reports(console *c, mesh_buf *out)
+/* The body of an error is the name of a text in web/console/texts.js. */
+static unsigned reject(mesh_buf *out, unsigned status, const char *name)
 {
-    cmd_user *u = fresh_requests(c);
-    json_t *root = cmd_reports_json(c->op, u->cluster.view, c->tenant);
-    cmd_report_names_add(u, json_object_get(root, "reports"));
-    json_object_set_new(root, "read_only", json_boolean(!c->moderates));
-    cmd_json_put(&root, out);
-}
-
-static void put_push(console *c, const char *user, mesh_buf *out)
-{
-    char *text = NULL;
-    size_t size = 0;
-    FILE *to = open_memstream(&text, &size);
-    /* Drop the pointer to the cached metrics, because cmd_push_why polls again and frees the old metrics. */
-    c->texts = NULL;
-    const char *problem = to != NULL ? cmd_push_why(c->op, user, to) : "out of memory";
-    if (to != NULL) {
-        fclose(to);
-        mesh_buf_put(out, text, size);
-        free(text);
-    }
-    mesh_buf_puts(out, problem != NULL ? problem : "");
+    mesh_buf_puts(out, name);
+    return status;
 }
 
 /* Parses the `user` query parameter. An ID without a tenant, such as "bob", belongs to the tenant of --tenant, or else
@@ -177,7 +149,12 @@ static bool find_user(const console *c, struct MHD_Connection *connection, mesh_
     return id != NULL && mesh_qid_make(c->tenant != NULL ? c->tenant : "default", id, user) == MESH_OK;
 }
 
-/* ---- access ---- */
+static bool find_report(struct MHD_Connection *connection, cmd_report_ref *ref)
+{
+    ref->chat = (char *)(uintptr_t)argument(connection, "chat");
+    return mesh_qid_chat_valid(ref->chat) && parse_number(argument(connection, "seq"), &ref->seq) &&
+           parse_number(argument(connection, "id"), &ref->id);
+}
 
 static bool has_secret(struct MHD_Connection *connection, const char *header, const char *secret)
 {
@@ -203,42 +180,113 @@ static bool is_from_own_page(struct MHD_Connection *connection)
     return false;
 }
 
-/* ---- one report ---- */
-
-static const char *argument(struct MHD_Connection *connection, const char *name)
+/* Checks the origin and console.code. Returns NULL, or the name of the error. */
+static const char *check_code(const console *c, struct MHD_Connection *connection)
 {
-    const char *value = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, name);
-    return value != NULL ? value : "";
-}
-
-static bool parse_number(const char *text, uint64_t *number_p)
-{
-    char *end;
-    errno = 0;
-    *number_p = strtoull(text, &end, 10);
-    return text[0] >= '0' && text[0] <= '9' && *end == '\0' && errno == 0;
-}
-
-/* The body of an error is the name of a text in web/console/texts.js. */
-static unsigned reject(mesh_buf *out, unsigned status, const char *name)
-{
-    mesh_buf_puts(out, name);
-    return status;
-}
-
-/* Checks the origin and console.code. If it returns false, `out` has the error. */
-static bool is_unlocked(const console *c, struct MHD_Connection *connection, mesh_buf *out)
-{
-    const bool is_own = is_from_own_page(connection);
-    if (is_own && has_secret(connection, "X-Console-Code", c->code)) {
-        return true;
+    if (!is_from_own_page(connection)) {
+        return "otherSite";
     }
-    mesh_buf_puts(out, is_own ? "wrongCode" : "otherSite");
-    return false;
+    return has_secret(connection, "X-Console-Code", c->code) ? NULL : "wrongCode";
 }
 
-/* Handles GET /report/context, GET /report/photo and POST /report/close. */
-static unsigned review(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
+static bool is_in_scope(const console *c, const char *tenant_or_id)
+{
+    return c->tenant == NULL || mesh_tenant_matches(c->tenant, tenant_or_id);
+}
+
+/* Prepares for requests to the shards. They may poll again, so the metrics are not cached. */
+static cmd_user *fresh_requests(console *c)
+{
+    c->texts = NULL;
+    cmd_cluster_poll(&c->requests.cluster);
+    return &c->requests;
+}
+
+/* A request that has passed the checks of its route. */
+typedef struct call {
+    struct MHD_Connection *connection;
+    mesh_qid user;         /* with NEEDS_USER */
+    cmd_report_ref report; /* with NEEDS_REPORT */
+    mesh_buf *out;
+} call;
+
+static unsigned respond(const call *q, json_t *value)
+{
+    cmd_json_put(&value, q->out);
+    return 200;
+}
+
+/* ---- the cluster ---- */
+
+static unsigned get_options(console *c, const call *q)
+{
+    return respond(q, json_pack("{sb ss*}", "moderates", c->moderates, "tenant", c->tenant));
+}
+
+static unsigned accept_code(console *c, const call *q)
+{
+    (void)c;
+    (void)q;
+    return 200;
+}
+
+static unsigned get_cluster(console *c, const call *q)
+{
+    c->texts = cmd_operator_poll(c->op);
+    cmd_view *view = cmd_view_new(cmd_operator_conf(c->op), c->texts);
+    cmd_view_add_blocked(view, cmd_operator_blocked(c->op));
+    cmd_view_json(view, q->out);
+    cmd_view_destroy(&view);
+    return 200;
+}
+
+/* Appends the node metrics from the last poll, and polls only if none are cached. The cache is normally fresh, because
+ * the dashboard first requests /cluster, which polls the nodes. */
+static unsigned get_metrics(console *c, const call *q)
+{
+    size_t n = 0, nodes = mesh_conf_nodes(cmd_operator_conf(c->op));
+    c->texts = c->texts != NULL ? c->texts : cmd_operator_poll(c->op);
+    mesh_buf *pages = mesh_alloc(nodes * sizeof *pages);
+    for (size_t i = 0; i < nodes; i++) {
+        if (c->texts[i] != NULL) {
+            mesh_buf_puts(&pages[n++], c->texts[i]);
+        }
+    }
+    mesh_admin_merge(pages, n, q->out);
+    for (size_t i = 0; i < n; i++) {
+        mesh_buf_fini(&pages[i]);
+    }
+    free(pages);
+    return 200;
+}
+
+/* ---- reports ---- */
+
+static unsigned get_reports(console *c, const call *q)
+{
+    const char *page = argument(q->connection, "page");
+    uint64_t number = 0;
+    cmd_report_filter filter = {
+        .scope = c->tenant != NULL ? c->tenant : "",
+        .tenant = argument(q->connection, "tenant"),
+        .sender = argument(q->connection, "sender"),
+        .reason = argument(q->connection, "reason"),
+        .groups = is_on(q->connection, "groups"),
+    };
+    if (filter.tenant[0] != '\0' && !mesh_tenant_valid(filter.tenant) && !mesh_tenant_is_family(filter.tenant)) {
+        return reject(q->out, 400, "invalidTenant");
+    }
+    if (page[0] != '\0' && (!parse_number(page, &number) || number >= CMD_REPORT_PAGE_MAX)) {
+        return 404;
+    }
+    filter.page = number;
+    cmd_user *u = fresh_requests(c);
+    json_t *root = cmd_report_page_read(u, &filter);
+    cmd_report_names_add(u, json_object_get(root, "reports"));
+    return respond(q, root);
+}
+
+static unsigned status_of_review(const call *q, cmd_review_result result)
 {
     static const char *const errors[] = {
         [CMD_REVIEW_NO_REPORT] = "noReport",     [CMD_REVIEW_UNAVAILABLE] = "unavailable",
@@ -246,94 +294,161 @@ static unsigned review(console *c, struct MHD_Connection *connection, const char
         [CMD_REVIEW_NOT_DELETED] = "notDeleted", [CMD_REVIEW_NOT_CLOSED] = "notClosed",
         [CMD_REVIEW_NO_PHOTO] = "noPhoto",
     };
-    const bool closes = strcmp(path, CLOSE_PATH) == 0, is_photo = strcmp(path, PHOTO_PATH) == 0;
-    uint64_t file = 0;
-    cmd_report_ref ref = { .chat = (char *)(uintptr_t)argument(connection, "chat") };
-    if (!is_unlocked(c, connection, out)) {
-        return 403;
+    const bool is_missing = result == CMD_REVIEW_NO_REPORT || result == CMD_REVIEW_NO_PHOTO;
+    return result == CMD_REVIEW_OK ? 200 : reject(q->out, is_missing ? 404 : 503, errors[result]);
+}
+
+static unsigned get_context(console *c, const call *q)
+{
+    return status_of_review(q, cmd_report_review_context(fresh_requests(c), &q->report, q->out));
+}
+
+static unsigned get_photo(console *c, const call *q)
+{
+    uint64_t file;
+    if (!parse_number(argument(q->connection, "file"), &file)) {
+        return reject(q->out, 400, "noReport");
     }
-    if (closes && !c->moderates) {
-        return reject(out, 403, "readOnly");
+    return status_of_review(q, cmd_report_review_photo(fresh_requests(c), &q->report, c->data, file, q->out));
+}
+
+static unsigned close_report(console *c, const call *q)
+{
+    const bool bans = is_on(q->connection, "ban"), deletes = is_on(q->connection, "delete");
+    return status_of_review(q, cmd_report_review_close(fresh_requests(c), &q->report, bans, deletes));
+}
+
+/* ---- one user ---- */
+
+static unsigned get_sessions(console *c, const call *q)
+{
+    cmd_sessions(c->op, NULL, q->user.s, q->out);
+    return 200;
+}
+
+static unsigned get_push(console *c, const call *q)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *to = open_memstream(&text, &size);
+    /* Drop the pointer to the cached metrics, because cmd_push_why polls again and frees the old metrics. */
+    c->texts = NULL;
+    const char *problem = to != NULL ? cmd_push_why(c->op, q->user.s, to) : "out of memory";
+    if (to != NULL) {
+        fclose(to);
+        mesh_buf_put(q->out, text, size);
+        free(text);
     }
-    if (!mesh_qid_chat_valid(ref.chat) || !parse_number(argument(connection, "seq"), &ref.seq) ||
-        !parse_number(argument(connection, "id"), &ref.id) ||
-        (is_photo && !parse_number(argument(connection, "file"), &file))) {
-        return reject(out, 400, "noReport");
+    mesh_buf_puts(q->out, problem != NULL ? problem : "");
+    return 200;
+}
+
+static unsigned get_ban(console *c, const call *q)
+{
+    json_t *ban = NULL;
+    cmd_user *u = fresh_requests(c);
+    if (cmd_user_leader_level(u, q->user.s) < CMD_MODERATION_LEVEL ||
+        cmd_moderation_read_ban(u, q->user.s, &ban) != FAULT_NONE) {
+        return reject(q->out, 503, "banUnknown");
+    }
+    const bool in_scope = is_in_scope(c, q->user.s);
+    if (ban != NULL && (!in_scope || check_code(c, q->connection) != NULL)) {
+        json_object_del(ban, "reason");
+    }
+    return respond(q, json_pack("{ss sb so*}", "user", q->user.s, "in_scope", in_scope, "ban", ban));
+}
+
+static unsigned ban_and_clean(console *c, const call *q)
+{
+    const mesh_fault fault = cmd_moderation_ban_and_clean(fresh_requests(c), q->user.s);
+    return fault == FAULT_NONE ? 200
+                               : reject(q->out, 503, fault == FAULT_UNSUPPORTED ? "notFinalized" : "notConfirmed");
+}
+
+static unsigned lift_ban(console *c, const call *q)
+{
+    const mesh_fault fault = cmd_moderation_lift_ban(fresh_requests(c), q->user.s);
+    return fault == FAULT_NONE ? 200 : reject(q->out, 503, "notConfirmed");
+}
+
+/* `latest_ms` protects the reports that have arrived since the moderator loaded the list. */
+static unsigned close_reports(console *c, const call *q)
+{
+    cmd_report_closing closing = { .user = q->user.s };
+    if (!parse_number(argument(q->connection, "latest_ms"), &closing.latest_ms)) {
+        return reject(q->out, 400, "noReport");
     }
     cmd_user *u = fresh_requests(c);
-    cmd_review_result result;
-    if (closes) {
-        bool bans = strcmp(argument(connection, "ban"), "on") == 0;
-        bool deletes = strcmp(argument(connection, "delete"), "on") == 0;
-        result = cmd_report_review_close(u, &ref, bans, deletes);
-    } else if (is_photo) {
-        result = cmd_report_review_photo(u, &ref, c->data, file, out);
-    } else {
-        result = cmd_report_review_context(u, &ref, out);
+    closing.pause_at = mesh_clock_now().mono + CLOSING_MS;
+    if (cmd_moderation_close_reports(u, &closing) != FAULT_NONE) {
+        return reject(q->out, 503, "notConfirmed");
     }
-    const bool is_missing = result == CMD_REVIEW_NO_REPORT || result == CMD_REVIEW_NO_PHOTO;
-    return result == CMD_REVIEW_OK ? 200 : reject(out, is_missing ? 404 : 503, errors[result]);
+    return respond(q, json_pack("{sI sb}", "closed", (json_int_t)closing.closed, "more", closing.has_more));
 }
 
 /* ---- tenants, users and chats ---- */
 
-static mesh_fault read_list(console *c, struct MHD_Connection *connection, const char *path, json_t *page)
+static unsigned respond_with_list(const call *q, mesh_fault fault, json_t *page)
 {
-    const char *tenant = argument(connection, "tenant"), *after = argument(connection, "after");
-    if (strcmp(path, TENANTS_PATH) == 0) {
-        return cmd_directory_tenants(fresh_requests(c), c->tenant, tenant, after, page);
-    }
-    if (tenant[0] == '\0') {
-        tenant = c->tenant != NULL ? c->tenant : "default";
-    }
-    if (c->tenant != NULL && !mesh_tenant_matches(c->tenant, tenant)) {
-        return FAULT_INVALID;
-    }
-    const Mesh__ScanTarget target =
-        strcmp(path, USERS_PATH) == 0 ? MESH__SCAN_TARGET__SCAN_USERS : MESH__SCAN_TARGET__SCAN_CHATS;
-    return cmd_directory_list(fresh_requests(c), tenant, target, after, page);
-}
-
-static unsigned put_list(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
-{
-    if (!is_unlocked(c, connection, out)) {
-        return 403;
-    }
-    json_t *page = json_object();
-    const mesh_fault fault = read_list(c, connection, path, page);
     if (fault == FAULT_NONE) {
-        cmd_json_put(&page, out);
-        return 200;
+        return respond(q, page);
     }
     json_decref(page);
     if (fault == FAULT_INVALID) {
-        return reject(out, 400, "invalidTenant");
+        return reject(q->out, 400, "invalidTenant");
     }
-    return reject(out, 503, fault == FAULT_UNSUPPORTED ? "noIndex" : "noList");
+    return reject(q->out, 503, fault == FAULT_UNSUPPORTED ? "noIndex" : "noList");
+}
+
+static unsigned list_tenants(console *c, const call *q)
+{
+    const char *prefix = argument(q->connection, "tenant"), *after = argument(q->connection, "after");
+    json_t *page = json_object();
+    return respond_with_list(q, cmd_directory_tenants(fresh_requests(c), c->tenant, prefix, after, page), page);
+}
+
+static unsigned list_in_tenant(console *c, const call *q, Mesh__ScanTarget target)
+{
+    const char *tenant = argument(q->connection, "tenant"), *after = argument(q->connection, "after");
+    if (tenant[0] == '\0') {
+        tenant = c->tenant != NULL ? c->tenant : "default";
+    }
+    if (!is_in_scope(c, tenant)) {
+        return reject(q->out, 400, "invalidTenant");
+    }
+    json_t *page = json_object();
+    return respond_with_list(q, cmd_directory_list(fresh_requests(c), tenant, target, after, page), page);
+}
+
+static unsigned list_users(console *c, const call *q)
+{
+    return list_in_tenant(c, q, MESH__SCAN_TARGET__SCAN_USERS);
+}
+
+static unsigned list_chats(console *c, const call *q)
+{
+    return list_in_tenant(c, q, MESH__SCAN_TARGET__SCAN_CHATS);
 }
 
 /* ---- one message ---- */
 
 /* Responds with the text of `parley message why`, also for an invalid question. */
-static unsigned put_message(console *c, struct MHD_Connection *connection, mesh_buf *out)
+static unsigned get_message(console *c, const call *q)
 {
-    if (!is_unlocked(c, connection, out)) {
-        return 403;
-    }
     const cmd_message_options options = {
-        .from = argument(connection, "from"),
-        .at = argument(connection, "at"),
-        .to = argument(connection, "to"),
-        .chat = argument(connection, "chat"),
-        .seq = argument(connection, "seq"),
+        .from = argument(q->connection, "from"),
+        .at = argument(q->connection, "at"),
+        .to = argument(q->connection, "to"),
+        .chat = argument(q->connection, "chat"),
+        .seq = argument(q->connection, "seq"),
     };
     cmd_message_question question;
     if (!cmd_message_question_parse(&options, c->tenant != NULL ? c->tenant : "default", &question)) {
-        mesh_buf_puts(out, question.error);
+        mesh_buf_puts(q->out, question.error);
         return 200;
     }
-    if (c->tenant != NULL && !mesh_tenant_matches(c->tenant, question.tenant)) {
-        return reject(out, 400, "invalidTenant");
+    if (!is_in_scope(c, question.tenant)) {
+        return reject(q->out, 400, "invalidTenant");
     }
     char *text = NULL;
     size_t size = 0;
@@ -343,44 +458,84 @@ static unsigned put_message(console *c, struct MHD_Connection *connection, mesh_
     }
     (void)cmd_message_why_print(fresh_requests(c), &question, to);
     fclose(to);
-    mesh_buf_put(out, text, size);
+    mesh_buf_put(q->out, text, size);
     free(text);
     return 200;
 }
 
 /* ---- HTTP ---- */
 
-/* Handles a request for data and returns the HTTP status code. */
-static unsigned answer(console *c, struct MHD_Connection *connection, const char *path, mesh_buf *out)
+enum {
+    NEEDS_CODE = 1 << 0,
+    NEEDS_USER = 1 << 1,   /* the argument `user` */
+    NEEDS_REPORT = 1 << 2, /* the arguments `chat`, `seq` and `id`, within --tenant */
+    ACTS = 1 << 3          /* changes data, so it needs POST, the code and --moderate, and obeys --tenant */
+};
+
+/* The requests for data. All of them need console.key. */
+typedef struct route {
+    const char *path;
+    unsigned flags;
+    unsigned (*handle)(console *c, const call *q); /* returns the HTTP status */
+} route;
+
+static const route routes[] = {
+    { "/options", 0, get_options },
+    { "/code", NEEDS_CODE, accept_code },
+    { "/cluster", 0, get_cluster },
+    { "/metrics", 0, get_metrics },
+    { "/reports", 0, get_reports },
+    { "/report/context", NEEDS_CODE | NEEDS_REPORT, get_context },
+    { "/report/photo", NEEDS_CODE | NEEDS_REPORT, get_photo },
+    { "/report/close", ACTS | NEEDS_REPORT, close_report },
+    { "/sessions", NEEDS_USER, get_sessions },
+    { "/push", NEEDS_USER, get_push },
+    { "/user/ban", NEEDS_USER, get_ban },
+    { "/user/ban-and-clean", ACTS | NEEDS_USER, ban_and_clean },
+    { "/user/lift-ban", ACTS | NEEDS_USER, lift_ban },
+    { "/user/close-reports", ACTS | NEEDS_USER, close_reports },
+    { "/list/tenants", NEEDS_CODE, list_tenants },
+    { "/list/users", NEEDS_CODE, list_users },
+    { "/list/chats", NEEDS_CODE, list_chats },
+    { "/message", NEEDS_CODE, get_message },
+};
+
+static const route *find_route(const char *path)
 {
-    mesh_qid user;
+    for (size_t i = 0; i < sizeof routes / sizeof *routes; i++) {
+        if (strcmp(path, routes[i].path) == 0) {
+            return &routes[i];
+        }
+    }
+    return NULL;
+}
+
+/* Handles a request for data and returns the HTTP status code. `r` is NULL for an unknown path. */
+static unsigned answer(console *c, struct MHD_Connection *connection, const route *r, mesh_buf *out)
+{
+    call q = { .connection = connection, .out = out };
     if (!has_secret(connection, "X-Console-Key", c->key)) {
-        mesh_buf_puts(out, "open the URL that `parley console` printed\n");
-        return 403;
+        return reject(out, 403, "open the URL that `parley console` printed\n");
     }
-    if (strcmp(path, "/cluster") == 0) {
-        put_cluster(c, out);
-    } else if (strcmp(path, "/metrics") == 0) {
-        put_metrics(c, out);
-    } else if (strcmp(path, "/reports") == 0) {
-        put_reports(c, out);
-    } else if (strcmp(path, "/report/context") == 0 || strcmp(path, PHOTO_PATH) == 0 || strcmp(path, CLOSE_PATH) == 0) {
-        return review(c, connection, path, out);
-    } else if (strcmp(path, TENANTS_PATH) == 0 || strcmp(path, USERS_PATH) == 0 || strcmp(path, CHATS_PATH) == 0) {
-        return put_list(c, connection, path, out);
-    } else if (strcmp(path, "/message") == 0) {
-        return put_message(c, connection, out);
-    } else if (strcmp(path, "/sessions") != 0 && strcmp(path, "/push") != 0) {
+    if (r == NULL) {
         return 404;
-    } else if (!find_user(c, connection, &user)) {
-        mesh_buf_puts(out, "invalid user ID\n");
-        return 400;
-    } else if (strcmp(path, "/sessions") == 0) {
-        cmd_sessions(c->op, NULL, user.s, out);
-    } else {
-        put_push(c, user.s, out);
     }
-    return 200;
+    const bool acts = (r->flags & ACTS) != 0, has_user = (r->flags & NEEDS_USER) != 0;
+    const bool has_report = (r->flags & NEEDS_REPORT) != 0;
+    const char *error = acts || (r->flags & NEEDS_CODE) != 0 ? check_code(c, connection) : NULL;
+    if (error != NULL || (acts && !c->moderates)) {
+        return reject(out, 403, error != NULL ? error : "readOnly");
+    }
+    if (has_user && !find_user(c, connection, &q.user)) {
+        return reject(out, 400, "invalid user ID\n");
+    }
+    if (has_report && !find_report(connection, &q.report)) {
+        return reject(out, 400, "noReport");
+    }
+    if ((acts || has_report) && !is_in_scope(c, has_report ? q.report.chat : q.user.s)) {
+        return reject(out, 403, "otherTenant");
+    }
+    return r->handle(c, &q);
 }
 
 static const page_file *find_file(const char *path)
@@ -403,7 +558,8 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     static const char policy[] = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self' blob:; "
                                  "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
     const page_file *file = find_file(path);
-    const char *allowed = strcmp(path, CLOSE_PATH) == 0 ? "POST" : "GET";
+    const route *r = find_route(path);
+    const char *allowed = r != NULL && (r->flags & ACTS) != 0 ? "POST" : "GET";
     unsigned status = 200;
     mesh_buf text = { 0 };
     if (strcmp(method, allowed) != 0) {
@@ -411,7 +567,7 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     } else if (file != NULL) {
         mesh_buf_puts(&text, file->text);
     } else {
-        status = answer(arg, connection, path, &text);
+        status = answer(arg, connection, r, &text);
     }
     struct MHD_Response *response = MHD_create_response_from_buffer(text.size, text.data, MHD_RESPMEM_MUST_COPY);
     mesh_buf_fini(&text);
@@ -455,7 +611,7 @@ static int serve(console *c, uint16_t port)
     const union MHD_DaemonInfo *info = MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_BIND_PORT);
     printf("open  http://127.0.0.1:%u/#%s\n", info != NULL ? info->port : port, c->key);
     fflush(stdout);
-    fprintf(stderr, "code  %s  (the page asks for it when you review a report)\n", c->code);
+    fprintf(stderr, "code  %s  (the page asks for it once, for a review, a list or an action)\n", c->code);
     while (!mesh_loop_stopping()) {
         (void)MHD_run_wait(daemon, WAIT_MS);
         cmd_operator_sleep(c->op, 0);
@@ -470,9 +626,9 @@ int cmd_console_run(int argc, char **argv)
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "port", "PORT", "port to listen on at 127.0.0.1 (default: any free port)", &port },
-        { "tenant", "TENANT", "list only the data of this tenant or family, and look up bare user IDs in the tenant",
+        { "tenant", "TENANT", "list and moderate only this tenant or family, and look up bare user IDs in the tenant",
           &tenant },
-        { "moderate", NULL, "allow closing reports, deleting their messages and banning the senders", &moderate },
+        { "moderate", NULL, "allow closing reports, deleting messages, and setting and lifting bans", &moderate },
         { 0 },
     };
     const cmd_args args = {

@@ -1,4 +1,4 @@
-/* `parley reports`: lists the messages that users have reported, fetched from each shard's leader, or marks a report as
+/* `parley reports`: lists the messages that users have reported, fetched from each shard's leader, or marks reports as
  * resolved. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,6 +8,7 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
+#include "command/operator/moderation.h"
 #include "command/operator/operator.h"
 #include "command/operator/reports.h"
 #include "command/operator/view.h"
@@ -42,6 +43,7 @@ static void print_text(const uint8_t *text, size_t n)
 
 typedef struct listing {
     const char *tenant; /* a tenant or a family; NULL for all */
+    const char *sender; /* NULL for all */
     size_t listed;
 } listing;
 
@@ -49,7 +51,8 @@ static bool print_item(void *arg, const Mesh__ReportItem *item)
 {
     const Mesh__Entry *entry = item->entry;
     listing *all = arg;
-    if (all->tenant != NULL && !mesh_tenant_matches(all->tenant, entry->chat)) {
+    if ((all->tenant != NULL && !mesh_tenant_matches(all->tenant, entry->chat)) ||
+        (all->sender != NULL && strcmp(all->sender, entry->sender) != 0)) {
         return true;
     }
     all->listed++;
@@ -92,10 +95,9 @@ static int status_of(cmd_reports_result result, uint32_t shard)
     return result == CMD_REPORTS_OK ? 0 : 1;
 }
 
-static int list(cmd_operator *op, const cmd_view *view, const char *tenant)
+static int list(cmd_operator *op, const cmd_view *view, listing all)
 {
     int status = 0;
-    listing all = { .tenant = tenant };
     for (uint32_t shard = 0; shard < cmd_view_shards(view); shard++) {
         status |= status_of(cmd_reports_list(op, view, shard, print_item, &all), shard);
     }
@@ -118,16 +120,35 @@ static int resolve(cmd_operator *op, const cmd_view *view, const char *chat, int
     return status_of(cmd_reports_resolve(op, view, shard, &done), shard);
 }
 
+static int resolve_sender(const char *dir, const char *sender)
+{
+    cmd_user u = { .timeout_ms = CMD_USER_TIMEOUT_MS, .corr = (uint64_t)mesh_clock_now().wall << 8 };
+    if (!cmd_cluster_open(&u.cluster, dir)) {
+        return 1;
+    }
+    cmd_cluster_poll(&u.cluster);
+    cmd_report_closing closing = { .user = sender, .latest_ms = UINT64_MAX, .pause_at = MESH_NEVER };
+    const mesh_fault fault = cmd_moderation_close_reports(&u, &closing);
+    cmd_cluster_close(&u.cluster);
+    printf("closed reports: %zu\n", closing.closed);
+    if (fault != FAULT_NONE) {
+        cmd_args_fail("reports may remain (%s); run the command again", mesh_fault_get(fault)->name);
+    }
+    return fault == FAULT_NONE ? 0 : 1;
+}
+
 int cmd_reports_run(int argc, char **argv)
 {
     const char *dir = "data";
     const char *done = NULL;
     const char *tenant = NULL;
+    const char *user = NULL;
     const char *words[2];
     const cmd_option options[] = {
         { "data", "DIR", "cluster data directory (default: data)", &dir },
         { "tenant", "TENANT", "list only the reports of this tenant or family (default: all)", &tenant },
-        { "done", NULL, "mark the report for CHAT SEQ (as shown in the list) as resolved and remove it", &done },
+        { "user", "USER", "select the reports about this user's messages, in --tenant or else in default", &user },
+        { "done", NULL, "close the report for CHAT SEQ (as shown in the list), or all reports of --user", &done },
         { 0 },
     };
     const cmd_args args = {
@@ -143,11 +164,21 @@ int cmd_reports_run(int argc, char **argv)
     if (n < 0) {
         return status;
     }
-    if ((done != NULL) != (n == 2)) {
+    if (user != NULL && n > 0) {
+        return cmd_args_fail("--user and the arguments CHAT SEQ cannot be used together");
+    }
+    if (user == NULL && (done != NULL) != (n == 2)) {
         return cmd_args_fail("--done and the arguments CHAT SEQ must be used together");
     }
     if (!cmd_args_tenant_or_family(tenant)) {
         return CMD_EXIT_USAGE;
+    }
+    mesh_qid sender;
+    if (user != NULL && mesh_qid_make(tenant != NULL ? tenant : "default", user, &sender) != MESH_OK) {
+        return cmd_args_fail("--user needs a valid user ID, and a single tenant");
+    }
+    if (user != NULL && done != NULL) {
+        return resolve_sender(dir, sender.s);
     }
     if (tenant != NULL && done != NULL) {
         return cmd_args_fail("--tenant applies only to the list; with --done, CHAT includes the tenant");
@@ -164,7 +195,8 @@ int cmd_reports_run(int argc, char **argv)
         return 1;
     }
     cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_poll(op));
-    status = n == 2 ? resolve(op, view, words[0], seq) : list(op, view, tenant);
+    const listing selected = { .tenant = tenant, .sender = user != NULL ? sender.s : NULL };
+    status = n == 2 ? resolve(op, view, words[0], seq) : list(op, view, selected);
     cmd_view_destroy(&view);
     cmd_operator_close(&op);
     return status;

@@ -1,6 +1,7 @@
-/* Adds the current names of users and chats to a list of reports. */
+/* Adds the current names of users and chats to a list of reports, and marks banned senders. */
 #include "command/operator/report_names.h"
 
+#include "command/operator/moderation.h"
 #include "command/operator/report_review.h"
 #include "mesh/id.h"
 #include "mesh/wire.h"
@@ -62,6 +63,19 @@ static void add(const lookup *l, json_t *known, name_reader *read, json_t *item,
     }
 }
 
+/* The reports of one sender share their `of_sender`. */
+static void add_ban(const lookup *l, const json_t *report)
+{
+    const char *sender = json_string_value(json_object_get(report, "sender"));
+    json_t *of_sender = json_object_get(report, "of_sender"), *ban = NULL;
+    if (json_object_get(of_sender, "banned") == NULL && mesh_clock_now().mono < l->until && mesh_qid_valid(sender) &&
+        cmd_user_leader_level(l->u, sender) >= CMD_MODERATION_LEVEL &&
+        cmd_moderation_read_ban(l->u, sender, &ban) == FAULT_NONE) {
+        json_object_set_new(of_sender, "banned", json_boolean(ban != NULL));
+    }
+    json_decref(ban);
+}
+
 void cmd_report_names_add(cmd_user *u, json_t *reports)
 {
     const lookup l = { u, mesh_clock_now().mono + CMD_REPORT_NAMES_MS, json_object(), json_object() };
@@ -72,6 +86,9 @@ void cmd_report_names_add(cmd_user *u, json_t *reports)
         for (size_t j = 0; j < json_array_size(reporters); j++) {
             add(&l, l.users, read_user, json_array_get(reporters, j), "user", "name");
         }
+    }
+    for (size_t i = 0; i < json_array_size(reports); i++) { /* apart from the names, to keep the audit log short */
+        add_ban(&l, json_array_get(reports, i));
     }
     json_decref(l.users);
     json_decref(l.chats);

@@ -7,6 +7,7 @@
 #include "command/operator/report_photo.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/num.h"
 #include "mesh/wire.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
@@ -106,13 +107,16 @@ cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, u
     return run(op, view, &a);
 }
 
-/* ---- JSON ---- */
+uint64_t cmd_reports_latest_ms(const Mesh__ReportItem *item)
+{
+    uint64_t latest = 0;
+    for (size_t i = 0; i < item->n_complaints; i++) {
+        latest = mesh_max(latest, item->complaints[i]->ts_ms);
+    }
+    return latest;
+}
 
-typedef struct report_list {
-    const char *tenant;
-    json_t *items;
-    bool more;
-} report_list;
+/* ---- JSON ---- */
 
 json_t *cmd_reports_message(const Mesh__Entry *entry)
 {
@@ -132,16 +136,8 @@ json_t *cmd_reports_message(const Mesh__Entry *entry)
                      mesh_content_is_ciphertext(entry), "edited", entry->edited_ms != 0);
 }
 
-static bool put_item(void *arg, const Mesh__ReportItem *item)
+json_t *cmd_reports_item(const Mesh__ReportItem *item)
 {
-    report_list *list = arg;
-    if (list->tenant != NULL && !mesh_tenant_matches(list->tenant, item->entry->chat)) {
-        return true;
-    }
-    if (json_array_size(list->items) == CMD_REPORTS_JSON_MAX) {
-        list->more = true;
-        return false;
-    }
     json_t *reporters = json_array();
     for (size_t i = 0; i < item->n_complaints; i++) {
         const Mesh__Complaint *by = item->complaints[i];
@@ -155,18 +151,5 @@ static bool put_item(void *arg, const Mesh__ReportItem *item)
     }
     json_t *report = cmd_reports_message(item->entry);
     json_object_set_new(report, "reporters", reporters);
-    json_array_append_new(list->items, report);
-    return true;
-}
-
-json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view, const char *tenant)
-{
-    report_list list = { .tenant = tenant, .items = json_array() };
-    json_t *unavailable = json_array();
-    for (uint32_t shard = 0; shard < cmd_view_shards(view) && !list.more; shard++) {
-        if (cmd_reports_list(op, view, shard, put_item, &list) != CMD_REPORTS_OK) {
-            json_array_append_new(unavailable, json_integer(shard));
-        }
-    }
-    return json_pack("{so sb so}", "reports", list.items, "more", list.more, "unavailable", unavailable);
+    return report;
 }

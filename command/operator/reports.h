@@ -6,8 +6,6 @@
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
 
-#define CMD_REPORTS_JSON_MAX 200 /* maximum number of reports in the output of cmd_reports_json */
-
 typedef enum cmd_reports_result {
     CMD_REPORTS_OK,
     CMD_REPORTS_NO_LEADER,
@@ -23,9 +21,8 @@ cmd_reports_result cmd_reports_list(cmd_operator *op, const cmd_view *view, uint
                                     void *arg);
 cmd_reports_result cmd_reports_resolve(cmd_operator *op, const cmd_view *view, uint32_t shard,
                                        const Mesh__ReportDone *report);
-/* Returns the reports of all shards as a JSON object. `reports` is the list, `more` is true if the list was cut, and
- * `unavailable` lists the shards that could not be read. `tenant` selects a tenant or a family, and is NULL for all. */
-json_t *cmd_reports_json(cmd_operator *op, const cmd_view *view, const char *tenant);
+uint64_t cmd_reports_latest_ms(const Mesh__ReportItem *item); /* when the message was last reported */
+json_t *cmd_reports_item(const Mesh__ReportItem *item);
 json_t *cmd_reports_message(const Mesh__Entry *entry); /* the fields that a report has of its message */
 
 #endif

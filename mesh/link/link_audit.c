@@ -57,6 +57,14 @@ static audit_action of_tenant_set(const Mesh__TenantSet *set)
     return (audit_action){ suspends ? "tenant-suspend" : other, set->name, 0 };
 }
 
+static audit_action of_revoke(const Mesh__Revoke *revoke)
+{
+    if (revoke->ban == NULL) {
+        return (audit_action){ "revoke", revoke->user, 0 };
+    }
+    return (audit_action){ revoke->ban->off ? "unban" : "ban", revoke->user, 0 };
+}
+
 /* The steps of a search count as repeats, and so do the recipients of one message. */
 static audit_action of_delivery_query(const Mesh__DeliveryQuery *query)
 {
@@ -78,7 +86,7 @@ static audit_action action_of(const Mesh__Msg *msg)
     case MESH__MSG__BODY_SLOT_MOVE:
         return (audit_action){ "move-slot", "", msg->slot_move->slot };
     case MESH__MSG__BODY_REVOKE:
-        return (audit_action){ msg->revoke->ban != NULL ? "ban" : "revoke", msg->revoke->user, 0 };
+        return of_revoke(msg->revoke);
     case MESH__MSG__BODY_ERASE:
         return (audit_action){ msg->erase->look ? NULL : "erase", msg->erase->user, 0 };
     case MESH__MSG__BODY_STATE_ASK:
@@ -89,8 +97,9 @@ static audit_action action_of(const Mesh__Msg *msg)
     case MESH__MSG__BODY_TAIL_ASK:
         return (audit_action){ "archive", "", 0 };
     case MESH__MSG__BODY_REPORTS_READ:
-    case MESH__MSG__BODY_TENANT_SCAN:
         return (audit_action){ "reports", "", 0 };
+    case MESH__MSG__BODY_TENANT_SCAN:
+        return (audit_action){ msg->tenant_scan->reports ? "reports" : "bans", "", 0 };
     case MESH__MSG__BODY_TENANT_NAMES:
         return (audit_action){ "list", "", 0 };
     case MESH__MSG__BODY_DIRECTORY_SCAN:

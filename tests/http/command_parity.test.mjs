@@ -62,6 +62,7 @@ const drivers = {
         }));
     },
     resolve: async (chat, seq) => (await attempt('report.resolve', { chat, seq })).type === 'done',
+    resolveSender: async (user) => (await call('report.resolve', { user })).closed ?? 0,
   },
   command: {
     async revoke(user, { device, jti } = {}) {
@@ -87,6 +88,10 @@ const drivers = {
         }));
     },
     resolve: async (chat, seq) => (await command('reports', `${TENANT}/${chat}`, String(seq), '--done')).code === 0,
+    async resolveSender(user) {
+      const { stdout } = await command('reports', '--user', user, '--tenant', TENANT, '--done');
+      return Number(/^closed reports: (\d+)$/m.exec(stdout)[1]);
+    },
   },
 };
 
@@ -160,6 +165,23 @@ const scenarios = {
     assert.deepEqual(await driver.reports(chat), [{ seq, sender: user, body: 'rude', reporters }]);
     assert.deepEqual([await driver.resolve(chat, seq), await driver.resolve(chat, seq)], [true, false]);
     assert.deepEqual(await driver.reports(chat), []);
+  },
+
+  async 'closes the reports about one sender, and not those by that user'(driver, user) {
+    const { chat } = await call('chat.create', { as: user, name: 'g', members: ['bob'] });
+    for (const [sender, reporter] of [
+      [user, 'bob'],
+      ['bob', user],
+      [user, 'bob'],
+    ]) {
+      const { seq } = await call('send', { as: sender, chat, body: 'rude' });
+      await call('report', { as: reporter, chat, seq });
+    }
+    assert.deepEqual([await driver.resolveSender(user), await driver.resolveSender(user)], [2, 0]);
+    assert.deepEqual(
+      (await driver.reports(chat)).map(({ sender }) => sender),
+      ['bob'],
+    );
   },
 };
 

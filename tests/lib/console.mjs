@@ -19,18 +19,28 @@ export async function startConsole(data, ...options) {
   const headers = { 'X-Console-Key': key, 'X-Console-Code': code };
   const pathOf = (route, { chat, seq, id }, more = {}) =>
     `/report/${route}?${new URLSearchParams({ chat, seq, id, ...more })}`;
+  const get = async (path, query) =>
+    (await fetch(`${origin}${path}?${new URLSearchParams(query)}`, { headers })).json();
   return {
+    get,
     origin,
     key,
     code,
     headers,
     pathOf,
     url: `${origin}/#${key}`,
-    reports: async () => (await (await fetch(`${origin}/reports`, { headers })).json()).reports,
+    /** Returns the first page, newest first. */
+    reports: async (query = {}) => (await get('/reports', query)).reports,
     context: async (report) => (await (await fetch(origin + pathOf('context', report), { headers })).json()).messages,
     /** Returns the response's status, and the name of its error. */
     async close(report, actions) {
       const response = await fetch(origin + pathOf('close', report, actions), { method: 'POST', headers });
+      return `${response.status} ${await response.text()}`.trim();
+    },
+    /** Acts on a user. Returns the response's status and text. */
+    async act(route, query, otherHeaders = {}) {
+      const options = { method: 'POST', headers: { ...headers, ...otherHeaders } };
+      const response = await fetch(`${origin}/user/${route}?${new URLSearchParams(query)}`, options);
       return `${response.status} ${await response.text()}`.trim();
     },
     async stop() {

@@ -79,30 +79,16 @@ test('the console shows the sessions and push devices of a user', async () => {
   );
 });
 
-test('the console lists at most 200 reports and says whether there are more', async () => {
-  const list = async () => {
-    const { reports, more, unavailable } = await (await get('/reports')).json();
-    return [reports.length, more, unavailable];
-  };
-  assert.deepEqual(await list(), [0, false, []]);
-  // Each of 20 users reports 10 messages, which stays within the rate limits and the limit per chat.
-  const report = async (user, count) => {
-    const client = new Client(cluster, user);
-    await client.start();
-    for (let i = 0; i < count; i++) {
-      const { chat, seq } = await client.send({ to: 'ann' }, 'spam');
-      await client.request('report', { chat, seq });
-    }
-    client.stop();
-  };
-  await Promise.all(Array.from({ length: 20 }, (_, i) => report(`user${i}`, 10)));
-  assert.deepEqual(await list(), [200, false, []]);
-  await report('last', 1);
-  assert.deepEqual(await list(), [200, true, []]);
-});
-
 test('the console rejects requests without the key, and invalid user IDs', async () => {
-  for (const path of ['/cluster', '/metrics', '/reports', '/sessions?user=ann', '/push?user=ann']) {
+  for (const path of [
+    '/options',
+    '/user/ban?user=ann',
+    '/cluster',
+    '/metrics',
+    '/reports',
+    '/sessions?user=ann',
+    '/push?user=ann',
+  ]) {
     assert.equal((await get(path, {})).status, 403);
     assert.equal((await get(path, { 'X-Console-Key': key.replace(/./, (c) => (c === '0' ? '1' : '0')) })).status, 403);
   }

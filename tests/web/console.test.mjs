@@ -17,7 +17,7 @@ import {
 import { run, tempDir } from '../lib/cluster.mjs';
 import { startConsole } from '../lib/console.mjs';
 import { findings } from './axe.mjs';
-import { base, browser, call, data, hang, parley, token } from './lib.mjs';
+import { base, browser, call, data, hang, parley, token, until } from './lib.mjs';
 
 process.env.PARLEY_MEDIA_FREE_MIN_MIB = '1';
 
@@ -42,6 +42,7 @@ async function open(address, options) {
 }
 
 const shows = (on, selector, hasText) => on.locator(selector, { hasText }).first().waitFor();
+const view = (on, name) => on.click(`[data-view=${name}]`);
 async function shoot(on, name) {
   await on.evaluate(() => scrollTo(0, 0));
   await on.screenshot({ path: `build/screens/console-${name}.png`, fullPage: true });
@@ -141,15 +142,21 @@ test("the console shows the archive's lag and problem", async () => {
 });
 
 test('reported messages are listed as text, newest first', async () => {
+  await view(page, 'reports');
   await shows(page, '#reports-state', 'No open reports.');
   await report(`${'Buy now! '.repeat(50)}The end`, 'spam');
   const id = await report(MARKUP, '<b>rude</b>');
   await page.press('#refresh', 'Enter');
   await shows(page, '#reports-state', 'Open reports: 2.');
-  const [newest, long] = await page.locator('#reports > li').all();
+  await shows(page, '#report-badge', '2');
+  await shows(page, '#reports h3', 'default/ann 2 open');
+  assert.deepEqual(await page.locator('#reports button').allTextContents(), ['Review', 'Show all 2']);
+  await page.getByRole('button', { name: 'Show all 2' }).click();
+  await shows(page, '#reports', 'Buy now!');
+  const [newest, long] = await page.locator('#reports ul > li').all();
   assert.equal(await newest.locator('blockquote').textContent(), MARKUP);
   assert.equal(await newest.locator('code').first().textContent(), id);
-  assert.match(await newest.textContent(), /^Direct chat.*default\/ann.*Reported by default\/bob: <b>rude<\/b>/s);
+  assert.match(await newest.textContent(), /^Direct chat.*Reported by default\/bob: <b>rude<\/b>/s);
   assert.doesNotMatch(await long.innerText(), /The end/);
   await long.locator('summary').press('Enter');
   assert.match(await long.innerText(), /The end/);
@@ -162,7 +169,10 @@ test('a report shows the version that was reported after an edit', async () => {
   await call(token('bob'), 'report', { chat, seq });
   await page.press('#refresh', 'Enter');
   await shows(page, '#reports', 'harmless');
-  assert.deepEqual(await page.locator('#reports > li:first-child blockquote').allTextContents(), ['harmless', MARKUP]);
+  assert.deepEqual(await page.locator('#reports ul > li:first-child blockquote').allTextContents(), [
+    'harmless',
+    MARKUP,
+  ]);
 });
 
 async function unlock(on, code) {
@@ -172,6 +182,9 @@ async function unlock(on, code) {
 
 test('without --moderate, a review shows the conversation and no action', async () => {
   await page.locator('#reports button').first().click();
+  await page.click('#code-cancel');
+  await shows(page, '#context-state', 'This needs the code');
+  await page.click('#review-unlock');
   await unlock(page, server.code);
   await shows(page, '#context', 'Buy now!');
   await shows(page, '#read-only', /--moderate, or run parley reports default\/d:\w+ \d+ --done/);
@@ -197,7 +210,7 @@ test('with --moderate and the code, a report is closed, its message deleted and 
   assert.match(await item.textContent(), /<i>Eve<\/i> default\/eve.*Reported by Dan Okafor default\/dan: spam/s);
   await item.getByRole('button', { name: 'Review' }).click();
   await unlock(desk, moderator.key);
-  await shows(desk, '#context-state', 'This is not the code.');
+  await shows(desk, '#code-state', 'This is not the code.');
   assert.ok(await desk.locator('#decision').isHidden());
   assert.deepEqual(await findings(desk), []);
   await desk.screenshot({ path: 'build/screens/console-review-locked.png' });
@@ -220,11 +233,11 @@ test('with --moderate and the code, a report is closed, its message deleted and 
     await desk.screenshot({ path: `build/screens/console-review-${width}-${colorScheme}.png` });
   }
 
-  await desk.getByRole('button', { name: 'Close report' }).click();
-  await shows(desk, '#reports-state', 'The report is closed. The message is deleted. The sender is banned.');
-  assert.equal(await item.count(), 0);
+  await desk.getByRole('button', { name: 'Close report', exact: true }).click();
+  await shows(desk, '#reports-outcome', 'The report is closed. The message is deleted. The sender is banned.');
+  await item.waitFor({ state: 'detached' });
   assert.ok((await call(dan, 'history', { chat })).messages.find((message) => message.seq === seq).deleted);
-  await desk.locator('#reports button').first().click(); // needs no code, and inherits no choice
+  await desk.locator('#reports ul button').first().click(); // needs no code, and inherits no choice
   await shows(desk, '#context', 'Buy now!');
   assert.equal(await desk.locator('#decision :checked').count(), 0);
   assert.deepEqual(desk.problems, []);
@@ -250,6 +263,7 @@ test('a review shows the reported photo, and a reply within its thread', async (
   await call(token('gus'), 'report', { chat, seq });
 
   const desk = await open(url);
+  await view(desk, 'reports');
   await desk.locator('#reports > li', { hasText: 'icon.png' }).getByRole('button').click();
   await unlock(desk, server.code);
   await shows(desk, '#photos', 'text.png: This browser cannot display the file.');
@@ -266,20 +280,21 @@ test('a review shows the reported photo, and a reply within its thread', async (
 
 test("an encrypted message shows the reporter's unverified text instead of ciphertext", async () => {
   const sealed = await open('about:blank');
-  await sealed.route('**/reports', async (route) => {
+  await sealed.route('**/reports?*', async (route) => {
     const json = await (await route.fetch()).json();
     const reporters = [{ user: 'default/bob', reason: '', ts_ms: 1, text: 'an insult', versions: ['s.cipher2'] }];
     await route.fulfill({
       json: { ...json, reports: [{ ...json.reports[0], encrypted: true, body: 's.cipher', reporters }] },
     });
   });
-  await sealed.goto(url);
+  await sealed.goto(url.replace('#', '?view=reports#'));
   await shows(sealed, '#reports', /Encrypted message.*cannot verify:an insult/);
   assert.doesNotMatch(await sealed.textContent('#reports'), /cipher/);
   await sealed.close();
 });
 
 test('the user lookup shows its result, or what is wrong with the ID', async () => {
+  await view(page, 'users');
   await page.fill('#user', 'not an id');
   await page.press('#user', 'Enter');
   await shows(page, '#lookup-state', 'not a valid user ID');
@@ -291,14 +306,12 @@ test('the user lookup shows its result, or what is wrong with the ID', async () 
   await shoot(page, 'desktop');
 });
 
-test('the message lookup needs the code, and shows a verdict', async () => {
+test('the message lookup asks for the code again after a reload, and shows a verdict', async () => {
+  await page.reload();
   await page.fill('#message-from', 'ann');
   await page.fill('#message-at', '4 minutes ago');
-  await page.fill('#message-code', 'wrong');
-  await page.press('#message-code', 'Enter');
-  await shows(page, '#message-state', 'This is not the code.');
-  await page.fill('#message-code', server.code);
-  await page.press('#message-code', 'Enter');
+  await page.press('#message-at', 'Enter');
+  await unlock(page, server.code);
   await shows(page, '#message-result', /default\/bob\s+never logged in/);
   assert.deepEqual(await findings(page), []);
   await shoot(page, 'message');
@@ -306,10 +319,6 @@ test('the message lookup needs the code, and shows a verdict', async () => {
 
 test('the list of tenants leads to their users and chats', async () => {
   const press = (name) => page.getByRole('button', { name, exact: true }).click();
-  await page.fill('#directory-code', 'wrong');
-  await press('Tenants');
-  await shows(page, '#directory-state', 'This is not the code.');
-  await page.fill('#directory-code', server.code);
   await press('Tenants');
   await press('Chats: default');
   await shows(page, '#directory', 'Direct');
@@ -319,6 +328,59 @@ test('the list of tenants leads to their users and chats', async () => {
   assert.equal(await page.inputValue('#user'), 'default/bob');
   assert.deepEqual(await findings(page), []);
   await shoot(page, 'directory');
+});
+
+test('a moderator finds a sender, bans and cleans, closes the reports, and lifts the ban', async (t) => {
+  async function reportOf(sender, to, reason) {
+    const { chat, seq } = await call(token(sender), 'send', { to, body: 'Cheap coins', client_msg_id: randomUUID() });
+    await call(token(to), 'report', { chat, seq, reason });
+    return { chat, seq };
+  }
+  const spam = await reportOf('raider', 'hal', 'Scam');
+  await reportOf('raider', 'ida', 'other');
+  for (let i = 0; i < 20; i++) await reportOf(`sender${i}`, `reader${i}`, 'other');
+  const moderator = await startConsole(data, '--moderate');
+  t.after(moderator.stop);
+  const desk = await open(moderator.url);
+  t.after(() => desk.close());
+  const press = (name) => desk.getByRole('button', { name, exact: true }).click();
+  const isDeleted = async () =>
+    (await call(token('hal'), 'history', { chat: spam.chat })).messages.find(({ seq }) => seq === spam.seq).deleted;
+
+  await shows(desk, '#page-number', 'Page 1 of 2');
+  assert.doesNotMatch(await desk.textContent('#reports'), /raider/);
+  await press('Older');
+  await shows(desk, '#reports h3', 'default/raider 2 open');
+  await desk.fill('#report-reason', 'scam');
+  await press('Search');
+  await shows(desk, '#reports h3', 'default/raider 1 of 2 open');
+
+  await press('Ban and clean: default/raider');
+  await unlock(desk, moderator.code);
+  await shows(desk, '#confirm', /default\/raider.*cannot be undone/s);
+  assert.deepEqual(await findings(desk), []);
+  await desk.keyboard.press('Enter'); // the focus is on Cancel
+  assert.equal((await moderator.get('/user/ban', { user: 'raider' })).ban, undefined);
+  await press('Ban and clean: default/raider');
+  await press('Ban and clean');
+  await shows(desk, '#reports h3', '1 of 2 open Banned');
+  await until('the message is deleted', isDeleted);
+  assert.deepEqual(await findings(desk), []);
+
+  await press('Close reports: default/raider');
+  await shows(desk, '#confirm', 'Open reports: 2, including');
+  await press('Close reports');
+  await shows(desk, '#reports-outcome', 'default/raider: Closed reports: 2.');
+  await shows(desk, '#reports-state', 'No open report matches.');
+
+  await view(desk, 'users');
+  await desk.fill('#user', 'raider');
+  await press('Look up');
+  await shows(desk, '#standing', /Banned permanently on .* Reason: Banned and cleaned/);
+  await press('Lift ban: default/raider');
+  await press('Lift ban');
+  await shows(desk, '#ban-state', 'Not banned');
+  assert.deepEqual([...(await findings(desk)), ...desk.problems], []);
 });
 
 test('a degraded cluster with mixed versions fits a dark phone screen in Arabic', async () => {
@@ -331,12 +393,16 @@ test('a degraded cluster with mixed versions fits a dark phone screen in Arabic'
   });
   await phone.goto(url);
   await shows(phone, '#verdict', 'متدهور');
-  await shows(phone, '#reports', 'spam');
   assert.deepEqual(await phone.locator('#problems li').allTextContents(), ['edge2 is down', 'edge1 is slow']);
   assert.match(await phone.textContent('#versions'), /بإصدارات مختلفة: 0\.0\.9, \d/);
   assert.deepEqual(await phone.evaluate(() => [document.dir, document.documentElement.scrollWidth]), ['rtl', 360]);
   assert.deepEqual([...(await findings(phone)), ...phone.problems], []);
   await shoot(phone, 'phone');
+  await view(phone, 'reports');
+  await shows(phone, '#reports', 'Cheap coins');
+  assert.equal(await phone.evaluate(() => document.documentElement.scrollWidth), 360);
+  assert.deepEqual(await findings(phone), []);
+  await shoot(phone, 'phone-reports');
   await phone.unrouteAll({ behavior: 'ignoreErrors' });
   await phone.close();
 });
@@ -345,8 +411,9 @@ test('the verdict is Down while the server does not respond, and Unknown once th
   hang(true);
   try {
     await shows(page, '#verdict', 'Down');
-    await page.click('#refresh');
+    await view(page, 'reports');
     await shows(page, '#reports-state', 'No response from: Shard 0.');
+    await view(page, 'cluster');
     await shows(page, '#shards', 'No leader');
     await shoot(page, 'down');
   } finally {

@@ -1,4 +1,5 @@
 // The lists of tenants, and of one tenant's users and chats.
+import { requireCode } from './code.js';
 import { $, element, setText } from './dom.js';
 import { explain, request } from './server.js';
 import { fill } from './tables.js';
@@ -61,7 +62,7 @@ async function extend({ kind, tenant, items, next = '' }) {
   setText($('directory-state'), t.loading);
   try {
     const path = `/list/${kind}?${new URLSearchParams({ tenant, after: next })}`;
-    const page = JSON.parse(await request(path, { code: input('directory-code').value.trim() }));
+    const page = JSON.parse(await request(path, { code: await requireCode() }));
     if (load === loads) show({ kind, tenant, items: [...items, ...page.items], next: page.next });
   } catch (error) {
     if (load === loads) setText($('directory-state'), explain(error));

@@ -19,6 +19,16 @@ export function element(tag, attributes, ...children) {
 }
 
 /**
+ * @param {string} label
+ * @param {() => void} onClick
+ */
+export function plainButton(label, onClick) {
+  const button = element('button', { class: 'plain', type: 'button' }, label);
+  button.addEventListener('click', onClick);
+  return button;
+}
+
+/**
  * Sets the text only if it differs, so that a screen reader does not repeat it after each poll.
  * @param {Element} node
  * @param {string} text

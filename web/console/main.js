@@ -1,13 +1,14 @@
 // The web page of `parley console`. It polls the local HTTP server that this command runs, and shows the results.
 import './directory.js';
 import './message.js';
+import './user.js';
 import { showCharts } from './charts.js';
 import { $, element, setText, update } from './dom.js';
-import { archiveOf, backupOf, buildOf, parseMetrics, verdictOf } from './figures.js';
-import { loadReports } from './review.js';
-import { explain, Rejection, request } from './server.js';
-import { showNodes, showSessions, showShards } from './tables.js';
+import { archiveOf, backupOf, buildOf, parseMetrics, sum, verdictOf } from './figures.js';
+import { Rejection, request } from './server.js';
+import { showNodes, showShards } from './tables.js';
 import { formatDuration, formatNumber, formatTime, language, t } from './texts.js';
+import { options, showViewOfUrl } from './views.js';
 
 const POLL_MS = 2000;
 
@@ -55,10 +56,22 @@ function showBackup(metrics, isArchived) {
   setText($('backup'), isOverdue ? `${text} ${t.backupOverdue}` : text);
 }
 
-let hasAskedForReports = false;
+/** The metric covers all tenants, so --tenant hides it. @param {import('./figures.js').Metrics} metrics */
+function showReportCount(metrics) {
+  const count = sum(metrics.get('parley_store_open_reports') ?? []);
+  setText($('report-badge'), formatNumber(count));
+  $('report-badge').hidden = !(count > 0) || options.tenant !== undefined;
+}
+
+let hasOptions = false;
 
 async function poll() {
   try {
+    if (!hasOptions) {
+      Object.assign(options, JSON.parse(await request('/options')));
+      hasOptions = true;
+      showViewOfUrl();
+    }
     const cluster = JSON.parse(await request('/cluster'));
     const metrics = parseMetrics(await request('/metrics'));
     showHealth(cluster);
@@ -68,8 +81,7 @@ async function poll() {
     showCharts(metrics);
     showNodes(cluster, metrics);
     showShards(cluster);
-    if (!hasAskedForReports) await loadReports();
-    hasAskedForReports = true;
+    showReportCount(metrics);
   } catch (error) {
     showVerdict('unknown');
     setText($('unreachable'), error instanceof Rejection ? error.message : t.stopped);
@@ -77,36 +89,9 @@ async function poll() {
   setTimeout(poll, POLL_MS);
 }
 
-let lookups = 0; // identifies the latest lookup, so that the response to an earlier one is ignored
-
-/** @param {string} user */
-async function lookUp(user) {
-  const lookup = ++lookups;
-  const query = `?user=${encodeURIComponent(user)}`;
-  $('sessions-box').hidden = true;
-  $('push-box').hidden = true;
-  setText($('lookup-state'), t.loading);
-  try {
-    const sessions = JSON.parse(await request(`/sessions${query}`)).flat();
-    const push = await request(`/push${query}`);
-    if (lookup !== lookups) return;
-    showSessions(sessions);
-    setText($('push'), push);
-    setText($('lookup-state'), sessions.length > 0 ? t.sessionCount(formatNumber(sessions.length)) : t.noSessions);
-    $('sessions-box').hidden = sessions.length === 0;
-    $('push-box').hidden = false;
-  } catch (error) {
-    if (lookup === lookups) setText($('lookup-state'), explain(error));
-  }
-}
-
 document.documentElement.lang = language;
 document.documentElement.dir = language === 'ar' ? 'rtl' : 'ltr';
 for (const node of document.querySelectorAll('[data-text]')) {
   node.textContent = String(t[/** @type {keyof typeof t} */ (node.getAttribute('data-text'))]);
 }
-$('lookup').addEventListener('submit', (event) => {
-  event.preventDefault();
-  lookUp(/** @type {HTMLInputElement} */ ($('user')).value.trim());
-});
 poll();

@@ -1,4 +1,5 @@
 // The form that explains a message. The server responds with the text of `parley message why`.
+import { requireCode } from './code.js';
 import { $, setText } from './dom.js';
 import { explain, request } from './server.js';
 import { t } from './texts.js';
@@ -15,7 +16,7 @@ $('message-form').addEventListener('submit', async (event) => {
   setText($('message-state'), t.loading);
   setText($('message-result'), '');
   try {
-    const text = await request(`/message?${query}`, { code: field('code') });
+    const text = await request(`/message?${query}`, { code: await requireCode() });
     if (lookup !== lookups) return;
     setText($('message-state'), '');
     setText($('message-result'), text);

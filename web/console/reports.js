@@ -7,7 +7,8 @@ import { formatTime, t } from './texts.js';
  * @typedef {{ user: string, name?: string, reason: string, text?: string, versions?: string[], ts_ms: number }} Reporter
  * @typedef {{ chat: string, seq: number, id: string, ts_ms: number, sender: string, sender_name: string, body: string,
  *   files: string[], photos: { file: number, preview: boolean }[], deleted: boolean, encrypted: boolean, edited: boolean }} Message
- * @typedef {Message & { chat_name?: string, reporters: Reporter[] }} Report
+ * @typedef {{ open: number, matching: number, latest_ms: number, banned?: boolean }} Sender
+ * @typedef {Message & { chat_name?: string, reporters: Reporter[], of_sender: Sender }} Report
  */
 
 const EXCERPT = 300; // characters of a message that are shown before it is expanded
@@ -55,13 +56,18 @@ export function messageOf(message, ...notes) {
   ];
 }
 
-/** @param {Report} report */
-export function reportOf(report) {
-  const { chat, chat_name, seq, encrypted, reporters } = report;
+/**
+ * @param {Report} report
+ * @param {boolean} [namesSender] False below a heading that names the sender.
+ */
+export function reportOf(report, namesSender = true) {
+  const { chat, chat_name, seq, ts_ms, encrypted, edited, deleted, reporters } = report;
   const title = chat_name ?? (chat.includes('/d:') ? t.directChat : t.chat);
+  const place = [isolated(title), ' · ', element('code', { dir: 'ltr' }, `${chat} ${seq}`)];
+  if (!namesSender) place.push(' · ', isolated(formatTime(ts_ms)), edited && !deleted ? ` · ${t.edited}` : '');
   return [
-    element('p', { class: 'console-note' }, isolated(title), ' · ', element('code', { dir: 'ltr' }, `${chat} ${seq}`)),
-    ...messageOf(report),
+    element('p', { class: 'console-note' }, ...place),
+    ...(namesSender ? messageOf(report) : contentOf(report)),
     ...reporters.flatMap(({ user, name, reason, text, versions = [], ts_ms }) => [
       element(
         'p',

@@ -1,18 +1,21 @@
-// The list of reports, and the dialog in which the operator reviews and closes one.
+// The dialog in which the operator reviews and closes one report.
+import { knownCode, requireCode } from './code.js';
 import { $, element, setText } from './dom.js';
 import { messageOf, reportOf, userOf } from './reports.js';
 import { explain, request, requestFile } from './server.js';
-import { formatNumber, t } from './texts.js';
+import { t } from './texts.js';
+import { options } from './views.js';
 
 /** @typedef {import('./reports.js').Report} Report */
 /** @typedef {import('./reports.js').Message} Message */
 
 const dialog = /** @type {HTMLDialogElement} */ ($('review'));
 const decision = /** @type {HTMLFormElement} */ ($('decision'));
-const codeInput = /** @type {HTMLInputElement} */ ($('code'));
 
-let code = ''; // from the terminal; it is kept only in memory
-let isReadOnly = true;
+/** @typedef {(outcome: string, isError: boolean) => void} Listener */
+
+/** @type {Listener} */
+let onOutcome;
 /** @type {Report} The report in the dialog. */
 let current;
 /** @type {Set<Report>} */
@@ -21,37 +24,9 @@ const closing = new Set();
 /** @param {Report} report */
 const queryOf = ({ chat, seq, id }) => new URLSearchParams({ chat, seq: `${seq}`, id });
 
-/** @param {Report} report */
-function itemOf(report) {
-  const button = element('button', { class: 'plain', type: 'button', 'aria-haspopup': 'dialog' }, t.review);
-  button.addEventListener('click', () => open(report));
-  return element('li', {}, ...reportOf(report), button);
-}
-
-/** Shows the most recently reported message first. The list is not polled, because the audit log records each read. */
-export async function loadReports(outcome = '') {
-  /** @param {Report} report */
-  const reportedAt = ({ reporters }) => Math.max(0, ...reporters.map((reporter) => reporter.ts_ms));
-  let state;
-  try {
-    /** @type {{ reports: Report[], more: boolean, unavailable: number[], read_only: boolean }} */
-    const { reports, more, unavailable, read_only } = JSON.parse(await request('/reports'));
-    isReadOnly = read_only;
-    $('reports').replaceChildren(...reports.sort((a, b) => reportedAt(b) - reportedAt(a)).map(itemOf));
-    const count = formatNumber(reports.length);
-    state = reports.length > 0 ? t.reportCount(count) : t.noReports;
-    if (more) state = t.moreReports(count);
-    if (unavailable.length > 0) state = t.missingShards(unavailable.map((shard) => `${t.shard} ${shard}`).join(', '));
-  } catch (error) {
-    state = explain(error);
-  }
-  setText($('reports-state'), `${outcome} ${state}`.trim());
-}
-
 function showForms() {
-  $('unlock').hidden = code !== '';
-  decision.hidden = !code || isReadOnly;
-  if (!code) codeInput.focus();
+  $('review-unlock').hidden = knownCode() !== '';
+  decision.hidden = !knownCode() || !options.moderates;
 }
 
 /** @param {Report} report @param {number} file The index of an attachment. */
@@ -59,7 +34,7 @@ async function photoOf(report, file) {
   const photo = new Image();
   try {
     photo.alt = report.files[file] || t.photo;
-    photo.src = await requestFile(`/report/photo?${queryOf(report)}&file=${file}`, code);
+    photo.src = await requestFile(`/report/photo?${queryOf(report)}&file=${file}`, knownCode());
     await photo.decode();
     return photo;
   } catch (error) {
@@ -96,13 +71,12 @@ async function loadContext(report) {
   /** @type {{ messages: Message[], thread: Message[], root?: number, thread_gap?: boolean }} */
   let context = { messages: [], thread: [] };
   try {
-    context = JSON.parse(await request(`/report/context?${queryOf(report)}`, { code }));
+    context = JSON.parse(await request(`/report/context?${queryOf(report)}`, { code: await requireCode() }));
     state = context.messages.length + context.thread.length > 0 ? '' : t.messageGone;
   } catch (error) {
     state = explain(error);
   }
   if (report !== current) return;
-  if (state === t.errors.wrongCode) code = '';
   showForms();
   setText($('context-state'), state);
   $('context').replaceChildren(...itemsOf(report, context.messages));
@@ -113,22 +87,23 @@ async function loadContext(report) {
     thread.splice(hasRoot ? 1 : 0, 0, element('li', { class: 'console-absent' }, t.earlierReplies));
   $('thread').replaceChildren(...thread);
   $('thread-title').hidden = thread.length === 0;
-  if (code) loadPhotos(report);
+  if (knownCode()) loadPhotos(report);
 }
 
-/** @param {Report} report */
-function open(report) {
+/** @param {Report} report @param {Listener} listener Is called once the report is closed, or closing has failed unseen. */
+export function openReview(report, listener) {
   current = report;
+  onOutcome = listener;
   decision.reset();
   $('review-report').replaceChildren(...reportOf(report));
   $('ban-user').replaceChildren(...userOf(report.sender, report.sender_name));
   for (const id of ['photos', 'context', 'thread', 'context-state', 'decision-state']) $(id).replaceChildren();
   $('thread-title').hidden = true;
-  $('read-only').hidden = !isReadOnly;
+  $('read-only').hidden = options.moderates;
   setText($('close-command'), `parley reports ${report.chat} ${report.seq} --done`);
   dialog.showModal();
   showForms();
-  if (code) loadContext(report);
+  loadContext(report);
 }
 
 /** @param {Report} report */
@@ -139,27 +114,20 @@ async function closeReport(report) {
   const outcome = [t.closed, query.has('delete') && t.wasDeleted, query.has('ban') && t.wasBanned];
   setText($('decision-state'), t.loading);
   try {
-    await request(`/report/close?${query}`, { method: 'POST', code });
+    await request(`/report/close?${query}`, { method: 'POST', code: knownCode() });
   } catch (error) {
-    setText($(dialog.open && report === current ? 'decision-state' : 'reports-state'), explain(error));
+    if (dialog.open && report === current) setText($('decision-state'), explain(error));
+    else onOutcome(explain(error), true);
     return;
   }
   if (report === current) dialog.close();
-  if (!dialog.open) $('refresh').focus(); // the button that opened the dialog is about to disappear
-  await loadReports(outcome.filter(Boolean).join(' '));
+  onOutcome(outcome.filter(Boolean).join(' '), false);
 }
 
-$('refresh').addEventListener('click', () => {
-  setText($('reports-state'), t.loading);
-  loadReports();
-});
 $('review-back').addEventListener('click', () => dialog.close());
-$('unlock').addEventListener('submit', async (event) => {
-  event.preventDefault();
-  code = /[0-9a-f]{32}/.exec(codeInput.value)?.[0] ?? ''; // the whole line may have been pasted
-  codeInput.value = '';
+$('review-unlock').addEventListener('click', async () => {
   await loadContext(current);
-  if (code) $('context-title').focus();
+  if (knownCode()) $('context-title').focus();
 });
 decision.addEventListener('submit', (event) => {
   event.preventDefault();

@@ -1,0 +1,190 @@
+/* Reads bans and reports with TenantScan, which stores of earlier releases also serve. */
+#include "command/operator/moderation.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "command/operator/report_review.h"
+#include "command/operator/reports.h"
+#include "mesh/id.h"
+#include "mesh/num.h"
+#include "mesh/wire.h"
+
+#define MOVE_WAIT_MS 200
+#define PAGE_REPORTS 100
+
+/* ---- scanning ---- */
+
+typedef struct tenant_scan {
+    const char *user;
+    bool reports;
+    uint32_t limit;
+    uint32_t slot; /* this and the next two fields are the position; see TenantPage */
+    size_t size;
+    uint8_t after[MESH_QID_MAX];
+    bool has_advanced;
+    void (*visit)(void *arg, const Mesh__TenantPage *page);
+    void *arg;
+} tenant_scan;
+
+static void on_page(void *arg, const Mesh__Msg *answer)
+{
+    tenant_scan *s = arg;
+    if (answer->body_case != MESH__MSG__BODY_TENANT_PAGE) {
+        return;
+    }
+    const Mesh__TenantPage *page = answer->tenant_page;
+    s->has_advanced = page->full || page->slot != s->slot;
+    s->slot = page->slot;
+    s->size = mesh_min(page->after.len, sizeof s->after);
+    if (s->size > 0) {
+        memcpy(s->after, page->after.data, s->size);
+    }
+    s->visit(s->arg, page);
+}
+
+static mesh_fault read_page(cmd_user *u, tenant_scan *s)
+{
+    mesh_qid key = { 0 };
+    mesh_id_in_slot(mesh_conf_hash_key(u->cluster.conf), s->user, s->slot, &key);
+    Mesh__TenantScan request = MESH__TENANT_SCAN__INIT;
+    MESH_MSG(msg, TENANT_SCAN, tenant_scan, &request);
+    msg.key = key.s;
+    request.reports = s->reports;
+    request.limit = s->limit;
+    request.after = (ProtobufCBinaryData){ s->size, s->after };
+    s->has_advanced = false;
+    for (const mesh_ms end = mesh_clock_now().mono + u->timeout_ms; mesh_clock_now().mono < end;) {
+        const mesh_fault fault = cmd_user_request(u, &msg, on_page, s);
+        if (fault != FAULT_NONE || s->has_advanced) {
+            return fault;
+        }
+        cmd_operator_sleep(u->cluster.op, MOVE_WAIT_MS); /* the slot is moving to another shard */
+        cmd_cluster_poll(&u->cluster);
+    }
+    return FAULT_UNAVAILABLE;
+}
+
+/* ---- bans ---- */
+
+typedef struct ban_lookup {
+    const char *user;
+    json_t *ban;
+} ban_lookup;
+
+static void on_bans(void *arg, const Mesh__TenantPage *page)
+{
+    ban_lookup *lookup = arg;
+    const Mesh__UserBan *ban = page->n_bans > 0 ? page->bans[0] : NULL;
+    if (ban != NULL && lookup->ban == NULL && strcmp(ban->user, lookup->user) == 0) {
+        lookup->ban = json_pack("{sI sI ss}", "ts_ms", (json_int_t)ban->ts_ms, "until_ms", (json_int_t)ban->until_ms,
+                                "reason", ban->reason);
+    }
+}
+
+mesh_fault cmd_moderation_read_ban(cmd_user *u, const char *user, json_t **ban_p)
+{
+    ban_lookup lookup = { .user = user };
+    tenant_scan s = { .user = user, .limit = 1, .visit = on_bans, .arg = &lookup };
+    /* IDs are ASCII, so no other ID lies between this position and the user's. */
+    const char *id = mesh_qid_bare(user);
+    s.slot = mesh_id_slot(mesh_conf_hash_key(u->cluster.conf), user);
+    s.size = strlen(id) + 1;
+    memcpy(s.after, id, s.size);
+    s.after[s.size - 2]--;
+    s.after[s.size - 1] = UINT8_MAX;
+    const mesh_fault fault = read_page(u, &s);
+    *ban_p = lookup.ban;
+    return fault;
+}
+
+static mesh_fault set_ban(cmd_user *u, const char *user, Mesh__UserBan *ban)
+{
+    bool unknown_user;
+    Mesh__Revoke revoke = MESH__REVOKE__INIT;
+    revoke.user = (char *)(uintptr_t)user;
+    revoke.ban = ban;
+    return cmd_revoke_request(u->cluster.op, &revoke, &unknown_user);
+}
+
+mesh_fault cmd_moderation_ban_and_clean(cmd_user *u, const char *user)
+{
+    static char reason[] = "Banned and cleaned in the console";
+    const uint64_t level = cmd_view_level(u->cluster.view);
+    if (level < STORE_GROUP_LEVEL_V1_5) { /* a node of an earlier release would only ban */
+        return level == 0 ? FAULT_UNAVAILABLE : FAULT_UNSUPPORTED;
+    }
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    ban.reason = reason;
+    /*CLEAN*/
+    return set_ban(u, user, &ban);
+}
+
+mesh_fault cmd_moderation_lift_ban(cmd_user *u, const char *user)
+{
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    ban.off = true;
+    return set_ban(u, user, &ban);
+}
+
+/* ---- reports ---- */
+
+typedef struct matches {
+    const cmd_report_closing *closing;
+    size_t n;
+    struct {
+        mesh_qid chat;
+        uint64_t seq;
+    } items[PAGE_REPORTS];
+} matches;
+
+static void on_reports(void *arg, const Mesh__TenantPage *page)
+{
+    matches *found = arg;
+    for (size_t i = 0; i < page->n_reports && found->n < PAGE_REPORTS; i++) {
+        const Mesh__Entry *entry = page->reports[i]->entry;
+        if (entry != NULL && strcmp(entry->sender, found->closing->user) == 0 &&
+            cmd_reports_latest_ms(page->reports[i]) <= found->closing->latest_ms) {
+            (void)snprintf(found->items[found->n].chat.s, sizeof(mesh_qid), "%s", entry->chat);
+            found->items[found->n++].seq = entry->seq;
+        }
+    }
+}
+
+static void ignore(void *arg, const Mesh__Msg *answer)
+{
+    (void)arg;
+    (void)answer;
+}
+
+static mesh_fault close_report(cmd_user *u, cmd_report_closing *closing, char *chat, uint64_t seq)
+{
+    Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
+    MESH_MSG(msg, REPORT_DONE, report_done, &done);
+    msg.key = done.chat = chat;
+    done.seq = seq;
+    const mesh_fault fault = cmd_user_request(u, &msg, ignore, NULL);
+    closing->closed += fault == FAULT_NONE ? 1 : 0;
+    return fault == FAULT_NOT_FOUND ? FAULT_NONE : fault; /* an earlier attempt may have succeeded */
+}
+
+mesh_fault cmd_moderation_close_reports(cmd_user *u, cmd_report_closing *closing)
+{
+    matches found = { .closing = closing };
+    tenant_scan s = {
+        .user = closing->user, .reports = true, .limit = PAGE_REPORTS, .visit = on_reports, .arg = &found
+    };
+    mesh_fault fault = FAULT_NONE;
+    closing->has_more = true;
+    while (fault == FAULT_NONE && closing->has_more &&
+           (closing->closed == 0 || mesh_clock_now().mono < closing->pause_at)) {
+        if (found.n == 0) {
+            fault = read_page(u, &s);
+        } else {
+            found.n--;
+            fault = close_report(u, closing, found.items[found.n].chat.s, found.items[found.n].seq);
+        }
+        closing->has_more = found.n > 0 || s.slot < MESH_SLOTS;
+    }
+    return fault;
+}

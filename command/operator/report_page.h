@@ -1,0 +1,28 @@
+/* Builds one page of the console's list of reports. The stores keep reports in no useful order, so each page reads them
+ * all, and keeps only the newest ones and a count for each sender. */
+#ifndef CMD_REPORT_PAGE_H
+#define CMD_REPORT_PAGE_H
+
+#include "command/operator/json.h"
+#include "command/operator/user.h"
+
+#define CMD_REPORT_PAGE_ITEMS 20
+#define CMD_REPORT_PAGE_MAX 500 /* pages; a filter reaches the older reports */
+
+typedef struct cmd_report_filter { /* An empty string selects all. */
+    const char *scope, *tenant;    /* each is a tenant or a family, and both must match */
+    const char *sender;            /* a qualified ID */
+    const char *reason;            /* part of a reporter's reason; case and accents are ignored */
+    bool groups;                   /* lists only the newest report of each sender */
+    size_t page;                   /* from 0, and below CMD_REPORT_PAGE_MAX */
+} cmd_report_filter;
+
+/* Returns a JSON object:
+ * - `reports`: the page, with the most recently reported message first. Each has `of_sender`, an object with the number
+ *   of the sender's `open` reports, the time of the latest (`latest_ms`), and the number that are `matching`.
+ * - `total` and `senders`: the number of matching reports, and of their senders.
+ * - `page` and `pages`: the number of this page, which is at most the last one, and the number of pages.
+ * - `unavailable`: the shards that could not be read. */
+json_t *cmd_report_page_read(cmd_user *u, const cmd_report_filter *filter);
+
+#endif

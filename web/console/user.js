@@ -1,0 +1,81 @@
+// The user lookup: the user's ban, sessions and push notifications.
+import { BAN_AND_CLEAN, buttonFor, LIFT_BAN } from './actions.js';
+import { knownCode, requireCode } from './code.js';
+import { $, element, plainButton, setText } from './dom.js';
+import { showReportsOf } from './report_list.js';
+import { userOf } from './reports.js';
+import { explain, request } from './server.js';
+import { showSessions } from './tables.js';
+import { formatNumber, formatTime, t } from './texts.js';
+import { options } from './views.js';
+
+/**
+ * @typedef {{ ts_ms: number, until_ms: number, reason?: string }} Ban Has `reason` only if the request has the code.
+ * @typedef {{ user: string, in_scope: boolean, ban?: Ban }} Standing
+ */
+
+let lookups = 0; // identifies the latest lookup, so that the response to an earlier one is ignored
+
+/** @param {Ban} ban */
+const periodOf = ({ ts_ms, until_ms }) =>
+  until_ms ? t.bannedUntil(formatTime(ts_ms), formatTime(until_ms)) : t.bannedSince(formatTime(ts_ms));
+
+/** @param {Standing} standing */
+function buttonsOf({ user, ban }) {
+  function reload() {
+    $('user-outcome').focus(); // the button that has the focus is about to disappear
+    lookUp(user);
+  }
+  const showReason = () =>
+    requireCode().then(
+      () => lookUp(user),
+      () => {},
+    );
+  const actions = options.moderates ? [...(ban ? [LIFT_BAN] : []), BAN_AND_CLEAN] : [];
+  return [
+    ...(ban && ban.reason === undefined ? [plainButton(t.showReason, showReason)] : []),
+    plainButton(t.showReports, () => showReportsOf(user)),
+    ...actions.map((action) => buttonFor(action, { id: user }, $('user-outcome'), reload)),
+  ];
+}
+
+/** @param {Standing} standing */
+function showStanding(standing) {
+  const { user, in_scope, ban } = standing;
+  const tag = element('span', { class: ban ? 'console-tag console-bad' : 'console-tag' }, ban ? t.banned : t.notBanned);
+  $('ban-state').replaceChildren(...userOf(user), ' ', tag);
+  $('ban-reason').replaceChildren(ban ? periodOf(ban) : '');
+  if (ban?.reason) $('ban-reason').append(` ${t.reason}: `, element('bdi', {}, ban.reason));
+  $('user-actions').replaceChildren(...(in_scope ? buttonsOf(standing) : []));
+}
+
+/** @param {string} user */
+async function lookUp(user) {
+  const lookup = ++lookups;
+  const query = `?user=${encodeURIComponent(user)}`;
+  for (const id of ['standing', 'sessions-box', 'push-box']) $(id).hidden = true;
+  setText($('lookup-state'), t.loading);
+  try {
+    const sessions = JSON.parse(await request(`/sessions${query}`)).flat();
+    const push = await request(`/push${query}`);
+    // The sessions are useful also while the user's shard is down.
+    const standing = await request(`/user/ban${query}`, { code: knownCode() }).then(JSON.parse, () => undefined);
+    if (lookup !== lookups) return;
+    if (standing) showStanding(standing);
+    showSessions(sessions);
+    setText($('push'), push);
+    const state = sessions.length > 0 ? t.sessionCount(formatNumber(sessions.length)) : t.noSessions;
+    setText($('lookup-state'), standing ? state : `${t.errors.banUnknown} ${state}`);
+    $('standing').hidden = !standing;
+    $('sessions-box').hidden = sessions.length === 0;
+    $('push-box').hidden = false;
+  } catch (error) {
+    if (lookup === lookups) setText($('lookup-state'), explain(error));
+  }
+}
+
+$('lookup').addEventListener('submit', (event) => {
+  event.preventDefault();
+  $('user-outcome').replaceChildren();
+  lookUp(/** @type {HTMLInputElement} */ ($('user')).value.trim());
+});
