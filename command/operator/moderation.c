@@ -114,9 +114,12 @@ mesh_fault cmd_moderation_ban_and_clean(cmd_user *u, const char *user)
     if (level < STORE_GROUP_LEVEL_V1_5) { /* a node of an earlier release would only ban */
         return level == 0 ? FAULT_UNAVAILABLE : FAULT_UNSUPPORTED;
     }
+    mesh_qid by = cmd_report_review_admin_of(user);
     Mesh__UserBan ban = MESH__USER_BAN__INIT;
     ban.reason = reason;
-    /*CLEAN*/
+    ban.delete_messages = true;
+    ban.by = by.s;
+    ban.unlist = true;
     return set_ban(u, user, &ban);
 }
 

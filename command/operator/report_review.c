@@ -15,9 +15,16 @@
 #define ADMIN_USER "parley-operator"
 #define CONTEXT_ENTRIES (4 * CMD_REPORT_CONTEXT + 1) /* leaves room for entries that are not messages */
 
+mesh_qid cmd_report_review_admin_of(const char *qid)
+{
+    mesh_qid admin;
+    (void)snprintf(admin.s, sizeof admin.s, "%.*s/" ADMIN_USER, (int)strcspn(qid, "/"), qid);
+    return admin;
+}
+
 char *cmd_report_review_as_admin(cmd_report_admin *admin, char *chat, Mesh__Msg *msg)
 {
-    (void)snprintf(admin->user.s, sizeof admin->user.s, "%.*s/" ADMIN_USER, (int)strcspn(chat, "/"), chat);
+    admin->user = cmd_report_review_admin_of(chat);
     mesh__api_key__init(&admin->key);
     admin->key.user = admin->user.s;
     admin->key.admin = true;

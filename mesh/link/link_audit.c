@@ -62,7 +62,8 @@ static audit_action of_revoke(const Mesh__Revoke *revoke)
     if (revoke->ban == NULL) {
         return (audit_action){ "revoke", revoke->user, 0 };
     }
-    return (audit_action){ revoke->ban->off ? "unban" : "ban", revoke->user, 0 };
+    const char *ban = revoke->ban->delete_messages ? "ban-and-clean" : "ban";
+    return (audit_action){ revoke->ban->off ? "unban" : ban, revoke->user, 0 };
 }
 
 /* The steps of a search count as repeats, and so do the recipients of one message. */

@@ -161,6 +161,34 @@ test("the console closes a sender's reports, except those that have arrived sinc
   await audited(`action=report-done on=${chat}#${seq} result=done`);
 });
 
+for (const [name, user, banAndClean] of [
+  [
+    'the console',
+    'stalker2',
+    async (user) => assert.equal(await desk.act('ban-and-clean', { user: `org-1/${user}` }), '200'),
+  ],
+  ["a family's key", 'stalker3', (user) => one.call('user.ban', { user, deleteMessages: true })],
+])
+  test(`${name} bans and cleans in one tenant, and the reports stay open`, async () => {
+    const send = (tenant) => tenant.call('send', { as: user, to: 'dan', body: 'rude' });
+    const isDeleted = async (tenant, { chat, seq }) =>
+      (await tenant.call('history', { as: 'dan', chat })).messages.find((message) => message.seq === seq).deleted;
+    const [here, elsewhere] = [await send(one), await send(two)];
+    await one.call('chat.create', { as: user, name: 'Spam', channel: true, public: true, listed: true });
+    const rooms = () => all(one, 'chat.browse');
+    await until('the room is listed', async () => (await rooms()).length === 1);
+    await banAndClean(user);
+    await until('the user is cleaned', async () => (await isDeleted(one, here)) && (await rooms()).length === 0);
+    assert.ok(!(await isDeleted(two, elsewhere)));
+    assert.deepEqual([(await all(one, 'user.bans')).map((ban) => ban.user), await all(two, 'user.bans')], [[user], []]);
+    assert.equal((await desk.reports({ sender: `org-1/${user}` }))[0].body, 'rude');
+    await audited(
+      name === 'the console' ? `ban-and-clean on=org-1/${user} result=done` : `user.ban on=${user} result=200`,
+    );
+    await one.call('user.ban', { user, off: true });
+    assert.deepEqual(await all(one, 'user.bans'), []);
+  });
+
 test('`parley reports --user` lists one sender, and rejects other targets beside it', () => {
   assert.equal(command('reports', '--user', 'stalker1', '--tenant', 'org-1').match(/^org-1\//gm).length, 1);
   assert.throws(() => command('reports', '--user', 'spammer', '--tenant', 'org-*', '--done'), /a single tenant/);

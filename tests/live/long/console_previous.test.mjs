@@ -35,6 +35,9 @@ const skip = previous.skip ?? (numbers(previousCommit()).level < 12 && 'the prev
 test('on the previous release, the console shows the conversation, deletes and bans', { skip }, async (t) => {
   const { moderator, report } = await startWithReport(t, previous.binary);
   assert.equal((await moderator.context(report))[0].body, 'rude');
+  if (numbers(previousCommit()).level < 15)
+    assert.equal(await moderator.act('ban-and-clean', { user: 'eve' }), '503 notFinalized');
   assert.equal(await moderator.close(report, { delete: 'on', ban: 'on' }), '200');
+  assert.ok((await moderator.get('/user/ban', { user: 'eve' })).ban);
   assert.deepEqual(await moderator.reports(), []);
 });
