@@ -174,7 +174,8 @@ for (const [name, user, banAndClean] of [
     const isDeleted = async (tenant, { chat, seq }) =>
       (await tenant.call('history', { as: 'dan', chat })).messages.find((message) => message.seq === seq).deleted;
     const [here, elsewhere] = [await send(one), await send(two)];
-    await one.call('chat.create', { as: user, name: 'Spam', channel: true, public: true, listed: true });
+    const { chat } = await one.call('chat.create', { as: user, name: 'Spam' });
+    await one.call('chat.rules', { as: user, chat, join: 'anyone', listed: 'on' });
     const rooms = () => all(one, 'chat.browse');
     await until('the room is listed', async () => (await rooms()).length === 1);
     await banAndClean(user);

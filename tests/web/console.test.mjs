@@ -150,7 +150,7 @@ test('reported messages are listed as text, newest first', async () => {
   await shows(page, '#reports-state', 'Open reports: 2.');
   await shows(page, '#report-badge', '2');
   await shows(page, '#reports h3', 'default/ann 2 open');
-  assert.deepEqual(await page.locator('#reports button').allTextContents(), ['Review', 'Show all 2']);
+  assert.deepEqual(await page.locator('#reports button').allTextContents(), ['Show all 2', 'Review']);
   await page.getByRole('button', { name: 'Show all 2' }).click();
   await shows(page, '#reports', 'Buy now!');
   const [newest, long] = await page.locator('#reports ul > li').all();

@@ -65,15 +65,14 @@ function groupOf(reports) {
   const actions = (options.moderates ? [BAN_AND_CLEAN, closeReportsOf(of_sender)] : []).map((action) =>
     buttonFor(action, { id, name }, $('reports-outcome'), reload),
   );
-  const group = element(
+  if (!filter.sender && matching > 1)
+    actions.unshift(plainButton(t.showAll(formatNumber(matching)), () => go({ sender: id })));
+  return element(
     'li',
     { class: 'console-card' },
     element('header', {}, heading, element('div', { class: 'console-actions' }, ...actions)),
     element('ul', {}, ...reports.map(itemOf)),
   );
-  if (!filter.sender && matching > 1)
-    group.append(plainButton(t.showAll(formatNumber(matching)), () => go({ sender: id })));
-  return group;
 }
 
 /** @param {Page} page */

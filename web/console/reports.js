@@ -63,10 +63,10 @@ export function messageOf(message, ...notes) {
 export function reportOf(report, namesSender = true) {
   const { chat, chat_name, seq, ts_ms, encrypted, edited, deleted, reporters } = report;
   const title = chat_name ?? (chat.includes('/d:') ? t.directChat : t.chat);
-  const place = [isolated(title), ' · ', element('code', { dir: 'ltr' }, `${chat} ${seq}`)];
-  if (!namesSender) place.push(' · ', isolated(formatTime(ts_ms)), edited && !deleted ? ` · ${t.edited}` : '');
+  const id = element('span', { class: 'console-chat' }, ' · ', element('code', { dir: 'ltr' }, `${chat} ${seq}`));
+  const time = namesSender ? [] : [' · ', isolated(formatTime(ts_ms)), edited && !deleted ? ` · ${t.edited}` : ''];
   return [
-    element('p', { class: 'console-note' }, ...place),
+    element('p', { class: 'console-note' }, isolated(title), ...time, id),
     ...(namesSender ? messageOf(report) : contentOf(report)),
     ...reporters.flatMap(({ user, name, reason, text, versions = [], ts_ms }) => [
       element(

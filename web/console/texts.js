@@ -108,8 +108,8 @@ const en = {
   working: 'Working…',
   clean: {
     label: 'Ban and clean',
-    title: 'Ban this user, and delete everything they wrote?',
-    text: 'The ban is permanent. Their messages and reactions are deleted in all chats, and rooms that only they run are unlisted. The reports stay open.',
+    title: 'Ban this user and delete their messages?',
+    text: 'Their messages and reactions are deleted in all chats, and rooms that only they run are unlisted. The ban lasts until it is lifted. The reports stay open.',
     final: 'The deletion cannot be undone.',
     done: 'Banned. The messages are being deleted, and the reports stay open.',
   },
@@ -314,8 +314,8 @@ const ar = {
   working: 'جارٍ التنفيذ…',
   clean: {
     label: 'حظر وتنظيف',
-    title: 'هل تريد حظر هذا المستخدم وحذف كل ما كتبه؟',
-    text: 'الحظر دائم. تُحذف رسائله وتفاعلاته في كل المحادثات، وتُزال من القائمة الغرف التي يديرها وحده. تبقى البلاغات مفتوحة.',
+    title: 'هل تريد حظر هذا المستخدم وحذف رسائله؟',
+    text: 'تُحذف رسائله وتفاعلاته في كل المحادثات، وتُزال من القائمة الغرف التي يديرها وحده. يستمر الحظر حتى يُرفع. تبقى البلاغات مفتوحة.',
     final: 'لا يمكن التراجع عن الحذف.',
     done: 'تم الحظر. يجري حذف الرسائل، وتبقى البلاغات مفتوحة.',
   },
