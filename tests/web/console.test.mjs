@@ -280,7 +280,7 @@ test('a review shows the reported photo, and a reply within its thread', async (
 
 test("an encrypted message shows the reporter's unverified text instead of ciphertext", async () => {
   const sealed = await open('about:blank');
-  await sealed.route('**/reports?*', async (route) => {
+  await sealed.route(/\/reports\?/, async (route) => {
     const json = await (await route.fetch()).json();
     const reporters = [{ user: 'default/bob', reason: '', ts_ms: 1, text: 'an insult', versions: ['s.cipher2'] }];
     await route.fulfill({
