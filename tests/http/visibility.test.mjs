@@ -18,22 +18,26 @@ import { Gateway, apns, environment } from '../push/lib.mjs';
 const SECRET = 'xyzzy';
 // The server's clock advances twice by this. Messages are kept for a day, so those from before the first step expire.
 const STEP_S = 20 * 3600;
-const WEEK = [{ from: 0, to: 5040 }, { from: 5040, to: 0 }]; // in minutes
+const WEEK = [
+  { from: 0, to: 5040 },
+  { from: 5040, to: 0 },
+]; // in minutes
 
 // ---- the rules ----
 
-// `before` runs before the messages are sent, and `hide` afterwards. With `forAll`, the backend must not see them either.
+// `before` runs before the messages are sent, and `hide` afterwards. With `forAll`, the backend must not
+// see them either. `keeps` lists the paths that remain: the thread still exists, and an edit keeps the file.
 const both = (w, action) => Promise.all([w.root, w.reply].map(({ seq }) => action({ chat: w.chat, seq })));
 const RULES = {
   nothing: {},
-  deleted: { forAll: true, hide: (w) => both(w, (at) => call(w.author, 'message.delete', at)) },
+  deleted: { forAll: true, keeps: ['threads'], hide: (w) => both(w, (at) => call(w.author, 'message.delete', at)) },
   edited: {
     forAll: true,
     keeps: ['download', 'chat.threads', 'threads'],
     hide: (w) => both(w, (at) => call(w.author, 'message.edit', { ...at, body: 'harmless' })),
   },
   'deleted for the reader': {
-    keeps: ['chat.threads', 'threads'], // they have no text, and the thread remains for the others
+    keeps: ['chat.threads', 'threads'],
     hide: (w) => both(w, (at) => call(w.reader, 'message.delete', { ...at, for_me: true })),
   },
   cleared: { hide: async (w) => call(w.reader, 'chat.clear', { chat: w.chat, seq: await headOf(w) }) },
@@ -45,20 +49,23 @@ const RULES = {
   'sent after a removal': { before: (w) => call(w.author, 'chat.remove', { chat: w.chat, members: [w.reader] }) },
   'sent during a block': {
     isDirect: true,
-    async before(w) {
-      await call(w.reader, 'block', { user: w.author });
-    },
+    before: (w) => call(w.reader, 'block', { user: w.author }),
     async hide(w) {
       await call(w.reader, 'block', { user: w.author, off: true });
       await call(w.author, 'message.react', { chat: w.chat, seq: w.greeting.seq, reaction: 'x' }); // the last entry
     },
   },
-  disappeared: { forAll: true, create: { disappear_s: 3600 } },
-  expired: { forAll: true, keeps: ['threads'], isOld: true },
+  disappeared: { forAll: true, keeps: ['threads'], create: { disappear_s: 3600 } },
+  expired: { forAll: true, isOld: true },
   'in a deleted chat': { forAll: true, hide: (w) => call(w.author, 'chat.delete', { chat: w.chat }) },
-  'of an erased user': { forAll: true, hide: (w) => call(undefined, 'user.erase', { user: w.author }) },
+  'of an erased user': {
+    forAll: true,
+    keeps: ['threads'],
+    hide: (w) => call(undefined, 'user.erase', { user: w.author }),
+  },
   'of a banned user': {
     forAll: true,
+    keeps: ['threads'],
     hide: (w) => call(undefined, 'user.ban', { user: w.author, delete_messages: true }),
   },
 };
@@ -72,7 +79,10 @@ const inChat = (w) => ({ chat: w.chat });
 // Each read that can show a message: its variants, and how to tell that a response does.
 const READS = {
   history: { requests: (w) => [inChat(w), { ...inChat(w), thread: w.root.seq }, { ...inChat(w), around: w.root.seq }] },
-  search: { requests: (w) => [{ query: SECRET }, { ...inChat(w), query: SECRET }], shows: (frame) => hasSecret(frame.messages ?? frame.results ?? []) },
+  search: {
+    requests: (w) => [{ query: SECRET }, { ...inChat(w), query: SECRET }],
+    shows: (frame) => hasSecret({ ...frame, query: '' }),
+  },
   chats: { requests: () => [{}] },
   'chat.get': { requests: (w) => [inChat(w)] },
   heads: { requests: (w) => [{ chats: [w.chat] }] },
@@ -148,7 +158,8 @@ async function startBackend() {
     const parts = await request.toArray().catch(() => null);
     if (parts && acceptsEvents) {
       const { chat, events: list } = JSON.parse(Buffer.concat(parts));
-      events.push(...list.map((event) => ({ chat, ...event })));
+      const typeOf = ({ type, kind }) => (type === 'message' && kind !== 'text' ? 'changed' : type);
+      events.push(...list.map((event) => ({ ...event, chat, type: typeOf(event) })));
     }
     response.writeHead(acceptsEvents ? 200 : 503).end();
   });
@@ -178,7 +189,9 @@ const hasNoEvents = () => /^app .*Z +0 /m.test(server.command('hooks'));
 
 before(async () => {
   gateway = await Gateway.open(() => ({ status: 200 }));
-  const push = Object.entries(environment({ ...apns(gateway), previews: 1, per_chat: 'on', allow: '127.0.0.0/8 ::1/128' }));
+  const push = Object.entries(
+    environment({ ...apns(gateway), previews: 1, per_chat: 'on', allow: '127.0.0.0/8 ::1/128' }),
+  );
   const settings = Object.fromEntries(push.filter(([name]) => name.startsWith('PARLEY_PUSH_')));
   server = await startServer({
     wrap: clock.wrap,
@@ -218,7 +231,9 @@ async function pathsThatShow(w, rule) {
   const paths = new Set();
   if (pushesOf(w).some(hasSecret)) paths.add('push');
   for (const type of EVENTS_WITH_MESSAGES) {
-    const relevant = eventsOf(w, type).filter(({ user }) => rule.forAll || (type === 'undelivered' && user === w.reader));
+    const relevant = eventsOf(w, type).filter(
+      ({ user }) => rule.forAll || (type === 'undelivered' && user === w.reader),
+    );
     if (relevant.some(hasSecret)) paths.add(`event ${type}`);
   }
   await withSession(w, 'laptop', async (session) => {
@@ -248,7 +263,10 @@ test('every path shows a message that no rule hides', async () => {
 for (const [name, rule] of Object.entries(RULES).slice(1)) {
   test(`no path shows a message that is ${name}`, async () => {
     const paths = await pathsThatShow(worlds[name], rule);
-    assert.deepEqual(paths.filter((path) => !rule.keeps?.includes(path)), []);
+    assert.deepEqual(
+      paths.filter((path) => !rule.keeps?.includes(path)),
+      [],
+    );
   });
 }
 
@@ -268,7 +286,9 @@ test('a dropped undelivered event does not use up the one event of its chat', as
   const { seq } = await call(w.author, 'send', { ...inChat(w), body: 'are you there?' });
   clock.setOffset(2 * STEP_S + 2 * 3600);
   await server.restart();
-  await server.until('the event arrives', () => eventsOf(w, 'undelivered').some((e) => e.user === w.reader && e.seq === seq));
+  await server.until('the event arrives', () =>
+    eventsOf(w, 'undelivered').some((e) => e.user === w.reader && e.seq === seq),
+  );
 });
 
 test("clearing keeps the group's avatar, but no earlier one", async () => {

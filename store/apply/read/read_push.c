@@ -233,7 +233,8 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
         reply->other_inbox_seq = store_key_number(key);
         return is_gone(m, entry, &reply->gone);
     }
-    if (err != MESH_OK || m->chats[chat].silent || count <= m->chats[chat].read_count) {
+    if (err != MESH_OK || m->chats[chat].silent || count <= m->chats[chat].read_count ||
+        store_unread_is_deleted(m->chats[chat].row, count)) {
         return err;
     }
     bool blocked;

@@ -64,10 +64,15 @@ static size_t deleted_up_to(const Store__UserChatRow *row, uint64_t count)
     return n;
 }
 
+bool store_unread_is_deleted(const Store__UserChatRow *row, uint64_t count)
+{
+    const size_t n = deleted_up_to(row, count);
+    return n > 0 && row->deleted_counts[n - 1] == count;
+}
+
 static bool is_unread(const Store__UserChatRow *row, const Mesh__ChatState *state, uint64_t count)
 {
-    size_t n = deleted_up_to(row, count);
-    return count > store_unread_position(row, state) && (n == 0 || row->deleted_counts[n - 1] != count);
+    return count > store_unread_position(row, state) && !store_unread_is_deleted(row, count);
 }
 
 bool store_unread_contains(const Store__UserChatRow *row, const Mesh__ChatState *state, const Mesh__Entry *entry)
