@@ -136,7 +136,11 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
             .quotas = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL,
         };
         if (fsm->level >= STORE_GROUP_LEVEL_V1_5) { /* an older leader logs the sender's value */
-            fsm->message.blocks_everywhere = (store_policy_tenants){ msg->blocks_everywhere, msg->n_blocks_everywhere };
+            fsm->message.blocks_everywhere = (store_policy_tenants){
+                .names = msg->blocks_everywhere,
+                .n = msg->n_blocks_everywhere,
+                .is_known = type->uses_outbox != NULL,
+            };
         }
         size_t first_pending = fsm->entry.n_pending;
         if (fsm->level < STORE_GROUP_LEVEL_V1 || store_restrictions_allow(fsm, fsm->arena, msg, fsm->stamp, answer)) {

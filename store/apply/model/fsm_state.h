@@ -70,6 +70,7 @@
 typedef struct store_policy_tenants {
     char *const *names;
     size_t n;
+    bool is_known; /* false in a slot move or a background task, for which the leader records no policy */
 } store_policy_tenants;
 
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */

@@ -14,6 +14,7 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
+#include "store/apply/user/block_policy.h"
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/early_state.h"
 #include "store/apply/user/followed.h"
@@ -517,7 +518,8 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *pending, const s
             continue;
         }
         mesh_err err = store_users_get(fsm->users, member->user, &user);
-        if (err == MESH_OK && store_fsm_owns(fsm, user->slot) && mesh_ring_shard(fsm->ring, user->slot) == fsm->shard) {
+        if (err == MESH_OK && store_fsm_owns(fsm, user->slot) && mesh_ring_shard(fsm->ring, user->slot) == fsm->shard &&
+            !store_block_policy_defers(fsm, user, pending->entry)) {
             err = append_one(fsm, &d, user, store_member_prev(member, pending->entry->seq), &result);
         }
         if (err != MESH_OK) {

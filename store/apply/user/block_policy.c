@@ -26,7 +26,7 @@ static bool lists_tenant_of(store_policy_tenants list, const char *qid)
 
 static store_policy_tenants list_of(const Mesh__Msg *msg)
 {
-    return (store_policy_tenants){ msg->blocks_everywhere, msg->n_blocks_everywhere };
+    return (store_policy_tenants){ .names = msg->blocks_everywhere, .n = msg->n_blocks_everywhere };
 }
 
 /* `room` is the most tenants that the message can have. */
@@ -89,6 +89,12 @@ void store_block_policy_to_log(const store_fsm *fsm, mesh_arena *arena, Mesh__Ms
 bool store_block_policy_applies(const store_fsm *fsm, const char *user)
 {
     return lists_tenant_of(fsm->message.blocks_everywhere, user);
+}
+
+bool store_block_policy_defers(const store_fsm *fsm, const store_user *user, const Mesh__Entry *entry)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V1_5 && !fsm->message.blocks_everywhere.is_known &&
+           (entry->by_app || (user->blocked_ever > 0 && !mesh_id_is_direct(entry->chat)));
 }
 
 bool store_block_policy_silences(store_fsm *fsm, store_user *user, const char *author)

@@ -19,6 +19,8 @@ void store_block_policy_to_log(const store_fsm *fsm, mesh_arena *arena, Mesh__Ms
 /* ---- while an entry or a notice is delivered to the user ---- */
 
 bool store_block_policy_applies(const store_fsm *fsm, const char *user);
+/* Returns true if the policy could matter, but is not in the log. A local entry must then go through the outbox. */
+bool store_block_policy_defers(const store_fsm *fsm, const store_user *user, const Mesh__Entry *entry);
 /* Returns true if the policy applies, and the user has blocked `author`, which may be empty. */
 bool store_block_policy_silences(store_fsm *fsm, store_user *user, const char *author);
 
