@@ -15,6 +15,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/invite_rows.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/ban_cleanup.h"
 #include "store/kv/scan.h"
 
 #define ID_SIZE 64
@@ -258,10 +259,12 @@ static void note_user_ban(const note *n, const Mesh__UserBan *ban)
     store_key_user_ban(&key, mesh_id_slot(n->undone->later->hash_key, n->key), n->key);
     const Mesh__UserBan *previous = previous_row(n, &key, &mesh__user_ban__descriptor);
     bool same = ban->off ? previous == NULL : previous != NULL && previous->until_ms == ban->until_ms;
-    if (!same || n->at > 0) { /* an earlier message of this log entry may have changed the ban */
+    const uint64_t deleted_until_ms = store_ban_cleanup_until(n->undone->later, ban);
+    if (!same || n->at > 0 || ban->delete_messages) { /* an earlier message of this log entry may have changed it */
         put_request(n, "user.ban",
-                    json_pack("{ss so* so*}", "user", mesh_qid_bare(n->key), "until_ms", number(ban->until_ms), "off",
-                              flag(ban->off)));
+                    json_pack("{ss so* so* so* so*}", "user", mesh_qid_bare(n->key), "until_ms", number(ban->until_ms),
+                              "off", flag(ban->off), "delete_messages", flag(ban->delete_messages), "delete_until_ms",
+                              number(ban->delete_messages ? deleted_until_ms : 0)));
     }
 }
 

@@ -24,7 +24,7 @@ def send_lines(api: Api, lines: dict[int, Json], tenant: str, journal: Journal) 
             result, detail = "manual", line["manual"]
         elif journal.has(line):
             result, detail = "already", f"according to {journal.path}"
-        elif subject and last[subject] != number and line["type"] != "chat.ban":  # a chat's ban also removes the user
+        elif subject and last[subject] != number and not _has_lasting_effect(line):
             result, detail = "skipped", f"line {last[subject]} replaces it"
             journal.add(line)
         elif subject and subject in failed:  # otherwise, the next run would send a ban after its lifting
@@ -50,6 +50,11 @@ def _subject(line: Json) -> str | None:
     return json.dumps([line["tenant"], line["type"], *map(line["request"].get, ("chat", "as", "user"))])
 
 
+def _has_lasting_effect(line: Json) -> bool:
+    """Returns true for a ban that does more than its lifting undoes: it removes the user from a chat, or deletes."""
+    return line["type"] == "chat.ban" or bool(line["request"].get("delete_messages"))
+
+
 def _describe(line: Json) -> str:
     if "manual" in line:
         return str(line["user"])
@@ -73,7 +78,7 @@ def _send(api: Api, type: str, request: Json) -> Json:
     # The API rejects a ban that has ended. It still replaces an earlier ban, and in a chat it has removed the user.
     is_over = has_ended(request.get("until_ms", 0))
     if is_over and type == "user.ban":
-        return api.call(type, {"user": request["user"], "off": True})
+        return api.call(type, request | {"until_ms": None, "off": True})
     if is_over and type == "chat.ban":
         api.call(type, request | {"until_ms": None})
         lift = {"chat": request["chat"], "user": request["user"], "off": True}

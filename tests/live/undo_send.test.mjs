@@ -62,6 +62,26 @@ describe('undo send', () => {
     );
   });
 
+  test('a lifted or ended ban still deletes what it had deleted, and nothing later', async () => {
+    const lines = [];
+    const chats = [];
+    for (const [user, until_ms] of [['gus'], ['hal', 1000]]) {
+      const { chat, ts_ms } = await live.call('send', { as: user, to: 'ivy', body: 'spam' });
+      await live.server.until('the time has passed', () => Date.now() > ts_ms + 1);
+      await live.call('send', { as: user, chat, body: 'later' });
+      chats.push(chat);
+      lines.push({ type: 'user.ban', request: { user, until_ms, delete_messages: true, delete_until_ms: ts_ms } });
+    }
+    const sent = await undo(['send', write(...lines, { type: 'user.ban', request: { user: 'gus', off: true } })], live);
+    assert.deepEqual(results(sent), ['sent', 'sent', 'sent'], sent.stdout);
+    assert.deepEqual(await bannedUsers(), []);
+    for (const chat of chats) {
+      const texts = async () => (await live.call('history', { chat })).messages.flatMap(({ body }) => body ?? []);
+      await live.server.until('the spam is deleted', async () => !(await texts()).includes('spam'));
+      assert.deepEqual(await texts(), ['later']);
+    }
+  });
+
   test('a suspension that was lifted does not return', async () => {
     const file = write({ type: 'tenant.suspend', request: {} }, { type: 'tenant.suspend', request: { off: true } });
     assert.deepEqual(results(await undo(['send', file], live)), ['skipped', 'sent']);

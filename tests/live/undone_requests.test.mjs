@@ -43,7 +43,10 @@ const LISTED = {
   },
   'account.delete': { fields: 'password', sample: () => ({ as: 'fay' }) },
   'user.revoke': { fields: 'user device jti', sample: () => ({ user: 'bob' }) },
-  'user.ban': { fields: 'user until_ms reason off', sample: () => ({ user: 'eve' }) },
+  'user.ban': {
+    fields: 'user until_ms reason off delete_messages delete_until_ms',
+    sample: () => ({ user: 'eve', delete_messages: true }),
+  },
   'tenant.suspend': { fields: 'off erasing', sample: () => ({}) },
   'user.erase': { fields: 'user', sample: () => ({ user: 'cat' }), lines: 'user.revoke user.erase' },
 };
@@ -101,6 +104,7 @@ test('each listed request has its lines, and the restored cluster accepts them',
   await call('chat.role', { chat, user: 'bob', role: 'admin' });
   await call('account.password', { as: 'fay', new_password: 'first password' });
   const { seq } = await call('send', { as: 'ann', chat, body: 'text' });
+  await call('send', { as: 'eve', to: 'ann', body: 'spam' });
   const { invite_id } = await call('chat.invite', { chat });
   const { version: previous } = await call('keys.set', { as: 'ann', identity: 'AAAA' });
   await until('dan has a message request', async () => (await call('chat.get', { as: 'dan', chat })).request);
@@ -132,4 +136,8 @@ test('each listed request has its lines, and the restored cluster accepts them',
   assert.match(stdout, /^\d+ sent, \d+ manual$/m, stdout + stderr);
   const { suspended, erasing } = await restored.call('tenant.get', {});
   assert.deepEqual([suspended, erasing], [true, undefined]);
+  const { at: bannedAt, request } = JSON.parse(/^.*"user.ban".*$/m.exec(read(data))[0]);
+  assert.equal(request.delete_until_ms, Date.parse(bannedAt));
+  const hasSpam = async () => JSON.stringify(await restored.call('chats', { as: 'eve' })).includes('spam');
+  await until('the spam is deleted again', async () => !(await hasSpam()));
 });

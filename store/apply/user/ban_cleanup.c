@@ -47,10 +47,15 @@ void store_ban_cleanup_step(store_fsm *fsm, const Mesh__Marks *marks)
     store_notice_enqueue(fsm, &start);
 }
 
+uint64_t store_ban_cleanup_until(const store_fsm *fsm, const Mesh__UserBan *request)
+{
+    return request->delete_until_ms != 0 ? mesh_min(request->delete_until_ms, fsm->stamp) : fsm->stamp;
+}
+
 void store_ban_cleanup_start(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request)
 {
     Mesh__BanCleanup lane = MESH__BAN_CLEANUP__INIT;
-    lane.until_ms = request->delete_until_ms != 0 ? mesh_min(request->delete_until_ms, fsm->stamp) : fsm->stamp;
+    lane.until_ms = store_ban_cleanup_until(fsm, request);
     lane.by = request->by;
     lane.unlist = request->unlist;
     Mesh__Marks first = MESH__MARKS__INIT;

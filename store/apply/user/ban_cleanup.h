@@ -18,6 +18,8 @@
 #define STORE_BAN_CLEANUP_LANES 16
 #define STORE_BAN_CLEANUP_POSTS 200
 
+/* Returns the time up to which the request deletes, if it is in the current log entry. */
+uint64_t store_ban_cleanup_until(const store_fsm *fsm, const Mesh__UserBan *request);
 /* Starts a clean-up on the user's shard. */
 void store_ban_cleanup_start(store_fsm *fsm, const store_user *user, const Mesh__UserBan *request);
 /* Applies a chat's report on the user's shard. */
