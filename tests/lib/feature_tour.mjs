@@ -142,6 +142,13 @@ export async function tourFeatures(cluster, phase) {
   await attempt(marked, 'chats', {}, { rights: 'parley-guest' });
   await call(owner, 'chat.leave', { chat: inherited.chat });
 
+  // Level 15 lets an admin remove a reaction. Below it, `user` is rejected or ignored.
+  const room = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
+  const { seq } = await call(owner, 'send', { chat: room.chat, body: 'text' });
+  const reaction = { chat: room.chat, seq, reaction: 'x' };
+  await call(member, 'message.react', reaction);
+  await attempt(owner, 'message.react', { ...reaction, off: true, user: member });
+
   // Level 13 numbers the steps of a deletion.
   const doomed = await call(owner, 'chat.create', { kind: 'group', name: phase, members: [member] });
   await call(owner, 'chat.delete', { chat: doomed.chat });

@@ -23,7 +23,8 @@ typedef struct workload {
     const char *group[GROUPS];
     sim_client *owner[GROUPS];
     unsigned groups;
-    unsigned threads; /* percentage of the steps that are about threads */
+    const sim_client *blocker, *blocked; /* NULL in a run without a block */
+    unsigned threads;                    /* percentage of the steps that are about threads */
 } workload;
 
 /* Returns a unique text, valid until the next call. A third of the texts are long, because stores handle long texts
@@ -42,6 +43,19 @@ static sim_client *other_client(plan *p, const sim_client *c)
 {
     sim_client *other = plan_client(p);
     return other != c ? other : p->client[p->client[0] == c];
+}
+
+/* Returns `peer`, or a third user if one of the two has blocked the other. */
+static const char *direct_peer(const workload *w, const sim_client *c, const sim_client *peer)
+{
+    if (!(c == w->blocker && peer == w->blocked) && !(c == w->blocked && peer == w->blocker)) {
+        return peer->user;
+    }
+    unsigned i = 0;
+    while (w->p->client[i] == c || w->p->client[i] == peer) {
+        i++;
+    }
+    return w->p->client[i]->user;
 }
 
 static bool is_deleted(const sim_client *c, size_t at)
@@ -135,7 +149,8 @@ static void act_send(const workload *w)
     sim_client *c = plan_client(p);
     unsigned group = plan_pick(p, w->groups), n = plan_pick(p, 14);
     if (n == 0) {
-        sim_send(c, other_client(p, c)->user, new_text(p));
+        const char *peer = direct_peer(w, c, other_client(p, c));
+        sim_send(c, peer, new_text(p));
     } else if (n == 1) {
         sim_mention(w->owner[group], w->group[group], "", new_text(p));
     } else if (n < 6) {
@@ -192,6 +207,33 @@ static sim_client *owner_or(const workload *w, const char *chat, sim_client *c)
     return c;
 }
 
+/* Removes the reaction that the device has received last. Usually the owner does that, and otherwise it is denied. */
+static void act_remove_reaction(const workload *w, sim_client *c)
+{
+    size_t i = c->n_got;
+    while (i > 0 && c->got[i - 1].message->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED) {
+        i--;
+    }
+    const Client__Message *entry = i > 0 ? c->got[i - 1].message : NULL;
+    sim_client *by = entry && plan_pick(w->p, 4) ? owner_or(w, entry->chat, c) : c;
+    if (!entry || strcmp(entry->sender, by->user) == 0) {
+        return;
+    }
+    char id[32];
+    Client__MessageReact react = CLIENT__MESSAGE_REACT__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    snprintf(id, sizeof id, "unreact%u", ++w->p->texts);
+    react.chat = entry->chat;
+    react.client_msg_id = id;
+    react.seq = entry->ref_seq;
+    react.reaction = entry->reaction;
+    react.off = true;
+    react.user = entry->sender;
+    request.body_case = CLIENT__REQUEST__BODY_MESSAGE_REACT;
+    request.message_react = &react;
+    sim_ask(by, &request, true);
+}
+
 static void act_on_message(const workload *w, sim_client *c, const Client__Message *message)
 {
     plan *p = w->p;
@@ -216,7 +258,7 @@ static void act_on_message(const workload *w, sim_client *c, const Client__Messa
     } else if (n < 19) {
         sim_read(c, chat, message->seq);
     } else if (!message->forwarded && !message->stream) {
-        sim_forward(c, other_client(p, c)->user, chat, message->seq);
+        sim_forward(c, direct_peer(w, c, other_client(p, c)), chat, message->seq);
     }
 }
 
@@ -278,7 +320,7 @@ static void act_membership(const workload *w)
         sim_run(p->s, plan_pick(p, 30));
         act_edit(p, message);
         sim_run(p->s, plan_pick(p, 30));
-        sim_forward(c, owner->user, message->chat, message->seq);
+        sim_forward(c, direct_peer(w, c, owner), message->chat, message->seq);
     }
 }
 
@@ -337,6 +379,16 @@ static void move_slots(const workload *w)
 
 /* ---- a run ---- */
 
+static void add_block(workload *w, sim_client *blocker, const sim_client *blocked)
+{
+    const sim_op *op = sim_block(blocker, blocked->user, true);
+    if (!SIM_WAIT(w->p->s, START_MS, op->state == OP_DONE)) {
+        sim_violation(w->p->s, "a user cannot be blocked although there are no faults: error %u", op->code);
+    }
+    w->blocker = blocker;
+    w->blocked = blocked;
+}
+
 /* Creates the users and the groups. The first group has at least 8 members. */
 static void populate(workload *w)
 {
@@ -354,6 +406,9 @@ static void populate(workload *w)
         for (unsigned i = 1; i < size; i++) {
             size_t at = strlen(members);
             snprintf(members + at, sizeof members - at, " %s", p->client[(first + i) % p->users]->user);
+        }
+        if (w->groups == 0 && !p->upgrades && plan_pick(p, 2)) {
+            add_block(w, p->client[(first + 1) % p->users], p->client[(first + 2 * plan_pick(p, 2)) % p->users]);
         }
         uint32_t timer = w->groups > 0 && !p->upgrades && plan_pick(p, 3) == 0 ? PLAN_TIMER_S : 0;
         const sim_op *op = sim_create_timed(p->client[first], "a group", members, plan_pick(p, 3) == 0, timer);
@@ -389,6 +444,8 @@ static void step(const workload *w)
         plan_backend_patch(p, author_of(p, message), message->chat, message->seq);
     } else if (n >= 86) {
         act_listing(w);
+    } else if (n >= 83 && !p->upgrades) {
+        act_remove_reaction(w, c);
     } else {
         act_on_message(w, c, message);
     }

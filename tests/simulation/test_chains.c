@@ -156,6 +156,11 @@ static void ban_bob(world *w)
     w->request = ASK(w, CHAT_BAN, chat_ban, &ban);
 }
 
+static void clean_up_after_bob(world *w)
+{
+    assert_true(sim_ban_user(w->s, "default/bob", true));
+}
+
 static void delete_chat(world *w)
 {
     char id[32];
@@ -227,6 +232,7 @@ static const task tasks[] = {
     { "erasing messages", write_few, erase_bob, bob_is_erased, true },
     { "erasing keys", back_up_keys, erase_ann, ann_is_erased, true },
     { "deleting a banned user's messages", write_few, ban_bob, texts_are_gone, true },
+    { "cleaning up after a ban", write_few, clean_up_after_bob, texts_are_gone, true },
     { "deleting a chat", write_many, delete_chat, texts_are_gone, true },
     { "deleting keys", back_up_keys, clear_backup, texts_are_gone, true },
     { "scanning a user's chats", start_chats, rename_ann, chats_have_the_name, true },
@@ -410,7 +416,7 @@ TEST(chain_finishes_after_a_slot_move)
 TEST(chain_from_level_12_writes_no_rows_until_finalize_and_then_finishes)
 {
     for (const task *t = tasks; t < tasks_end; t++) {
-        if (!t->is_chain) {
+        if (!t->is_chain || t->start == clean_up_after_bob) { /* that one needs level 15 */
             continue;
         }
         world w = prepare(

@@ -1,11 +1,11 @@
-/* Erases a user as `parley user erase` does, and searches the rows for remaining data. */
+/* Erases or bans a user as an operator's command does, and searches the rows for remaining data. */
 #include <string.h>
 
 #include "store/apply/user/erase.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
-bool sim_erase(sim *s, const char *qid)
+static bool send_to_leader(sim *s, const char *qid, Mesh__Msg *msg)
 {
     const char *leader = sim_leader(s, sim_shard(s, qid));
     const char *router = sim_owner(s, qid);
@@ -13,18 +13,39 @@ bool sim_erase(sim *s, const char *qid)
         return false;
     }
     sim_node *n = sim_node_find(s, leader);
-    Mesh__Erase erase = MESH__ERASE__INIT;
-    erase.user = (char *)(uintptr_t)qid;
-    MESH_MSG(msg, ERASE, erase, &erase);
-    msg.key = erase.user;
+    msg->key = (char *)(uintptr_t)qid;
     mesh_buf packed = { 0 };
-    mesh_wire_pack(&msg, &packed);
-    sim_trace(s, "%s: erasing %s", leader, qid);
-    store_core_message(n->store, mesh_conf_find(n->store->conf, router), &msg, mesh_buf_slice(&packed),
-                       sim_node_time(n), n->out);
+    mesh_wire_pack(msg, &packed);
+    sim_trace(s, "%s: %s %s", leader, mesh_msg_kind_name(msg), qid);
+    store_core_message(n->store, mesh_conf_find(n->store->conf, router), msg, mesh_buf_slice(&packed), sim_node_time(n),
+                       n->out);
     mesh_buf_fini(&packed);
     sim_node_wake(n, s->now);
     return true;
+}
+
+bool sim_erase(sim *s, const char *qid)
+{
+    Mesh__Erase erase = MESH__ERASE__INIT;
+    erase.user = (char *)(uintptr_t)qid;
+    MESH_MSG(msg, ERASE, erase, &erase);
+    return send_to_leader(s, qid, &msg);
+}
+
+bool sim_ban_user(sim *s, const char *qid, bool on)
+{
+    static char moderator[] = "default/app";
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    ban.off = !on;
+    ban.delete_messages = ban.unlist = on;
+    ban.by = moderator;
+    Mesh__Revoke revoke = MESH__REVOKE__INIT;
+    revoke.user = (char *)(uintptr_t)qid;
+    revoke.ban = &ban;
+    MESH_MSG(msg, REVOKE, revoke, &revoke);
+    const char *leader = sim_leader(s, sim_shard(s, qid));
+    msg.epoch = leader ? mesh_ring_epoch(sim_store_at(s, leader)->fsm->ring) : 0;
+    return send_to_leader(s, qid, &msg);
 }
 
 bool sim_erased(sim *s, const char *qid)

@@ -165,6 +165,32 @@ static void place_expiries(model *m, const sim_op *op, const char *id)
     }
 }
 
+static bool removes_reaction_of_other(const sim_op *op)
+{
+    return op->request->body_case == CLIENT__REQUEST__BODY_MESSAGE_REACT && op->request->message_react->user[0];
+}
+
+/* Such an entry is the reactor's, and has no client_msg_id. Only a group's owner may cause it. */
+static void place_reaction_removals(model *m, const sim_op *op)
+{
+    const Client__MessageReact *r = op->request->message_react;
+    const model_chat *chat = sim_model_chat(m, r->chat);
+    const sim_op *first = chat->entries[1].op;
+    if (!first || first->request->body_case != CLIENT__REQUEST__BODY_CHAT_CREATE || first->by != op->by) {
+        return;
+    }
+    for (size_t i = 0; i < op->by->n_got; i++) {
+        const Client__Message *entry = op->by->got[i].message;
+        if (entry->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED && entry->off && entry->ref_seq == r->seq &&
+            strcmp(entry->chat, r->chat) == 0 && strcmp(entry->sender, r->user) == 0 &&
+            strcmp(entry->reaction, r->reaction) == 0 && (entry->seq > chat->head || !chat->entries[entry->seq].op)) {
+            place(m, op, r->chat, entry->seq);
+            chat->entries[entry->seq].sender = user_index(m, r->user);
+            chat->entries[entry->seq].moderated = true;
+        }
+    }
+}
+
 /* ---- replaying the requests ---- */
 
 static void join(model_chat *chat, uint64_t seq, model_users users)
@@ -387,11 +413,18 @@ bool sim_model_build(model *m, sim *s)
     find_devices(m);
     for (const sim_op *op = s->ops; op; op = op->next_all) {
         const char *id = NULL;
-        uint64_t seq = created_entry(op, &id);
+        uint64_t seq = removes_reaction_of_other(op) ? 0 : created_entry(op, &id);
         if (seq) {
             place_expiries(m, op, id);
             place(m, op, id, seq);
             place_stream_end(m, op);
+        }
+    }
+    for (const sim_op *op = s->ops; op; op = op->next_all) {
+        if (removes_reaction_of_other(op)) {
+            place_reaction_removals(m, op);
+        } else if (op->request->body_case == CLIENT__REQUEST__BODY_BLOCK) {
+            m->blocked[user_index(m, op->by->user)] |= sim_model_users(m, &op->request->block->user, 1);
         }
     }
     for (size_t i = 0; i < m->n_chats; i++) {
@@ -433,6 +466,23 @@ void sim_model_erase(const model *m, size_t user)
             model_entry *e = &chat->entries[seq];
             if (e->text && (e->sender == user || author(m, e) == user)) {
                 e->deleted_seq = chat->head + 1;
+            }
+        }
+    }
+}
+
+void sim_model_ban(const model *m, size_t user)
+{
+    for (size_t i = 0; i < m->n_chats; i++) {
+        model_chat *chat = &m->chats[i];
+        chat->listed = chat->listed && chat->entries[1].sender != user; /* the creator is the only admin */
+        for (uint64_t seq = 1; seq <= chat->head; seq++) {
+            model_entry *e = &chat->entries[seq];
+            if (e->text && e->sender == user) {
+                e->deleted_seq = chat->head + 1;
+            }
+            for (size_t r = 0; r < MODEL_REACTIONS && !e->poll.options; r++) {
+                e->reacted[r] &= ~MODEL_BIT(user);
             }
         }
     }

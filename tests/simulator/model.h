@@ -11,7 +11,8 @@
  * - A poll ends at MODEL_POLL_ENDED_MS, or not during the run. chat.rules sets only `join` and `listed`.
  * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
  *   They may unfollow any message.
- * - Owners stay in their groups, and users neither leave direct chats nor block each other.
+ * - Owners stay in their groups, and users do not leave direct chats.
+ * - Blocks need the policy `blocks_everywhere`, precede all chats, and last. The two users have no direct chat.
  *
  * The model replays the requests in the order of their seq. Besides the usual faults, nodes stall during edits, and
  * slots move. These must then match the model:
@@ -24,7 +25,8 @@
  *   user has read everything, no badge may remain. Three of four runs have the policy `follow_addressees`. Once a user
  *   has sent `thread.follow` for a thread, the model takes that user's position in it from the connected device.
  *
- * No row may contain a deleted or replaced text. Some runs then erase a user and scan again.
+ * No row may contain a deleted or replaced text. Some runs then erase a user, or ban one with a clean-up, and scan
+ * again.
  *
  * A user who leaves a chat and rejoins misses the edits and deletions made in between. For messages from before the
  * user last joined, the reference model therefore checks only that the user's devices received no text that the user
@@ -76,6 +78,7 @@ typedef struct model_entry {
     model_users audience; /* the users who receive the entry */
     uint64_t ends;        /* the streamed message that this entry ends, or 0; `op` is then the start of the stream */
     char *streamed;       /* if `ends` is set: the final text, owned */
+    bool moderated;       /* the owner has removed a reaction of `sender` */
     bool repeats_end;     /* the extra edit after the end of a patched stream */
     uint64_t expires;     /* the message whose timer caused this entry, or 0; `op` then created the chat */
     /* The fields below hold the final state of a message. In an entry that is not a message, `text` is NULL. */
@@ -113,6 +116,7 @@ typedef struct model_chat {
 typedef struct model {
     sim *s;
     sim_client *connected[MODEL_USERS], *offline[MODEL_USERS];
+    model_users blocked[MODEL_USERS]; /* by user */
     size_t n_users;
     model_chat *chats;
     size_t n_chats;
@@ -138,6 +142,8 @@ void sim_model_fini(model *m);
 /* Marks the messages that an erasure of the user deletes. Afterwards the model is valid only for sim_model_check_rows.
  */
 void sim_model_erase(const model *m, size_t user);
+/* Likewise for a ban with `delete_messages`. The model also stays valid for sim_model_check_directory. */
+void sim_model_ban(const model *m, size_t user);
 model_chat *sim_model_chat(const model *m, const char *id); /* NULL if the chat is unknown */
 model_users sim_model_users(const model *m, char *const *names, size_t n);
 size_t sim_model_reaction(const char *reaction); /* the index in sim_model_reactions */
@@ -188,5 +194,7 @@ void sim_model_check_reading_everything(const model *m);
 
 /* model_rows.c: reports each row, in any store, that still contains a deleted or replaced text. */
 void sim_model_check_rows(const model *m, const char *when);
+/* Reports each message that the stores have lost, and each reaction that they have or lack against the model. */
+void sim_model_check_remains(const model *m, const char *when);
 
 #endif

@@ -4,9 +4,11 @@
 
 #include <stdio.h>
 
+#include "mesh/num.h"
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000
+#define BAN_MS 30000
 #define ERASE_MS 60000
 #define STATE_MS 1000 /* time for a device's state feed to catch up after it has received its whole inbox */
 
@@ -158,6 +160,41 @@ static void check_erasure(const model *m, size_t user)
     sim_model_check_rows(m, "after an erasure");
 }
 
+/* The result is in the future if a fault has set the clock back. */
+static uint64_t newest_message_ms(const model *m)
+{
+    uint64_t newest = 0;
+    for (size_t user = 0; user < m->n_users; user++) {
+        for (size_t i = 0; i < m->connected[user]->n_got; i++) {
+            newest = mesh_max(newest, m->connected[user]->got[i].message->ts_ms);
+        }
+    }
+    return newest;
+}
+
+/* Bans a user with a clean-up. The reactions to cold messages would remain, so only a run without them checks those. */
+static void check_ban(const model *m, size_t user)
+{
+    char qid[96];
+    qualify(m, user, qid);
+    sim_cold_offload_all(m->s);
+    sim_disconnect_user(m->s, m->connected[user]->user);
+    while (newest_message_ms(m) > (uint64_t)sim_time(m->s).wall) { /* a ban spares what seems to be written after it */
+        sim_clock_jump(m->s, 60000);
+    }
+    if (!sim_ban_user(m->s, qid, true)) {
+        sim_violation(m->s, "model: %s has no leader", qid);
+    }
+    sim_run(m->s, BAN_MS);
+    sim_cold_recall_all(m->s);
+    sim_model_ban(m, user);
+    sim_model_check_rows(m, "after a ban");
+    sim_model_check_directory(m);
+    if (!m->s->conf.bucket) {
+        sim_model_check_remains(m, "after a ban");
+    }
+}
+
 void sim_model_check(sim *s)
 {
     model m;
@@ -179,6 +216,8 @@ void sim_model_check(sim *s)
         sim_model_check_reading_everything(&m);
         if (sim_random(s, 3) == 0) {
             check_erasure(&m, sim_random(s, m.n_users));
+        } else if (!s->conf.old_level && sim_random(s, 2) == 0) {
+            check_ban(&m, 1 + sim_random(s, m.n_users - 1)); /* the first user reads the directory */
         }
     }
     sim_model_fini(&m);

@@ -11,7 +11,26 @@ typedef struct badges {
     uint64_t unread, mentions, read_seq, cleared_seq;
 } badges;
 
-static badges badges_due(const model_chat *chat, size_t user)
+static bool has_blocked(const model *m, size_t user, const model_entry *e)
+{
+    return m->blocked[user] & MODEL_BIT(e->sender);
+}
+
+/* A group to which a blocked user has added the user is a message request, until the user causes an entry in it. */
+static bool is_request(const model *m, const model_chat *chat, size_t user)
+{
+    if (!(chat->members & MODEL_BIT(user)) || !has_blocked(m, user, &chat->entries[chat->joined[user]])) {
+        return false;
+    }
+    for (uint64_t seq = chat->joined[user]; seq <= chat->head; seq++) {
+        if (chat->entries[seq].sender == user && !chat->entries[seq].moderated) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static badges badges_due(const model *m, const model_chat *chat, size_t user)
 {
     badges due = { .read_seq = chat->read[user], .cleared_seq = chat->cleared[user] };
     uint64_t position =
@@ -26,7 +45,7 @@ static badges badges_due(const model_chat *chat, size_t user)
         }
         if (e->text && !e->silent && !e->deleted_seq && !(e->hidden & MODEL_BIT(user))) {
             due.unread++;
-            due.mentions += e->mention_all || (e->mentions & MODEL_BIT(user));
+            due.mentions += (e->mention_all || (e->mentions & MODEL_BIT(user))) && !has_blocked(m, user, e);
         }
     }
     return due;
@@ -34,7 +53,7 @@ static badges badges_due(const model_chat *chat, size_t user)
 
 static void compare(const model *m, size_t user, const char *where, const char *chat, badges is)
 {
-    badges due = badges_due(sim_model_chat(m, chat), user);
+    badges due = badges_due(m, sim_model_chat(m, chat), user);
     if (is.cleared_seq != due.cleared_seq) {
         sim_violation(m->s, "model: %s/%s has cleared_seq %" PRIu64 " in %s; the model has %" PRIu64,
                       m->connected[user]->user, where, is.cleared_seq, chat, due.cleared_seq);
@@ -50,6 +69,10 @@ static void compare(const model *m, size_t user, const char *where, const char *
 
 void sim_model_check_summary(const model *m, size_t user, const Client__Summary *summary)
 {
+    if ((bool)summary->request != is_request(m, sim_model_chat(m, summary->chat), user)) {
+        sim_violation(m->s, "model: %s is %s message request for %s", summary->chat, summary->request ? "a" : "no",
+                      m->connected[user]->user);
+    }
     compare(m, user, "chat list", summary->chat,
             (badges){ summary->unread, summary->mentions, summary->read_seq, summary->cleared_seq });
 }

@@ -36,7 +36,9 @@ void sim_model_check_poll_rule(const model *m, const model_chat *chat, uint64_t 
     if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT && entries[r->message_edit->seq].poll.options) {
         problem = "an edit of a poll";
     } else if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_REACT && entries[r->message_react->seq].poll.options) {
-        problem = problem_of_vote(&entries[r->message_react->seq], entries[seq].sender, r->message_react->reaction);
+        problem = entries[seq].moderated ? "the removal of another user's vote"
+                                         : problem_of_vote(&entries[r->message_react->seq], entries[seq].sender,
+                                                           r->message_react->reaction);
     }
     if (problem) {
         sim_violation(m->s, "model: %s %" PRIu64 " is %s", chat->id, seq, problem);

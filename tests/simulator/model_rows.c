@@ -2,8 +2,12 @@
  * is purged later, which sim_check_logs verifies. */
 #include "tests/simulator/model.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "store/apply/chat/reactions.h"
+#include "store/apply/common/entry.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 
@@ -58,5 +62,44 @@ void sim_model_check_rows(const model *m, const char *when)
     }
     if (texts == 0 && is_current(m, MODEL_TAG, strlen(MODEL_TAG))) {
         sim_violation(m->s, "model: the scan found no text at all, so it cannot read the rows");
+    }
+}
+
+static void check_reactions(const model *m, store_fsm *fsm, const store_chat *chat, const model_entry *e, uint64_t seq,
+                            const char *when)
+{
+    for (size_t user = 0; user < m->n_users; user++) {
+        char qid[96], **list;
+        size_t due = 0;
+        for (size_t r = 0; r < MODEL_REACTIONS; r++) {
+            due += (e->reacted[r] & MODEL_BIT(user)) != 0;
+        }
+        snprintf(qid, sizeof qid, "default/%s", m->connected[user]->user);
+        if (store_reactions_list_own(fsm, chat, seq, qid, UINT64_MAX, &list) != due) {
+            sim_violation(m->s, "model: %s has the wrong reactions to %s %" PRIu64 " %s", qid, chat->id, seq, when);
+        }
+    }
+}
+
+void sim_model_check_remains(const model *m, const char *when)
+{
+    for (const model_chat *chat = m->chats; chat < m->chats + m->n_chats; chat++) {
+        char qid[128];
+        snprintf(qid, sizeof qid, "default/%s", chat->id);
+        store_fsm *fsm = sim_store_at(m->s, sim_leader(m->s, sim_shard(m->s, qid)))->fsm;
+        store_chat *stored;
+        const bool has_chat = store_chats_get(fsm->chats, qid, &stored) == MESH_OK;
+        for (uint64_t seq = 1; seq <= chat->head; seq++) {
+            Mesh__Entry *row;
+            if (!chat->entries[seq].text || chat->entries[seq].deleted_seq) {
+                continue;
+            }
+            if (!has_chat || store_entry_read_row(fsm, fsm->arena, qid, seq, STORE_ON_COLD_SKIP, &row) != MESH_OK ||
+                row->deleted) {
+                sim_violation(m->s, "model: %s %" PRIu64 " is gone %s", chat->id, seq, when);
+            } else {
+                check_reactions(m, fsm, stored, &chat->entries[seq], seq, when);
+            }
+        }
     }
 }

@@ -75,6 +75,7 @@ typedef struct sim_conf {
     const char *old_node;   /* a node that states old_level until sim_upgrade is called */
     uint32_t old_level;     /* 0 means STORE_GROUP_LEVEL_MIN */
     bool follow_addressees; /* turn on that tenant policy */
+    bool blocks_everywhere; /* likewise */
     bool no_search_index;   /* building it would fetch cold blocks */
     const char *tenants;    /* cluster.tenants, or NULL */
     mesh_ms password_ms;    /* duration of a password check */
@@ -207,6 +208,8 @@ bool sim_move_slot(sim *s, unsigned slot, uint32_t shard);
 /* Starts erasing a user, as `parley user erase` does. Returns false if the user's shard has no leader. sim_erased
  * returns true once the erasure is complete. */
 bool sim_erase(sim *s, const char *qid);
+/* Sends the user's leader a ban with `delete_messages`, or else lifts the ban. Returns false if there is no leader. */
+bool sim_ban_user(sim *s, const char *qid, bool on);
 bool sim_erased(sim *s, const char *qid);
 /* Advances the wall clock by `days`; a client's token lasts four days from its hello. After this call, a resync of an
  * existing client no longer counts as a violation. */

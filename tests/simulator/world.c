@@ -292,6 +292,8 @@ static mesh_conf *make_conf(sim *s)
     assert(!err);
     err = mesh_conf_set(s->mesh, "store.follow_addressees", s->conf.follow_addressees ? "on" : "off");
     assert(!err);
+    err = mesh_conf_set(s->mesh, "store.blocks_everywhere", s->conf.blocks_everywhere ? "on" : "off");
+    assert(!err);
     set_number(s, "edge.user_search", 1);
     set_number(s, "edge.new_chats", s->conf.new_chats);
     set_number(s, "edge.invitations", s->conf.invitations);

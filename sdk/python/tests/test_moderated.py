@@ -35,3 +35,13 @@ def test_an_older_server_gets_only_a_ping_until_its_upgrade(connect):
         backend.profile(as_="ann", moderated=True, name="Ann")
     backend.profile(as_="ann", moderated=True, name="Ann")
     assert [sent.url.path for sent in proxy.requests] == ["/v1/ping", "/v1/ping", "/v1/profile"]
+
+
+def test_delete_messages_is_not_sent_to_a_server_that_would_ignore_it(connect):
+    old = {"type": "pong", "key_tenant": "default", "key_features": ["moderated"]}
+    proxy = Proxy(old, old | {"key_features": ["moderated", "delete_messages"]}, {})
+    backend = connect(proxy)
+    with pytest.raises(ParleyError, match="unsupported"):
+        backend.user_ban(user="eve", delete_messages=True)
+    backend.user_ban(user="eve", delete_messages=True)
+    assert [sent.url.path for sent in proxy.requests] == ["/v1/ping", "/v1/ping", "/v1/user.ban"]

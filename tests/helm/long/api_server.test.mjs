@@ -310,7 +310,12 @@ test('only a new installation derives the sizes of the caches', async () => {
   assert.deepEqual(await sizesAfter('upgrade'), []);
 });
 
-for (const setting of ['store.follow_addressees', 'store.guests_inherit_last', 'media.moderation_urls']) {
+for (const setting of [
+  'store.follow_addressees',
+  'store.guests_inherit_last',
+  'store.blocks_everywhere',
+  'media.moderation_urls',
+]) {
   test(`only a new installation turns on ${setting}`, async () => {
     const [section, policy] = setting.split('.');
     const name = policy.replaceAll('_', '-');

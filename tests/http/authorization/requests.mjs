@@ -151,6 +151,15 @@ export const rows = [
   row('stream.finish', 'stream', at('stream'), { key: ['send'] }, MEMBERS),
   row('stream.stop', 'stream', at('stream'), { key: ['send'] }, MEMBERS),
   row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS, UNMUTED),
+  row(
+    'message.react user',
+    'ack',
+    (f) => at('early', { reaction: 'y', off: true, user: f.peer })(f),
+    { key: ['send'] },
+    MEMBERS,
+    STAFF,
+    UNMUTED,
+  ),
   row('message.pin', 'ack', at('early'), SEND, MEMBERS, STAFF, UNMUTED),
   // fixture.snapshot() does not include reports. Instead, the test ends by comparing the reports that the server
   // accepted with the reports that the operator sees.
@@ -271,6 +280,13 @@ export const rows = [
   row('user.erased', 'user.erased', (f) => ({ user: f.guest }), backend('erase'), { get: true }),
   row('user.revoke', 'done', (f) => ({ user: f.peer }), backend('users'), { stores: true }),
   row('user.ban', 'done', (f) => ({ user: f.guest, off: true }), backend('users')),
+  row(
+    'user.ban delete_messages',
+    'done',
+    (f) => ({ user: f.guest, off: true, delete_messages: true, delete_until_ms: 1 }),
+    backend('users'),
+    { key: ['send', 'users', 'admin'] },
+  ),
   row('user.bans', 'user.bans', none, backend('users'), { get: true }),
   row('reports', 'reports', none, backend('admin'), { key: ['read', 'admin'], get: true }),
   row('report.resolve', 'done', inChat({ seq: 1000 }), backend('admin'), {

@@ -1,0 +1,312 @@
+// Tests a community's defences: the policy `blocks_everywhere`, a ban that cleans up, and removing a reaction
+// (docs/guides/blocking.md and moderation.md).
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { Client } from '../lib/client.mjs';
+import { fakeTime } from '../lib/fake_time.mjs';
+import { startServer } from '../lib/server.mjs';
+import { Gateway, apns, environment } from '../push/lib.mjs';
+
+const clock = fakeTime();
+const undelivered = [];
+const keys = {};
+let gateway, server, backend;
+
+const post = async (token, type, fields) =>
+  (await server.call(token, type, { client_msg_id: randomUUID(), ...fields })).frame;
+/** Sends a request as a user. `keys.admin` and the like act as their own user. */
+const ask = (who, type, fields) =>
+  post(Object.values(keys).includes(who) ? who : server.token(who, { seconds: 86400 }), type, fields);
+async function call(who, type, fields) {
+  const frame = await ask(who, type, fields);
+  assert.notEqual(frame.type, 'error', `${type}: ${frame.message}`);
+  return frame;
+}
+
+/** Returns user IDs that no other test has. */
+function users(...names) {
+  const suffix = randomBytes(4).toString('hex');
+  return names.map((name) => `${name}-${suffix}`);
+}
+
+const summary = async (user, chat) => (await call(user, 'chats', {})).chats?.find((one) => one.chat === chat);
+const awaitSummary = (user, chat, check = () => true) =>
+  server.until(`${user} lists ${chat}`, async () => {
+    const found = await summary(user, chat);
+    return found && check(found) && found;
+  });
+
+before(async () => {
+  gateway = await Gateway.open(() => ({ status: 200 }));
+  backend = createServer(async (request, response) => {
+    const parts = await request.toArray().catch(() => null);
+    if (!parts) return;
+    const { chat, events } = JSON.parse(Buffer.concat(parts));
+    undelivered.push(...events.map(({ user }) => `${chat} ${user}`));
+    response.end();
+  });
+  await new Promise((done) => backend.listen(0, '127.0.0.1', done));
+  const push = Object.entries(
+    environment({ ...apns(gateway), chat_ids: 'on', per_chat: 'on', allow: '127.0.0.0/8 ::1/128' }),
+  );
+  const settings = Object.fromEntries(push.filter(([name]) => name.startsWith('PARLEY_PUSH_')));
+  server = await startServer({ wrap: clock.wrap, settings: { ...settings, EDGE_RATE: 10000, EDGE_BURST: 10000 } });
+  keys.admin = server.command('key', 'make', 'admin', '--rights', 'read,send,manage,as,users,export,erase,admin');
+  keys.cleaner = server.command('key', 'make', 'cleaner', '--rights', 'send,users,admin');
+  writeFileSync(join(server.data, 'hook.key'), randomBytes(32).toString('base64'), { mode: 0o600 });
+  const hook = [`url = "http://127.0.0.1:${backend.address().port}"`, 'secret_file = hook.key', 'undelivered = 3600'];
+  appendFileSync(join(server.data, 'cluster.conf'), `hook\n    app\n${hook.map((s) => `        ${s}\n`).join('')}`);
+  await server.restart();
+});
+
+after(async () => {
+  await server?.stop();
+  gateway?.close();
+  backend?.closeAllConnections();
+  backend?.close();
+});
+
+/** Registers an offline phone. The result sends a marker, and returns true if the chat has caused a notification. */
+async function phoneOf(user) {
+  const token = randomBytes(32).toString('hex');
+  const phone = new Client(server, user, { device: 'phone' });
+  await phone.start();
+  await phone.request('device.push', { platform: 'apns', token }).finally(() => phone.stop());
+  const has = (chat) => gateway.requests.some(({ path, body }) => path.endsWith(token) && body.includes(chat));
+  return async (chat) => {
+    const marker = await call(keys.admin, 'send', { to: user, body: 'marker' });
+    await server.until('the marker is announced', () => has(marker.chat));
+    return has(chat);
+  };
+}
+
+describe('a block', { concurrency: true }, () => {
+  test('is on everywhere in a new config', () => {
+    assert.match(readFileSync(join(server.data, 'cluster.conf'), 'utf8'), /blocks_everywhere = on/);
+  });
+
+  for (const channel of [false, true]) {
+    const kind = channel ? 'channel' : 'group';
+
+    test(`makes the blocked user's ${kind} a silent request, also after a decline`, async () => {
+      const [kim, lou] = users('kim', 'lou');
+      const rang = await phoneOf(kim);
+      await call(kim, 'send', { to: lou, body: 'we know each other' });
+      await call(kim, 'block', { user: lou });
+      const { chat } = await call(lou, 'chat.create', { channel, members: [kim] });
+      await awaitSummary(kim, chat, ({ request }) => request);
+      await call(kim, 'chat.answer', { chat, verdict: 'decline' });
+      await server.until('the request is gone', async () => !(await summary(kim, chat))?.request);
+      await call(lou, 'chat.add', { chat, members: [kim] });
+      await call(lou, 'send', { chat, body: 'still here', mentions: [kim] });
+      await awaitSummary(kim, chat, ({ request, unread }) => request && unread > 0);
+      assert.equal(await rang(chat), false);
+    });
+
+    for (const isBlocked of [true, false]) {
+      test(`${isBlocked ? 'silences' : 'is needed to silence'} mentions and replies in a shared ${kind}`, async () => {
+        const [kim, lou, ann] = users('kim', 'lou', 'ann');
+        const rang = await phoneOf(kim);
+        await call(kim, 'block', { user: isBlocked ? lou : 'somebody' });
+        const { chat } = await call(ann, 'chat.create', { channel, members: [kim, lou] });
+        await call(ann, 'chat.rules', { chat, post: 'member' });
+        const root = await call(kim, 'send', { chat, body: 'a question' });
+        await call(lou, 'send', {
+          chat,
+          body: 'in the thread',
+          reply_to: root.seq,
+          thread_only: true,
+          mentions: [kim],
+        });
+        await call(lou, 'send', { chat, body: 'in the room', mentions: [kim] });
+        await server.until('the reply has arrived', async () => (await call(kim, 'threads', {})).threads?.[0]?.unread);
+        await server.until('the post has arrived', async () => (await call(kim, 'unread', {})).unread > 0);
+        assert.equal((await summary(kim, chat)).mentions ?? 0, isBlocked ? 0 : 1);
+        if (isBlocked) assert.equal(await rang(chat), false);
+        else await server.until('the phone rings', () => rang(chat));
+      });
+    }
+  }
+
+  test('looks like an unanswered request to the blocked user', async () => {
+    /** Returns all that the adder can learn, after the other user has fetched and read everything. */
+    async function viewOfAdder(prepare) {
+      const [kim, lou] = users('kim', 'lou');
+      await prepare(kim, lou);
+      const [adder, reader] = [lou, kim].map((user) => new Client(server, user, { features: ['requests'] }));
+      await Promise.all([adder.start(), reader.start()]);
+      try {
+        const created = await call(lou, 'chat.create', { name: 'Room', members: [kim] });
+        const { chat } = created;
+        await awaitSummary(kim, chat, ({ request }) => request);
+        const sent = await call(lou, 'send', { chat, body: 'hello' });
+        await server.until('the message is acked', () => reader.entries.some(({ body }) => body === 'hello'));
+        await call(kim, 'read', { chat, seq: sent.seq });
+        const view = [created, sent, await ask(lou, 'chat.add', { chat, members: [kim] })];
+        for (const type of ['members', 'who', 'history', 'chat.get'])
+          view.push(await ask(lou, type, { chat, seq: sent.seq }));
+        view.push(
+          (await call(keys.admin, 'user.export', { user: lou })).state,
+          await ask(lou, 'cards', { users: [kim] }),
+        );
+        const varies = /_ms$|^(client_msg_id|message_id|era|cursor_era)$/;
+        const text = JSON.stringify(view, (name, value) => (varies.test(name) ? 0 : value));
+        return JSON.parse(text.replaceAll(chat, 'room').replaceAll(kim, 'kim').replaceAll(lou, 'lou'));
+      } finally {
+        adder.stop();
+        reader.stop();
+      }
+    }
+    const blocked = await viewOfAdder((kim, lou) => call(kim, 'block', { user: lou }));
+    assert.deepEqual(blocked, await viewOfAdder((kim) => call(kim, 'settings', { requests: true })));
+  });
+
+  test("leaves the application's own chats alone, but not those that it relays", async () => {
+    const [kim, lou] = users('kim', 'lou');
+    await call(kim, 'settings', { requests: true });
+    for (const as of [undefined, lou]) {
+      const chats = [
+        await call(keys.admin, 'send', { as, to: kim, body: 'hello' }),
+        await call(keys.admin, 'chat.create', { as, members: [kim] }),
+        await call(keys.admin, 'chat.create', { as, members: [kim], channel: true }),
+      ];
+      for (const { chat } of chats) assert.equal((await awaitSummary(kim, chat)).request, as && true);
+    }
+  });
+});
+
+describe('a ban with delete_messages', () => {
+  const messagesOf = async (chat) =>
+    (await call(keys.admin, 'history', { chat })).messages.filter(({ kind }) => kind === 'text');
+  /** Returns the texts and reactions that the chat still has. */
+  const contentOf = async (chat) =>
+    (await messagesOf(chat)).flatMap(({ body, reactions = [] }) =>
+      [body ?? [], reactions.map((r) => `${r.reaction}:${r.count}`)].flat(),
+    );
+  const isListed = async (chat) => (await call(keys.admin, 'chat.get', { chat })).rules.listed === 'on';
+  async function listedRoom(owner, members) {
+    const { chat } = await call(owner, 'chat.create', { name: 'Room', members });
+    await call(owner, 'chat.rules', { chat, join: 'anyone', listed: 'on' });
+    assert.ok(await isListed(chat));
+    return chat;
+  }
+
+  test("deletes the user's messages and reactions everywhere, and keeps the rest", async () => {
+    const [eve, ann] = users('eve', 'ann');
+    const chats = [
+      await call(ann, 'send', { to: eve, body: 'hello' }),
+      await call(ann, 'chat.create', { members: [eve] }),
+      await call(ann, 'chat.create', { members: [eve], channel: true }),
+    ].map(({ chat }) => chat);
+    await call(ann, 'chat.rules', { chat: chats[2], post: 'member' });
+    const vote = '1\ufe0f\u20e3';
+    for (const chat of chats) {
+      const { seq } = await call(ann, 'send', { chat, body: 'mine' });
+      await call(ann, 'message.react', { chat, seq, reaction: 'a' });
+      for (const reaction of ['a', 'spam.example']) await call(eve, 'message.react', { chat, seq, reaction });
+      const poll = await call(ann, 'send', { chat, body: 'poll', poll: { options: 2 } });
+      await call(eve, 'message.react', { chat, seq: poll.seq, reaction: vote });
+      const threat = await call(eve, 'send', { chat, body: 'threat' });
+      await call(ann, 'report', { chat, seq: threat.seq });
+    }
+    await call(ann, 'block', { user: eve });
+    await call(eve, 'chat.leave', { chat: chats[1] });
+
+    await call(keys.admin, 'user.ban', { user: eve });
+    assert.ok((await contentOf(chats[0])).includes('threat'));
+    await call(keys.admin, 'user.ban', { user: eve, delete_messages: true });
+    for (const chat of chats) {
+      const rest = [...(chat === chats[0] ? ['hello'] : []), 'mine', 'a:1', 'poll', `${vote}:1`];
+      await server.until('the chat is clean', async () => (await contentOf(chat)).length <= rest.length);
+      assert.deepEqual(await contentOf(chat), rest);
+    }
+    const { reports } = await call(keys.admin, 'reports', {});
+    assert.deepEqual(
+      reports.filter(({ chat }) => chats.includes(chat)).map(({ message }) => message.body),
+      Array(3).fill('threat'),
+    );
+    const { messages } = await call(ann, 'history', { chat: chats[1] });
+    const later = messages.slice(messages.findIndex(({ kind }) => kind === 'left') + 1);
+    assert.deepEqual(later.map(({ kind, sender, by_admin }) => [kind, sender, by_admin]).sort(), [
+      ['deleted', 'app', true],
+      ['reacted', eve, undefined],
+      ['reacted', eve, undefined],
+    ]);
+  });
+
+  for (const [what, key, type, fields, unlists] of [
+    ['unlists the rooms that only the user runs', 'admin', 'user.ban', { delete_messages: true }, true],
+    ['unlists nothing without the permission manage', 'cleaner', 'user.ban', { delete_messages: true }, false],
+    ['is not needed for an erasure to unlist them', 'admin', 'user.erase', {}, true],
+  ]) {
+    test(what, async () => {
+      const [eve, ann] = users('eve', 'ann');
+      const rooms = [await listedRoom(eve, [ann]), await listedRoom(eve, [ann]), await listedRoom(ann, [eve])];
+      await call(eve, 'chat.role', { chat: rooms[1], user: ann, role: 'admin' });
+      for (const chat of rooms) await call(eve, 'send', { chat, body: 'spam' });
+      await call(keys[key], type, { user: eve, ...fields });
+      for (const chat of rooms)
+        await server.until('the room is clean', async () => (await contentOf(chat)).length === 0);
+      assert.deepEqual(await Promise.all(rooms.map(isListed)), [!unlists, true, true]);
+    });
+  }
+
+  test('rejects a time without a deletion, and a lifting without a time', async () => {
+    for (const fields of [{ delete_until_ms: 1 }, { off: true, delete_messages: true }]) {
+      assert.equal((await ask(keys.admin, 'user.ban', { user: 'eve', ...fields })).name, 'invalid');
+    }
+  });
+});
+
+test("an admin removes another user's reaction, but no vote", async () => {
+  const [ann, bob, eve] = users('ann', 'bob', 'eve');
+  for (const channel of [false, true]) {
+    const { chat } = await call(ann, 'chat.create', { channel, members: [bob, eve] });
+    const { seq } = await call(ann, 'send', { chat, body: 'text' });
+    const poll = await call(ann, 'send', { chat, body: 'poll', poll: { options: 2 } });
+    const link = { chat, seq, reaction: 'spam.example' };
+    const vote = { chat, seq: poll.seq, reaction: '1\ufe0f\u20e3' };
+    for (const fields of [link, vote]) await call(eve, 'message.react', fields);
+    assert.equal((await ask(bob, 'message.react', { ...link, off: true, user: eve })).name, 'denied');
+    assert.equal((await ask(ann, 'message.react', { ...vote, off: true, user: eve })).name, 'denied');
+    assert.equal((await ask(ann, 'message.react', { ...link, user: eve })).name, 'invalid');
+    await call(ann, 'message.react', { ...link, off: true, user: eve });
+    const { messages } = await call(ann, 'history', { chat });
+    assert.deepEqual(
+      [seq, poll.seq].map((at) => messages.find((m) => m.seq === at).reactions?.length),
+      [undefined, 1],
+    );
+  }
+});
+
+test("a blocked user's message causes no undelivered event", async () => {
+  const [kim, lou, ann, bob] = users('kim', 'lou', 'ann', 'bob');
+  await call(kim, 'block', { user: lou });
+  await call(bob, 'block', { user: 'somebody' });
+  const { chat } = await call(ann, 'chat.create', { members: [bob, kim, lou] });
+  await call(lou, 'send', { chat, body: 'hello' });
+  clock.setOffset(2 * 3600);
+  await server.restart();
+  await server.until('the others are reported', () =>
+    [ann, bob].every((user) => undelivered.includes(`${chat} ${user}`)),
+  );
+  assert.ok(!undelivered.includes(`${chat} ${kim}`));
+
+  await call(ann, 'send', { chat, body: 'hello' });
+  clock.setOffset(4 * 3600);
+  await server.restart();
+  await server.until('she is reported', () => undelivered.includes(`${chat} ${kim}`));
+});
+
+test('without the policy, a block leaves groups alone', async () => {
+  await server.restart({ STORE_BLOCKS_EVERYWHERE: 'off' });
+  const [kim, lou] = users('kim', 'lou');
+  await call(kim, 'block', { user: lou });
+  const { chat } = await call(lou, 'chat.create', { members: [kim] });
+  await call(lou, 'send', { chat, body: 'hello', mentions: [kim] });
+  assert.equal((await awaitSummary(kim, chat, ({ mentions }) => mentions === 1)).request, undefined);
+});
