@@ -44,7 +44,7 @@ test('only an owner lists a room, after agreeing to open it', async (t) => {
 
 test('a user finds a room after an outage, joins a group, and reads a public channel', async (t) => {
   const chess = await bob.createGroup('Chess', ['ann']);
-  const closed = await bob.createGroup('Closing', []);
+  const closed = await bob.createGroup('Closing', ['ann', 'dan']);
   const news = await bob.createChannel('News');
   await bob.setRules(news.chat, { read: 'anyone' });
   await bob.send({ chat: news.chat, body: 'Headline' });
@@ -59,7 +59,7 @@ test('a user finds a room after an outage, joins a group, and reads a public cha
   await checkTargets(phone);
   assert.deepEqual(
     phone.rows(/^room-/).map(({ label }) => label),
-    ['Chess, 2 members', 'Closing, 1 member', 'News, 1 subscriber'],
+    ['Chess, 2 members', 'Closing, 3 members', 'News, 1 subscriber'],
   );
   await bob.setRules(closed.chat, { join: 'members' });
   await phone.tap(button(/^Closing/));

@@ -32,7 +32,7 @@ test('a new user finds only listed rooms, searches them and joins one with the k
   await create({ name: 'Unlisted', members: ['cat'] }, 'off');
   await browse.click();
   await room('3 members').waitFor();
-  assert.deepEqual(await names(), ['Weekend hiking', 'Chess', long]);
+  assert.deepEqual(await names(), [long, 'Chess', 'Weekend hiking']);
   await page.fill('.rooms input', 'unl');
   await see('.rooms [role=status]', 'No results for “unl”.');
   await page.fill('.rooms input', 'hik');

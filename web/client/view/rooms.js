@@ -26,7 +26,8 @@ export const setListed = (client, chat, on) =>
   client.setRules(chat, on ? { join: 'anyone', listed: 'on' } : { listed: 'off' });
 
 /**
- * Returns the listed rooms whose name matches, largest first. The server's pages have no order, so this reads several.
+ * Returns the listed rooms whose name matches, sorted by name, because an owner can inflate a room's size with invented
+ * member IDs. The server's pages have no order, so this reads several.
  * If `next` is not empty, pass it as `after` to get further rooms.
  * @param {Client} client
  */
@@ -40,6 +41,6 @@ export async function findRooms(client, words = '', after = '') {
     next = page.next ?? '';
     if (!next) break;
   }
-  rooms.sort((a, b) => (b.memberCount ?? 0) - (a.memberCount ?? 0) || (a.name ?? '').localeCompare(b.name ?? ''));
+  rooms.sort((a, b) => (a.name ?? '').localeCompare(b.name ?? ''));
   return { rooms, next };
 }
