@@ -96,9 +96,11 @@ function storageNote({ client }) {
 
 /** The retry countdown is hidden from screen readers, which would otherwise announce it every second. */
 function networkNote(/** @type {Model} */ model) {
-  const { state, retryAtMs = 0 } = model.client.connection;
+  const { state, error, retryAtMs = 0 } = model.client.connection;
   const words = offlineReason(model) || (model.wasOffline ? t.noConnection : '');
   if (!words) return nothing;
+  if (error?.name === 'banned')
+    return html`<p id="why-offline" class="offline">${icon('ban')} <b role="status">${errorMessage(error)}</b></p>`;
   const seconds = state === 'offline' ? Math.max(0, Math.ceil((retryAtMs - Date.now()) / 1000)) : 0;
   return html`<p id="why-offline" class="offline">${icon('wifi-off')} <span role="status"><b>${words}</b> ${t.sentLater} <span class="said">${t.triesSoon}</span></span> <span aria-hidden="true">${t.triesIn(seconds)}</span></p>`;
 }

@@ -16,9 +16,13 @@ function textAt(chat, key) {
   return typeof value === 'string' ? sanitizeName(value) : '';
 }
 
-/** Returns the topic for its slot in the header's status line. @param {Chat | undefined} chat */
+/**
+ * Returns the topic for its slot in the header's status line. The peer of a direct chat, or the sender of a request,
+ * could pass a topic off as a notice of the app, so only the info panel shows theirs.
+ * @param {Chat | undefined} chat
+ */
 export function topicLine(chat) {
-  const topic = textAt(chat, 'topic');
+  const topic = chat?.kind === 'group' && !chat.request && textAt(chat, 'topic');
   return topic ? html`<p id="topic" class="topic" slot="topic" title=${topic}><bdi>${topic}</bdi></p>` : nothing;
 }
 

@@ -53,8 +53,9 @@ function NetworkStatus() {
   useAnnouncement(isDisconnected ? reason : '');
   if (!isDisconnected) return null;
 
-  // A closed client does not reconnect. In large text, the second sentence would cover several messages.
-  const isBrief = state === 'closed' || scale >= LARGE_SCALE;
+  // A closed client does not reconnect, and a banned user cannot. In large text, the second sentence would cover several
+  // messages.
+  const isBrief = state === 'closed' || error?.name === 'banned' || scale >= LARGE_SCALE;
   return <Notice text={isBrief ? reason : `${reason} ${t.sentLater}`} />;
 }
 
