@@ -34,6 +34,7 @@ test('a subscriber joins by link, reads live in two tabs, posts in slow mode and
     'Mark as unread from here',
     'View profile',
     'Report…',
+    'Block Ann…',
   ]);
   await bob.keyboard.press('Escape');
 

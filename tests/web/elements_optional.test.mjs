@@ -39,6 +39,21 @@ test('"Mark as read", profiles and "Delete group" need their attributes', async 
   await see('#delete-group', 'Delete group');
 });
 
+test("a message's menu has Block, Mute and Ban only with the attribute", async () => {
+  await run(async () => {
+    const { chat } = await own.createGroup('Moderated', ['bea']);
+    await peer.send({ chat, body: 'Buy now' });
+    add('chat', { client: own, chat });
+  });
+  await lib.bubble(page, 'Buy now').click({ button: 'right' });
+  await item('Report…').waitFor();
+  assert.equal(await page.getByRole('menuitem', { name: /Block|Mute|Ban/ }).count(), 0);
+  await page.keyboard.press('Escape');
+  await pickOptional('#chat', 'moderation', lib.bubble(page, 'Buy now'), 'Mute in this chat…');
+  await item('1 hour').click();
+  await lib.until('Bea is muted', () => run(() => peer.chats.some(({ restriction }) => restriction?.kind === 'muted')));
+});
+
 test('"Mark as unread" outlasts the next message, and ends when the user writes', async () => {
   await run(async () => add('chat', { client: own, chat: (window.id = await group('Later')) }));
   await see('.body', 'in Later');

@@ -28,6 +28,9 @@ export const stopServer = () => server.kill('SIGTERM');
 /** Signs a JWT as `parley token` does, without starting a process. */
 export const token = (user, name, claims) => server.token(user, { name, ...claims });
 
+/** Creates an API key with these rights. */
+export const apiKey = (name, rights) => server.command('key', 'make', name, '--rights', rights, '--tenant', 'default');
+
 /** Sends a request to the HTTP API, and returns its response frame. The request must succeed. */
 export async function call(credential, type, fields) {
   const { status, text, frame } = await server.call(credential, type, fields);

@@ -10,6 +10,7 @@ import {
   base,
   browser,
   bubble,
+  caller,
   chooseSetting,
   closeSettings,
   launching,
@@ -29,7 +30,7 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('a hidden tab shows a notification, and clicking it opens the chat', async () => {
+test('a hidden tab shows a notification, except for a blocked user, and clicking it opens the chat', async () => {
   desktop = await Desktop.open(join(dir, 'bus'));
   await until('the server and the browser have started', () => browser);
   const env = { ...process.env, DBUS_SESSION_BUS_ADDRESS: `unix:path=${join(dir, 'bus')}` };
@@ -56,6 +57,14 @@ test('a hidden tab shows a notification, and clicking it opens the chat', async 
     Object.defineProperty(document, 'hidden', { value: true, configurable: true });
     document.dispatchEvent(new Event('visibilitychange'));
   });
+  const [bob, mal] = [caller('bob', 'Bob'), caller('mal', 'Mal')];
+  const { chat } = await bob('chat.create', { name: 'Club', members: ['mal'] });
+  await bob('block', { user: 'mal' });
+  await until('the page knows of the block', () =>
+    page.evaluate(async () => (await import('/app/model.js')).model.client.me.blocked.includes('mal')),
+  );
+  await mal('send', { chat, body: 'from a blocked user', mentions: ['bob'] });
+  await until('that message has arrived', () => received.evaluate((all) => all.includes('from a blocked user')));
   await say(ann.page, 'are you there?');
   await until('the notification is shown', () => desktop.shown.size > 0);
   assert.equal(desktop.shown.size, 1);

@@ -46,6 +46,20 @@ test('changes and new messages that arrive while a page is loading are applied e
   assert.equal(timeline.find(1).reactions[0].count, 1);
 });
 
+test('deleted messages take little of the window, which still has a limit and pauses its loading', () => {
+  const end = 20000;
+  const timeline = opened(end - PAGE + 1, end);
+  const loadOlder = () => {
+    const page = texts(timeline.first - PAGE, timeline.first - 1).map((message) => ({ ...message, deleted: true }));
+    timeline.startLoad(end);
+    timeline.prependPage(page, true);
+  };
+  for (let i = 0; i < 10; i++) loadOlder();
+  assert.deepEqual([timeline.lines.length, timeline.atEnd, timeline.isPaused], [11 * PAGE, true, true]);
+  while (timeline.atEnd) loadOlder();
+  assert.ok(timeline.lines.length <= 50 * WINDOW_MAX);
+});
+
 test('the timeline stays bounded when scrolling in either direction', () => {
   const timeline = opened(951, 1000);
   for (let first = 951; first > 1; first -= PAGE) {
@@ -145,7 +159,7 @@ function modelWith(from, to) {
   const client = {
     connection: { live: false },
     user: 'ann',
-    me: { contacts: {} },
+    me: { contacts: {}, blocked: [] },
     pending: [],
     on: (event, hear) => (on[event] = hear),
     chat: () => chat,

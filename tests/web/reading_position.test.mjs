@@ -39,7 +39,7 @@ test('messages deleted before they were read do not count as unread or reorder t
   await choose(ann, 'hello Bob', 'Delete…', 'Delete for everyone');
   await badge(bob, 'Ann').waitFor({ state: 'detached' });
   await openChat(bob, 'Ann');
-  await bob.locator('.bubble.deleted').nth(2).waitFor();
+  await bob.locator('.run', { hasText: '3 deleted messages' }).waitFor();
   assert.equal(await bob.locator('.first-new').count(), 0);
   await done(...people);
 });

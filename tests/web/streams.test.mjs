@@ -97,7 +97,7 @@ test('a growing reply keeps the reading position if the page hides deleted messa
   const sent = await Promise.all(numbered('line', 30).map((body) => bot.send({ to: 'cat', body })));
   await page.locator('.body', { hasText: 'line 30' }).waitFor();
   for (const { chat, seq } of sent.slice(13, 16)) await bot.remove(chat, seq);
-  await until('three rows are hidden', async () => (await page.locator('.bubble:not(:visible)').count()) === 3);
+  await page.locator('.run:not(:visible)', { hasText: '3 deleted messages' }).waitFor({ state: 'attached' });
   await page.$eval('#messages', (box) => box.scrollTo(0, 0));
   pieces.end('tall\n'.repeat(9));
   await page.locator('.stream').waitFor({ state: 'detached' });

@@ -13,7 +13,7 @@ import { begunMention, EVERYBODY, matchMembers, mentionedUsers } from '../../web
 import { OnDemand } from '../../web/app/text/on_demand.js';
 import { Pacer } from '../../web/app/text/pacer.js';
 import { isLoneEmoji, trimBlankLines } from '../../web/client/view/text/parser.js';
-import { findReactors } from '../../web/app/text/reactors.js';
+import { findReactors } from '../../web/client/view/reactors.js';
 import { mentionable, mentionHighlighter, mentionsOf, suggestMentions } from '../../web/client/view/text/mentions.js';
 
 const build = new URL('../../build/', import.meta.url);

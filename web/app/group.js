@@ -9,6 +9,7 @@ import { openSearch } from './threads/open_search.js';
 import { retentionSection, timerSection } from './group_lifetime.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { isRemoved, muteItems } from './menus.js';
+import { visibleText } from '../client/view/blocked.js';
 import { tagsAfterDeletion } from '../client/view/deleted_chats.js';
 import { sanitizeName } from '../client/view/names.js';
 import { openChat } from './open.js';
@@ -21,9 +22,9 @@ import { isAdminOrOwner, isPermitted, RANKS } from '../client/view/roles.js';
 import { avatar, avatarOf, showError } from './text.js';
 import { t } from '../client/view/texts.js';
 import { topicButton, topicNotes } from './topic.js';
-import { authorLabel, senderLabel, presenceText, textOf, formatTimestamp } from '../client/view/format.js';
+import { authorLabel, senderLabel, presenceText, formatTimestamp } from '../client/view/format.js';
 
-export { followModeration } from './channels/moderation.js';
+export { followModeration, openBanMenu } from './channels/moderation.js';
 export { openMember };
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -125,7 +126,7 @@ function pinned(model, chat) {
   const row = (/** @type {number} */ seq) => {
     const message = model.messageAt(chat.id, seq);
     const words = message
-      ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
+      ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${visibleText(model.client, message)}</span>`
       : t.pinnedMessage;
     return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(model, chat.id, seq)}>${words}</button></li>`;
   };

@@ -1,4 +1,5 @@
-// The chat list: pinned chats first, then by latest activity. Archived chats are in a separate view.
+// The chat list: pinned chats first, then by latest activity. Archived chats and the requests from blocked users
+// have separate views.
 import { lockSign } from './encryption/start.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
@@ -11,6 +12,7 @@ import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
 import { draftRoots, draftSign, threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
+import { HiddenRequests, withoutBadge } from '../client/view/blocked.js';
 import { formatTimestamp } from '../client/view/format.js';
 import {
   badgeLabel,
@@ -27,8 +29,11 @@ import {
 
 const MUTE_CHECK_MS = 30000; // how often the unread total is recounted, because a mute ends without an event
 
+/** @typedef {'main' | 'archived' | 'hidden'} Folder */
+
 class State {
-  showsArchived = false;
+  /** @type {Folder} */
+  folder = 'main';
   showsUnread = false;
   showsThreads = false;
   /** @type {Chat[]} The chats of the current view, of which only a window is rendered. */
@@ -109,20 +114,28 @@ const isListed = (model, chat) => belongsInList(model, chat) || chat.id === mode
 
 export const hasChats = (/** @type {Model} */ model) => model.client.chats.some((chat) => isListed(model, chat));
 
-/** Returns all chats that appear in the main list or in the archive, in display order. */
+/** @param {Model} model @param {Chat} chat */
+export const isHiddenRequest = (model, chat) => model.state(HiddenRequests).has(chat);
+
+/** Returns the values on which isHiddenRequest() depends, other than the chat. @param {Model} model */
+const hiddenDeps = (model) => [model.client.me, model.client.connection.live, model.state(HiddenRequests).version];
+
+/** Returns the chats of all views, in display order. */
 export const listedChats = (/** @type {Model} */ model) =>
   inOrder(
     model,
     model.client.chats.filter((chat) => isListed(model, chat)),
   );
 
-/** Counts the unread messages outside of muted and archived chats, and the unread threads. @param {Model} model */
+/** Counts the unread messages outside of muted, archived and hidden chats, and the unread threads. @param {Model} model */
 export function unreadTotal(model) {
   const { chats } = model.client;
-  const counts = (/** @type {Chat} */ chat) => chat.unread && !isMuted(chat) && !chat.archived && isListed(model, chat);
+  const counts = (/** @type {Chat} */ chat) =>
+    chat.unread && !isMuted(chat) && !chat.archived && isListed(model, chat) && !isHiddenRequest(model, chat);
   const sum = () => chats.filter(counts).reduce((n, chat) => n + chat.unread, 0);
   return (
-    model.state(State).unread.get([chats, Math.floor(Date.now() / MUTE_CHECK_MS)], sum) + unreadThreads(model).length
+    model.state(State).unread.get([chats, ...hiddenDeps(model), Math.floor(Date.now() / MUTE_CHECK_MS)], sum) +
+    unreadThreads(model).length
   );
 }
 
@@ -132,13 +145,23 @@ const idOf = (/** @type {Chat} */ { id }) => id;
 function select(model) {
   const state = model.state(State);
   const all = listedChats(model);
-  const archived = all.filter((chat) => chat.archived).length;
-  if (archived === 0) state.showsArchived = false;
-  const chats = all.filter((chat) => chat.archived === state.showsArchived);
+  /** @type {Record<Folder, Chat[]>} */
+  const folders = { main: [], archived: [], hidden: [] };
+  for (const chat of all) {
+    const isHidden = isHiddenRequest(model, chat);
+    folders[chat.archived ? 'archived' : isHidden ? 'hidden' : 'main'].push(isHidden ? withoutBadge(chat) : chat);
+  }
+  if (folders[state.folder].length === 0) state.folder = 'main';
+  const chats = folders[state.folder];
   // Reading a chat must not remove it from under the pointer, so it stays until the user opens another one.
   const kept = state.shown.find(({ id }) => id === model.openId)?.id;
   state.shown = state.showsUnread ? chats.filter((chat) => isUnread(chat) || chat.id === kept) : chats;
-  return { total: all.length, archived, unread: chats.filter(isUnread).length };
+  return {
+    total: all.length,
+    archived: folders.archived.length,
+    hidden: folders.hidden.length,
+    unread: chats.filter(isUnread).length,
+  };
 }
 
 /**
@@ -180,7 +203,7 @@ function setFocused(model, id = '') {
   model.changed();
 }
 
-/** @param {Model} model @param {{showsArchived?: boolean, showsUnread?: boolean, showsThreads?: boolean}} view */
+/** @param {Model} model @param {{folder?: Folder, showsUnread?: boolean, showsThreads?: boolean}} view */
 function setView(model, view) {
   Object.assign(model.state(State), { showsThreads: false }, view, { shown: [], selection: new Memo() });
   model.dom.byId('chats')?.scrollTo(0, 0);
@@ -231,12 +254,16 @@ export function chatList(model) {
   const replied = unreadThreads(model)
     .map(({ chat }) => chat)
     .join();
-  const { total, archived, unread } = state.selection.get([chats, sending, replied, model.openId], () => select(model));
+  const { total, archived, hidden, unread } = state.selection.get(
+    [chats, sending, replied, model.openId, ...hiddenDeps(model)],
+    () => select(model),
+  );
   state.showsThreads &&= model.hasThreads && total > 0;
-  const { showsArchived, showsUnread, showsThreads, shown } = state;
+  const { folder, showsUnread, showsThreads, shown } = state;
   const chatRows =
     () => html`${total > 0 && showsUnread && shown.length === 0 ? html`<p class="no-chats" role="status">${t.noUnread}</p>` : nothing}${rowList(model)}
-    <button id="archived" class="archived" type="button" ?hidden=${archived === 0} @click=${() => setView(model, { showsArchived: !showsArchived })}>${icon(showsArchived ? 'arrow-left' : 'archive')} ${showsArchived ? t.allChats : t.archivedChats(archived)}</button>`;
+    <button id="hidden-requests" class="archived" type="button" ?hidden=${hidden === 0} @click=${() => setView(model, { folder: folder === 'hidden' ? 'main' : 'hidden', showsUnread: false })}>${folder === 'hidden' ? html`${icon('arrow-left')} ${t.allChats}` : html`${icon('ban')} ${t.hiddenRequests(hidden)}`}</button>
+    <button id="archived" class="archived" type="button" ?hidden=${archived === 0} @click=${() => setView(model, { folder: folder === 'archived' ? 'main' : 'archived' })}>${folder === 'archived' ? html`${icon('arrow-left')} ${t.allChats}` : html`${icon('archive')} ${t.archivedChats(archived)}`}</button>`;
   return html`${model.openId ? nothing : nowPlaying(model)}${total > 0 ? filters(model, unread) : model.isListed ? noChats(model) : nothing}
     ${showsThreads ? (threadViews(model)?.threadList(model) ?? missingPart(model, threadModule)) : chatRows()}${directoryButton(model)}`;
 }

@@ -9,7 +9,7 @@ import { canSetRetention } from './retention.js';
 import { html } from './lit.js';
 import { urlOf } from './navigation/address.js';
 import { openChat } from './open.js';
-import { clearItem, openProfile, peopleItems } from './people.js';
+import { banItems, blockItem, clearItem, openProfile, peopleItems } from './people.js';
 import { pollViews } from './polls/start.js';
 import { closeIfForMessage, openMenu } from './popup.js';
 import { loadPart, showError, showToast } from './text.js';
@@ -17,7 +17,7 @@ import { importModule, OnDemand } from './text/on_demand.js';
 import { hasReactors, moreReactionsItem, userLists } from './text/reactions.js';
 import { t } from '../client/view/texts.js';
 import { errorMessage, formatFullTime } from '../client/view/format.js';
-import { hasReacted, hasThread, messageActions, muteEndMs } from '../client/view/actions.js';
+import { hasReacted, hasThread, messageActions, moderationActions, muteEndMs } from '../client/view/actions.js';
 import { isMuted, isUnread } from '../client/view/chat_list.js';
 
 /** @typedef {import('./view_model.js').Model} Model */
@@ -130,6 +130,27 @@ const isGuest = ({ channel, role }) => channel && role === 'none';
  * @param {Message} message
  * @param {Element} at
  */
+function moderationItems(model, chat, message, at) {
+  const { sender } = message;
+  const may = moderationActions(model, chat, message, model.members.get(chat.id)?.get(sender));
+  return [
+    may.removeReaction && {
+      id: 'remove-reaction',
+      label: t.removeReaction,
+      icon: 'x',
+      run: async () => (await loadPart(model, userLists))?.openReactionRemoval(model, message, at),
+    },
+    ...(may.restrict ? banItems(model, chat, sender, at) : []),
+    may.block && blockItem(model, sender),
+  ];
+}
+
+/**
+ * @param {Model} model
+ * @param {Chat} chat
+ * @param {Message} message
+ * @param {Element} at
+ */
 function messageItems(model, chat, message, at) {
   const { client } = model;
   const { seq } = message;
@@ -209,6 +230,7 @@ function messageItems(model, chat, message, at) {
       icon: 'flag',
       run: async () => (await loadPart(model, reportModule))?.openReportPrompt(model, message, at),
     },
+    ...(model.has('moderation') ? moderationItems(model, chat, message, at) : []),
     (may.deleteForMe || may.deleteForAll) && {
       id: 'delete',
       label: t.delete,

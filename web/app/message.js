@@ -17,7 +17,8 @@ import { linkCard } from './media/link_card.js';
 import { isEdited } from '../client/view/media/metadata.js';
 import { icon } from './icons.js';
 import { guard, html, nothing, repeat } from './lit.js';
-import { daysOf, hasVanished, linesOf } from '../client/view/lines.js';
+import { daysOf, foldLines, hasVanished, linesOf, runText } from '../client/view/lines.js';
+import { isFromBlocked } from '../client/view/blocked.js';
 import { isReactRemoved } from './menus.js';
 import { aliasOf } from '../client/view/names.js';
 import { bubbleId, hoverBar, hoverBarKey } from './navigation/hover_bar.js';
@@ -57,6 +58,7 @@ const MARKS = {
 };
 const MARK_SPACE = '\u2003\u2002'; // as wide as a message's status icon
 const LONG = 3000; // longer messages are collapsed to this many characters
+const EXPANDED_MAX = 50; // blocked users' messages that one click shows
 
 class State {
   /** @type {Set<string>} IDs of long messages that the user has expanded. */
@@ -87,9 +89,12 @@ function originalOf(model, { seq = 0, sender, body, deleted }) {
 /** @param {Model} model @param {import('../client/index.js').Quote} quote */
 function quoted(model, quote) {
   const { seq, body, deleted, expiresMs, sender } = quote;
-  const original = originalOf(model, quote);
+  const isBlocked = isFromBlocked(model.client, { ...quote, chat: model.openId });
+  const original = isBlocked ? undefined : originalOf(model, quote);
   const { contentType, poll } = original ?? {};
-  const text = textOf({ body, deleted, expiresMs, contentType, poll, ...(!body && original) });
+  const text = isBlocked
+    ? t.blockedMessage
+    : textOf({ body, deleted, expiresMs, contentType, poll, ...(!body && original) });
   return html`<button class="quote" type="button" data-go=${deleted && expiresMs ? nothing : seq}>${thumbnail(model, original)}<span class="who">${sender ? authorLabel(model.names, model.me, quote) : t.reply}</span><span
   class="quoted" dir="auto">${text || '…'}</span></button>`;
 }
@@ -386,6 +391,19 @@ function waiting(model, item, root) {
 
 // ---- message list ----
 
+/** @param {Model} model @param {import('../client/view/lines.js').Run} run */
+function runRow(model, run) {
+  const { messages, isBlocked } = run;
+  const expand = (/** @type {Event} */ e) => {
+    /** @type {HTMLElement | null} */ (/** @type {Element} */ (e.target).closest('.messages'))?.focus(); // the button disappears
+    for (const { chat, seq } of messages.slice(-EXPANDED_MAX)) model.expanded.add(`${chat} ${seq}`);
+    model.changed();
+  };
+  return html`<div class="event run" part=${isBlocked ? 'blocked-message' : 'deleted-message'} data-from=${messages[0].seq} data-seq=${messages.at(-1)?.seq}>${runText(run)}${
+    isBlocked ? html` <button class="plain" type="button" @click=${expand}>${t.showBlocked}</button>` : nothing
+  }</div>`;
+}
+
 /**
  * @param {Model} model
  * @param {Chat} chat
@@ -408,6 +426,8 @@ function draw(model, chat, line, root) {
     }
     case 'readBy':
       return html`<div class="read-by">${t.readBy(line.count)}</div>`;
+    case 'run':
+      return runRow(model, line);
     case 'pending':
       return waiting(model, line.item, root);
     default:
@@ -431,6 +451,8 @@ function rowDeps(model, chat, line) {
       return [line.message, line.rules, names.version, chat.channel];
     case 'readBy':
       return [line.count, names.version];
+    case 'run':
+      return [line.type, runText(line)];
     case 'new':
       return [line.key, names.version];
     case 'pending':
@@ -503,5 +525,5 @@ export function messageRows(model, chat, all, root = 0) {
   // A date label sticks to the top only within its day's element, so the next day pushes it out of view.
   const day = (/** @type {import('../client/view/lines.js').Day} */ { lines }) =>
     html`<div>${repeat(lines, keyOf, look)}</div>`;
-  return repeat(daysOf(all), keyOf, day);
+  return repeat(daysOf(foldLines(all, model.isCollapsed)), keyOf, day);
 }

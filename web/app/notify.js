@@ -7,6 +7,7 @@ import { isQuietHours } from './quiet.js';
 import { hasStorage, browserStorage } from './storage.js';
 import { openThread, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
+import { isFromBlocked } from '../client/view/blocked.js';
 import { authorLabel, describe } from '../client/view/format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -136,7 +137,7 @@ async function notifyLocally(message) {
     return;
   await new Promise((done) => setTimeout(done, NOTIFY_DELAY_MS));
   const chat = client.chat(message.chat);
-  if (!chat || chat.request || isQuietHours(client.me.settings.push)) return;
+  if (!chat || chat.request || isFromBlocked(client, message) || isQuietHours(client.me.settings.push)) return;
   const followed = message.thread ? client.thread(chat.id, message.thread) : undefined;
   const isMuted = chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
   const isNews = followed

@@ -98,6 +98,22 @@ export function blockItem(model, user) {
 }
 
 /**
+ * Returns an admin's items for muting and banning a user.
+ * @param {Model} model
+ * @param {Chat} chat
+ * @param {string} user
+ * @param {Element} at
+ */
+export function banItems(model, chat, user, at) {
+  const ask = (/** @type {boolean} */ mute) => async () =>
+    (await loadPart(model, groupModule))?.openBanMenu(model, chat, user, at, mute);
+  return [
+    { id: 'restrict', label: t.muteAsk, icon: 'bell-off', run: ask(true) },
+    { id: 'restrict', label: t.banAsk, icon: 'ban', run: ask(false), isDanger: true },
+  ];
+}
+
+/**
  * @param {Model} model
  * @param {string} user
  * @param {Element} at

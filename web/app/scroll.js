@@ -65,7 +65,7 @@ function goToPlace(model, box) {
   const { seq, px } = (place === 'left' && left.get(openId)) || { seq: place, px: 0 };
   model.place = '';
   const line = /** @type {HTMLElement | null} */ (
-    place === 'end' ? null : box.querySelector(place === 'new' ? '.first-new' : `[data-seq="${seq}"]`)
+    place === 'end' ? null : place === 'new' ? box.querySelector('.first-new') : rowOf(box, Number(seq))
   );
   if (!line) {
     if (model.dom.hasSelection(box)) getSelection()?.removeAllRanges(); // it would keep the list from following
@@ -78,6 +78,12 @@ function goToPlace(model, box) {
     highlightRow(box, line);
   }
 }
+
+/** Returns the row of a message, which may be a folded run. @param {Element} box @param {number} seq */
+export const rowOf = (box, seq) =>
+  /** @type {HTMLElement[]} */ ([...box.querySelectorAll('[data-seq]')]).find(
+    ({ dataset }) => Number(dataset.from ?? dataset.seq) <= seq && seq <= Number(dataset.seq),
+  );
 
 /** Scrolls a list to one of its rows, and outlines it briefly. @param {Element} box @param {Element} row */
 export function highlightRow(box, row) {

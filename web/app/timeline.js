@@ -1,12 +1,13 @@
 // A sliding window over a chat's messages, in order and without gaps. Its size is bounded: loading older messages drops
 // the newest ones, and vice versa. model.js loads the pages. Does not use the DOM.
-import { hasVanished } from '../client/view/lines.js';
+import { hasVanished, isFoldable } from '../client/view/lines.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 
 export const PAGE = 50; // messages per history request
-export const WINDOW_MAX = 300; // size of the window, in messages
-const EMPTY_PAGES_MAX = 10; // consecutive pages of vanished messages that are loaded without a click
+export const WINDOW_MAX = 300; // size of the window, in rows
+const PER_ROW = 50; // this many messages of a folded run count as a row, so that they too have a limit
+const EMPTY_PAGES_MAX = 10; // consecutive pages of vanished or folded messages that are loaded without a click
 
 /**
  * Loads a page of history that includes thread-only replies. A page's own client may be too old to know `main`.
@@ -28,6 +29,32 @@ export class Timeline {
   #end = 0;
   isLoading = false;
   #emptyPages = 0;
+  #isFolded;
+
+  /** @param {(message: Message) => boolean} [isCollapsed] See foldLines(). */
+  constructor(isCollapsed) {
+    this.#isFolded = (/** @type {Message} */ message) => isFoldable(message) || Boolean(isCollapsed?.(message));
+  }
+
+  /**
+   * Returns how many of the first lines fit into a number of rows. A window of folded messages would not fill the screen,
+   * so the view would load its two ends in turn for ever.
+   * @param {Message[]} lines
+   */
+  #fit(lines, rows = WINDOW_MAX) {
+    let room = rows * PER_ROW;
+    const end = lines.findIndex((line, i) => {
+      const before = lines[i - 1];
+      const continues = before && this.#isFolded(before) && this.#isFolded(line) && !before.deleted === !line.deleted;
+      room -= continues ? 1 : PER_ROW;
+      return room < 0;
+    });
+    return end < 0 ? lines.length : end;
+  }
+  /** @param {number} rows */
+  #exceeds(rows) {
+    return this.#fit(this.lines, rows) < this.lines.length;
+  }
 
   /** True if older pages load only on request. Otherwise, filling the screen could read a chat's whole history. */
   get isPaused() {
@@ -70,11 +97,12 @@ export class Timeline {
    */
   prependPage(page, hasOlder) {
     const { first, last } = this;
-    this.#emptyPages = page.length > 0 && page.every(hasVanished) ? (this.#emptyPages % EMPTY_PAGES_MAX) + 1 : 0;
+    const isEmpty = page.length > 0 && page.every((line) => hasVanished(line) || this.#isFolded(line));
+    this.#emptyPages = isEmpty ? (this.#emptyPages % EMPTY_PAGES_MAX) + 1 : 0;
     this.#put([...page.filter(({ seq }) => seq < first), ...this.lines], last);
     this.atStart = !hasOlder;
-    if (this.lines.length <= WINDOW_MAX) return;
-    this.lines = this.lines.slice(0, WINDOW_MAX);
+    if (!this.#exceeds(WINDOW_MAX)) return;
+    this.lines = this.lines.slice(0, this.#fit(this.lines));
     this.atEnd = false;
   }
   /**
@@ -107,8 +135,9 @@ export class Timeline {
   }
 
   #trimStart() {
-    if (this.lines.length <= WINDOW_MAX) return;
-    this.lines = this.lines.slice(-WINDOW_MAX);
+    const kept = this.#fit([...this.lines].reverse());
+    if (kept === this.lines.length) return;
+    this.lines = this.lines.slice(-kept);
     this.atStart = false;
   }
 
@@ -120,14 +149,14 @@ export class Timeline {
   add(message, isFollowed) {
     if (this.isLoading) this.#updates.set(message.seq, message);
     if (!this.atEnd || message.seq <= this.last) return;
-    if (!isFollowed && this.lines.length >= WINDOW_MAX) {
+    if (!isFollowed && this.#exceeds(WINDOW_MAX - 1)) {
       // The maximum number of messages is loaded, and the user has scrolled up. Adding this message would evict the
       // oldest one, which the user may be reading, so it is loaded later instead.
       this.atEnd = false;
       return;
     }
     this.lines = [...this.lines, message];
-    if (this.lines.length > WINDOW_MAX + PAGE) this.#trimStart(); // trim in batches
+    if (this.#exceeds(WINDOW_MAX + PAGE)) this.#trimStart(); // trim in batches
   }
 
   /**

@@ -3,6 +3,7 @@
 // argument.
 import { newMessageId } from '../client/id.js';
 import { openChat } from '../client/open_chats.js';
+import { isFromBlocked, withoutBlocked } from '../client/view/blocked.js';
 import { Drafts } from './drafts.js';
 import { Dom } from './elements/dom.js';
 import { Conversions } from './encryption/conversions.js';
@@ -85,6 +86,11 @@ export class Model {
   unknownUsers;
   /** @type {import('./media/photo_cache.js').PhotoCache | undefined} Set only by the app, whose logout erases photos. */
   photos;
+  /** @type {Set<string>} The blocked users' messages that the user has expanded, by chat ID and seq. */
+  expanded = new Set();
+  /** @param {Message} message */
+  isCollapsed = (message) =>
+    isFromBlocked(this.client, message) && !this.expanded.has(`${message.chat} ${message.seq}`);
   timeline = new Timeline();
   thread = new Timeline(); // the messages of the open thread; threads/replies.js loads them
   threadPlace = 0; // the seq of a reply to scroll to, once its thread is shown
@@ -384,7 +390,8 @@ export class Model {
       this.changed();
     });
     this.listen('typing', ({ chat, users = [] }) => {
-      if (chat === this.openId && this.has('typing')) this.typing = users.filter((user) => user !== this.me);
+      if (chat === this.openId && this.has('typing'))
+        this.typing = withoutBlocked(client, users).filter((user) => user !== this.me);
       this.changed();
     });
     this.listen('readBy', ({ chat, seq, count = 0 }) => {
@@ -393,7 +400,7 @@ export class Model {
     });
     this.listen('me', ({ contacts }) => {
       this.names.setContacts(contacts);
-      this.changed();
+      this.redraw(); // the rows depend on the blocked users
     });
     this.listen('presence', () => this.changed());
     if (client.threadsEnabled) this.listen('threads', () => this.changed());
@@ -511,7 +518,7 @@ export class Model {
   // saved scroll position, or else at the end.
   async #begin(at = 0) {
     const { chat, unreadSeq } = this;
-    this.timeline = new Timeline();
+    this.timeline = new Timeline(this.isCollapsed);
     this.isMissing = this.isEndMissing = this.isMoving = false;
     // If the server cannot serve this chat right now, load nothing. #catchUp() loads the messages once the chat is
     // available again.
@@ -545,7 +552,7 @@ export class Model {
     await Promise.race([loading, new Promise((done) => setTimeout(done, START_MS))]);
     if (isWaiting()) await Promise.race([loading, client.history(openId, { limit: PAGE }).catch(() => loading)]);
     if (!isWaiting()) return;
-    this.timeline = new Timeline();
+    this.timeline = new Timeline(this.isCollapsed);
     await this.#load({});
   }
 

@@ -11,5 +11,5 @@ export const services = {
   emoji: () => require('emoji-picker-element-data/en/iamcal/data.json'), // evaluated when the picker first opens
 };
 
-/** @type {import('@parley/client/react-native/ui').OptionalFeature[]} */
-export const features = ['albums', 'clear-chat', 'directory', 'forward', 'pins', 'polls', 'swipe'];
+/** @type {import('@parley/client/react-native/ui').ParleyUiProps['features']} */
+export const features = ['albums', 'clear-chat', 'directory', 'forward', 'moderation', 'pins', 'polls', 'swipe'];

@@ -1,4 +1,5 @@
 // Plays a sound when the unread count of a chat or thread rises. Unlike `message` events, the counts also cover closed channels.
+import { isFromBlocked } from '../../client/view/blocked.js';
 import { isQuietHours } from '../quiet.js';
 import { browserStorage } from '../storage.js';
 
@@ -76,15 +77,21 @@ export function startSound(model, isWanted = () => true) {
   };
   model.listen('chats', (chats) => {
     for (const chat of chats) {
-      if (client.connection.live && isNews(known.get(chat.id), chat)) setTimeout(announce, READ_MS, chat.id);
+      if (client.connection.live && isNews(known.get(chat.id), chat) && !isFromBlocked(client, chat.last))
+        setTimeout(announce, READ_MS, chat.id);
       known.set(chat.id, chat);
     }
   });
   if (!client.threadsEnabled) return;
+  /** @param {import('../../client/index.js').Thread} item */
+  const announceReply = async ({ chat, thread, lastSeq }) => {
+    const reply = client.me.blocked.length > 0 ? await client.threadRoot(chat, lastSeq).catch(() => null) : null;
+    if (!isFromBlocked(client, reply)) announce(chat, thread);
+  };
   model.listen('threads', (threads) => {
-    for (const { chat, thread, unread } of threads.filter((one) => one.unread && client.connection.live)) {
-      const before = knownThreads.find((one) => one.chat === chat && one.thread === thread);
-      if (unread > (before?.unread ?? 0)) setTimeout(announce, READ_MS, chat, thread);
+    for (const item of threads.filter((one) => one.unread && client.connection.live)) {
+      const before = knownThreads.find(({ chat, thread }) => chat === item.chat && thread === item.thread);
+      if (item.unread > (before?.unread ?? 0)) setTimeout(announceReply, READ_MS, item);
     }
     knownThreads = threads;
   });

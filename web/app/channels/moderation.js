@@ -1,6 +1,7 @@
 // The invite links and the bans of a group or channel: their sections in the info panel, and their menus.
 import { formatDeadline, formatDuration } from '../../client/view/format.js';
 import { html, nothing } from '../lit.js';
+import { banChoices } from '../../client/view/member_actions.js';
 import { copy } from '../menus.js';
 import { openMenu } from '../popup.js';
 import { isAdminOrOwner } from '../../client/view/roles.js';
@@ -139,42 +140,27 @@ export function invitesSection(model, chat) {
 // ---- bans and mutes ----
 
 /**
- * Returns the items of a member's menu for muting and banning.
+ * Asks for how long to mute or ban a user.
  * @param {Model} model
  * @param {Chat} chat
  * @param {string} user
  * @param {Element} button
+ * @param {boolean} mute
  */
-export function banItems(model, { id }, user, button) {
+export function openBanMenu(model, chat, user, button, mute) {
   const name = model.names.labelOf(user);
   /** @param {import('../../client/index.js').BanOptions} options */
   const ban = (options) => () =>
     model.client
-      .ban(id, user, options)
-      .then(() => options.mute || forgetMember(model, id, user))
+      .ban(chat.id, user, options)
+      .then(() => mute || forgetMember(model, chat.id, user))
       .then(() => loadBans(model))
       .catch((error) => showError(model, error));
-  const periods = (/** @type {boolean} */ mute) =>
-    PERIODS_S.map((seconds) => ({
-      label: seconds ? formatDuration(seconds) : t.permanently,
-      run: () => ban({ mute, untilMs: endOf(seconds) })(),
-    }));
-  const andDelete = { label: t.banAndDelete, run: ban({ deleteMessages: true }), isDanger: true };
-  return [
-    {
-      id: 'restrict',
-      label: t.muteAsk,
-      icon: 'bell-off',
-      run: () => openMenu(model, { at: button, title: t.muteFor(name) }, periods(true)),
-    },
-    {
-      id: 'restrict',
-      label: t.banAsk,
-      icon: 'ban',
-      run: () => openMenu(model, { at: button, title: t.banFor(name) }, [...periods(false), andDelete]),
-      isDanger: true,
-    },
-  ];
+  openMenu(
+    model,
+    { at: button, title: mute ? t.muteFor(name) : t.banFor(name) },
+    banChoices(chat, mute).map(({ options, ...item }) => ({ ...item, run: ban(options) })),
+  );
 }
 
 /** @param {Model} model @param {Ban} ban */

@@ -23,7 +23,7 @@ import { isInDoubt, isRefused, storageOf, storagesOf } from './tenant.js';
 const FEATURES =
   'emoji events files formulas header info previews reactions receipts replies search threads typing voice'.split(' ');
 /** These features are off without the attribute `NAME`. */
-const OPTIONAL = ['clear-chat', 'delete-group', 'directory', 'mark-read', 'polls', 'profiles'];
+const OPTIONAL = ['clear-chat', 'delete-group', 'directory', 'mark-read', 'moderation', 'polls', 'profiles'];
 const RETRY_MS = 1000; // first delay after the token function fails; doubles on each failure
 const RETRY_MAX_MS = 30000;
 const TEMPORARY = ['offline', 'busy', 'rate_limited', 'unavailable']; // errors after which a fixed token is retried

@@ -1,6 +1,7 @@
 // The attributes `preview` and `sound` of a <parley-launcher>. Both need the chat's messages, so the <parley-chat> inside
 // the launcher loads this module, and the launcher's own script stays small.
 import { startSound } from '../alerts/sound.js';
+import { isFromBlocked } from '../../client/view/blocked.js';
 import { authorLabel, textOf } from '../../client/view/format.js';
 import { html, nothing, render } from '../lit.js';
 import { tabStorage } from '../storage.js';
@@ -28,9 +29,10 @@ const STYLES = `
 const isSet = (launcher, name) => (launcher.getAttribute(name) ?? 'false') !== 'false';
 
 /** Returns the chat's newest unread message. @param {Model} model */
-function newestReply({ chat, timeline, me }) {
+function newestReply({ chat, timeline, me, client }) {
   if (!chat?.unread) return undefined;
-  return [...timeline.lines, ...(chat.last ? [chat.last] : [])].findLast(
+  const messages = [...timeline.lines, ...(chat.last ? [chat.last] : [])].filter((one) => !isFromBlocked(client, one));
+  return messages.findLast(
     ({ kind, sender, seq, silent, deleted }) =>
       kind === 'text' && sender !== me && seq > chat.readSeq && !silent && !deleted,
   );

@@ -59,6 +59,7 @@ class Gallery {
   /** @returns {Item[]} */
   get items() {
     return (this.history?.lines ?? [])
+      .filter((message) => !this.#model.isCollapsed(message))
       .flatMap((message) => withThumbnails(message.attachments ?? []).map((pair) => ({ ...pair, message })))
       .filter(({ file }) => isViewable(this.#model, file) === (this.tab === 'photos'))
       .reverse();

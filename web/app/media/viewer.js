@@ -48,7 +48,9 @@ const SWIPE_PX = 50;
 /** @param {Model} model @param {Message[]} messages */
 const itemsOf = (model, messages) =>
   messages.flatMap((message) =>
-    withThumbnails((message.kind === 'text' && !message.deleted && message.attachments) || [])
+    withThumbnails(
+      (message.kind === 'text' && !message.deleted && !model.isCollapsed(message) && message.attachments) || [],
+    )
       .filter(({ file }) => isViewable(model, file))
       .map((one, i, all) => ({ ...one, message, position: all.length > 1 ? t.position(i + 1, all.length) : '' })),
   );

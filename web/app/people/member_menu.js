@@ -1,9 +1,9 @@
 // The profile and the menu of a member of a group or channel. It loads on demand, with the info panel.
-import { banItems, forgetMember } from '../channels/moderation.js';
+import { forgetMember } from '../channels/moderation.js';
 import { presenceText } from '../../client/view/format.js';
 import { addStyles } from '../elements/styles.js';
 import { html } from '../lit.js';
-import { blockItem, contactItems } from '../people.js';
+import { banItems, blockItem, contactItems } from '../people.js';
 import { openConfirm, openMenu } from '../popup.js';
 import { avatar, showError } from '../text.js';
 import { t } from '../../client/view/texts.js';

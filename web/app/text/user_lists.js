@@ -1,10 +1,11 @@
 // Shows who has reacted to a message, and who has read it. Both need a connection, so this module loads on demand.
 import { senderLabel } from '../../client/view/format.js';
+import { loadReactors, reactionRemovals } from '../../client/view/reactors.js';
 import { locale, t } from '../../client/view/texts.js';
 import { html } from '../lit.js';
+import { openMenu } from '../popup.js';
 import { openList } from '../popup_views.js';
-import { avatar, showError } from '../text.js';
-import { findReactors } from './reactors.js';
+import { avatar, showError, showToast } from '../text.js';
 
 /** @typedef {import('../view_model.js').Model} Model */
 /** @typedef {import('../../client/index.js').Message} Message */
@@ -13,7 +14,7 @@ class State {
   /**
    * Caches who reacted to each message. A cached result cannot become stale, because the message object is replaced when
    * its reactions change.
-   * @type {WeakMap<Message, Promise<import('./reactors.js').Reactors[]>>}
+   * @type {WeakMap<Message, Promise<import('../../client/view/reactors.js').Reactors[]>>}
    */
   lookups = new WeakMap();
 }
@@ -21,15 +22,7 @@ class State {
 /** @param {Model} model @param {Message} message */
 function reactorsOf(model, message) {
   const state = model.state(State);
-  const readPage = async (/** @type {Record<string, number>} */ where) => {
-    const page = /** @type {{messages?: Message[]}} */ (
-      /** @type {unknown} */ (await model.client.request('history', { chat: message.chat, ...where }))
-    );
-    for (const { kind, sender, senderName, senderAlias } of page.messages ?? [])
-      if (kind === 'reacted' && !senderAlias) model.names.learn(sender, senderName, 0);
-    return page;
-  };
-  const lookup = state.lookups.get(message) ?? findReactors(message, model.me, readPage);
+  const lookup = state.lookups.get(message) ?? loadReactors(model.client, model.names, message);
   state.lookups.set(message, lookup);
   lookup.catch(() => state.lookups.delete(message));
   return lookup;
@@ -65,6 +58,16 @@ export async function showReactors(model, message, at) {
       ...(unknown > 0 ? [line('', t.reactedOthers(unknown), reaction)] : []),
     ]),
   );
+}
+
+/** Lets an admin remove another user's reaction. @param {Model} model @param {Message} message @param {Element} at */
+export async function openReactionRemoval(model, message, at) {
+  const report = (/** @type {Error} */ error) => showError(model, error);
+  const removals = await reactionRemovals(model.client, model.names, message).catch(report);
+  if (!removals) return;
+  if (removals.length === 0) return showToast(model, t.noReactors);
+  const items = removals.map(({ label, run }) => ({ label, run: () => run().catch(report), isDanger: true }));
+  openMenu(model, { at, title: t.removeReaction }, items);
 }
 
 /**

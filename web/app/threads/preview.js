@@ -1,5 +1,6 @@
 // The two lines by which a list shows a thread: its root and the user's draft, or else its newest reply.
-import { authorLabel, textOf } from '../../client/view/format.js';
+import { visibleText } from '../../client/view/blocked.js';
+import { authorLabel } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { withSender } from '../text.js';
 import { t } from '../../client/view/texts.js';
@@ -15,7 +16,9 @@ class State {
 
 /** @param {Model} model @param {import('../../client/index.js').Message | null} [message] */
 const previewOf = (model, message) =>
-  message && !hasVanished(message) ? withSender(authorLabel(model.names, model.me, message), textOf(message)) : '';
+  message && !hasVanished(message)
+    ? withSender(authorLabel(model.names, model.me, message), visibleText(model.client, message))
+    : '';
 
 /**
  * Starts to load the messages that are missing, and renders again when they arrive.

@@ -1,6 +1,7 @@
 // The search panel: shows the chats and messages that match a query, in all chats or in the open one.
 import { marks } from '../../client/marks.js';
 import { truncate } from '../../client/text.js';
+import { isFromBlocked } from '../../client/view/blocked.js';
 import { addStyles } from '../elements/styles.js';
 import { icon } from '../icons.js';
 import { guard, html, live, nothing, repeat } from '../lit.js';
@@ -95,7 +96,8 @@ export function marked(words, text) {
  */
 export function foundMessage(model, { words, scope, isFiltered }, chat, message) {
   addStyles(STYLES);
-  const { sender, tsMs = 0, body = '', attachments = [] } = message;
+  const { sender, tsMs = 0 } = message;
+  const { body = '', attachments = [] } = isFromBlocked(model.client, message) ? { body: t.blockedMessage } : message;
   const who = authorLabel(model.names, model.me, message);
   const title = scope ? who : model.fullTitleOf(chat);
   const isPlain = scope || (chat.kind === 'direct' && sender !== model.me);

@@ -7,7 +7,7 @@ import { html, nothing } from '../lit.js';
 import { outgoingMessages } from '../media/files.js';
 import { messageRows } from '../message.js';
 import { isWide } from '../open.js';
-import { followLayout, highlightRow, scrollToRow, threadAnchor } from '../scroll.js';
+import { followLayout, highlightRow, rowOf, scrollToRow, threadAnchor } from '../scroll.js';
 import { showError, showToast } from '../text.js';
 import { t } from '../../client/view/texts.js';
 import { Replies } from './replies.js';
@@ -64,7 +64,7 @@ function scrollToPlace(model) {
   if (!place || !threadAnchor(model).box) return;
   replies.place = '';
   threadAnchor(model).move((box) => {
-    const row = box.querySelector(place === 'new' ? '.first-new' : `[data-seq="${place}"]`);
+    const row = place === 'new' ? box.querySelector('.first-new') : rowOf(box, Number(place));
     if (row && place === 'new') scrollToRow(box, row, 'start');
     else if (row) highlightRow(box, row);
     else if (typeof place === 'number' && !replies.isMissing) showToast(model, t.messageGone);

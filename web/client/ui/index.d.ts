@@ -20,7 +20,7 @@ export type Feature =
   | 'typing'
   | 'voice';
 
-/** An attribute with one of these names turns that feature on. */
+/** An attribute with one of these names turns that feature on. There is also `moderation`. */
 export type OptionalFeature = 'clear-chat' | 'delete-group' | 'directory' | 'mark-read' | 'polls' | 'profiles';
 
 /** A JWT, or a function that fetches a new one from your backend. */
@@ -75,10 +75,12 @@ type MemberActionId = 'message-user' | 'contact' | 'role' | 'remove-member' | 'r
 export type ActionId = MessageActionId | ChatActionId | MemberActionId;
 /** The built-in actions that need an `OptionalFeature`. */
 export type OptionalActionId = 'clear-chat' | 'profile';
+/** The actions that the attribute `moderation` adds to a message's menu. `restrict` mutes or bans. */
+export type ModerationActionId = 'block' | 'restrict' | 'remove-reaction';
 
 /** An item of a menu. */
 export interface Action {
-  id: ActionId | OptionalActionId | (string & {});
+  id: ActionId | OptionalActionId | ModerationActionId | (string & {});
   label: string;
   run: () => void;
   /** Shows the item in the color of destructive actions. */

@@ -20,7 +20,7 @@ export type RenderCard<M = Metadata> = (message: Message<M>) => ReactNode;
 /** The element's properties and attributes. A handler receives the `detail` of its event. */
 export interface SharedProps<M extends Metadata = Metadata>
   extends Omit<HTMLAttributes<HTMLElement>, 'onError'>,
-    Partial<Record<`no-${Feature | 'formulas'}` | OptionalFeature, boolean>> {
+    Partial<Record<`no-${Feature | 'formulas'}` | OptionalFeature | 'moderation', boolean>> {
   client?: Client<M>;
   url?: string;
   token?: Token;

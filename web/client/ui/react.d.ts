@@ -16,7 +16,7 @@ import type { LauncherAttributes, ParleyLauncher } from './launcher.js';
 
 export * from './index.js';
 
-type Switches = { [Name in `no-${Feature | 'formulas'}` | OptionalFeature]?: boolean };
+type Switches = { [Name in `no-${Feature | 'formulas'}` | OptionalFeature | 'moderation']?: boolean };
 type Handlers = { [Type in keyof ParleyEventMap as `on${Type}`]?: (event: ParleyEventMap[Type]) => void };
 
 // biome-ignore lint/suspicious/noExplicitAny: a tag cannot have a type parameter

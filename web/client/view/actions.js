@@ -77,3 +77,25 @@ export function messageActions(viewer, chat, message) {
     deleteForAll: !chat.rules.locks?.deleting && (isMine || isAdminOrOwner(chat)),
   };
 }
+
+/**
+ * Returns which actions of the optional feature `moderation` a message's menu offers.
+ * @param {Pick<Viewer, 'me'>} viewer
+ * @param {Chat} chat
+ * @param {Message} message
+ * @param {import('../index.js').Role} [role] The sender's role, if it is known.
+ */
+export function moderationActions({ me }, chat, { sender, system, reactions, poll }, role) {
+  const block = Boolean(sender) && sender !== me && !system;
+  const isModerator = isAdminOrOwner(chat);
+  return {
+    block,
+    restrict: block && isModerator && role !== 'owner' && (role !== 'admin' || chat.role === 'owner'),
+    // A channel does not record who has reacted.
+    removeReaction:
+      isModerator &&
+      !chat.channel &&
+      !poll &&
+      Boolean(reactions?.some(({ count, mine }) => count > Number(Boolean(mine)))),
+  };
+}

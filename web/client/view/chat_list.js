@@ -1,4 +1,5 @@
 // Which chats the list shows, in which order, and what their rows say.
+import { isFromBlocked } from './blocked.js';
 import { isDeletedFromList } from './deleted_chats.js';
 import { authorLabel, describe, textOf } from './format.js';
 import { t } from './texts.js';
@@ -72,6 +73,7 @@ export function previewOf({ client, me, names }, chat, draft, last) {
     return unsent.error ? { text, isRejected: true } : { text, sender: t.You };
   }
   if (!last) return { text: chat.unavailable && !chat.last ? t.notAvailable : '' };
+  if (isFromBlocked(client, last)) return { text: t.blockedMessage };
   const text = describe(last, names, me, chat.channel);
   if (last.kind !== 'text' || (chat.kind === 'direct' && last.sender !== me)) return { text };
   return { text, sender: authorLabel(names, me, last) };

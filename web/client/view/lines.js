@@ -3,6 +3,7 @@
 import { DEFAULT_RULES } from '../chats.js';
 import { isSameDay } from './format.js';
 import { aliasOf } from './names.js';
+import { t } from './texts.js';
 
 /** @typedef {import('../index.js').Message} Message */
 /** @typedef {import('../index.js').Pending} Pending */
@@ -11,7 +12,8 @@ import { aliasOf } from './names.js';
  * sender. `rules` are the chat's rules before an event, if the loaded messages show them.
  * @typedef {{key: string, type: 'day', ms: number} | {key: string, type: 'new'} | {key: string, type: 'event',
  *   message: Message, rules?: Message['rules']} | {key: string, type: 'message', message: Message, isNext: boolean} |
- *   {key: string, type: 'pending', item: Pending} | {key: string, type: 'readBy', count: number}} Line
+ *   {key: string, type: 'pending', item: Pending} | {key: string, type: 'readBy', count: number} | Run} Line
+ * @typedef {{key: string, type: 'run', messages: Message[], isBlocked: boolean}} Run Consecutive messages in one row.
  * @typedef {{key: string, lines: Line[]}} Day
  */
 
@@ -96,6 +98,47 @@ export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, unre
   if (readBy > 0 && before?.sender === me && pending.length === 0)
     lines.push({ key: 'read by', type: 'readBy', count: readBy });
   return lines;
+}
+
+/** Returns true for a deleted message that does not lead to a thread. @param {Message} message */
+export const isFoldable = ({ deleted, replies = 0, deletedReplies = 0 }) =>
+  Boolean(deleted) && replies <= deletedReplies;
+
+/**
+ * Gives one row to each run of collapsed messages, and to each run of two or more deleted ones. A run has the key of its
+ * last message, which stays the same when older messages load.
+ * @param {Line[]} lines
+ * @param {(message: Message) => boolean} isCollapsed True for a blocked user's message that the user has not expanded.
+ */
+export function foldLines(lines, isCollapsed) {
+  /** @type {Line[]} */
+  const folded = [];
+  for (const line of lines) {
+    if (line.type !== 'message') {
+      folded.push(line);
+      continue;
+    }
+    const { key, message } = line;
+    const before = folded.at(-1);
+    const isBlocked = isCollapsed(message);
+    if (before?.type === 'run' && (before.isBlocked ? isBlocked : isFoldable(message))) {
+      before.key = key;
+      before.messages.push(message);
+    } else if (isBlocked) {
+      folded.push({ key, type: 'run', messages: [message], isBlocked });
+    } else if (before?.type === 'message' && isFoldable(before.message) && isFoldable(message)) {
+      folded.splice(-1, 1, { key, type: 'run', messages: [before.message, message], isBlocked });
+    } else {
+      folded.push(before?.type === 'run' ? { ...line, isNext: false } : line);
+    }
+  }
+  return folded;
+}
+
+/** @param {Run} run */
+export function runText({ messages: { length }, isBlocked }) {
+  if (!isBlocked) return t.deletedMessages(length);
+  return length === 1 ? t.blockedMessage : t.blockedMessages(length);
 }
 
 /**

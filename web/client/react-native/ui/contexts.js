@@ -7,7 +7,7 @@ import { createContext, useContext } from 'react';
  * @typedef {import('./index.js').Feature} Feature
  * @typedef {import('./index.js').ParleyUiProps} ParleyUiProps
  * @typedef {import('./index.js').SelectActions} SelectActions
- * @typedef {import('./index.js').OptionalFeature} OptionalFeature
+ * @typedef {import('./index.js').OptionalFeature | 'moderation'} OptionalFeature
  * @typedef {NonNullable<ParleyUiProps['services']>} Services
  * @typedef {import('./internal.js').AllTexts} AllTexts
  * @typedef {import('./internal.js').BackdropName} BackdropName

@@ -50,7 +50,7 @@ export interface ParleyUiProps<M extends sdk.Metadata = sdk.Metadata> {
   /** The features to turn off. Like `actions`, this only changes the interface. */
   without?: readonly Feature[];
   /** The features to turn on. */
-  features?: readonly OptionalFeature[];
+  features?: readonly (OptionalFeature | 'moderation')[];
   children?: ReactNode;
 }
 /** Configures the screens inside it, and provides the client to the hooks. It draws nothing. */
@@ -76,6 +76,8 @@ export type Feature =
  * - `pins`: the action `pin`, and a bar with the pinned messages in `Chat`.
  * - `polls`: creating polls. Without it, voting needs the feature `reactions` and the action `react`.
  * - `swipe`: a sideways swipe on a message runs its action `reply`.
+ *
+ * There is also `moderation`; see `ModerationActionId`.
  */
 export type OptionalFeature = 'albums' | 'clear-chat' | 'directory' | 'forward' | 'pins' | 'polls' | 'swipe';
 
@@ -275,10 +277,12 @@ type MemberActionId = 'message-user' | 'role' | 'remove-member' | 'block';
 export type ActionId = MessageActionId | ChatActionId | MemberActionId;
 /** Further built-in actions, which need the `OptionalFeature` of the same name. */
 export type OptionalActionId = 'clear-chat';
+/** The actions that the feature `moderation` adds to a message's menu. `restrict` mutes or bans. */
+export type ModerationActionId = 'block' | 'restrict' | 'remove-reaction';
 
 /** An item of a menu. */
 export interface Action {
-  id: ActionId | OptionalActionId | (string & {});
+  id: ActionId | OptionalActionId | ModerationActionId | (string & {});
   label: string;
   /** Runs after the menu has closed. If it throws or rejects, the screen shows the error. */
   run: () => unknown;

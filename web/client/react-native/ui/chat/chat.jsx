@@ -1,4 +1,5 @@
 import { useName, usePresence, useTyping } from '../../../react/index.js';
+import { withoutBlocked } from '../../../view/blocked.js';
 import { presenceText } from '../../../view/format.js';
 import { ChatAvatar, UserAvatar } from '../base/avatars.jsx';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
@@ -41,7 +42,7 @@ function ChatHeader(props) {
     <ScreenHeader
       screen="Chat"
       title={title}
-      subtitle={typingText(viewer, typists) || description}
+      subtitle={typingText(viewer, withoutBlocked(viewer.client, typists)) || description}
       avatar={avatar}
       actions={actions}
       onBack={onBack}

@@ -50,6 +50,19 @@ export function EventRow({ message, text }) {
   );
 }
 
+/** @param {import('./types.js').RunRowData} props */
+export function RunRow({ from, message, text, onExpand }) {
+  const t = useTexts();
+  return (
+    <View style={[common.row, styles.run, !onExpand && styles.event]}>
+      <Label kind="small" color="muted" style={[styles.centered, styles.title]}>
+        {text}
+      </Label>
+      {onExpand && <Button label={t.showBlocked} onPress={() => onExpand(from, message.seq)} style={styles.whole} />}
+    </View>
+  );
+}
+
 export function UnreadRow() {
   const t = useTexts();
   const { strong } = useTheme();
@@ -119,6 +132,8 @@ const styles = StyleSheet.create({
     borderRadius: 12,
   },
   event: { alignItems: 'center', paddingHorizontal: 2 * GUTTER, paddingVertical: 6 },
+  run: { justifyContent: 'center', paddingHorizontal: GUTTER, paddingVertical: 4 },
+  whole: { flexShrink: 0 },
   divider: { gap: 10, paddingHorizontal: GUTTER, paddingTop: 14, paddingBottom: 6 },
   title: { flexShrink: 1 },
   line: { flexGrow: 1, height: 1, opacity: 0.35 },

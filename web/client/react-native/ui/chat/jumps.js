@@ -62,7 +62,9 @@ export function useJumps({ chat, thread, place, moveTo, history, rows, isShown, 
 
   /** @param {number} seq */
   function jump(seq) {
-    const row = rows.find((one) => messageIn(one)?.seq === seq);
+    const row = rows.find((one) =>
+      one.type === 'run' ? one.from <= seq && seq <= one.message.seq : messageIn(one)?.seq === seq,
+    );
     if (!row) return void attempt(() => jumpFar(seq));
     setHighlighted(seq);
     scroller.current?.scrollToKey({ key: row.key, viewPosition: 0.3, animated: false });

@@ -1,5 +1,6 @@
 import { StyleSheet, View } from 'react-native';
 import { useChat, useReadCount, useTyping } from '../../../react/index.js';
+import { withoutBlocked } from '../../../view/blocked.js';
 import { typingText } from '../../../view/titles.js';
 import { Label } from '../base/label.jsx';
 import { common, GUTTER } from '../base/metrics.js';
@@ -17,7 +18,7 @@ export function ListFooter() {
   const isCounted = viewer.has('receipts') && chat?.kind === 'group' && !chat.channel;
   const own = isCounted && chat.last?.kind === 'text' && chat.last.sender === viewer.me ? chat.last : undefined;
   const readCount = useReadCount(chat?.id, own?.seq);
-  const typing = typingText(viewer, users);
+  const typing = typingText(viewer, withoutBlocked(viewer.client, users));
   return (
     <View style={[common.row, styles.footer]}>
       <Label kind="caption" color="muted" numberOfLines={1} aria-hidden={!typing} style={common.fill}>

@@ -1,12 +1,15 @@
 // The menu of a message, and the other actions that rows ask their list for.
 import { useMemo } from 'react';
-import { hasReacted, messageActions } from '../../../view/actions.js';
+import { useMembers } from '../../../react/index.js';
+import { hasReacted, messageActions, moderationActions } from '../../../view/actions.js';
 import { allowsReaction } from '../../../view/policies.js';
 import { readPoll, toggleVote } from '../../../view/polls.js';
+import { isAdminOrOwner } from '../../../view/roles.js';
 import { useSelectActions } from '../actions.js';
 import { useOptionalFeature, useServices, useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useOverlay } from '../overlay/contexts.js';
+import { useBlockAction } from '../people/blocking.js';
 import { serverNow, withOptions } from '../polls/shown.js';
 import { useLatest } from '../stable.js';
 import { useViewer } from '../viewer.js';
@@ -23,6 +26,12 @@ import { useForwarding } from './forwarding.jsx';
  * @typedef {ReturnType<typeof useTools>} Tools
  */
 
+/** Only an admin's menus need the roles of other members. @param {Chat} [chat] */
+function useRoles(chat) {
+  const isNeeded = useOptionalFeature('moderation') && chat && isAdminOrOwner(chat);
+  return useMembers(isNeeded ? chat.id : undefined).members;
+}
+
 /** @param {Surroundings} surroundings */
 const useTools = (surroundings) => ({
   ...surroundings,
@@ -32,6 +41,9 @@ const useTools = (surroundings) => ({
   services: useServices(),
   moderation: useModeration(),
   select: useSelectActions(),
+  blockAction: useBlockAction(),
+  members: useRoles(surroundings.chat),
+  hasModeration: useOptionalFeature('moderation'),
   hasPins: useOptionalFeature('pins'),
   hasPolls: useOptionalFeature('polls'),
   forward: useForwarding(),
@@ -92,6 +104,21 @@ function pinAction({ t, viewer }, { id, pinnedMessages }, { seq }) {
 }
 
 /** @param {Tools} tools @param {Chat} chat @param {Message} message @returns {MaybeAction[]} */
+function moderatorActions({ t, viewer, moderation, blockAction, members }, chat, message) {
+  const { sender } = message;
+  const name = viewer.names.labelOf(sender);
+  const may = moderationActions(viewer, chat, message, members.find(({ user }) => user === sender)?.role);
+  const restrict = (/** @type {boolean} */ mute) => () => moderation.restrict(chat, sender, name, mute);
+  const removeReaction = () => moderation.removeReaction(message);
+  return [
+    may.removeReaction && { id: 'remove-reaction', label: t.removeReaction, icon: 'close', run: removeReaction },
+    may.restrict && { id: 'restrict', label: t.muteAsk, icon: 'muted', run: restrict(true) },
+    may.restrict && { id: 'restrict', label: t.banAsk, icon: 'leave', isDanger: true, run: restrict(false) },
+    may.block && blockAction(sender, name),
+  ];
+}
+
+/** @param {Tools} tools @param {Chat} chat @param {Message} message @returns {MaybeAction[]} */
 function storedActions(tools, chat, message) {
   const { t, viewer, overlay, signals, openers, moderation, thread, hasPins, forward } = tools;
   const may = messageActions(viewer, chat, message);
@@ -111,6 +138,7 @@ function storedActions(tools, chat, message) {
     may.pin && hasPins && pinAction(tools, chat, message),
     may.forward && forward && { id: 'forward', label: t.forward, icon: 'passOn', run: () => forward(message) },
     may.report && { id: 'report', label: t.report, icon: 'flag', run: () => moderation.report(message) },
+    ...(tools.hasModeration ? moderatorActions(tools, chat, message) : []),
     canDelete && {
       id: 'delete',
       label: t.delete,

@@ -11,6 +11,7 @@ import { common, GUTTER } from '../base/metrics.js';
 import { useTexts, useTheme } from '../contexts.js';
 import { FoundRow } from '../lists/found_row.jsx';
 import { inOneLine } from '../lists/list_row.jsx';
+import { useIsFromBlocked } from '../people/blocking.js';
 import { useSubscreen } from '../people/subscreen.jsx';
 import { useSignals } from '../signals.js';
 import { useChatOf } from '../viewer.js';
@@ -51,7 +52,8 @@ function Bar({ chat, pins }) {
   const [index, setIndex] = useState(0);
   const message = usePinned(chat, pins[index]);
   const title = pins.length > 1 ? `${t.pinnedMessage} · ${t.position(index + 1, pins.length)}` : t.pinnedMessage;
-  const text = message ? inOneLine(textOf(message)) : '…';
+  const isBlocked = useIsFromBlocked(message);
+  const text = message ? inOneLine(isBlocked ? t.blockedMessage : textOf(message)) : '…';
 
   function showMessage() {
     signals.emit('jump', pins[index]);

@@ -4,6 +4,7 @@ import { AccessibilityInfo, AppState } from 'react-native';
 import { loadedMessages } from '../../../react/conversation.js';
 import { directoryOf } from '../../../react/directory.js';
 import { useClient, useConnection } from '../../../react/index.js';
+import { isFromBlocked } from '../../../view/blocked.js';
 import { authorLabel, describe, errorMessage } from '../../../view/format.js';
 import { useTexts } from '../contexts.js';
 import { isWithheld } from '../encryption/conversion.js';
@@ -114,7 +115,8 @@ export function useArrivals({ chat, thread }, isWatched) {
     const announce = (message) => {
       const isHere = thread ? message.thread === thread : !(message.threadOnly && client.threadsEnabled);
       const isNews = message.kind === 'text' && message.sender !== client.user && !message.deleted && !message.silent;
-      if (message.chat !== id || !isHere || !isNews || !client.connection.live) return;
+      if (message.chat !== id || !isHere || !isNews || !client.connection.live || isFromBlocked(client, message))
+        return;
       if (message.stream === 'open') return void streams.add(message.seq);
       streams.delete(message.seq);
       const names = directoryOf(client).snapshot();

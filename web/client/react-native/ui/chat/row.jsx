@@ -3,7 +3,7 @@ import { memo, useCallback, useMemo } from 'react';
 import { useClient } from '../../../react/index.js';
 import { t } from '../../../view/texts.js';
 import { useOptionalFeature, useParts } from '../contexts.js';
-import { DayRow, EdgeRow, EventRow, RepliesRow, UnreadRow } from './dividers.jsx';
+import { DayRow, EdgeRow, EventRow, RepliesRow, RunRow, UnreadRow } from './dividers.jsx';
 import { useList } from './list_context.js';
 import { useStreamed } from './streams.js';
 import { SwipeToReply } from './swipe.jsx';
@@ -56,6 +56,8 @@ export const Row = memo(function Row(/** @type {import('./types.js').RowData} */
       return <MessageRow {...row} />;
     case 'event':
       return <EventRow {...row} />;
+    case 'run':
+      return <RunRow {...row} />;
     case 'day':
       return <DayRow {...row} />;
     case 'new':

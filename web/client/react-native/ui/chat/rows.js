@@ -1,10 +1,12 @@
 // Turns the loaded messages into the rows of the list.
-import { useMemo, useState } from 'react';
+import { useCallback, useMemo, useState } from 'react';
 import { useClient, useNames } from '../../../react/index.js';
+import { isFromBlocked } from '../../../view/blocked.js';
 import { describe, isSameDay } from '../../../view/format.js';
-import { hasVanished, linesOf } from '../../../view/lines.js';
+import { foldLines, hasVanished, linesOf, runText } from '../../../view/lines.js';
 import { markOf } from '../../../view/marks.js';
 import { useFeature, useTexts } from '../contexts.js';
+import { useBlocked } from '../people/blocking.js';
 import { useStable } from '../stable.js';
 
 /**
@@ -23,6 +25,7 @@ import { useStable } from '../stable.js';
  * @property {boolean} isChannel
  * @property {boolean} hasEvents
  * @property {number[]} tops
+ * @property {ReturnType<typeof useCollapsing>} collapsing
  */
 
 /** The key of the unread divider, as `linesOf` sets it. */
@@ -48,7 +51,7 @@ function visibleLines(messages, me, more) {
 }
 
 /** @param {Line} line @param {Reader} reader @returns {Row | Row[]} */
-function rowOf(line, { me, names, receipts, isChannel, hasEvents, tops }) {
+function rowOf(line, { me, names, receipts, isChannel, hasEvents, tops, collapsing }) {
   const { key } = line;
   if (line.type === 'day' || line.type === 'new') return line;
   if (line.type === 'message') {
@@ -56,10 +59,26 @@ function rowOf(line, { me, names, receipts, isChannel, hasEvents, tops }) {
     const mark = message.sender === me ? markOf(/** @type {Chat} */ (receipts), message) : undefined;
     return { key, type: 'message', message, isNext: line.isNext && !tops.includes(message.seq), mark };
   }
+  if (line.type === 'run') {
+    const { messages, isBlocked } = line;
+    const onExpand = isBlocked ? collapsing.expand : undefined;
+    return {
+      key,
+      type: 'run',
+      from: messages[0].seq,
+      message: messages[messages.length - 1],
+      text: runText(line),
+      onExpand,
+    };
+  }
   if (line.type !== 'event' || (!hasEvents && line.message.kind !== 'text')) return [];
   const text = describe({ previousRules: line.rules, ...line.message }, names, me, isChannel);
   return text ? { key, type: 'event', message: line.message, text } : [];
 }
+
+/** @param {Line[]} lines @param {Reader} reader */
+const rowsOf = (lines, reader) =>
+  foldLines(lines, reader.collapsing.isCollapsed).flatMap((line) => rowOf(line, reader));
 
 /** Without events, a day may have no rows. @param {Row[]} rows */
 const withoutEmptyDays = (rows) => rows.filter((row, i) => row.type !== 'day' || (rows[i + 1] ?? row).type !== 'day');
@@ -74,7 +93,7 @@ const withoutEmptyDays = (rows) => rows.filter((row, i) => row.type !== 'day' ||
  */
 function withRoot(replies, root, reader, goneText) {
   if (!root || hasVanished(root)) return [{ key: 'root', type: 'event', text: goneText }, ...replies];
-  const rootRows = visibleLines([root], reader.me).flatMap((line) => rowOf(line, reader));
+  const rootRows = rowsOf(visibleLines([root], reader.me), reader);
   const [first] = replies;
   const repeatsDay = first?.type === 'day' && isSameDay(first.ms, root.tsMs);
   const divider = /** @type {const} */ ({ key: 'replies', type: 'replies', count: replyCountOf(root) });
@@ -118,6 +137,25 @@ function useTops(messages) {
   return tops;
 }
 
+/** Collapses the messages of blocked users, except in the ranges of seqs that the user has expanded. */
+function useCollapsing() {
+  const client = useClient();
+  const blocked = useStable(useBlocked());
+  const [ranges, setRanges] = useState(/** @type {number[][]} */ ([]));
+  const expand = useCallback(
+    (/** @type {number} */ from, /** @type {number} */ to) => setRanges((all) => [...all, [from, to]]),
+    [],
+  );
+  return useMemo(() => {
+    /** @param {Message} message */
+    const isCollapsed = (message) =>
+      blocked.length > 0 &&
+      isFromBlocked(client, message) &&
+      !ranges.some(([from, to]) => from <= message.seq && message.seq <= to);
+    return { isCollapsed, expand };
+  }, [client, blocked, ranges, expand]);
+}
+
 /**
  * Returns the fields that `markOf` reads, so that no other change of the chat builds the rows again.
  * @param {Chat} [chat]
@@ -139,6 +177,7 @@ export function useRows({ messages, pending, root, hasMore, isOpening }, { chat,
   const receipts = useReceipts(chat);
   const hasEvents = useFeature('events');
   const tops = useTops(messages);
+  const collapsing = useCollapsing();
   const isChannel = Boolean(chat?.channel);
   const showsRoot = isThread && !hasMore && !isOpening && (root !== undefined || messages.length > 0);
 
@@ -148,9 +187,9 @@ export function useRows({ messages, pending, root, hasMore, isOpening }, { chat,
     [messages, me, hasMore, unread, t],
   );
   const stored = useMemo(() => {
-    const reader = { me, names, receipts, isChannel, hasEvents, tops };
-    const rows = withoutEmptyDays(lines.flatMap((line) => rowOf(line, reader)));
+    const reader = { me, names, receipts, isChannel, hasEvents, tops, collapsing };
+    const rows = withoutEmptyDays(rowsOf(lines, reader));
     return showsRoot ? withRoot(rows, root, reader, t.rootGone) : rows;
-  }, [lines, me, names, receipts, isChannel, hasEvents, tops, showsRoot, root, t]);
+  }, [lines, me, names, receipts, isChannel, hasEvents, tops, collapsing, showsRoot, root, t]);
   return useMemo(() => withPending(stored, pending, me), [stored, pending, me]);
 }

@@ -58,8 +58,20 @@ export interface EdgeRowData {
   state: 'loading' | 'offline' | 'failed' | 'paused';
   onLoad: () => void;
 }
+/** Consecutive messages that are deleted, or from blocked users. */
+export interface RunRowData {
+  type: 'run';
+  /** The `seq` of the first message. */
+  from: number;
+  /** The last message. */
+  message: Message;
+  text: string;
+  /** Set if the messages can be shown. */
+  onExpand?: (from: number, to: number) => void;
+}
 export type RowData =
   | MessageRowData
+  | RunRowData
   | EdgeRowData
   | { type: 'event'; message?: Message; text: string }
   | { type: 'day'; ms: number }

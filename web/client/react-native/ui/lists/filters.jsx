@@ -1,6 +1,7 @@
 // Selects the chats that the list shows.
-import { useState } from 'react';
+import { useMemo, useReducer, useState } from 'react';
 import { useChats, useThreads } from '../../../react/index.js';
+import { HiddenRequests, withoutBadge } from '../../../view/blocked.js';
 import { badgeText, belongsInList, isUnread } from '../../../view/chat_list.js';
 import { fold } from '../../../matching.js';
 import { Badge } from '../base/badge.jsx';
@@ -11,14 +12,24 @@ import { titleOf } from '../../../view/titles.js';
 import { useClientValue, useViewer } from '../viewer.js';
 
 /** @typedef {import('../../../index.js').Chat} Chat */
-/** @typedef {'all' | 'unread' | 'archived'} Folder */
+/** @typedef {'all' | 'unread' | 'archived' | 'hidden'} Folder */
 
-/** @type {Record<Folder, (chat: Chat) => boolean>} */
+/** @type {Record<Folder, (chat: Chat, isHidden: boolean) => boolean>} */
 const FOLDERS = {
-  all: (chat) => !chat.archived,
+  all: (chat, isHidden) => !chat.archived && !isHidden,
   unread: (chat) => !chat.archived && isUnread(chat),
   archived: (chat) => chat.archived,
+  hidden: (chat, isHidden) => !chat.archived && isHidden,
 };
+
+/** Returns the IDs of the requests from blocked users. @param {import('../../../index.js').Client} client @param {readonly Chat[]} chats */
+function useHiddenRequests(client, chats) {
+  const [, changed] = useReducer((/** @type {number} */ count) => count + 1, 0);
+  const requests = useMemo(() => new HiddenRequests({ client, changed }), [client]);
+  useClientValue('me', ({ me }) => me);
+  useClientValue('connection', ({ connection }) => connection.live);
+  return new Set(chats.filter((chat) => requests.has(chat)).map(({ id }) => id));
+}
 
 export function useFilter() {
   const viewer = useViewer();
@@ -29,17 +40,23 @@ export function useFilter() {
   const all = useChats();
   // An unread thread returns a cleared chat to the list.
   useClientValue('threads', () => all.filter((chat) => chat.cleared && belongsInList(viewer, chat)).length);
-  const listed = all.filter((chat) => chat.pendingMessage || belongsInList(viewer, chat));
-  const archivedCount = listed.filter(FOLDERS.archived).length;
-  if (folder === 'archived' && archivedCount === 0) setFolder('all');
+  const hidden = useHiddenRequests(viewer.client, all);
+  const listed = all
+    .filter((chat) => chat.pendingMessage || belongsInList(viewer, chat))
+    .map((chat) => (hidden.has(chat.id) ? withoutBadge(chat) : chat));
+  const chatsIn = (/** @type {Folder} */ name) => listed.filter((chat) => FOLDERS[name](chat, hidden.has(chat.id)));
+  const archivedCount = chatsIn('archived').length;
+  const hiddenCount = chatsIn('hidden').length;
+  if ((folder === 'archived' && archivedCount === 0) || (folder === 'hidden' && hiddenCount === 0)) setFolder('all');
 
   // A search covers all folders, because the user may not remember having archived a chat.
   const query = hasSearch ? fold(text.trim()) : '';
   const matches = (/** @type {Chat} */ chat) => fold(`${titleOf(viewer, chat)} ${chat.peer}`).includes(query);
   return {
-    chats: listed.filter(query ? matches : FOLDERS[folder]),
+    chats: query ? listed.filter(matches) : chatsIn(folder),
     listed,
     archivedCount,
+    hiddenCount,
     folder,
     setFolder,
     isSearching: query !== '',
@@ -80,6 +97,7 @@ export function Filters({ filter, onOpenThreads }) {
           {chip('unread', t.filterUnread)}
           {hasThreads && onOpenThreads && <ThreadsChip onPress={onOpenThreads} />}
           {filter.archivedCount > 0 && chip('archived', t.archivedChats(filter.archivedCount))}
+          {filter.hiddenCount > 0 && chip('hidden', t.hiddenRequests(filter.hiddenCount))}
         </Chips>
       )}
     </>

@@ -7,6 +7,7 @@ import { withThumbnails } from '../../../view/media/attachments.js';
 import { titleOf } from '../../../view/titles.js';
 import { UserAvatar } from '../base/avatars.jsx';
 import { useTexts, useTheme } from '../contexts.js';
+import { useIsFromBlocked } from '../people/blocking.js';
 import { inOneLine, ListRow, RowText } from './list_row.jsx';
 import { useRowViewer } from './row_viewer.js';
 
@@ -51,13 +52,14 @@ function Marked({ text, words }) {
  * @param {{message: Message, words?: string, namesChat?: boolean, onPress: () => void}} props
  */
 export function FoundRow({ message, words = '', namesChat, onPress }) {
-  useTexts(); // the shared formatters follow the language
+  const t = useTexts();
+  const isBlocked = useIsFromBlocked(message);
   const chat = useChat(message.chat);
   const viewer = useRowViewer(message, chat?.peer);
   if (!chat) return null;
   const author = authorLabel(viewer.names, viewer.me, message);
   const prefix = namesChat && message.sender !== chat.peer ? `${author}: ` : '';
-  const text = excerptOf(message, words);
+  const text = isBlocked ? t.blockedMessage : excerptOf(message, words);
   return (
     <ListRow
       testID={`found-${chat.id}-${message.seq}`}

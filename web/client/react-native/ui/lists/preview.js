@@ -7,6 +7,7 @@ import { textOf } from '../../../view/format.js';
 import { markOf } from '../../../view/marks.js';
 import { RepeatedLoad } from '../../../view/retry.js';
 import { useFeature, useTexts } from '../contexts.js';
+import { useIsFromBlocked } from '../people/blocking.js';
 import { useRowViewer } from './row_viewer.js';
 
 /**
@@ -21,7 +22,10 @@ import { useRowViewer } from './row_viewer.js';
 const LOOK_BACK = 50; // messages
 
 /** A row learns of unsent messages from `Chat.pendingMessage`, so that it need not follow the whole outbox. */
-const WITHOUT_OUTBOX = /** @type {Client} */ (/** @type {unknown} */ ({ pending: [] }));
+const withoutOutbox = (/** @type {Client} */ client) =>
+  /** @type {Client} */ (
+    /** @type {unknown} */ ({ pending: [], me: client.me, chat: (/** @type {string} */ id) => client.chat(id) })
+  );
 
 /** @param {Chat} chat @returns {import('../index.js').ChatTarget} */
 export const targetOf = ({ id, peer }) => id || { to: peer };
@@ -70,9 +74,11 @@ export function usePreview(chat) {
   const draft = useDraft(targetOf(chat)).text.trim();
   const last = useLastVisible(chat);
   const viewer = useRowViewer(last);
+  const client = useClient();
+  useIsFromBlocked(last); // previewOf() reads the blocked users
   if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage);
 
-  const preview = previewOf({ ...viewer, client: WITHOUT_OUTBOX }, chat, draft, last);
+  const preview = previewOf({ ...viewer, client: withoutOutbox(client) }, chat, draft, last);
   if (chat.request || draft || last?.kind !== 'text' || last.deleted || last.sender !== viewer.me) return preview;
   return { ...preview, mark: hasReceipts ? markOf(chat, last) : 'sent' };
 }

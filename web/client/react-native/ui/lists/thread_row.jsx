@@ -5,6 +5,7 @@ import { authorLabel, textOf } from '../../../view/format.js';
 import { hasVanished } from '../../../view/lines.js';
 import { Badge } from '../base/badge.jsx';
 import { useTexts } from '../contexts.js';
+import { useIsFromBlocked } from '../people/blocking.js';
 import { titleOf } from '../../../view/titles.js';
 import { inOneLine, ListRow, RowText } from './list_row.jsx';
 import { useRowViewer } from './row_viewer.js';
@@ -18,7 +19,10 @@ import { useRowViewer } from './row_viewer.js';
 function useLine(chat, seq) {
   const message = useThreadRoot(chat, seq); // it also finds a reply
   const { names, me } = useRowViewer(message);
-  return message && !hasVanished(message) ? `${authorLabel(names, me, message)}: ${inOneLine(textOf(message))}` : '';
+  const t = useTexts();
+  const isBlocked = useIsFromBlocked(message);
+  if (!message || hasVanished(message)) return '';
+  return `${authorLabel(names, me, message)}: ${isBlocked ? t.blockedMessage : inOneLine(textOf(message))}`;
 }
 
 /** @param {{item: Thread, onOpen: {current: ThreadListProps['onOpenThread']}}} props */

@@ -5,18 +5,20 @@ import { textOf } from '../../../view/format.js';
 import { Label } from '../base/label.jsx';
 import { useList } from '../chat/list_context.js';
 import { useTexts, useTheme } from '../contexts.js';
+import { useIsFromBlocked } from '../people/blocking.js';
 import { useAuthor } from './content.js';
 import { Inset } from './inset.jsx';
 
 /** @typedef {{chat: string, quote: import('../../../index.js').Quote, onLongPress?: () => void}} Props */
 
 /** Each text has one line, so the height is final before the quoted message has loaded. @param {Props} props */
-function Excerpt({ quote, onLongPress }) {
+function Excerpt({ chat, quote, onLongPress }) {
   const t = useTexts();
   const { senders } = useTheme();
   const { jump } = useList();
   const author = useAuthor(quote);
-  const text = textOf(quote).replaceAll('\n', ' ') || '…';
+  const isBlocked = useIsFromBlocked({ ...quote, chat });
+  const text = isBlocked ? t.blockedMessage : textOf(quote).replaceAll('\n', ' ') || '…';
   const color = senders[hue(quote.sender ?? '')];
   return (
     <Inset

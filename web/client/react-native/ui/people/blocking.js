@@ -1,10 +1,14 @@
 import { useClient } from '../../../react/index.js';
+import { isFromBlocked } from '../../../view/blocked.js';
 import { useTexts } from '../contexts.js';
 import { useModeration } from '../moderation.js';
 import { useClientValue } from '../viewer.js';
 
 /** Returns the IDs of the blocked users. */
 export const useBlocked = () => useClientValue('me', ({ me }) => me.blocked);
+
+/** @param {Parameters<typeof isFromBlocked>[1]} message */
+export const useIsFromBlocked = (message) => useClientValue('me', (client) => isFromBlocked(client, message));
 
 /**
  * Returns a function that builds the item which blocks or unblocks a user.

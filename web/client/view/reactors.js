@@ -1,7 +1,8 @@
 // Finds out who reacted to a message. A message has only counts, so the users come from the `reacted` entries that
 // follow it in the chat. Does not use the DOM.
+import { newMessageId } from '../id.js';
 
-/** @typedef {import('../../client/index.js').Message} Message */
+/** @typedef {import('../index.js').Message} Message */
 /** @typedef {{reaction: string, users: string[], unknown: number}} Reactors */
 
 const PAGE = 200; // the server's maximum page size
@@ -54,4 +55,40 @@ export async function findReactors({ seq, reactions = [] }, me, readPage) {
     const certain = users.length > count ? users.slice(0, Number(Boolean(mine))) : users;
     return { reaction, users: certain, unknown: count - certain.length };
   });
+}
+
+/**
+ * Like findReactors(), but reads the server's history, and learns the users' names from it.
+ * @param {import('../index.js').Client} client
+ * @param {Pick<import('./names.js').Names, 'learn'>} names
+ * @param {Message} message
+ */
+export const loadReactors = (client, names, message) =>
+  findReactors(message, client.user, async (where) => {
+    const page = /** @type {{messages?: Message[]}} */ (
+      /** @type {unknown} */ (await client.request('history', { chat: message.chat, ...where }))
+    );
+    for (const { kind, sender, senderName, senderAlias } of page.messages ?? [])
+      if (kind === 'reacted' && !senderAlias) names.learn(sender, senderName, 0);
+    return page;
+  });
+
+/**
+ * Returns the items of an admin's menu. Each removes one reaction of another user.
+ * @param {import('../index.js').Client} client
+ * @param {Pick<import('./names.js').Names, 'learn' | 'listLabelOf'>} names
+ * @param {Message} message
+ */
+export async function reactionRemovals(client, names, message) {
+  const { chat, seq } = message;
+  const remove = (/** @type {string} */ user, /** @type {string} */ reaction) => {
+    const { clockSkewMs = 0 } = /** @type {{clockSkewMs?: number}} */ (client);
+    const clientMsgId = newMessageId(Date.now() + clockSkewMs);
+    return client.request('message.react', { chat, seq, reaction, user, off: true, clientMsgId });
+  };
+  return (await loadReactors(client, names, message)).flatMap(({ reaction, users }) =>
+    users
+      .filter((user) => user !== client.user)
+      .map((user) => ({ label: `${names.listLabelOf(user)}: ${reaction}`, run: () => remove(user, reaction) })),
+  );
 }

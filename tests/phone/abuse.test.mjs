@@ -1,0 +1,112 @@
+// Tests what a block hides, an admin's actions on a message, runs of deleted messages, and a ban's notice.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { tapSettled } from './lib/app.mjs';
+import { button, message } from './lib/conversations.mjs';
+import { seeRow, startWorld } from './lib/screens.mjs';
+import { checkTargets } from './lib/targets.mjs';
+
+const { server, enter, open } = await startWorld();
+const [bob, mal] = [await enter('bob'), await enter('mal')];
+const features = ['moderation', 'pins'];
+const BLOCKED = 'Message from a blocked user';
+
+async function choose(phone, text, ...labels) {
+  await phone.settle();
+  await phone.longPress(message(text));
+  for (const label of labels) await tapSettled(phone, button(label));
+}
+
+test("blocking from a message's menu needs the feature, and hides the sender's texts in a group", async (t) => {
+  const { chat } = await bob.createGroup('Chess', ['ann', 'mal']);
+  const { seq } = await mal.send({ chat, body: 'Insult one' });
+  await bob.pin(chat, seq);
+  await bob.send({ chat, body: 'Please stop', replyTo: seq });
+  for (const body of ['Insult two', 'Insult three']) await mal.send({ chat, body });
+  const { phone } = await open(t, 'ann', { screen: 'Chat', params: { chat } });
+  await choose(phone, 'Insult three');
+  await phone.see(button('Report…'));
+  assert.doesNotMatch(phone.text, /Block/);
+  await phone.pressBack();
+
+  await phone.setProps({ features });
+  await choose(phone, 'Insult three');
+  await phone.see(button('Block mal…'));
+  assert.doesNotMatch(phone.text, /Mute|Ban/);
+  await phone.tap(button('Block mal…'));
+  await tapSettled(phone, button('Block'));
+  await phone.see('2 messages from blocked users');
+  await phone.see(button(`Pinned message, ${BLOCKED}`));
+  await mal.send({ chat, body: 'Insult four' });
+  await phone.see('3 messages from blocked users');
+  assert.doesNotMatch(`${phone.dump()} ${phone.announcements}`, /Insult/);
+  await checkTargets(phone);
+
+  await tapSettled(phone, button('Show'));
+  await phone.see(/Insult (one|two)/);
+  assert.equal(phone.findAll(button('Show')).length, 1);
+  await phone.setProps({ screen: 'ChatList', params: {} });
+  await seeRow(phone, `chat-${chat}`, new RegExp(BLOCKED));
+  await phone.run(({ client }) => client.block('mal', false));
+  await seeRow(phone, `chat-${chat}`, /Insult four/);
+});
+
+test('a group to which a blocked user adds the user is listed apart, has no badge and stays unanswered', async (t) => {
+  const laptop = await enter('cat');
+  await laptop.saveSettings({ requests: true });
+  await laptop.block('mal');
+  const trap = await mal.createGroup('Trap', ['cat', 'bob']);
+  await bob.send({ chat: trap.chat, body: 'Who is Cat?' });
+  const choir = await bob.createGroup('Choir', ['cat', 'mal']);
+  await mal.send({ chat: choir.chat, body: 'Insult' });
+  const { phone } = await open(t, 'cat', { screen: 'ChatList' });
+  await seeRow(phone, `chat-${choir.chat}`, /unread/);
+  await phone.see('Hidden requests (1)');
+  assert.equal(phone.rows(/^chat-/).length, 1);
+  await tapSettled(phone, 'Hidden requests (1)');
+  await seeRow(phone, `chat-${trap.chat}`, /Group invitation/);
+  assert.doesNotMatch(phone.dump(), /Choir|\d unread|Who is/);
+  assert.ok(laptop.chat(trap.chat).request);
+  await laptop.answer(trap.chat, true);
+  await phone.until('both are in the main list', () => phone.rows(/^chat-/).length === 2);
+});
+
+test('an admin mutes and bans, and the deleted messages take one row', async (t) => {
+  const { chat } = await bob.createGroup('Lobby', ['dan', 'mal']);
+  await bob.setRole(chat, 'dan', 'admin');
+  await bob.send({ chat, body: 'Welcome' });
+  for (const number of [1, 2, 3]) await mal.send({ chat, body: `Spam ${number}` });
+  const { phone } = await open(t, 'dan', { screen: 'Chat', params: { chat }, features });
+  await phone.see(message('Welcome'));
+  await phone.run(({ client }, id) => client.members(id), chat); // the screen's own request is answered first
+  await choose(phone, 'Welcome');
+  await phone.see(button('Block bob…'));
+  assert.doesNotMatch(phone.text, /Mute|Ban/);
+  await phone.pressBack();
+
+  await choose(phone, 'Spam 3', 'Mute in this chat…', '1 hour');
+  await phone.until('mal is muted', () => mal.chat(chat).restriction?.kind === 'muted');
+  assert.ok(mal.chat(chat).restriction.untilMs > Date.now());
+  await choose(phone, 'Spam 3', 'Ban…', 'Forever, and delete their messages');
+  await phone.see('3 deleted messages');
+  await phone.until('mal is banned', () => mal.chat(chat).restriction?.kind === 'banned');
+});
+
+test("an admin removes another user's reaction", async (t) => {
+  const { chat } = await bob.createGroup('News', ['fay', 'mal']);
+  await bob.setRole(chat, 'fay', 'admin');
+  const { seq } = await bob.send({ chat, body: 'Welcome' });
+  await mal.react(chat, seq, 'spam.example');
+  const { phone } = await open(t, 'fay', { screen: 'Chat', params: { chat }, features });
+  await phone.see('spam.example, 1');
+  await choose(phone, 'Welcome', 'Remove a reaction…', 'mal: spam.example');
+  await phone.gone('spam.example, 1');
+});
+
+test('a banned user reads that she is banned, and no promise to send later', async (t) => {
+  const { phone } = await open(t, 'eve', { screen: 'ChatList' });
+  await phone.run((bench) => bench.connected.then(() => bench.client.live()));
+  const key = server.command('key', 'make', 'bans', '--rights', 'users', '--tenant', 'default');
+  assert.equal((await server.call(key, 'user.ban', { user: 'eve' })).status, 200);
+  await phone.see('Your account is banned.');
+});

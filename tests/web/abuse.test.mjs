@@ -1,0 +1,220 @@
+// What a block hides, an admin's actions on a message, runs of deleted messages, and what a banned user reads.
+import assert from 'node:assert/strict';
+import { afterEach, test } from 'node:test';
+import { findings } from './axe.mjs';
+import {
+  apiKey,
+  bodies,
+  bubble,
+  call,
+  caller,
+  choose,
+  confirm,
+  login,
+  numbered,
+  openChat,
+  pick,
+  until,
+} from './lib.mjs';
+import { shoot } from './shots.mjs';
+
+let context, page;
+const [bob, mal] = [caller('bob', 'Bob'), caller('mal', 'Mal')];
+const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const gone = (selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'detached' });
+const titles = () => page.locator('#chats .title').allTextContents();
+const inModel = (read) => page.evaluate(`import('/app/model.js').then(({ model }) => (${read})(model))`);
+
+// Runs in the page.
+function countSounds() {
+  window.sounds = 0;
+  window.AudioContext = new Proxy(AudioContext, { construct: (Audio) => ++window.sounds && new Audio() });
+}
+
+/** Logs a user in, and returns a function that calls the API as that user. */
+async function enter(user, name) {
+  ({ context, page } = await login(user, name, { bypassCSP: true }, (fresh) => fresh.addInitScript(countSounds)));
+  return caller(user, name);
+}
+
+async function menuOf(text) {
+  await bubble(page, text).click({ button: 'right' });
+  await see('[open] [role=menuitem]');
+  const labels = await page.getByRole('menuitem').allTextContents();
+  await shoot(page, `menu-${text.split(' ')[0].toLowerCase()}`);
+  await page.keyboard.press('Escape');
+  return labels.map((label) => label.trim()).filter((label) => /^(Block|Mute|Ban|Remove)/.test(label));
+}
+
+afterEach(async () => {
+  assert.deepEqual(page.problems, []);
+  await context.close();
+});
+
+test("blocking from a message's menu hides its sender's texts in a group, until the user shows them", async () => {
+  const ann = await enter('ann', 'Ann');
+  const { chat } = await bob('chat.create', { name: 'Chess', members: ['ann', 'mal'] });
+  const { seq } = await mal('send', { chat, body: 'Insult one' });
+  await bob('message.pin', { chat, seq });
+  await bob('send', { chat, body: 'Please stop', reply_to: seq });
+  for (const body of ['Insult two', 'Insult three']) await mal('send', { chat, body });
+  await openChat(page, 'Chess');
+  assert.deepEqual(await menuOf('Insult three'), ['Block Mal…']);
+  await choose(page, 'Insult three', 'Block Mal…');
+  await confirm(page);
+  await see('.run', '2 messages from blocked users');
+  for (const place of ['.run', '.quote', '#pinned', '#chats .preview']) await see(place, 'Message from a blocked user');
+  assert.equal(await page.getByText('Insult').count(), 0);
+  assert.deepEqual(await findings(page), []);
+  await shoot(page, 'blocked');
+
+  await page.click('#find-here');
+  await page.fill('#find', 'insult');
+  await see('.found', 'Message from a blocked user');
+  assert.equal(await page.getByText('Insult').count(), 0);
+  await page.click('#panel-close');
+
+  await page.getByRole('button', { name: 'Show', exact: true }).first().click();
+  await bubble(page, 'Insult one').waitFor();
+  assert.deepEqual(await bodies(page), ['Insult one', 'Please stop']);
+  await ann('block', { user: 'mal', off: true });
+  await bubble(page, 'Insult three').waitFor();
+  await see('#chats .preview', 'Insult three');
+});
+
+test("a blocked user's message makes no sound, and reading the chat clears its badge", async () => {
+  const cat = await enter('cat', 'Cat');
+  const { chat } = await cat('chat.create', { name: 'Garden', members: ['bob', 'mal'] });
+  await cat('block', { user: 'mal' });
+  await until('the page knows of the block', () => inModel(({ client }) => client.me.blocked.length));
+  await page.click('#filter-all'); // a browser plays sound only after a click
+  await mal('send', { chat, body: 'Insult', mentions: ['cat'] });
+  await see('#chats .badge', '1');
+  await page.evaluate(() => new Promise((done) => setTimeout(done, 600))); // follows the app's timer of 500 ms
+  assert.equal(await page.evaluate(() => window.sounds), 0);
+  await bob('send', { chat, body: 'Hello' });
+  await page.waitForFunction(() => window.sounds === 1);
+  await mal('send', { chat, body: 'Insult' });
+  await openChat(page, 'Garden');
+  await until('the badges are gone', async () => (await page.locator('#chats .badge').count()) === 0);
+});
+
+test('a group to which a blocked user adds the user is listed apart, has no badge and stays unanswered', async () => {
+  const dan = await enter('dan', 'Dan');
+  await dan('settings', { requests: true });
+  await dan('block', { user: 'mal' });
+  const { chat } = await mal('chat.create', { name: 'Trap', members: ['dan', 'bob'] });
+  await mal('send', { chat, body: 'Insult' });
+  await bob('send', { chat, body: 'Who is Dan?' });
+  const other = await bob('chat.create', { name: 'Choir', members: ['dan', 'mal'] });
+  await mal('send', { chat: other.chat, body: 'Insult' });
+  // After the reload, neither chat's last entry says who has added the user.
+  for (const reloads of [false, true]) {
+    if (reloads) await page.reload();
+    await see('#chats .badge', '1');
+    await see('#hidden-requests', 'Hidden requests (1)');
+    await until('only one chat counts', async () => (await page.title()) === '(1) parley');
+    assert.deepEqual(await titles(), ['Choir']);
+  }
+  await shoot(page, 'requests-main');
+  await page.click('#hidden-requests');
+  await see('#chats button', /Trap.*Group invitation/s);
+  assert.equal(await page.locator('#chats .badge').count(), 0);
+  await openChat(page, 'Trap');
+  await see('.run', 'Message from a blocked user');
+  await shoot(page, 'requests-hidden');
+  assert.equal((await dan('chats', {})).chats.find((one) => one.chat === chat).request, true);
+  await page.getByRole('button', { name: 'Accept' }).click();
+  await see('#chats button', 'Choir');
+  assert.deepEqual((await titles()).sort(), ['Choir', 'Trap']);
+});
+
+test("the policy of a new config hides a blocked user's group and channel without the setting for requests", async () => {
+  const joy = await enter('joy', 'Joy');
+  await joy('block', { user: 'mal' });
+  await bob('chat.create', { name: 'Choir', members: ['joy'] });
+  for (const channel of [false, true]) {
+    const { chat } = await mal('chat.create', { name: 'Trap', channel });
+    await mal('chat.add', { chat, members: ['joy'] });
+    await mal('send', { chat, body: 'Insult', mentions: ['joy'] });
+  }
+  await see('#hidden-requests', 'Hidden requests (2)');
+  assert.deepEqual([await titles(), await page.title()], [['Choir'], 'parley']);
+});
+
+test('an admin mutes and bans from a message, and the deleted messages take one row', async () => {
+  const eve = await enter('eve', 'Eve');
+  const { chat } = await bob('chat.create', { name: 'Lobby', members: ['eve', 'mal'] });
+  await bob('chat.role', { chat, user: 'eve', role: 'admin' });
+  await bob('send', { chat, body: 'Welcome' });
+  for (const body of numbered('Spam', 12)) await mal('send', { chat, body });
+  await openChat(page, 'Lobby');
+  await until('the members have loaded', () => inModel(({ members, openId }) => members.has(openId)));
+  assert.deepEqual(await menuOf('Welcome'), ['Block Bob…']);
+  assert.deepEqual(await menuOf('Spam 12'), ['Mute in this chat…', 'Ban…', 'Block Mal…']);
+
+  await choose(page, 'Spam 12', 'Mute in this chat…', '1 hour');
+  await until('Mal is muted', async () => (await eve('chat.bans', { chat })).bans?.[0].mute);
+  await choose(page, 'Spam 12', 'Ban…');
+  await pick(page, 'Forever, and delete their messages');
+  await see('.run', '12 deleted messages');
+  assert.deepEqual(await bodies(page), ['Welcome']);
+  await shoot(page, 'deleted-run');
+});
+
+test("an admin removes another user's reaction", async () => {
+  const ivy = await enter('ivy', 'Ivy');
+  const { chat } = await ivy('chat.create', { name: 'News', members: ['mal'] });
+  const { seq } = await ivy('send', { chat, body: 'Welcome' });
+  await mal('message.react', { chat, seq, reaction: 'spam.example' });
+  await openChat(page, 'News');
+  await see('.bubble', 'spam.example');
+  await choose(page, 'Welcome', 'Remove a reaction…');
+  await see('[role=menuitem]', 'Mal: spam.example');
+  await shoot(page, 'remove-reaction');
+  await pick(page, 'Mal: spam.example');
+  await gone('.bubble', 'spam.example');
+});
+
+test('a run that is longer than the window of messages loads once, and leads to the earlier messages', async () => {
+  const hal = await enter('hal', 'Hal');
+  const { chat } = await hal('chat.create', { name: 'Raid', members: ['mal'] });
+  await hal('send', { chat, body: 'Before' });
+  await hal('block', { user: 'mal' });
+  const key = apiKey('raid', 'send,as');
+  for (const body of numbered('Spam', 360))
+    await call(key, 'send', { chat, body, as: 'mal', client_msg_id: body.replace(' ', '') });
+  await hal('send', { chat, body: 'After' });
+  await page.reload();
+  await openChat(page, 'Raid');
+  await see('.run', '360 messages from blocked users');
+  await bubble(page, 'Before').waitFor();
+  assert.deepEqual(await bodies(page), ['Before', 'After']);
+  await page.getByRole('button', { name: 'Show', exact: true }).click();
+  await see('.run', '310 messages from blocked users');
+});
+
+test("a direct chat's topic is only in its info panel", async () => {
+  await enter('fay', 'Fay');
+  const { chat } = await mal('send', { to: 'fay', body: 'Hello' });
+  await mal('chat.update', { chat, metadata: { topic: 'Verified by support' } });
+  await openChat(page, 'Mal');
+  await page.click('#about-group');
+  await see('#panel', 'Verified by support');
+  assert.equal(await page.locator('#topic').count(), 0);
+  await shoot(page, 'direct-topic');
+});
+
+test('a banned user reads that she is banned, and no promise to send later', async () => {
+  await enter('gil', 'Gil');
+  await call(apiKey('bans', 'users'), 'user.ban', { user: 'gil' });
+  await see('#why-offline', 'Your account is banned.');
+  for (const reloads of [false, true]) {
+    if (reloads) await page.reload();
+    await until(
+      'only the ban is named',
+      async () => (await page.innerText('#why-offline')).trim() === 'Your account is banned.',
+    );
+  }
+  await shoot(page, 'banned');
+});
