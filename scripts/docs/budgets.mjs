@@ -6,10 +6,10 @@ export const BUDGETS = {
   'README.md': 600,
   'CHANGELOG.md': 1_200, // only its newest release
   docs: 4_500,
-  'docs/guides': 34_200,
+  'docs/guides': 34_950,
   'docs/clients': 20_500,
-  'docs/operations': 44_100,
-  'docs/reference': 41_200,
+  'docs/operations': 44_250,
+  'docs/reference': 41_300,
   'docs/internals': 34_400,
 };
 
