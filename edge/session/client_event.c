@@ -530,6 +530,9 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->restriction = edge_user_ban_restriction(arena, from->restriction);
     to->n_hidden = from->n_hidden;
     to->hidden = from->hidden;
+    to->votes = from->votes;
+    to->n_voted_seqs = from->n_voted_seqs;
+    to->voted_seqs = from->voted_seqs;
     return to;
 }
 

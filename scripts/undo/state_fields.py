@@ -27,7 +27,7 @@ FIELDS = {
     "ChatState": _fields(
         copied="chat muted_until_ms pinned archived marked_unread tags draft left cleared_seq",
         derived="restriction",
-        omitted="read_seq read_count others_delivered_seq others_read_seq others_missed mentions",
+        omitted="read_seq read_count others_delivered_seq others_read_seq others_missed mentions votes voted_seqs",
         draft_reply_to="the message that a draft replies to",
         unread_seq="the position of a mark as unread",
         request="a message request, which becomes an ordinary chat",

@@ -57,6 +57,7 @@ const store_notice_field store_notice_fields[] = {
     FIELD(undelivered_seq, CONVERSATION, DELIVERY),
     FIELD(undelivered_thread, CONVERSATION, DELIVERY),
     FIELD(clears_history, CONVERSATION, REMOVAL),
+    FIELD(voted_seq, V1_5, DELIVERY),
     FIELD(cleanup, V1_5, REMOVAL),
     FIELD(author, V1_5, DELIVERY),
 };

@@ -115,6 +115,7 @@ static void append_notices(seed_log *log)
     to_user.chat = to_chat.to = CHAT;
     to_user.cleared_seq = 1;
     to_user.clears_history = true;
+    to_user.voted_seq = 1;
     to_chat.guest_version = 1;
     append_notice(log, &to_user);
     append_notice(log, &to_chat);

@@ -96,6 +96,9 @@ export async function tourFeatures(cluster, phase) {
     await attempt(owner, 'card.set', { avatar: 'small', large_avatar: `large ${phase}` });
     await attempt(owner, 'message.edit', { chat, seq, metadata: { phase, edited: true } });
     await call(member, 'message.react', { chat, seq, reaction: '👍' });
+    // Below level 14, a poll is rejected or ignored. From level 15 on, a vote in a channel reaches the voter's state.
+    const poll = await attempt(owner, 'send', { chat, body: 'Lunch?', poll: { options: 2 } });
+    await attempt(member, 'message.react', { chat, seq: poll.seq ?? seq, reaction: '1️⃣' });
     await call(owner, 'message.pin', { chat, seq });
     await call(member, 'report', { chat, seq, reason: 'spam' });
     await attempt(owner, 'message.edit', { chat, seq, body: 'changed after its report' });

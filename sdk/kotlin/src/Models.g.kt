@@ -2784,6 +2784,8 @@ class ChatState(json: Json) : Model(json) {
         othersMissed: List<Long>? = null,
         unreadSeq: Long? = null,
         clearedSeq: Long? = null,
+        votes: Long? = null,
+        votedSeqs: List<Long>? = null,
     ) : this(jsonOf(
         Field("chat", chat),
         Field("read_seq", readSeq),
@@ -2805,6 +2807,8 @@ class ChatState(json: Json) : Model(json) {
         Field("others_missed", othersMissed),
         Field("unread_seq", unreadSeq),
         Field("cleared_seq", clearedSeq),
+        Field("votes", votes),
+        Field("voted_seqs", votedSeqs),
     ))
     constructor(
         chat: String? = null,
@@ -2923,6 +2927,49 @@ class ChatState(json: Json) : Model(json) {
         Field("others_missed", othersMissed),
         Field("unread_seq", unreadSeq),
     ))
+    constructor(
+        chat: String? = null,
+        readSeq: Long? = null,
+        readCount: Long? = null,
+        othersDeliveredSeq: Long? = null,
+        othersReadSeq: Long? = null,
+        mentions: Long? = null,
+        mutedUntilMs: Long? = null,
+        pinned: Boolean? = null,
+        archived: Boolean? = null,
+        markedUnread: Boolean? = null,
+        tags: List<String>? = null,
+        draft: String? = null,
+        draftReplyTo: Long? = null,
+        request: Boolean? = null,
+        left: Boolean? = null,
+        restriction: Restriction? = null,
+        hidden: List<Long>? = null,
+        othersMissed: List<Long>? = null,
+        unreadSeq: Long? = null,
+        clearedSeq: Long? = null,
+    ) : this(jsonOf(
+        Field("chat", chat),
+        Field("read_seq", readSeq),
+        Field("read_count", readCount),
+        Field("others_delivered_seq", othersDeliveredSeq),
+        Field("others_read_seq", othersReadSeq),
+        Field("mentions", mentions),
+        Field("muted_until_ms", mutedUntilMs),
+        Field("pinned", pinned),
+        Field("archived", archived),
+        Field("marked_unread", markedUnread),
+        Field("tags", tags),
+        Field("draft", draft),
+        Field("draft_reply_to", draftReplyTo),
+        Field("request", request),
+        Field("left", left),
+        Field("restriction", restriction),
+        Field("hidden", hidden),
+        Field("others_missed", othersMissed),
+        Field("unread_seq", unreadSeq),
+        Field("cleared_seq", clearedSeq),
+    ))
     val chat: String get() = json.string("chat")
     /** position up to which the user has read */
     val readSeq: Long get() = json.long("read_seq")
@@ -2973,6 +3020,13 @@ class ChatState(json: Json) : Model(json) {
     val unreadSeq: Long get() = json.long("unread_seq")
     /** the user has cleared the entries up to this seq with chat.clear, so discard them */
     val clearedSeq: Long get() = json.long("cleared_seq")
+    /**
+     * In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
+     * changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are
+     * `mine`.
+     */
+    val votes: Long get() = json.long("votes")
+    val votedSeqs: List<Long> get() = json.list("voted_seqs")
 }
 
 /**

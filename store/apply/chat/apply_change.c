@@ -33,6 +33,7 @@
 #include "store/apply/user/chat_quota.h"
 #include "store/apply/user/hidden_messages.h"
 #include "store/apply/user/inbox_legacy.h"
+#include "store/apply/user/votes.h"
 
 static char empty[] = "";
 
@@ -297,6 +298,19 @@ static mesh_fault enter_and_react(store_fsm *fsm, change *c)
     return fault;
 }
 
+static mesh_fault react_or_vote(store_fsm *fsm, change *c)
+{
+    const bool notifies = store_votes_need_notice(fsm, c->chat, c->message);
+    if (notifies && store_notice_budget_spent(fsm)) {
+        return FAULT_BUSY;
+    }
+    const mesh_fault fault = c->enters ? enter_and_react(fsm, c) : react(fsm, c);
+    if (notifies && fault == FAULT_NONE && c->changed) {
+        store_votes_notify(fsm, c->request->chat, c->request->user, c->message->seq);
+    }
+    return fault;
+}
+
 static mesh_fault pin(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_PINNED;
@@ -323,7 +337,7 @@ static mesh_fault perform(store_fsm *fsm, change *c)
     case MESH__CHANGE_OP__CHANGE_HIDE:
         return hide(fsm, c);
     case MESH__CHANGE_OP__CHANGE_REACT:
-        return c->enters ? enter_and_react(fsm, c) : react(fsm, c);
+        return react_or_vote(fsm, c);
     case MESH__CHANGE_OP__CHANGE_PIN:
         return pin(fsm, c);
     default:

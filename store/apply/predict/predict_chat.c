@@ -221,6 +221,9 @@ void store_predict_chat_change(store_prediction *p, const Mesh__Msg *msg)
         return;
     }
     search_filter(p, chat, change->seq);
+    if (chat->channel && message->poll != NULL) {
+        store_predict_member_state(p, change->user, chat->id);
+    }
     if (message->thread != 0) {
         thread_of(p, chat, message, change->seq, "");
     }

@@ -19,6 +19,7 @@
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/unread.h"
+#include "store/apply/user/votes.h"
 
 /* ---- per-chat state ---- */
 
@@ -313,6 +314,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
     apply_missed(fsm, marks, item);
+    store_votes_apply(fsm, marks, item);
     /* This is only sent after finalize, so it also applies if this shard's level has yet to rise. */
     if (marks->clears_history) {
         raise_to(&item->row.chat->cleared_seq, marks->cleared_seq, &item->changed);

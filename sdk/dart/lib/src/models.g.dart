@@ -1776,6 +1776,8 @@ final class ChatState extends Model {
       List<int>? othersMissed,
       int? unreadSeq,
       int? clearedSeq,
+      int? votes,
+      List<int>? votedSeqs,
   })
     : super(writeFields({
       'chat': chat,
@@ -1798,6 +1800,8 @@ final class ChatState extends Model {
       'others_missed': othersMissed,
       'unread_seq': unreadSeq,
       'cleared_seq': clearedSeq,
+      'votes': votes,
+      'voted_seqs': votedSeqs,
   }));
   const ChatState.fromJson(super.json);
   String get chat => json['chat'] as String? ?? '';
@@ -1844,6 +1848,10 @@ final class ChatState extends Model {
   int get unreadSeq => json['unread_seq'] as int? ?? 0;
   /// the user has cleared the entries up to this seq with chat.clear, so discard them
   int get clearedSeq => json['cleared_seq'] as int? ?? 0;
+  /// In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
+  /// changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`.
+  int get votes => json['votes'] as int? ?? 0;
+  List<int> get votedSeqs => readList(json['voted_seqs']);
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.

@@ -2734,7 +2734,9 @@ public struct ChatState: ParleyModel {
     hidden: [Int]? = nil,
     othersMissed: [Int]? = nil,
     unreadSeq: Int? = nil,
-    clearedSeq: Int? = nil
+    clearedSeq: Int? = nil,
+    votes: Int? = nil,
+    votedSeqs: [Int]? = nil
   ) {
     json = JSONObject()
     json.set("chat", chat)
@@ -2757,6 +2759,8 @@ public struct ChatState: ParleyModel {
     json.set("others_missed", othersMissed)
     json.set("unread_seq", unreadSeq)
     json.set("cleared_seq", clearedSeq)
+    json.set("votes", votes)
+    json.set("voted_seqs", votedSeqs)
   }
   public init(
     chat: String?,
@@ -2878,6 +2882,50 @@ public struct ChatState: ParleyModel {
     json.set("others_missed", othersMissed)
     json.set("unread_seq", unreadSeq)
   }
+  public init(
+    chat: String?,
+    readSeq: Int?,
+    readCount: Int?,
+    othersDeliveredSeq: Int?,
+    othersReadSeq: Int?,
+    mentions: Int?,
+    mutedUntilMs: Int?,
+    pinned: Bool?,
+    archived: Bool?,
+    markedUnread: Bool?,
+    tags: [String]?,
+    draft: String?,
+    draftReplyTo: Int?,
+    request: Bool?,
+    left: Bool?,
+    restriction: Restriction?,
+    hidden: [Int]?,
+    othersMissed: [Int]?,
+    unreadSeq: Int?,
+    clearedSeq: Int?
+  ) {
+    json = JSONObject()
+    json.set("chat", chat)
+    json.set("read_seq", readSeq)
+    json.set("read_count", readCount)
+    json.set("others_delivered_seq", othersDeliveredSeq)
+    json.set("others_read_seq", othersReadSeq)
+    json.set("mentions", mentions)
+    json.set("muted_until_ms", mutedUntilMs)
+    json.set("pinned", pinned)
+    json.set("archived", archived)
+    json.set("marked_unread", markedUnread)
+    json.set("tags", tags)
+    json.set("draft", draft)
+    json.set("draft_reply_to", draftReplyTo)
+    json.set("request", request)
+    json.set("left", left)
+    json.set("restriction", restriction)
+    json.set("hidden", hidden)
+    json.set("others_missed", othersMissed)
+    json.set("unread_seq", unreadSeq)
+    json.set("cleared_seq", clearedSeq)
+  }
   public var chat: String { json.get("chat", or: "") }
   /// position up to which the user has read
   public var readSeq: Int { json.get("read_seq", or: 0) }
@@ -2922,6 +2970,10 @@ public struct ChatState: ParleyModel {
   public var unreadSeq: Int { json.get("unread_seq", or: 0) }
   /// the user has cleared the entries up to this seq with chat.clear, so discard them
   public var clearedSeq: Int { json.get("cleared_seq", or: 0) }
+  /// In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
+  /// changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`.
+  public var votes: Int { json.get("votes", or: 0) }
+  public var votedSeqs: [Int] { json.get("voted_seqs", or: []) }
 }
 
 /// Changes to the user's read markers, drafts, settings and other state since the position in Cursor.state_seq.
