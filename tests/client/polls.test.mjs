@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import { after, afterEach, before, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { Backend } from '../../web/client/server/index.js';
+import { MemoryRows } from '../../web/client/storage/memory.js';
 import {
   composePoll,
   POLL_EMOJI,
@@ -242,6 +243,30 @@ test("a channel's poll is reloaded on request, and rejoining gives no second vot
   ann.on('changed', (changed) => void tallies.push(tallyOf(changed)));
   await refreshPoll(ann, message);
   await until('the new counts are reported', () => tallies.includes('0,1,0'));
+});
+
+test("only the voter's devices learn of a vote in a channel, whose state lists the last 10", async () => {
+  const [annRows, phoneRows] = [new MemoryRows(), new MemoryRows()];
+  const [ann, bob] = [await enter({ storage: () => annRows }), await enter()];
+  const phone = await real.enter(bob.user, { storage: () => phoneRows });
+  clients.push(phone);
+  const { chat } = await ann.createChannel('News', [bob.user]);
+  const sent = await ann.send({ chat, ...composePoll(LUNCH) });
+  const other = await ann.send({ chat, body: 'Hello' });
+  await shows(phone, sent, '0,0,0');
+  let shown;
+  phone.on('changed', (changed) => (shown = tallyOf(changed)));
+  await bob.react(chat, sent.seq, '1️⃣');
+  await until('the phone shows the vote', () => shown === '1*,0,0');
+  await bob.react(chat, other.seq, '👍');
+  await bob.react(chat, sent.seq, '1️⃣'); // changes nothing
+  await bob.react(chat, sent.seq, '1️⃣', false);
+  for (let i = 0; i < 9; i++) await bob.react(chat, sent.seq, '2️⃣', i % 2 === 0);
+  await until('the phone shows the new vote', () => shown === '0,1*,0');
+  const stateIn = async (rows) => (await rows.get([`c/${chat}`]))[0].own;
+  await until('each change is counted once', async () => (await stateIn(phoneRows)).votes === 11);
+  assert.deepEqual((await stateIn(phoneRows)).votedSeqs, Array(10).fill(sent.seq));
+  assert.equal((await stateIn(annRows)).votes, undefined);
 });
 
 test('a client of release 1.3.0 shows the text and votes', needs(RELEASES['1.3.0']), async () => {

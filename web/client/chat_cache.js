@@ -154,7 +154,7 @@ export class ChatCache {
   get outdated() {
     return [...this.#chats.values()].filter((chat) => chat.outdated && !chat.channel);
   }
-  /** The direct chats that the user has rejoined or unblocked, and that still have their earlier messages. */
+  /** The chats that still have their messages from before a rejoin, an unblock or a conversion to a group. */
   get resumed() {
     return [...this.#chats.values()].filter((chat) => chat.rejoined && !chat.outdated && chat.role !== 'none');
   }

@@ -201,8 +201,9 @@ function changeQuote(reply, entry) {
  * @returns {StoredMessage}
  */
 export function withoutErased(message, { sender: user, tsMs = 0 }) {
-  // A message that is newer than the erasure refers to a new user with the same ID.
-  if ((message.tsMs ?? 0) > tsMs) return message;
+  // A channel hides the ID from its subscribers. A message that is newer than the erasure refers to a new user with the
+  // same ID.
+  if (!user || (message.tsMs ?? 0) > tsMs) return message;
   const { sender, senderName, quote, users = [], userNames, mentions } = message;
   const change = {
     ...(sender === user && senderName && { senderName: undefined }),
@@ -256,6 +257,7 @@ export function applyEntry(chat, entry, me) {
   chat.head = Math.max(chat.head, entry.seq);
   chat.order = Math.max(chat.order, entry.inboxSeq ?? 0);
   applyCount(chat, entry, me);
+  const wasChannel = chat.channel || entry.channel;
   if (entry.chatKind) chat.kind = entry.chatKind;
   if (chat.kind === 'direct') applyPeer(chat, entry, me);
   if (entry.kind === 'pinned' || (entry.kind === 'deleted' && !entry.users?.length)) {
@@ -268,9 +270,19 @@ export function applyEntry(chat, entry, me) {
   if (entry.seq > (chat.last?.seq ?? 0)) {
     if (isMessage(entry) && !entry.threadOnly) chat.last = entry;
     if (entry.count || entry.kind === 'text') chat.importedMs = entry.count ? 0 : entry.tsMs;
+    if (entry.chatDeleted) chat.importedMs = 0;
     if (isDisplayed(entry) && entry.kind !== 'text') applyMembership(chat, entry, me);
   }
+  if (wasChannel && !chat.channel) endChannel(chat);
   chat.last &&= applyToMessage(chat.last, entry, me);
+}
+
+/**
+ * A channel's reactions have no entries, so the stored counts cannot be the base for those of the group.
+ * @param {ChatRecord} chat
+ */
+function endChannel(chat) {
+  chat.rejoined = chat.outdated = true;
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
@@ -343,6 +355,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   if (chat.unavailable) return; // The server could not load the chat's details, so keep the cached ones.
   raiseCleared(chat, summary.clearedSeq);
   if (summary.channel) return applyChannelSummary(chat, summary, isBehind);
+  const wasChannel = chat.channel;
   chat.channel = chat.notify = undefined;
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
@@ -356,6 +369,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   const count = summary.last?.count ?? 0;
   chat.seen = Math.max(chat.seen, count - (summary.unread ?? 0));
   chat.outdated = isBehind || (chat.last?.seq ?? 0) > (summary.last?.seq ?? Infinity);
+  if (wasChannel) endChannel(chat);
   if (chat.outdated) return;
   chat.importedMs = summary.importedMs;
   chat.name = summary.name ?? '';

@@ -24,7 +24,17 @@ export function newestSeq(chat, outbox, threads = []) {
   if (!chat) return 0;
   const replies = threads.filter((item) => item.chat === chat.id).map(({ lastSeq }) => lastSeq);
   const own = outbox.flatMap(({ sent }) => (sent?.chat === chat.id ? sent.seq : []));
-  return Math.max(chat.last?.seq ?? 1, chat.noted, chat.head, ...replies, ...own);
+  return Math.max(chat.last?.seq ?? 1, chat.noted, chat.head, chat.endSeq ?? 0, ...replies, ...own);
+}
+
+/**
+ * Extends a request without a seq over the user's own leave or deletion of the chat, if no other entry lies between.
+ * @param {import('./internal.js').OutboxItem} item Modified in place.
+ * @param {ChatRecord} [chat]
+ */
+export function coverEnd(item, chat) {
+  if (item.clearEra && chat?.endSeq === item.fields.seq + 1)
+    item.fields = { chat: chat?.id, seq: chat?.endSeq, cursorEra: item.clearEra };
 }
 
 /**

@@ -51,7 +51,7 @@ const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
 
 /**
  * Sorts chats newest first, with pinned chats on top. Uses only values that are the same on every device. The message
- * ID breaks ties between equal timestamps.
+ * ID breaks ties between equal timestamps, and the chat ID those between cleared chats.
  * @param {Chat} a
  * @param {Chat} b
  */
@@ -60,7 +60,8 @@ export const newestFirst = (a, b) =>
   Number(a.importedMs > 0) - Number(b.importedMs > 0) ||
   (a.importedMs > 0 ? b.importedMs - a.importedMs || (a.id < b.id ? -1 : 1) : 0) ||
   (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0) ||
-  Number(BigInt(b.last?.messageId ?? 0) - BigInt(a.last?.messageId ?? 0));
+  Number(BigInt(b.last?.messageId ?? 0) - BigInt(a.last?.messageId ?? 0)) ||
+  (a.id < b.id ? -1 : 1);
 
 export class BaseClient extends RequestMethods {
   /** @type {import('./index.js').Connection} */

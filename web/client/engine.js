@@ -547,7 +547,18 @@ export class Engine {
     this.#emitChanged(changed.filter(isNew));
     this.#streams.delivered(entries);
     for (const chat of gaps) this.#emit('gap', { chat });
-    for (const place of stale) this.#refetch(place);
+    this.#refetchStale(stale);
+  }
+
+  /**
+   * The device builds an encrypted reply's quote from the stored message, so that one must be current first.
+   * @param {Iterable<import('./protocol.js').MessageAt>} places Each message precedes its replies.
+   */
+  async #refetchStale(places) {
+    for (const place of places) {
+      const refetching = this.#refetch(place);
+      if (this.#cache.isEncrypted(place)) await refetching;
+    }
   }
 
   /**
@@ -565,7 +576,10 @@ export class Engine {
 
   /** @param {Frame} frame */
   async #applyState(frame) {
-    for (const state of frame.chats ?? []) this.#cache.applyState(state, this.#options.clock.wall());
+    for (const state of frame.chats ?? []) {
+      this.#channels.refetchVotes(state);
+      this.#cache.applyState(state, this.#options.clock.wall());
+    }
     this.#cache.applyChanges(frame);
     if (frame.chats?.some((/** @type {Frame} */ { restriction }) => restriction)) {
       this.#endRestrictions();
@@ -600,7 +614,7 @@ export class Engine {
     this.#listing.complete();
   }
 
-  /** @param {import('./internal.js').ChatRecord} chat A direct chat that the user has rejoined or unblocked. */
+  /** @param {import('./internal.js').ChatRecord} chat A chat that has `rejoined`. */
   async #resumeChat({ id, last }) {
     await this.#messages.discardRejoined(id);
     this.#emit('gap', { chat: id });

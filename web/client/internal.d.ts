@@ -165,10 +165,15 @@ export interface ChatRecord {
   outdated?: boolean;
   /** After a block or unblock of the other user: the remaining attempts to fetch a summary that shows the change. */
   rechecks?: number;
-  /** True from when the user rejoins or unblocks a direct chat until its stored messages have been discarded. */
+  /**
+   * True from when the user rejoins or unblocks a direct chat, or a channel becomes a group, until its stored messages
+   * have been discarded.
+   */
   rejoined?: boolean;
   /** The value of `own.clearedSeq` up to which the stored entries have been deleted. */
   droppedSeq?: number;
+  /** The seq of the entry with which this device last left or deleted the chat. */
+  endSeq?: number;
   importedMs?: number;
   request: boolean;
   own: ChatState;
@@ -193,6 +198,8 @@ export interface OutboxItem extends Pending {
   behind?: { chat?: string; to?: string }[];
   /** For `draft`: it was written behind a conversion, and is never sent. */
   isLocal?: boolean;
+  /** For a `chat.clear` whose caller gave no seq: the cursor's era at the time of the call. */
+  clearEra?: string;
 }
 /** A request that encrypts a chat. */
 export type Conversion = Pick<Pending, 'id' | 'fields' | 'plaintextFallback'>;
@@ -390,7 +397,7 @@ export interface Services extends Omit<EngineOptions, 'threads'> {
   find: (chat: string, seq: number) => Promise<Message | undefined>;
   /** Fetches a message again and emits it as changed. */
   refetch: (place: MessageAt) => void;
-  /** Refreshes the messages of a direct chat that the user has rejoined or unblocked. */
+  /** Refreshes the messages of a chat that has `rejoined`. */
   resumeChat: (chat: ChatRecord) => Promise<void>;
 
   /** Writes to storage, and stops the engine if that fails. */

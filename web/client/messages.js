@@ -242,8 +242,8 @@ export class Messages {
   }
 
   /**
-   * Deletes the rows of a direct chat that the user has rejoined or unblocked. A former member misses the entries that
-   * change these messages, and reads history without reactions and reply counts.
+   * Deletes the rows of a chat that has `rejoined`. A former member misses the entries that change these messages, and
+   * reads history without reactions and reply counts. A channel has no entries for its reactions.
    * @param {string} id
    */
   discardRejoined(id) {

@@ -2,13 +2,13 @@
 //
 //    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { backoff } from './backoff.js';
-import { newestSeq } from './cleared.js';
+import { coverEnd, newestSeq } from './cleared.js';
 import { lengthOf } from './codec.js';
 import { fromStored, isConversion, NOT_CONVERTED, toStored } from './conversions.js';
 import { isChange } from './optimistic.js';
 import { isOffline, ParleyError } from './errors.js';
 import { padded } from './messages.js';
-import { identityOf, Outbox } from './outbox.js';
+import { endsChat, identityOf, Outbox } from './outbox.js';
 import { WITH_CLIENT_MSG_ID } from './request_traits.js';
 import { slowInterval } from './restrictions.js';
 import { identified, targetsOf } from './targets.js';
@@ -108,7 +108,7 @@ export class Mutations {
   get pending() {
     /** @type {Map<string, ErrorData>} A message that queues behind one without keys waits for the same reason. */
     const missing = new Map();
-    return this.items.map(({ n, count, order, behind, isLocal, ...item }) => {
+    return this.items.map(({ n, count, order, behind, isLocal, clearEra, ...item }) => {
       const { chat, to } = item.fields;
       const where = chat ?? this.#context.cache.directWith(to) ?? to;
       const isQueued = item.type === 'send' && !item.error && !item.sent;
@@ -225,7 +225,8 @@ export class Mutations {
     rows.push(...conversions.added(item, guard));
     if (item.type === 'read.all') item.order = this.#context.cache.newestOrder;
     if (item.type === 'chat.clear' && !item.fields.seq) {
-      const { cache, threads } = this.#context;
+      const { cache, era, threads } = this.#context;
+      item.clearEra = era();
       item.fields = { ...item.fields, seq: newestSeq(cache.get(item.fields.chat), this.items, threads?.list) };
     }
     const identifying = this.#identify(item);
@@ -324,6 +325,7 @@ export class Mutations {
     const waitsForKeys = (/** @type {OutboxItem} */ item) =>
       this.#stalled.has(item) && ![...this.#sending.values()].includes(item);
     for (const item of this.outbox.next(mustWait, waitsForKeys)) {
+      coverEnd(item, cache.get(item.fields.chat));
       if (item.fields.keepMentions) this.#sendWithMentions(item);
       else this.#request(item);
     }
@@ -636,11 +638,14 @@ export class Mutations {
     if (encrypted) cache.markEncrypted(chat, kind === 'direct' ? members?.[0] : undefined);
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#context.clock.wall());
+    // Leaving a direct chat creates no entry, so its response names one that may be the peer's.
+    if (endsChat(item) && (item.type === 'chat.delete' || cache.get(chat)?.kind === 'group'))
+      cache.edit(chat).endSeq = answer.seq;
     this.#context.threads?.confirmed(item);
     // Until its state update arrives, a confirmed draft or clear exists only in the chat's row. The next engine must
     // find it.
     const rows = this.#endRows({ ...item, sent: /** @type {any} */ (answer) }, changes?.confirmed(item));
-    const isInChatRow = item.type === 'draft' || item.type === 'chat.clear';
+    const isInChatRow = item.type === 'draft' || item.type === 'chat.clear' || endsChat(item);
     persist({ put: [...rows, ...(isInChatRow ? cache.takeDirtyRows() : cache.takeEncryptedRows())] });
     this.#context.channels.confirmed(item, answer);
     // A resync may have skipped the entry, and the chat list does not show that for a thread-only reply.

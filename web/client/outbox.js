@@ -3,7 +3,8 @@
 //
 // The items of one chat are sent one at a time, so a retried message cannot be overtaken by the next one. The exception
 // is a follower: a message that names the one before it as its predecessor, so that the server keeps the order. Different
-// chats do not block each other. For last-write-wins values (read position, mute, draft), only the newest item is kept.
+// chats do not block each other, except that a forward delays the removal of its source. For last-write-wins values
+// (read position, mute, draft), only the newest item is kept.
 import { Attempts } from './attempts.js';
 
 /** @typedef {import('./internal.js').OutboxItem} OutboxItem */
@@ -60,6 +61,29 @@ function topicsOf({ type, fields }) {
   const users = [fields.members ?? fields.user ?? []].flat().map((user) => `user ${user}`);
   if (type === 'chat.add') return [...users, 'messages'];
   return fields.seq ? [fields.seq] : users;
+}
+/** @param {OutboxItem} item */
+export const endsChat = ({ type }) => type === 'chat.leave' || type === 'chat.delete';
+/**
+ * Returns the items that would take the source away from an earlier forward, and the clears behind a leave. They wait
+ * only for earlier items, so there is no deadlock.
+ * @param {OutboxItem[]} items
+ */
+function waitingOf(items) {
+  /** @type {Set<string>} Chats, and messages as "chat seq". */
+  const needed = new Set();
+  /** @type {Set<OutboxItem>} */
+  const waiting = new Set();
+  for (const item of items) {
+    if (item.sent || item.error) continue;
+    const { chat, seq, forward } = item.fields;
+    const removed =
+      item.type === 'message.delete' ? `${chat} ${seq}` : (item.type === 'chat.clear' || endsChat(item)) && chat;
+    if (needed.has(removed)) waiting.add(item);
+    if (forward) needed.add(forward.chat).add(`${forward.chat} ${forward.seq}`);
+    if (endsChat(item)) needed.add(chat);
+  }
+  return waiting;
 }
 /**
  * Identifies an item. The ID alone does not, because messages to different chats may have the same one.
@@ -254,10 +278,12 @@ export class Outbox {
     }
     /** @type {Set<string>} The topics and lanes of the items that wait for keys, and of those that must follow them. */
     const held = new Set();
+    const waiting = waitingOf(this.items);
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane) || taken.has(`${subjectOf(item)} ${lane}`)) continue;
+      if (waiting.has(item) && !endsChat(item)) continue; // a forward can wait for days, so later items go first
       const topics = stalled.size > 0 ? topicsOf(item).map((topic) => `${topic} ${lane}`) : [];
       // An edit that waits for its chat's conversion must not block the lane.
       const followsConversion = item.type === 'message.edit' && held.has(`conversion ${lane}`);
@@ -267,7 +293,7 @@ export class Outbox {
         continue;
       }
       taken.add(lane);
-      if (mustWait?.(item)) continue;
+      if (waiting.has(item) || mustWait?.(item)) continue;
       this.#inFlight.add(item);
       out.push(item);
     }

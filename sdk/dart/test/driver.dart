@@ -324,6 +324,8 @@ class App {
         return client.request(ReportsRequest());
       case 'leave':
         await client.enqueue(ChatLeaveRequest(chat: chat));
+      case 'delete_chat':
+        await client.enqueue(ChatDeleteRequest(chat: chat));
       case 'add_members':
         await client.enqueue(ChatAddRequest.fromJson(args));
       case 'remove_members':

@@ -323,7 +323,7 @@ class ParleyClient private constructor(
     /** [first] runs just before the message enters the outbox. */
     internal suspend fun post(message: SendRequest, files: List<OutgoingFile>, first: Engine.() -> Unit = {}): Sent {
         shell.update { cache.target(message.json)?.let { hints.messageSent(it.id) } }
-        return enqueue(message, keepsMentions = false, files.toList(), first)
+        return enqueue(message, keepsMentions = false, files.toList(), first = first)
     }
 
     /**
@@ -394,7 +394,7 @@ class ParleyClient private constructor(
         shell.ensureUsable()
         val upTo = seq ?: shell.read { newestSeq(chat) }
         if (upTo == null) throw ClientException(ErrorKind.NOT_FOUND, "the chat $chat is not loaded; check the ID")
-        enqueue(ChatClearRequest(chat = chat, seq = upTo))
+        enqueue(ChatClearRequest(chat = chat, seq = upTo), keepsMentions = false, clearsAll = seq == null)
     }
 
     /**
@@ -444,6 +444,7 @@ class ParleyClient private constructor(
         request: Request<R>,
         keepsMentions: Boolean,
         files: List<OutgoingFile> = emptyList(),
+        clearsAll: Boolean = false,
         first: Engine.() -> Unit = {},
     ): R {
         var copies = emptyList<StoredFile>()
@@ -454,7 +455,7 @@ class ParleyClient private constructor(
         return shell.order.inTurn(copy.takeIf { files.isNotEmpty() }) {
             val response = shell.call<Json> {
                 first()
-                outbox.add(request, it, keepsMentions, files = copies)
+                outbox.add(request, it, keepsMentions, files = copies, clearsAll = clearsAll)
             }
             request.readResponse(response)
         }

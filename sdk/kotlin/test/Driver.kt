@@ -162,6 +162,7 @@ private class App(
             "report" -> client.enqueue(ReportRequest(args))
             "reports" -> return client.request(ReportsRequest()).json
             "leave" -> client.enqueue(ChatLeaveRequest(args))
+            "delete_chat" -> client.enqueue(ChatDeleteRequest(args))
             "add_members" -> client.enqueue(ChatAddRequest(args))
             "remove_members" -> client.enqueue(ChatRemoveRequest(args))
             "end_timer" -> client.enqueue(ChatRulesRequest(chat = chat, noDisappear = true))

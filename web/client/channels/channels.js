@@ -179,6 +179,20 @@ export class Channels {
     this.#refocus();
   }
 
+  /**
+   * Fetches the cached polls in which the user has voted since the last state update, because live counts lack `mine`.
+   * @param {import('../protocol.js').ChatState} state An update that the cache has not applied yet.
+   */
+  refetchVotes({ chat, votes = 0, votedSeqs = [] }) {
+    const { cache, messages, refetch } = this.#context;
+    const { own, last } = cache.get(chat) ?? {};
+    const added = votes - (own?.votes ?? 0);
+    for (const seq of new Set(added > 0 ? votedSeqs.slice(-added) : [])) {
+      const place = { chat, seq };
+      this.#background(messages.get([place]).then(([poll]) => (poll || last?.seq === seq) && refetch(place)));
+    }
+  }
+
   /** @param {import('../protocol.js').Posts} posts */
   applyPosts(posts) {
     const { cache } = this.#context;
@@ -243,7 +257,8 @@ export class Channels {
   #applySummary(summary, mayBeOvertaken) {
     const { cache, user } = this.#context;
     cache.revise(summary.chat);
-    cache.applySummary(summary, user);
+    // Only the chat list and `heads` report `importedMs`.
+    cache.applySummary({ importedMs: cache.get(summary.chat)?.importedMs, ...summary }, user);
     cache.edit(summary.chat).order ||= 1; // a chat is listed only if its `order` is above 0
     if (mayBeOvertaken) this.#heads.expire(summary.chat);
     this.#background(this.#save());

@@ -202,7 +202,9 @@ export class Conversation {
   // was mounted before the user joined. No other change of the chat repeats a load that the server has rejected.
   get #isOutdated() {
     const access = this.#access;
-    return access !== this.#loadedAccess && (this.#state.error !== null || access === 'lost');
+    return (
+      access !== this.#loadedAccess && (this.#state.error !== null || [access, this.#loadedAccess].includes('lost'))
+    );
   }
 
   /** @param {Partial<State>} change */

@@ -482,7 +482,10 @@ final class ParleyClient {
     if (_shell.obstacle case final error?) throw error;
     final upTo = seq ?? _engine.newestSeq(chat);
     if (upTo == null) throw ClientException(ErrorKind.notFound, 'the chat $chat is not loaded; check the ID');
-    await enqueue(ChatClearRequest(chat: chat, seq: upTo));
+    await _enqueue(
+      ChatClearRequest(chat: chat, seq: upTo),
+      clearsAll: seq == null,
+    );
   }
 
   /// Sends a message whose text grows while its readers watch. Returns how the stream ended.
@@ -540,10 +543,16 @@ final class ParleyClient {
         _engine.session.requests.add(frame, (done: done, fail: fail), timeoutMs: timeoutMs, origin: origin);
       });
 
-  Future<R> _enqueue<R>(Request<R> request, {bool keepsMentions = false, List<OutgoingFile> files = const []}) {
+  Future<R> _enqueue<R>(
+    Request<R> request, {
+    bool keepsMentions = false,
+    bool clearsAll = false,
+    List<OutgoingFile> files = const [],
+  }) {
     var copies = const <StoredFile>[];
     Future<void> copy() async => copies = await _shell.files.copy(files);
-    void add(Reply<Json> reply) => _engine.outbox.add(request, reply, keepsMentions: keepsMentions, files: copies);
+    void add(Reply<Json> reply) =>
+        _engine.outbox.add(request, reply, keepsMentions: keepsMentions, clearsAll: clearsAll, files: copies);
     return _shell.inOrder(() => _shell.call(add), prepare: files.isEmpty ? null : copy).then(request.readResponse);
   }
 

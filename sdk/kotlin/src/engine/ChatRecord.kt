@@ -51,6 +51,13 @@ internal class ChatRecord(
     /** The seq of the last entry that was applied. */
     var applied = row.long("applied")
 
+    /** The seq of the entry with which this device last left or deleted the chat. */
+    var endSeq = row.long("end_seq")
+        set(seq) {
+            field = seq
+            save()
+        }
+
     /** The seq of the last entry that is known to exist. */
     var newest = 0L
         set(seq) {
@@ -172,6 +179,12 @@ internal class ChatRecord(
     /** Applies the bound of the state and the summary. Release 1.3.0 stores them without doing so. */
     fun applyReportedClear() = applyClear(maxOf(state?.clearedSeq ?: 0L, summary.clearedSeq))
 
+    /** The cached polls in which the user has voted between the current state and [next]. */
+    fun votedUntil(next: ChatState): List<Long> {
+        val added = (next.votes - (state?.votes ?: 0L)).coerceIn(0L, next.votedSeqs.size.toLong())
+        return next.votedSeqs.takeLast(added.toInt()).distinct().filter { it == lastSeq || timeline[it] != null }
+    }
+
     fun applyState(next: ChatState) {
         if (next.left != (state?.left ?: false)) outdate()
         if (next.restriction != state?.restriction) applyRestriction(next.restriction)
@@ -189,7 +202,8 @@ internal class ChatRecord(
         val head = timeline.head
         if (entry.seq <= applied && entry.seq <= head) return false
         val skips = head > 0 && (entry.seq > head + 1 || (entry.seq > head && entry.adds(me)))
-        if (skips || entry.chatDeleted) invalidate(entry.seq - 1)
+        val wasChannel = entry.channel && !summary.channel && entry.seq <= lastSeq // see `applySummary`
+        if (skips || wasChannel || entry.chatDeleted) invalidate(entry.seq - 1)
         timeline.append(entry)
         if (!listed) list(entry)
         if (entry.chatEncrypted) patch("encrypted" to true)
@@ -294,6 +308,8 @@ internal class ChatRecord(
         patch("inbox_seq" to maxOf(old.inboxSeq, next.inboxSeq)) // `heads` omits it
         // No entries arrived while the user was away.
         if (isDirect && old.role == Role.NONE && next.role != Role.NONE && last != null) invalidate()
+        // A channel's reactions have no entries, so the cached counts cannot be the base for those of the group.
+        if (old.channel && !next.channel) invalidate()
         rechecks = if (next.role == old.role) maxOf(0, rechecks - 1) else 0
         if (isDirect && next.peer.isEmpty()) patch("peer" to me)
         if (state != null) patch("mentions" to old.mentions, "request" to old.request) // `state` is more current
@@ -324,6 +340,7 @@ internal class ChatRecord(
                 "summary" to summary, "state" to state, "last" to last, "listed" to listed, "outdated" to outdated,
                 "applied" to applied, "count" to count, "seen" to seen, "read_seq" to readSeq,
                 "unfamiliar" to isUnfamiliar, "cleared_seq" to clearedSeq.takeIf { it > 0 },
+                "end_seq" to endSeq.takeIf { it > 0 },
             )
         }
     }

@@ -125,7 +125,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         val chat = cache[id] ?: return null
         if (!chat.listed || (chat.last == null && chat.summary.unavailable)) return null
         val reply = followed.view.list.filter { it.chat == id }.maxOfOrNull { it.lastSeq } ?: 0L
-        return maxOf(chat.last?.seq ?: 1L, chat.applied, chat.timeline.head, outbox.sentSeq(id), reply)
+        return maxOf(chat.last?.seq ?: 1L, chat.applied, chat.timeline.head, chat.endSeq, outbox.sentSeq(id), reply)
     }
 
     /** Applies the effects of a successful request that no inbox entry reports, or none in time. */
@@ -143,6 +143,8 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         if (type == "draft") cache.encrypted.setDraft(id, null)
         if ("client_msg_id" !in request && type != "chat.notify") return
         val chat = cache.record(id)
+        // Leaving a direct chat creates no entry, so its response names one that may be the peer's.
+        if (type == "chat.delete" || (type == "chat.leave" && !chat.isDirect)) chat.endSeq = response.long("seq")
         if (encrypts) chat.patch("encrypted" to true)
         if (peer != null) chat.patch("peer" to peer)
         if (chat.summary.encrypted) cache.markEncrypted(id, chat.summary.peer)
@@ -160,7 +162,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
             "resync" -> resync(ChatList(frame))
             "message" if frame.long("seq") == 0L && "notice" !in frame -> followed.applyNotice(Message(frame))
             "message" -> applyEntry(Message(frame - setOf("type", "era", "inbox_seq")))
-            "state" -> cache.applyState(StateChanges(frame))
+            "state" -> applyState(StateChanges(frame))
             "posts" -> applyPosts(Posts(frame))
             "stream.piece" -> streams.add(StreamPiece(frame))
             "typing" -> hints.applyTyping(TypingNow(frame))
@@ -182,6 +184,12 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         followed.clear()
         list.restart(first)
         outbox.resynced()
+    }
+
+    /** A channel's live counts do not say which votes are the user's own, so those polls are fetched again. */
+    private fun applyState(changes: StateChanges) {
+        for (state in changes.chats) cache[state.chat]?.votedUntil(state)?.forEach { history.reload(state.chat, it) {} }
+        cache.applyState(changes)
     }
 
     private fun applyPosts(posts: Posts) {

@@ -11,7 +11,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     var frame = row.child("frame")
     val type = frame.string("type")
     val id = frame["client_msg_id"] as? String
-    val seq = frame.long("seq")
+    var seq = frame.long("seq")
     val mark = ReadMark(seq, row.long("read_count"))
     val createdMs = row["created_ms"] as? Long ?: nowMs
     var files = row.list<Json>("files").map(::StoredFile)
@@ -19,6 +19,9 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
 
     /** A push handler has this request too, and may send it at any time. */
     val shared = row.bool("shared")
+
+    /** For a clear whose caller gave no seq: the cursor's era at the time of the call. */
+    val clearEra = row["clear_era"] as? String
 
     /** The item was queued behind a conversion of its chat. It must not leave as plaintext, even if that fails. */
     var secret = row.bool("secret")
@@ -58,6 +61,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
     val isOpen get() = sent == null && error == null
     val editsText get() = type == "message.edit" && frame["body"] != null && !frame.bool("metadata_only")
     val isRead get() = type == "read" || type == "thread.read"
+    val endsChat get() = type == "chat.leave" || type == "chat.delete"
     val isChange get() = type != "send" && !isRead
 
     /** A reply follows its thread, so even slow mode must not reorder it with a request to follow or unfollow. */
@@ -83,6 +87,7 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
         "in_doubt" to inDoubt,
         "shared" to shared,
         "secret" to secret,
+        "clear_era" to clearEra,
         "files" to files.map { it.toJson() },
         "sent" to sent,
         "error" to error?.let { (it as? ServerException)?.frame ?: ErrorFrame(name = it.name, message = it.message) },
@@ -99,6 +104,25 @@ internal class Item(val number: Long, row: Json, nowMs: Long) {
         replies.forEach { it.fail(cause) }
         replies.clear()
     }
+}
+
+/**
+ * Returns the items that would take the source away from an earlier forward, and the clears behind a leave. They wait
+ * only for earlier items, so there is no deadlock.
+ */
+internal fun waitingAmong(open: List<Item>): Set<Item> {
+    val needed = mutableSetOf<String>() // chats, and messages as "chat seq"
+    val waiting = mutableSetOf<Item>()
+    for (item in open) {
+        val chat = item.frame.string("chat")
+        if (item.type == "message.delete" && "$chat ${item.seq}" in needed) waiting += item
+        if ((item.type == "chat.clear" || item.endsChat) && chat in needed) waiting += item
+        if (item.endsChat) needed += chat
+        val source = item.frame.childOrNull("forward") ?: continue
+        needed += source.string("chat")
+        needed += "${source.string("chat")} ${source.long("seq")}"
+    }
+    return waiting
 }
 
 /** The file that has the ciphertext of a [StoredFile], and is of the same size. */

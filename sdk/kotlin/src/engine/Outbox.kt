@@ -15,7 +15,8 @@ private val WITH_TEXT = setOf("send", "message.edit", "draft")
 /**
  * The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
  * not overtaken by the next one. The exception is a follower: a message that names the one before it as its
- * predecessor, so that the server keeps the order. Chats do not block each other. [KeyWaits] has the other exception.
+ * predecessor, so that the server keeps the order. Chats do not block each other. [KeyWaits] and [waitingAmong] have
+ * the other exceptions.
  */
 internal class Outbox(
     private val context: Context,
@@ -84,6 +85,7 @@ internal class Outbox(
         shared: Boolean = false,
         files: List<StoredFile> = emptyList(),
         createdMs: Long? = null,
+        clearsAll: Boolean = false,
     ) {
         val reads = request.type == "read" || request.type == "chat.clear"
         val count = if (reads) cache.target(request.json)?.countAt(request.json.long("seq")) else null
@@ -94,6 +96,7 @@ internal class Outbox(
             "shared" to shared,
             "secret" to followsConversion(request.frame),
             "created_ms" to createdMs,
+            "clear_era" to session.era.takeIf { clearsAll },
         )
         item.files = files
         val known = withId(item.id).find(item::hasTargetOf)
@@ -225,7 +228,10 @@ internal class Outbox(
         val pipelined = followers.map(::laneOf).toSet()
         val taken = mutableSetOf<Any>()
         val keyWaits = KeyWaits(context.now, alarm, session.live)
-        for (item in items.filter { it.isOpen }) {
+        val open = items.filter { it.isOpen }
+        val waiting = waitingAmong(open)
+        for (item in open) {
+            if (item in waiting && !item.endsChat) continue // a forward can wait for days, so later items go first
             val lane = laneOf(item)
             if (lane in taken || keyWaits.holds(lane, item)) continue
             if (!keyWaits.admits(lane, item)) {
@@ -234,7 +240,7 @@ internal class Outbox(
                 // A chat has only one unread mark, whichever message it names.
                 if (item.type == "chat.unread" || item.call?.delay?.chatLimit.isNullOrEmpty()) taken += lane
             }
-            if (!item.started && lane !in pipelined && item !in held) advance(item)
+            if (!item.started && lane !in pipelined && item !in held && item !in waiting) advance(item)
         }
         uploads.values.toList().forEach { it.step() }
         if (session.canPipeline) sendFollowers(FOLLOWERS_MAX - followers.sumOf { it.weight }, held)
@@ -317,7 +323,17 @@ internal class Outbox(
     private fun chatOf(item: Item) =
         (item.sent?.json?.get("chat") ?: item.frame["chat"]) as? String ?: cache.target(item.frame)?.id
 
+    /** Extends a clear without a seq over the user's own leave or deletion, if no other entry lies between. */
+    private fun coverEnd(item: Item) {
+        val era = item.clearEra ?: return
+        if (cache.target(item.frame)?.endSeq != item.seq + 1) return
+        item.seq++
+        item.frame = item.frame.patch("seq" to item.seq, "message_id" to null, "cursor_era" to era)
+        save(item)
+    }
+
     private fun advance(item: Item) {
+        coverEnd(item)
         item.isSealed = needsSealing(item)
         if (!item.isSealed) return start(item)
         if (item.type != "draft" && (!session.live || requests.gate.mustWait(item.frame))) return

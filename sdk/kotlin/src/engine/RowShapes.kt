@@ -43,7 +43,7 @@ private val SHAPES = mapOf(
     "thread" to fields("chat" to TEXT, "thread last_seq last_ms read_seq unread mentions" to NUMBER, required = "chat"),
     "message" to MESSAGE,
     "chat" to fields(
-        "applied count seen read_seq cleared_seq" to NUMBER,
+        "applied count seen read_seq cleared_seq end_seq" to NUMBER,
         "summary" to fields("chat name peer" to TEXT, "encrypted" to { it is Boolean }, "pinned" to each(NUMBER)),
         "state" to fields("tags" to each(TEXT), "hidden" to each(NUMBER)),
         "last" to MESSAGE,

@@ -3219,6 +3219,9 @@ class ChatState(TypedDict, total=False):
     """With marked_unread: the first message to show as unread, if the user chose one."""
     cleared_seq: int
     """The user has cleared the entries up to this seq with chat.clear, so discard them."""
+    votes: int
+    """In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`."""
+    voted_seqs: list[int]
 
 
 class Settings(TypedDict, total=False):

@@ -91,10 +91,10 @@ extension ParleyClient {
   /// them for the other members. It needs the server's feature `clear`.
   public func clearChat(_ chat: String, upTo seq: Int? = nil) async throws {
     if let error = shell.obstacle { throw error }
-    guard let seq = seq ?? shell.engine.newestSeq(in: chat) else {
+    guard let upTo = seq ?? shell.engine.newestSeq(in: chat) else {
       throw ParleyError(.notFound, "the chat \(chat) is not loaded; check the ID")
     }
-    try await enqueue(ChatClearRequest(chat: chat, seq: seq))
+    _ = try await add(ChatClearRequest(chat: chat, seq: upTo), clearsAll: seq == nil)
   }
 
   /// Stores any change in the outbox, and retries it until the server accepts or rejects it, also after a restart.
@@ -138,7 +138,8 @@ extension ParleyClient {
   }
 
   private func add<Request: ParleyRequest>(
-    _ request: Request, keepsMentions: Bool = false, files: [OutgoingFile] = [], follow: ThreadFollowRequest? = nil
+    _ request: Request, keepsMentions: Bool = false, files: [OutgoingFile] = [], follow: ThreadFollowRequest? = nil,
+    clearsAll: Bool = false
   ) async throws -> Request.Response {
     let frame = request.identifiedFrame(serverMs: shell.serverMs)
     let response: Promise<JSONObject> = try await shell.inOrder(suspends: !files.isEmpty) { [shell] in
@@ -147,7 +148,9 @@ extension ParleyClient {
       if let follow, shell.engine.threads[follow.chat, follow.thread] == nil {
         shell.run { engine in engine.outbox.add(follow.frame) { _ in } }
       }
-      return shell.call { $0.outbox.add(frame, keepsMentions: keepsMentions, files: copies, reply: $1) }
+      return shell.call {
+        $0.outbox.add(frame, keepsMentions: keepsMentions, files: copies, clearsAll: clearsAll, reply: $1)
+      }
     }
     return Request.Response(json: try await response.value())
   }

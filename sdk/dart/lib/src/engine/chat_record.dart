@@ -26,6 +26,7 @@ final class ChatRecord {
       listed = row['listed'] == true,
       outdated = row['outdated'] == true,
       applied = row['applied'] as int? ?? 0,
+      _endSeq = row['end_seq'] as int? ?? 0,
       _count = row['count'] as int? ?? 0,
       _seen = row['seen'] as int? ?? 0,
       _readSeq = row['read_seq'] as int? ?? 0 {
@@ -51,6 +52,7 @@ final class ChatRecord {
   int applied;
 
   int _newest = 0;
+  int _endSeq;
   int? _rank;
   int _count, _seen, _readSeq; // unread = count - seen
   int _rechecks = 0;
@@ -66,7 +68,15 @@ final class ChatRecord {
     'seen': _seen,
     'read_seq': _readSeq,
     if (clearedSeq > 0) 'cleared_seq': clearedSeq,
+    if (_endSeq > 0) 'end_seq': _endSeq,
   };
+
+  /// The seq of the entry with which this device last left or deleted the chat.
+  int get endSeq => _endSeq;
+  set endSeq(int seq) {
+    _endSeq = seq;
+    _save();
+  }
 
   /// The seq of the last entry that is known to exist.
   int get newest => _newest;
@@ -208,6 +218,12 @@ final class ChatRecord {
   /// Applies the bound of the state and the summary. Release 1.3.0 stores them without doing so.
   void applyReportedClear() => applyClear(max(state?.clearedSeq ?? 0, summary.clearedSeq));
 
+  /// The cached polls in which the user has voted between the current state and [next].
+  Set<int> votedUntil(ChatState next) {
+    final added = max(0, next.votes - (state?.votes ?? 0));
+    return next.votedSeqs.reversed.take(added).where((seq) => seq == last?.seq || timeline[seq] != null).toSet();
+  }
+
   void applyState(ChatState next) {
     if (next.left != (state?.left ?? false)) outdate();
     if ('${next.restriction}' != '${state?.restriction}') applyRestriction(next.restriction);
@@ -226,7 +242,8 @@ final class ChatRecord {
     final me = _context.user;
     final head = timeline.head;
     final skips = head > 0 && (entry.seq > head + 1 || (entry.seq > head && entry.adds(me)));
-    if (skips || entry.chatDeleted) invalidate(entry.seq - 1);
+    final wasChannel = entry.channel && !summary.channel && entry.seq <= (last?.seq ?? 0); // see [applySummary]
+    if (skips || wasChannel || entry.chatDeleted) invalidate(entry.seq - 1);
     timeline.append(entry);
     if (!listed) _list();
     if (entry.chatEncrypted) patch({'encrypted': true});
@@ -327,6 +344,8 @@ final class ChatRecord {
     if (next.kind == ChatKind.direct && summary.role == Role.none && next.role != Role.none && last != null) {
       invalidate(); // no entries arrived while the user was away
     }
+    // A channel's reactions have no entries, so the cached counts cannot be the base for those of the group.
+    if (summary.channel && !next.channel) invalidate();
     _rechecks = next.role == summary.role ? max(0, _rechecks - 1) : 0;
     final old = summary;
     summary = next;

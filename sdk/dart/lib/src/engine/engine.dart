@@ -163,7 +163,8 @@ final class Engine implements Gate {
     final chat = cache[id];
     if (chat == null || !chat.listed || (chat.last == null && chat.summary.unavailable)) return null;
     final replies = threads.list.where((item) => item.chat == id).map((item) => item.lastSeq);
-    return [chat.last?.seq ?? 1, chat.applied, chat.timeline.head, outbox.sentSeq(id), ...replies].reduce(max);
+    final own = max(chat.endSeq, outbox.sentSeq(id));
+    return [chat.last?.seq ?? 1, chat.applied, chat.timeline.head, own, ...replies].reduce(max);
   }
 
   /// The app has returned from a suspension, which has stopped the library's timer.
@@ -190,6 +191,10 @@ final class Engine implements Gate {
     if (encrypts && cache.lacksPeer(request['chat'])) cache.record(request['chat'] as String).outdate();
     if (id is! String || (!request.containsKey('client_msg_id') && type != 'chat.notify')) return;
     final chat = cache.record(id);
+    // Leaving a direct chat creates no entry, so its response names one that may be the peer's.
+    if (type == 'chat.delete' || (type == 'chat.leave' && chat.summary.kind != ChatKind.direct)) {
+      chat.endSeq = Sent.fromJson(response).seq;
+    }
     if (encrypts) chat.patch({'encrypted': true});
     if (peer != null) chat.patch({'peer': peer});
     if (chat.summary.encrypted) cache.markEncrypted(id, chat.summary.peer);
@@ -219,7 +224,7 @@ final class Engine implements Gate {
       case 'message':
         _applyEntry(Message.fromJson(frame).patch({'type': null, 'era': null, 'inbox_seq': null}));
       case 'state':
-        cache.applyState(StateChanges.fromJson(frame));
+        _applyState(StateChanges.fromJson(frame));
       case 'posts' when hints.open.contains(frame['chat']):
         final posts = Posts.fromJson(frame);
         channels.applyPosts(posts);
@@ -236,6 +241,16 @@ final class Engine implements Gate {
       case 'chat.event':
         context.act(Emit(ChatEventSent.fromJson(frame)));
     }
+  }
+
+  /// A channel's live counts do not say which votes are the user's own, so those polls are fetched again.
+  void _applyState(StateChanges changes) {
+    for (final state in changes.chats) {
+      for (final seq in cache[state.chat]?.votedUntil(state) ?? const <int>{}) {
+        history.reload(state.chat, seq, () {});
+      }
+    }
+    cache.applyState(changes);
   }
 
   void _applyEntry(Message entry) {

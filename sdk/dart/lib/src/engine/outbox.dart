@@ -32,7 +32,8 @@ const _returnsMax = 2; // a follower that has failed this often waits for its tu
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
 /// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
-/// predecessor, so that the server keeps the order. Chats do not block each other. [KeyWaits] has the other exception.
+/// predecessor, so that the server keeps the order. Chats do not block each other. [KeyWaits] and [waitingAmong] have
+/// the other exceptions.
 final class Outbox {
   Outbox(
     this._context,
@@ -122,6 +123,7 @@ final class Outbox {
     Reply<Json> reply, {
     bool keepsMentions = false,
     bool shared = false,
+    bool clearsAll = false,
     int? createdMs,
     List<StoredFile> files = const [],
   }) {
@@ -131,6 +133,7 @@ final class Outbox {
       'keeps_mentions': keepsMentions,
       'shared': shared,
       'secret': _followsConversion(frame),
+      if (clearsAll) 'clear_era': _session.era,
       if (frame case {'type': 'read' || 'chat.clear', 'seq': final int seq})
         'read_count': _cache[frame['chat']]?.markAt(seq).count,
     }, createdMs ?? _context.serverMs);
@@ -285,7 +288,9 @@ final class Outbox {
     final pipelined = followers.map(_laneOf).toSet();
     final taken = <Object>{};
     final keyWaits = KeyWaits(_context.now, _alarm, isLive: _session.live);
+    final waiting = waitingAmong(open);
     for (final item in open.toList()) {
+      if (waiting.contains(item) && !item.endsChat) continue; // a forward can wait for days, so later items go first
       final lane = _laneOf(item);
       if (taken.contains(lane) || keyWaits.holds(lane, item)) continue;
       if (!keyWaits.admits(lane, item)) {
@@ -294,7 +299,7 @@ final class Outbox {
         // A chat has only one unread mark, whichever message it names.
         if (item.type == 'chat.unread' || (item.call?.delay?.chatLimit.isEmpty ?? true)) taken.add(lane);
       }
-      if (!item.started && !pipelined.contains(lane) && !held.contains(item)) _advance(item);
+      if (!item.started && !pipelined.contains(lane) && !held.contains(item) && !waiting.contains(item)) _advance(item);
     }
     for (final upload in _uploads.values.toList()) {
       upload.step();
@@ -321,7 +326,15 @@ final class Outbox {
     }
   }
 
+  /// Extends a clear without a seq over the user's own leave or deletion, if no other entry lies between.
+  void _coverEnd(Item item) {
+    if (item.clearEra == null || _cache.target(item.frame)?.endSeq != item.seq + 1) return;
+    item.frame = {...item.frame, 'seq': item.seq + 1, 'cursor_era': item.clearEra}..remove('message_id');
+    _save(item, item);
+  }
+
   void _advance(Item item) {
+    _coverEnd(item);
     item.isSealed = _needsSealing(item);
     if (!item.isSealed) return item.nextFile == null ? _start(item) : _upload(item);
     if (item.type != 'draft' && (!_session.live || _gate.mustWait(item.frame))) return;

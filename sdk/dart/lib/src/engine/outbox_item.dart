@@ -20,6 +20,7 @@ final class Item {
       inDoubt = row['in_doubt'] == true,
       secret = row['secret'] == true,
       shared = row['shared'] == true,
+      clearEra = row['clear_era'] as String?,
       sent = readModel(row['sent'], Sent.fromJson),
       error = readModel(row['error'], (json) => ServerException(ErrorFrame.fromJson(json)));
 
@@ -29,6 +30,9 @@ final class Item {
 
   /// A push handler has this request too, and may send it at any time.
   final bool shared;
+
+  /// For a clear whose caller gave no seq: the cursor's era at the time of the call.
+  final String? clearEra;
 
   /// The item was queued behind a conversion of its chat. It must not leave as plaintext, even if that fails.
   bool secret;
@@ -74,6 +78,7 @@ final class Item {
   bool get isOpen => sent == null && error == null;
   bool get editsText => type == 'message.edit' && frame['body'] != null && frame['metadata_only'] != true;
   bool get isRead => type == 'read' || type == 'thread.read';
+  bool get endsChat => type == 'chat.leave' || type == 'chat.delete';
   bool get isChange => type != 'send' && !isRead;
 
   /// A reply follows its thread, so even slow mode must not reorder it with a request to follow or unfollow.
@@ -98,11 +103,27 @@ final class Item {
     'in_doubt': inDoubt,
     'shared': shared,
     if (secret) 'secret': true,
+    'clear_era': ?clearEra,
     'files': files,
     'sent': ?sent,
     if (error case final error?)
       'error': error is ServerException ? error.frame : ErrorFrame(name: error.name, message: error.message),
   };
+}
+
+/// Returns the items that would take the source away from an earlier forward, and the clears behind a leave. They wait
+/// only for earlier items, so there is no deadlock.
+Set<Item> waitingAmong(Iterable<Item> open) {
+  final needed = <Object?>{}; // chats, and messages as (chat, seq)
+  final waiting = <Item>{};
+  for (final item in open) {
+    final chat = item.frame['chat'];
+    if (item.type == 'message.delete' && needed.contains((chat, item.seq))) waiting.add(item);
+    if ((item.type == 'chat.clear' || item.endsChat) && needed.contains(chat)) waiting.add(item);
+    if (item.endsChat) needed.add(chat);
+    if (item.frame['forward'] case final Json source) needed.addAll([source['chat'], (source['chat'], source['seq'])]);
+  }
+  return waiting;
 }
 
 /// A file in the application's own storage.

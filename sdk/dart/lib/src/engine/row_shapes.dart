@@ -58,7 +58,7 @@ Object? _fields(List<String> key, Object? row) => switch (key) {
   ),
   ['message', _, _] => _read(row, Message.fromJson, (it) => [it.json['seq'] as int, _message(it)]),
   ['chat', _] => [
-    _numbers(row as Json, const ['applied', 'count', 'seen', 'read_seq', 'cleared_seq']),
+    _numbers(row as Json, const ['applied', 'count', 'seen', 'read_seq', 'cleared_seq', 'end_seq']),
     _read(row['summary'], ChatSummary.fromJson, _summary),
     _read(row['state'], ChatState.fromJson, _state),
     _read(row['last'], Message.fromJson, _message),
@@ -108,4 +108,5 @@ Object _summary(ChatSummary it) => [
 Object _state(ChatState it) => [
   [it.readSeq, it.othersDeliveredSeq, it.othersReadSeq, it.mutedUntilMs, it.pinned, it.archived, it.markedUnread],
   [it.tags, it.draft, it.draftReplyTo, it.left, it.hidden, it.restriction?.untilMs, it.unreadSeq, it.clearedSeq],
+  it.votes,
 ];

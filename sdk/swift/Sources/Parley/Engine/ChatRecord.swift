@@ -28,6 +28,11 @@ final class ChatRecord: Unique {
   /// The server has confirmed that the user cleared the entries up to this seq. None of them is stored.
   private(set) var clearedSeq: Int
 
+  /// The seq of the entry with which this device last left or deleted the chat.
+  var endSeq: Int {
+    didSet { save() }
+  }
+
   /// The seq of the last entry that is known to exist.
   var newest = 0 {
     didSet { context.unindexed.insert(id) }
@@ -50,6 +55,7 @@ final class ChatRecord: Unique {
     lacksRules = row.get("lacks_rules", or: false)
     applied = row.get("applied", or: 0)
     clearedSeq = row.get("cleared_seq", or: 0)
+    endSeq = row.get("end_seq", or: 0)
     count = row.get("count", or: 0)
     seen = row.get("seen", or: 0)
     readSeq = row.get("read_seq", or: 0)
@@ -180,6 +186,13 @@ final class ChatRecord: Unique {
   /// Applies the bound of the state and the summary. Release 1.3.0 stores them without doing so.
   func applyReportedClear() { applyClear(upTo: max(state?.clearedSeq ?? 0, summary.clearedSeq)) }
 
+  /// The cached polls in which the user has voted between the current state and `next`.
+  func voted(until next: ChatState) -> [Int] {
+    let known = max(0, state?.votes ?? 0)
+    guard next.votes > known else { return [] }
+    return Set(next.votedSeqs.suffix(next.votes - known)).sorted().filter { $0 == lastSeq || timeline[$0] != nil }
+  }
+
   func apply(state next: ChatState) {
     if next.left != state?.left ?? false { outdate() }
     if next.restriction != state?.restriction { apply(restriction: next.restriction) }
@@ -199,7 +212,8 @@ final class ChatRecord: Unique {
     let (me, seq, head) = (context.user, entry.seq, timeline.head)
     if seq <= applied, seq <= head { return false }
     let skips = head > 0 && seq > (entry.adds(me) ? head : head + 1)
-    if skips || entry.chatDeleted { invalidate(after: seq - 1) }
+    let wasChannel = entry.channel && !summary.channel && seq <= lastSeq  // see `apply(summary:isBehind:)`
+    if skips || wasChannel || entry.chatDeleted { invalidate(after: seq - 1) }
     timeline.append(entry)
     if !listed { list(lacksRules: seq > 1) }
     if entry.chatEncrypted { patch(["encrypted": true]) }
@@ -255,6 +269,8 @@ final class ChatRecord: Unique {
     if next.kind == .direct, summary.role == .none, next.role != .none, last != nil {
       invalidate()  // no entries arrived while the user was away
     }
+    // A channel's reactions have no entries, so the cached counts cannot be the base for those of the group.
+    if summary.channel, !next.channel { invalidate() }
     rechecks = next.role == summary.role ? max(0, rechecks - 1) : 0
     let old = summary
     summary = next
@@ -342,7 +358,7 @@ final class ChatRecord: Unique {
       JSONObject(fields: [
         "summary": summary, "state": state, "last": last, "listed": listed, "outdated": outdated, "applied": applied,
         "count": count, "seen": seen, "read_seq": readSeq, "lacks_rules": lacksRules ? true : nil,
-        "cleared_seq": clearedSeq > 0 ? clearedSeq : nil,
+        "cleared_seq": clearedSeq > 0 ? clearedSeq : nil, "end_seq": endSeq > 0 ? endSeq : nil,
       ])
     }
   }

@@ -212,7 +212,7 @@ final class Engine: SessionDelegate {
     case "message" where frame.get("seq", or: 0) == 0 && frame["notice"] == nil:
       threads.apply(notice: Message(json: frame))
     case "message": apply(Message(json: frame).patched(["type": nil, "era": nil, "inbox_seq": nil]))
-    case "state": cache.apply(StateChanges(json: frame))
+    case "state": apply(StateChanges(json: frame))
     case "posts" where hints.open.contains(frame.chat ?? ""):
       let posts = Posts(json: frame)
       channels.apply(posts)
@@ -240,11 +240,20 @@ final class Engine: SessionDelegate {
   func newestSeq(in id: String) -> Int? {
     guard let chat = cache[id], chat.listed, chat.last != nil || !chat.summary.unavailable else { return nil }
     let replies: [Int] = threads.shown.list.filter { $0.chat == id }.map { $0.lastSeq }
-    return max(1, chat.lastSeq, chat.applied, chat.timeline.head, outbox.sentSeq(in: id), replies.max() ?? 0)
+    let own = max(chat.endSeq, outbox.sentSeq(in: id))
+    return max(1, chat.lastSeq, chat.applied, chat.timeline.head, own, replies.max() ?? 0)
   }
 
   private func rememberEncrypted() {
     if cipher != nil { cache.rememberEncrypted(among: context.changedChats) }
+  }
+
+  /// A channel's live counts do not say which votes are the user's own, so those polls are fetched again.
+  private func apply(_ changes: StateChanges) {
+    for state in changes.chats {
+      for seq in cache[state.chat]?.voted(until: state) ?? [] { history.reload(state.chat, seq) {} }
+    }
+    cache.apply(changes)
   }
 
   private func apply(_ entry: Message) {
@@ -272,6 +281,10 @@ final class Engine: SessionDelegate {
       return
     }
     let chat = cache.record(id)
+    // Leaving a direct chat creates no entry, so its response names one that may be the peer's.
+    if type == "chat.delete" || (type == "chat.leave" && chat.summary.kind != .direct) {
+      chat.endSeq = Sent(json: response).seq
+    }
     if encrypts { cache.record(request.chat ?? id).patch(["encrypted": true]) }
     if let peer = request["to"] { chat.patch(["peer": peer]) }
     if let peer { chat.patch(["peer": peer]) }

@@ -11,8 +11,8 @@ private let returnsMax = 2  // a follower that has failed this often waits for i
 
 /// The durable queue of the user's changes. The items of a chat are sent one at a time, so that a retried message is
 /// not overtaken by the next one. The exception is a follower: a message that names the one before it as its
-/// predecessor, so that the server keeps the order. Chats do not block each other. ``KeyWaits`` has the other
-/// exception.
+/// predecessor, so that the server keeps the order. Chats do not block each other. ``KeyWaits`` and
+/// ``OutboxItem/waiting(among:)`` have the other exceptions.
 final class Outbox {
   private struct Lane: Hashable {
     let hasMessages: Bool
@@ -101,13 +101,14 @@ final class Outbox {
 
   func add(
     _ frame: JSONObject, keepsMentions: Bool = false, shared: Bool = false, files: [StoredFile] = [],
-    createdMs: Int? = nil, reply: @escaping Reply<JSONObject>
+    createdMs: Int? = nil, clearsAll: Bool = false, reply: @escaping Reply<JSONObject>
   ) {
     let frame = withTargetIds(frame, cache, era: session.era)
     let item = newItem([
       "frame": frame, "keeps_mentions": keepsMentions, "shared": shared, "files": files,
       "created_ms": createdMs ?? context.serverMs,
     ])
+    if clearsAll { item.clearEra = session.era }
     if item.type == "read" || item.type == "chat.clear" {
       item.readCount = cache[item.chat]?.mark(at: item.seq).count ?? 0
     }
@@ -208,7 +209,9 @@ final class Outbox {
     var blocked = Set(followers.map(lane))
     var delayed: [Lane: [OutboxItem]] = [:]
     var keyWaits = KeyWaits<Lane>(now: context.now, alarm: alarm, isLive: session.live)
+    let postponed = OutboxItem.waiting(among: open)
     for item in items where item.isOpen {
+      if postponed.contains(item), !item.endsChat { continue }  // a forward can wait for days, so later items go first
       let lane = lane(of: item)
       if blocked.contains(lane) || keyWaits.holds(item, in: lane) { continue }
       let waiting = delayed[lane, default: []]
@@ -220,7 +223,7 @@ final class Outbox {
       } else if !keyWaits.admits(item, in: lane) {
         blocked.insert(lane)
       }
-      if !item.started, !undecided.contains(item) { start(item) }
+      if !item.started, !undecided.contains(item), !postponed.contains(item) { start(item) }
     }
     for (_, upload) in uploads.sorted(by: { $0.key.number < $1.key.number }) { upload.step() }
     guard session.canPipeline else { return }
@@ -235,7 +238,16 @@ final class Outbox {
     }
   }
 
+  /// Extends a clear without a seq over the user's own leave or deletion, if no other entry lies between.
+  private func coverEnd(_ item: OutboxItem) {
+    guard let era = item.clearEra, let end = cache[item.chat]?.endSeq, end - 1 == item.seq else { return }
+    item.seq = end
+    item.frame = item.frame.patched(["seq": end, "message_id": nil, "cursor_era": era])
+    save(item)
+  }
+
   private func start(_ item: OutboxItem) {
+    coverEnd(item)
     if needsSealing(item) { return seal(item) }
     if let index = item.nextFile { return upload(index, of: item) }
     item.started = true

@@ -8,7 +8,7 @@ final class OutboxItem: Unique {
   let id: String?
   let chat: String?
   let to: String?
-  let seq: Int
+  var seq: Int
   var frame: JSONObject
   var readCount: Int
   var files: [StoredFile]
@@ -16,6 +16,9 @@ final class OutboxItem: Unique {
 
   /// A push handler has this request too, and may send it at any time.
   let shared: Bool
+
+  /// For a clear whose caller gave no seq: the cursor's era at the time of the call.
+  var clearEra: String?
 
   /// An edit that still needs the message's current mentions, because the server would otherwise remove them.
   var keepsMentions: Bool
@@ -62,6 +65,7 @@ final class OutboxItem: Unique {
     readCount = row.get("read_count", or: 0)
     files = row.get("files", or: [])
     shared = row.get("shared", or: false)
+    clearEra = row.get("clear_era")
     keepsMentions = row.get("keeps_mentions", or: false)
     inDoubt = row.get("in_doubt", or: false)
     isSecret = row.get("secret", or: false)
@@ -73,7 +77,7 @@ final class OutboxItem: Unique {
     JSONObject(fields: [
       "frame": frame, "created_ms": createdMs, "read_count": readCount, "files": files, "shared": shared,
       "keeps_mentions": keepsMentions, "in_doubt": inDoubt, "sent": sent, "error": error?.asFrame,
-      "secret": isSecret ? true : nil,
+      "secret": isSecret ? true : nil, "clear_era": clearEra,
     ])
   }
 
@@ -84,6 +88,7 @@ final class OutboxItem: Unique {
   var hasText: Bool { isMessage || type == "message.edit" || type == "draft" }
   var editsText: Bool { type == "message.edit" && frame["body"] != nil && !frame.get("metadata_only", or: false) }
   var isRead: Bool { type == "read" || type == "thread.read" }
+  var endsChat: Bool { type == "chat.leave" || type == "chat.delete" }
   var isChange: Bool { !isMessage && !isRead }
 
   /// A reply follows its thread, so even slow mode must not reorder it with a request to follow or unfollow.
@@ -104,6 +109,22 @@ final class OutboxItem: Unique {
     guard isRead || type == "draft" || type == "device.push" else { return false }
     return old.type == type && old.chat == chat && old.isRevocable && old.seq <= seq
       && old.frame["thread"] == frame["thread"]
+  }
+
+  /// Returns the items that would take the source away from an earlier forward, and the clears behind a leave. They
+  /// wait only for earlier items, so there is no deadlock.
+  static func waiting(among open: [OutboxItem]) -> Set<OutboxItem> {
+    var needed = Set<String>()  // chats, and messages as "chat seq"
+    var waiting = Set<OutboxItem>()
+    for item in open {
+      let chat = item.chat ?? ""
+      if item.type == "message.delete", needed.contains("\(chat) \(item.seq)") { waiting.insert(item) }
+      if item.type == "chat.clear" || item.endsChat, needed.contains(chat) { waiting.insert(item) }
+      if item.endsChat { needed.insert(chat) }
+      guard let source: MessageAt = item.frame.get("forward") else { continue }
+      needed.formUnion([source.chat, "\(source.chat) \(source.seq)"])
+    }
+    return waiting
   }
 
   func complete(_ result: Result<JSONObject, ParleyError>) {
