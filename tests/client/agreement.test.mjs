@@ -3,10 +3,13 @@
 // chats and messages, on the plain and on the offline client. Even seeds include encrypted chats, and each device has its user's recovery key. Odd seeds also run
 // an encrypted group through late first logins, full mailboxes, logouts and stops at any write. Half of the seeds, from
 // seed 2 on, have threads, and all devices must then show the server's list of followed threads. Each user
-// also has a screen, which shows only what the events and the React stores report. Pages overtake its inbox.
+// also has a screen, which shows only what the events and the React stores report. Pages overtake its inbox. The offline
+// client queues operations of its own before it reconnects.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { ChannelMethods } from '../../web/client/channels/methods.js';
 import { isMessage } from '../../web/client/chats.js';
+import { RequestMethods } from '../../web/client/request_methods.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { threads } from '../../web/client/threads/index.js';
 import { LONG_MS, sleep, until } from '../lib/cluster.mjs';
@@ -17,16 +20,17 @@ import { Mishaps } from './lib/encryption/mishaps.mjs';
 import { createGroup, eventuallyReads, recoveryKeyOf, SETTINGS, Site } from './lib/encryption/site.mjs';
 import { Workload } from './lib/workload.mjs';
 import { Real } from './lib/real.mjs';
-import { bySeq, Screen, stallInbox } from './lib/screen.mjs';
+import { comparable, listed, Screen, stallInbox } from './lib/screen.mjs';
 
 const { SEED, FIRST_SEED = 1, SEEDS = sized(2, 8) } = process.env;
 const CHECKPOINTS = 3;
 const OPERATIONS = 40; // between two checkpoints
 
+const outages = new WeakMap(); // device -> a promise that delays its token
 let real;
 let key;
 before(async () => {
-  real = await Real.up(() => SETTINGS);
+  real = await Real.up(() => ({ ...SETTINGS, CLUSTER_LIST_SUBSCRIBERS: 'on' })); // or a conversion would hide entries
   key = real.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,erase');
   await real.restart();
 });
@@ -38,14 +42,28 @@ async function backend(type, fields) {
   return frame;
 }
 
+// A device can list a channel that it may no longer read, until the notice arrives.
+const messagesOf = (client, chat, options) =>
+  client.history(chat, { limit: 200, ...options }).then(
+    ({ messages }) => messages,
+    (error) => (error.name === 'not_found' ? [{ seq: 0, kind: 'text', body: error.name }] : Promise.reject(error)),
+  );
+
 // Returns everything that a client shows: the chat list in order, each chat, and each chat's messages.
-async function viewOf(client) {
-  const view = { order: client.chats.map(({ id }) => id).join(), unread: client.unread, threads: client.threads };
-  for (const { chat, thread } of client.threads) view[`${chat} ${thread}`] = await client.threadRoot(chat, thread);
-  for (const { id } of client.chats) {
-    const timeline = client.threadsEnabled ? (await client.history(id, { limit: 200 })).messages : [];
-    const { messages } = await client.history(id, { limit: 200, main: false });
-    view[id] = { ...client.chat(id), timeline: bySeq(timeline.filter(isMessage)), messages: bySeq(messages) };
+async function viewOf(client, isCompared = () => true) {
+  // A subscriber's inbox does not report every post, and nobody's reports a channel's reactions.
+  await client.heads(client.chats.filter(({ channel }) => channel).map(({ id }) => id));
+  const chats = client.chats.filter(isCompared);
+  const view = { order: chats.map(({ id }) => id).join(), unread: client.unread, threads: client.threads };
+  for (const { chat, thread } of client.threads)
+    view[`${chat} ${thread}`] = comparable(client.chat(chat), await client.threadRoot(chat, thread));
+  for (const { id } of chats) {
+    const timeline = client.threadsEnabled ? await messagesOf(client, id) : [];
+    const messages = await messagesOf(client, id, { main: false });
+    const chat = client.chat(id);
+    view[id] = { ...chat, timeline: listed(chat, timeline.filter(isMessage)), messages: listed(chat, messages) };
+    view[id].last = comparable(chat, chat.last);
+    if (chat.role === 'none') delete view[id].restriction; // the ban of a former member causes no event
   }
   return view;
 }
@@ -78,17 +96,19 @@ async function enter(user, options, kind = PLAIN) {
 }
 
 // Entries, read positions and receipts arrive asynchronously, so the comparison is repeated until it succeeds.
-async function compare(user, options, devices, log, screen) {
+async function compare(user, options, devices, workload = undefined, screen = undefined) {
+  const isCompared = (chat) => workload?.isComparable(user, chat) ?? true;
+  const log = workload?.log ?? [];
   const end = performance.now() + LONG_MS;
   for (let delay = 10; ; delay *= 2) {
-    await screen?.reloadFormerChats();
+    await screen?.reloadFormerChats(isCompared);
     const fresh = await enter(user, options);
     await sleep(delay); // `state` frames follow the `live` frame
-    const reads = [threadDifferences(fresh), viewOf(fresh), screen && Screen.expected(fresh)];
+    const reads = [threadDifferences(fresh), viewOf(fresh, isCompared), screen && Screen.expected(fresh, isCompared)];
     const [found, expected, shown] = await Promise.all(reads).finally(() => fresh.close());
-    found.push(...differences(screen?.shown, shown, `${user}, screen: `));
+    found.push(...differences(screen?.shown(isCompared), shown, `${user}, screen: `));
     for (const [name, client] of Object.entries(devices))
-      found.push(...differences(await viewOf(client), expected, `${user}, ${name}: `));
+      found.push(...differences(await viewOf(client, isCompared), expected, `${user}, ${name}: `));
     if (found.length === 0) return;
     if (performance.now() > end) assert.fail(`${log.join('\n')}\n\n${found.join('\n')}`);
   }
@@ -99,7 +119,17 @@ function deviceWithStorage(user, options, { Client } = PLAIN) {
   const rows = new MemoryRows();
   const storage = { get: (keys) => rows.get(keys), range: (...range) => rows.range(...range), close() {} };
   storage.write = (batch) => rows.write(batch);
-  return new Client({ url: real.wsUrl, user, token: () => real.token(user), storage: () => storage, ...options });
+  const token = () => Promise.resolve(outages.get(client)).then(() => real.token(user));
+  const client = new Client({ url: real.wsUrl, user, token, storage: () => storage, ...options });
+  return client;
+}
+
+// Starts a device with storage, and keeps it offline until the returned function is called.
+async function startOffline(client) {
+  let reconnect;
+  outages.set(client, new Promise((done) => (reconnect = done)));
+  await client.connect();
+  return reconnect;
 }
 
 async function whileConnected(client, work) {
@@ -120,7 +150,7 @@ async function directChat(t, name, kind) {
   t.after(() => Promise.all([connected.close(), peer.close()]));
   const { chat, seq } = await peer.send({ to: user, body: 'first' });
   const offline = deviceWithStorage(user, options, kind);
-  const agree = (devices) => compare(user, options, devices, []);
+  const agree = (devices) => compare(user, options, devices);
   await until('the chat arrives', () => connected.chat(chat));
   await whileConnected(offline, () => agree({ connected, offline }));
   const block = async (on) => {
@@ -157,7 +187,7 @@ for (const kind of CLIENTS) {
     await bob.send({ chat, body: 'before', replyTo: seq });
     await ann.remove(chat, seq, { forMe: true });
     await bob.send({ chat, body: 'after', replyTo: seq });
-    await whileConnected(offline, () => compare(user, options, { connected: ann, offline }, []));
+    await whileConnected(offline, () => compare(user, options, { connected: ann, offline }));
   });
 
   test(`${kind.name} client: devices agree on a conversion to encryption during a block`, async (t) => {
@@ -212,6 +242,24 @@ test('no device sends plaintext to a chat that was converted during a block', as
   assert.ok(!JSON.stringify(site.requests).includes('a secret'));
 });
 
+// The mutations that the workload omits, by the reason.
+const OMITTED = {
+  'no chat or message changes': 'report revokeInvite registerPush saveSettings setAudience setStatus',
+  'stored messages and chats keep the old name or avatar': 'setName setCard',
+  'the draft of an encrypted chat stays on its device': 'saveDraft',
+  'the users accept all messages without a request': 'answer',
+  'if the peer has created the chat, the server does not list it before its first message': 'createDirect',
+};
+
+test('the workload uses every mutation that is not listed as omitted', () => {
+  const mutations = [RequestMethods, ChannelMethods]
+    .flatMap(({ prototype }) => Object.entries(Object.getOwnPropertyDescriptors(prototype)))
+    .filter(([name, { value }]) => name !== 'constructor' && /#client\.(write|set)\(|#create\(/.test(value))
+    .map(([name]) => name);
+  const unused = mutations.filter((name) => !String(Workload).includes(`client.${name}(`));
+  assert.deepEqual(unused.sort(), Object.values(OMITTED).join(' ').split(' ').sort());
+});
+
 for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) }, (_, i) => Number(FIRST_SEED) + i)) {
   test(`connected, offline and new devices agree after random operations (seed ${seed})`, async (t) => {
     const encrypts = seed % 2 === 0;
@@ -224,7 +272,7 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       screen.close();
       return client.close();
     };
-    t.after(() => Promise.all([...clients.values()].map((client) => client.close())));
+    t.after(() => Promise.all([...clients.values(), ...offline.values()].map((client) => client.close())));
     t.after(() => Promise.all([...screens.values()].map(closeScreen)));
     // The four users have each combination of the two clients on their two devices.
     const kinds = { ann: [PLAIN, PLAIN], bob: [OFFLINE, OFFLINE], cat: [PLAIN, OFFLINE], dan: [OFFLINE, PLAIN] };
@@ -249,7 +297,8 @@ for (const seed of SEED ? [Number(SEED)] : Array.from({ length: Number(SEEDS) },
       for (const [user, connected] of clients) {
         const devices = { connected, offline: offline.get(user) };
         const { screen } = screens.get(user);
-        await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload.log, screen));
+        await workload.queue(devices.offline, await startOffline(devices.offline));
+        await whileConnected(devices.offline, () => compare(user, optionsOf(user), devices, workload, screen));
       }
     }
   });

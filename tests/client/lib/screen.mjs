@@ -6,20 +6,49 @@ import { rootStore } from '../../../web/client/react/subscriptions.js';
 
 const LIMIT = 200;
 
-export const bySeq = (messages) => Object.fromEntries(messages.map((message) => [message.seq, message]));
+// Removes what devices may disagree on. An encrypted quote of a cleared message has no text, and only a device that
+// had the message knows whether the user had deleted it before.
+export function comparable(chat, message) {
+  const quotesCleared = message?.encrypted && message.quote?.seq <= chat?.clearedSeq;
+  return quotesCleared ? { ...message, quote: { ...message.quote, deleted: undefined } } : message;
+}
+
+export const listed = (chat, messages, map = comparable) =>
+  Object.fromEntries(messages.map((message) => [message.seq, map(chat, message)]));
+
+// A channel's events report its counts late, and `mine` only for votes. Of its reactions, this keeps the user's votes.
+// The server also keeps the mentions of an erased subscriber, which a device removes.
+function onScreen(chat, message) {
+  if (!chat?.channel || !message) return comparable(chat, message);
+  const own = message.poll && message.reactions?.filter(({ mine }) => mine);
+  return { ...message, mentions: undefined, reactions: own?.map(({ reaction }) => reaction).sort() };
+}
+
+const threadOf = (chat, row, root, replies) => ({
+  useThreadRoot: onScreen(chat, row),
+  root: onScreen(chat, root),
+  useThread: listed(chat, replies, onScreen),
+});
 
 export class Screen {
   #client;
   #chats = new Map(); // chat ID -> the store of useMessages, and the map that the events maintain
   #threads = new Map(); // "chat root" -> the stores of useThread and useThreadRoot
+  #channels = []; // the IDs of the listed channels
   #removers = [];
 
   constructor(client) {
     this.#client = client;
     const put = (message) => this.#chats.get(message.chat)?.messages.set(message.seq, message);
     this.#removers.push(
-      client.on('message', (message) => void put(message)),
-      client.on('changed', put),
+      client.on('message', (message) => {
+        if (message.chatDeleted) this.#chats.get(message.chat)?.messages.clear();
+        put(message);
+      }),
+      client.on('changed', (message) => {
+        const { deleted, last } = client.chat(message.chat) ?? {};
+        if (!deleted || message.seq >= last?.seq) put(message);
+      }),
       client.on('gap', ({ chat }) => this.#load(chat)),
       client.on('chats', () => this.#mount()),
       client.on('threads', () => this.#mount()),
@@ -34,6 +63,13 @@ export class Screen {
 
   #mount() {
     const client = this.#client;
+    // A subscriber receives posts only while the channel is open, and loads it again after rejoining.
+    const known = this.#channels;
+    this.#channels = client.chats.filter(({ channel }) => channel).map(({ id }) => id);
+    for (const id of this.#channels.filter((id) => !known.includes(id))) {
+      client.open(id);
+      this.#load(id);
+    }
     for (const { id } of client.chats.filter(({ id }) => !this.#chats.has(id))) {
       this.#chats.set(id, { hook: this.#subscribed(new Conversation(client, id, LIMIT)) });
       this.#load(id);
@@ -61,41 +97,41 @@ export class Screen {
   }
 
   // A former member receives no entries, and sees later changes only after loading the chat again.
-  async reloadFormerChats() {
-    for (const { id, role } of this.#client.chats)
+  async reloadFormerChats(isCompared) {
+    for (const { id, role } of this.#client.chats.filter(isCompared))
       if (role === 'none') await this.#client.history(id, { limit: LIMIT, main: false });
   }
 
-  get shown() {
+  shown(isCompared) {
     const shown = {};
-    for (const { id } of this.#client.chats) {
-      const { hook, messages } = this.#chats.get(id);
-      shown[id] = {
-        useMessages: bySeq(hook.snapshot().messages.filter(isMessage)),
-        events: bySeq([...messages.values()].filter(isMessage)),
+    for (const chat of this.#client.chats.filter(isCompared)) {
+      const { hook, messages } = this.#chats.get(chat.id);
+      shown[chat.id] = {
+        useMessages: listed(chat, hook.snapshot().messages.filter(isMessage), onScreen),
+        events: listed(chat, [...messages.values()].filter(isMessage), onScreen),
       };
     }
     for (const { chat, thread } of this.#client.threads) {
       const { panel, row } = this.#threads.get(`${chat} ${thread}`);
       const { root, messages } = panel.snapshot();
-      shown[`${chat} ${thread}`] = { useThreadRoot: row.snapshot(), root, useThread: bySeq(messages) };
+      shown[`${chat} ${thread}`] = threadOf(this.#client.chat(chat), row.snapshot(), root, messages);
     }
     return shown;
   }
 
   // Returns what `shown` must be, from a new client, whose pages all come from the server.
-  static async expected(fresh) {
+  static async expected(fresh, isCompared) {
     const shown = {};
     const read = async (chat, options) => (await fresh.history(chat, { limit: LIMIT, ...options })).messages;
-    for (const { id } of fresh.chats)
-      shown[id] = {
-        useMessages: bySeq((await read(id)).filter(isMessage)),
-        events: bySeq((await read(id, { main: false })).filter(isMessage)),
+    for (const chat of fresh.chats.filter(isCompared))
+      shown[chat.id] = {
+        useMessages: listed(chat, (await read(chat.id)).filter(isMessage), onScreen),
+        events: listed(chat, (await read(chat.id, { main: false })).filter(isMessage), onScreen),
       };
     for (const { chat, thread } of fresh.threads) {
       const root = await fresh.threadRoot(chat, thread);
       const replies = (await read(chat, { thread })).filter(({ seq }) => seq !== thread);
-      shown[`${chat} ${thread}`] = { useThreadRoot: root, root, useThread: bySeq(replies) };
+      shown[`${chat} ${thread}`] = threadOf(fresh.chat(chat), root, root, replies);
     }
     return shown;
   }

@@ -1,4 +1,6 @@
 // Seeded random operations of several users, through their clients and the backend API.
+import assert from 'node:assert/strict';
+import { composePoll, POLL_EMOJI } from '../../../web/client/view/polls.js';
 import { until } from '../../lib/cluster.mjs';
 import { randomFrom } from './world.mjs';
 
@@ -26,12 +28,41 @@ const WEIGHTS = {
   readAll: 1,
   import: 1,
   block: 3,
+  clear: 2,
+  poll: 3,
+  vote: 6,
+  forward: 2,
+  forwardAndRemove: 2,
+  leaveAndClear: 1,
+  channel: 1,
+  convert: 3,
+  join: 1,
+  ban: 2,
+  avatar: 2,
+  chatSetting: 2,
+  ownSetting: 3,
+  deleteChat: 1,
 };
+const BY_OWNER = /^(add|remove|rename|role|pin|delete|encrypt|convert|ban|avatar|chatSetting|deleteChat)$/;
+// These need a connection, or wait for a response between their requests.
+const NOT_QUEUED = /^(import|avatar|channel|leaveAndClear|forwardAndRemove)$/;
+const QUEUED = 4; // operations of a device that is offline
+const BANS = [{}, { mute: true }, { deleteMessages: true }];
+const AVATAR = Uint8Array.of(1, 2, 3);
+const AS_AVATAR = { contentType: 'image/png', encrypt: false };
+const LUNCH = composePoll({ question: 'Lunch?', options: ['Pizza', 'Sushi'] });
 const THREAD_WEIGHTS = { threadReply: 14, follow: 3, readThread: 3 };
+
+function expected(error) {
+  if (!EXPECTED_ERRORS.has(error.name)) throw error;
+  return { seq: error.name };
+}
 
 export class Workload {
   log = []; // one line per operation, for the failure message
-  #chats = []; // { id, owner, messages: [{ seq, sender, thread }] }
+  #converted = new Set(); // the IDs of the chats that have changed between group and channel
+  #deleted = new Map(); // chat ID -> the users whose devices must agree on it
+  #chats = []; // { id, owner, messages: [{ seq, sender, thread, isPoll }] }
   #operations; // each name is repeated by its weight
   #random;
   #clients;
@@ -57,19 +88,33 @@ export class Workload {
   }
 
   async step() {
-    const name = this.#chats.length < 2 ? 'create' : this.#pick(this.#operations);
-    const chat = this.#encrypts && this.#random() < 0.5 ? this.#chats[0] : this.#pick(this.#chats);
-    const message = this.#pick(chat?.messages.slice(-6) ?? []) ?? { seq: 1 };
+    await this.#perform(['create', 'create', 'channel'][this.#chats.length] ?? this.#pick(this.#operations));
+  }
+
+  // Queues operations on a device that is offline, and then calls `reconnect`. Resolves when all have a result.
+  async queue(device, reconnect) {
+    const chat = this.#pick(this.#chats);
+    const { results } = await this.#forwardAndRemove(device, chat);
+    const names = this.#operations.filter((name) => !NOT_QUEUED.test(name));
+    const queued = Array.from({ length: QUEUED }, () => this.#perform(this.#pick(names), device));
+    reconnect();
+    await Promise.all([results, ...queued]);
+  }
+
+  async #perform(name, device) {
+    const pollChats =
+      name === 'vote' ? this.#chats.filter(({ messages }) => messages.some(({ isPoll }) => isPoll)) : [];
+    const anyChat = this.#encrypts && this.#random() < 0.5 ? this.#chats[0] : this.#pick(this.#chats);
+    const chat = this.#pick(pollChats) ?? anyChat;
+    const messages = chat?.messages.filter(({ isPoll }) => isPoll || name !== 'vote') ?? [];
+    const message = this.#pick(messages.slice(-6)) ?? { seq: 1 };
     const byAuthor = name === 'edit' || (name === 'delete' && this.#random() < 0.8);
-    const byOwner = ['add', 'remove', 'rename', 'role', 'pin', 'delete', 'encrypt'].includes(name);
-    const wanted = byAuthor ? message.sender : byOwner ? chat.owner : undefined;
-    const user = this.#clients.has(wanted) ? wanted : this.#user();
+    const wanted = byAuthor ? message.sender : BY_OWNER.test(name) || name === 'poll' ? chat.owner : undefined;
+    const client = device ?? this.#clients.get(wanted) ?? this.#clients.get(this.#user());
     const other = this.#user();
-    const result = await this.#run(name, this.#clients.get(user), chat, message, other).catch((error) => {
-      if (!EXPECTED_ERRORS.has(error.name)) throw error;
-      return { seq: error.name };
-    });
-    this.log.push(`${user} ${name} ${result?.chat ?? chat?.id} seq=${message.seq} other=${other} -> ${result?.seq}`);
+    const result = await this.#run(name, client, chat, message, other).catch(expected);
+    const actor = `${client.user}${device ? ' offline' : ''}`;
+    this.log.push(`${actor} ${name} ${result?.chat ?? chat?.id} seq=${message.seq} other=${other} -> ${result?.seq}`);
   }
 
   async #run(name, client, chat, { seq, thread = seq }, other) {
@@ -103,8 +148,93 @@ export class Workload {
       encrypt: () => client.encryptChat(id),
       readAll: () => client.readAll(),
       rename: () => client.rename(id, `name ${this.log.length}`),
+      clear: () => client.clearChat(id, coin ? undefined : seq),
+      poll: () => this.#send(client, { chat: id, ...LUNCH }),
+      vote: () => client.react(id, seq, POLL_EMOJI[this.#pick([0, 1])], coin),
+      forward: () => this.#send(client, { chat: this.#pick(this.#chats).id, forward: { chat: id, seq } }),
+      forwardAndRemove: async () => (await this.#forwardAndRemove(client, chat)).results,
+      leaveAndClear: () => this.#leaveAndClear(client, id),
+      channel: () => this.#createChannel(client, other),
+      convert: async () => {
+        const sent = await client.convert(id, client.chat(id)?.channel ? 'group' : 'channel');
+        this.#converted.add(id);
+        return sent;
+      },
+      join: () => client.join({ chat: id }),
+      ban: () => (coin ? client.ban(id, other, this.#pick(BANS)) : client.unban(id, other)),
+      avatar: async () =>
+        client.setPicture(id, coin ? await client.upload({ chat: id }, AVATAR, AS_AVATAR) : undefined),
+      deleteChat: () => (coin ? undefined : this.#deleteChat(client, id)),
+      chatSetting: this.#pick([
+        () => client.setRules(id, { post: 'member', join: 'anyone' }),
+        () => client.setMetadata(id, { coin }),
+        () => client.patchMetadata({ chat: id }, { other }),
+        () => client.editMetadata(id, seq, { coin }),
+      ]),
+      ownSetting: this.#pick([
+        () => client.markUnread(id, coin, seq),
+        () => client.muteChat(id, coin ? Date.UTC(2100, 0) : 0),
+        () => client.pinChat(id, coin),
+        () => client.archiveChat(id, coin),
+        () => client.tagChat(id, coin ? [other] : []),
+        () => client.setNotify(id, coin ? 'mentions' : 'all'),
+        () => (coin ? client.addContact(other, `my ${other}`) : client.removeContact(other)),
+      ]),
     };
     return await operations[name]();
+  }
+
+  // Forwards a chat's newest messages, and at once removes the originals. The user's connected device first forwards
+  // each of them, which shows that the server accepts it.
+  async #forwardAndRemove(device, { id, messages }) {
+    const to = device.user;
+    const forward = (client, seq) => this.#send(client, { to, forward: { chat: id, seq } });
+    const seqs = [];
+    const connected = this.#clients.get(to);
+    for (const { seq } of messages.slice(-3)) {
+      // A device copies an encrypted message from its own cache, which can be out of date.
+      const page = await connected.request('history', { chat: id, before: seq + 1, limit: 1 }).catch(expected);
+      if (page.messages?.some((one) => one.seq === seq && !one.deleted))
+        await forward(connected, seq).then(() => seqs.push(seq), expected);
+    }
+    const [how, remove] = this.#pick(
+      Object.entries({
+        clear: () => device.clearChat(id),
+        delete: () => device.remove(id, seqs.at(-1) ?? 1, { forMe: true }),
+        leave: () => Promise.all([device.leave(id), device.clearChat(id)].map((one) => one.catch(expected))),
+      }),
+    );
+    this.log.push(`${to} forwards ${id} seqs=${seqs}, then ${how}`);
+    const lost = (error) => assert.fail(`${this.log.join('\n')}\n\na forward failed with ${error.name}`);
+    return { results: Promise.all([...seqs.map((seq) => forward(device, seq).catch(lost)), remove().catch(expected)]) };
+  }
+
+  async #leaveAndClear(client, id) {
+    const { seq } = await client.leave(id);
+    await client.clearChat(id);
+    if (client.chat(id).kind === 'group') assert.ok(client.chat(id).clearedSeq >= seq, `${id} is not cleared`);
+  }
+
+  async #deleteChat(client, id) {
+    const isKnown = client.connection.live; // a queued request is followed by others, which can change the members
+    const { channel, encrypted } = isKnown ? await client.getChat(id) : {};
+    const { members = [] } = isKnown && !channel && !encrypted ? await client.request('members', { chat: id }) : {};
+    const sent = await client.deleteChat(id);
+    this.#deleted.set(id, new Set(members.map(({ user }) => user)));
+    return sent;
+  }
+
+  // Returns false for a chat on which the user's devices may disagree. A conversion or a deletion changes what a former
+  // member may read, without a notice. Not every device learns that a deleted chat was a channel, or was encrypted.
+  isComparable(user, { id, role }) {
+    return role !== 'none' || (!this.#converted.has(id) && (this.#deleted.get(id)?.has(user) ?? true));
+  }
+
+  async #createChannel(client, absent) {
+    const subscribers = [...this.#clients.keys()].filter((user) => user !== client.user && user !== absent);
+    const { chat } = await client.createChannel('channel', subscribers);
+    this.#chats.push({ id: chat, owner: client.user, messages: [] });
+    return this.#send(client, { chat, ...LUNCH });
   }
 
   async #create(client, history, absent) {
@@ -118,7 +248,8 @@ export class Workload {
   async #send(client, fields, thread) {
     const sent = await (fields.thread ? client.replyInThread(fields) : client.send(fields));
     if (!this.#chats.some(({ id }) => id === sent.chat)) this.#chats.push({ id: sent.chat, messages: [] });
-    this.#chats.find(({ id }) => id === sent.chat).messages.push({ seq: sent.seq, sender: client.user, thread });
+    const message = { seq: sent.seq, sender: client.user, thread, isPoll: Boolean(fields.poll) };
+    this.#chats.find(({ id }) => id === sent.chat).messages.push(message);
     return sent;
   }
 
