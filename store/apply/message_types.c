@@ -89,6 +89,11 @@ static bool ack_has_receipts(const Mesh__Msg *msg)
     return msg->inbox_ack->receipts;
 }
 
+static bool starts_cleanup(const Mesh__Msg *msg)
+{
+    return msg->revoke->ban != NULL && msg->revoke->ban->delete_messages;
+}
+
 static bool changes_directory(const Mesh__Msg *msg)
 {
     return msg->keys_write->changes_max > 0;
@@ -274,11 +279,10 @@ static uint32_t chat_edit_level(const Mesh__Msg *msg)
 
 static uint32_t revoke_level(const Mesh__Msg *msg)
 {
-    const Mesh__UserBan *ban = msg->revoke->ban;
-    if (ban != NULL && ban->delete_messages) {
+    if (starts_cleanup(msg)) {
         return STORE_GROUP_LEVEL_V1_5;
     }
-    return ban != NULL ? STORE_GROUP_LEVEL_CHANNELS : 0;
+    return msg->revoke->ban != NULL ? STORE_GROUP_LEVEL_CHANNELS : 0;
 }
 
 static uint32_t hooks_level(const Mesh__Msg *msg)
@@ -411,7 +415,8 @@ static const store_message_type types[] = {
         .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = push_set_level, .purpose = store_purpose_push_set },
     [MESH__MSG__BODY_REVOKE] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_revoke, .keyed = true, .validate = store_validate_revoke,
-        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level, .purpose = store_purpose_revoke },
+        .level = STORE_GROUP_LEVEL_CONVERSATION, .body_level = revoke_level, .uses_outbox = starts_cleanup,
+        .purpose = store_purpose_revoke },
     [MESH__MSG__BODY_TENANT_SCAN] = {
         .kind = STORE_KIND_READ, .read = store_read_tenant, .validate = store_read_tenant_validate,
         .from_operator = true, .predict = store_predict_tenant_scan, .priority = STORE_PRIORITY_READ },

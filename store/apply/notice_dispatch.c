@@ -44,6 +44,8 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
         store_followers_apply_notice(fsm, marks);
     } else if (marks->undelivered_seq != 0) {
         store_webhook_undelivered_apply_notice(fsm, marks);
+    } else if (marks->wants_notice && fsm->level >= STORE_GROUP_LEVEL_V1_5) {
+        store_notices_resume(fsm, marks);
     } else if (marks->claim != NULL) {
         store_push_apply_claim(fsm, marks);
     } else if (marks->peers != NULL) {

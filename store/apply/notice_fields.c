@@ -60,6 +60,7 @@ const store_notice_field store_notice_fields[] = {
     FIELD(voted_seq, V1_5, DELIVERY),
     FIELD(cleanup, V1_5, REMOVAL),
     FIELD(author, V1_5, DELIVERY),
+    FIELD(wants_notice, V1_5, DELIVERY),
 };
 /* clang-format on */
 

@@ -132,6 +132,41 @@ describe('a block', { concurrency: true }, () => {
     }
   }
 
+  /** Kim subscribes to a channel in which Lou, whom she has blocked, may post. */
+  async function sharedChannel() {
+    const [kim, lou, ann] = users('kim', 'lou', 'ann');
+    const rang = await phoneOf(kim);
+    await call(kim, 'block', { user: lou });
+    const { chat } = await call(ann, 'chat.create', { channel: true, members: [kim, lou] });
+    await call(ann, 'chat.rules', { chat, post: 'member', mention_all: 'member' });
+    await awaitSummary(kim, chat);
+    return { kim, lou, ann, chat, rang };
+  }
+
+  test("keeps a channel archived, and its notification for another user's post", async () => {
+    const { kim, lou, ann, chat, rang } = await sharedChannel();
+    await call(kim, 'chat.archive', { chat });
+    await call(lou, 'send', { chat, body: 'first' });
+    await server.until('the archived channel has the post', async () => {
+      const { chats = [] } = await call(kim, 'chats', { archived: true });
+      return chats.some((one) => one.chat === chat && one.unread > 0);
+    });
+    assert.equal(await rang(chat), false);
+    await call(ann, 'send', { chat, body: 'second' });
+    await server.until('the phone rings', () => rang(chat), 30_000);
+  });
+
+  test('silences an announcement in a muted channel, also when another post follows it', async () => {
+    const { kim, lou, ann, chat, rang } = await sharedChannel();
+    await call(kim, 'chat.mute', { chat, until_ms: Date.now() + 86_400_000 });
+    await call(ann, 'send', { chat, body: 'starts a pass, so that the next one covers two posts' });
+    await awaitSummary(kim, chat, ({ unread }) => unread === 1);
+    await call(lou, 'send', { chat, body: 'all of you', mention_all: true });
+    await call(ann, 'send', { chat, body: 'later' });
+    await server.until('the posts have arrived', async () => (await summary(kim, chat)).unread === 3, 30_000);
+    assert.equal(await rang(chat), false);
+  });
+
   test('looks like an unanswered request to the blocked user', async () => {
     /** Returns all that the adder can learn, after the other user has fetched and read everything. */
     async function viewOfAdder(prepare) {
@@ -181,7 +216,7 @@ describe('a block', { concurrency: true }, () => {
 
 describe('a ban with delete_messages', () => {
   const messagesOf = async (chat) =>
-    (await call(keys.admin, 'history', { chat })).messages.filter(({ kind }) => kind === 'text');
+    (await call(keys.admin, 'history', { chat, limit: 100 })).messages.filter(({ kind }) => kind === 'text');
   /** Returns the texts and reactions that the chat still has. */
   const contentOf = async (chat) =>
     (await messagesOf(chat)).flatMap(({ body, reactions = [] }) =>
@@ -236,6 +271,20 @@ describe('a ban with delete_messages', () => {
       ['reacted', eve, undefined],
       ['reacted', eve, undefined],
     ]);
+  });
+
+  test('removes the reactions from the time when a group was a channel', async () => {
+    const [eve, ann] = users('eve', 'ann');
+    const { chat } = await call(ann, 'chat.create', { members: [eve], channel: true });
+    const posts = Array.from({ length: 15 }, (_, i) => `post ${i}`); // their reactions exceed one step
+    for (const body of posts) {
+      const { seq } = await call(ann, 'send', { chat, body });
+      for (const reaction of ['a', 'b', 'c']) await call(eve, 'message.react', { chat, seq, reaction });
+    }
+    await call(ann, 'chat.convert', { chat, channel: false });
+    await call(keys.admin, 'user.ban', { user: eve, delete_messages: true });
+    await server.until('the chat is clean', async () => (await contentOf(chat)).length <= posts.length);
+    assert.deepEqual(await contentOf(chat), posts);
   });
 
   for (const [what, key, type, fields, unlists] of [

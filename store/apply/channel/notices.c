@@ -31,6 +31,8 @@
  * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NOTICES_PER_RECOUNT 4
 
+static char nobody[] = "";
+
 typedef struct channel {
     store_fsm *fsm;
     const store_chat *chat;
@@ -138,6 +140,9 @@ static const char *author_of(const channel *c, const Mesh__ChannelNotice *notice
     }
     if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
         return c->adder != NULL ? c->adder : "";
+    }
+    if (notice->announcement) {
+        return c->queue->announcement_by;
     }
     return notice->mention_seq == 0 || notice->mention_seq == c->queue->post_seq ? c->queue->post_by : "";
 }
@@ -289,6 +294,7 @@ void store_notices_converting(store_fsm *fsm, const store_chat *chat)
     channel c = open_channel(fsm, chat);
     if (c.queue->announcements.len > 0) {
         c.queue->announcements.len = 0;
+        c.queue->announcement_by = nobody;
         store_notice_queue_save(fsm, chat, c.queue);
     }
 }
@@ -391,6 +397,7 @@ static void announce(channel *c, const Mesh__Entry *post)
     if (post->mention_all && c->chat->required_role[STORE_MENTION_ALL] != MESH__ROLE__ROLE_NONE) {
         store_announcements_add(c->fsm->arena, &c->queue->announcements, post);
         c->queue->announced_seq = post->seq;
+        c->queue->announcement_by = c->queue->post_by;
         request_update(c);
     }
     for (size_t i = 0; i < post->n_mentions; i++) {
@@ -482,10 +489,24 @@ void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t coun
 static void withdraw_announcement(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
 {
     channel c = open_channel(fsm, chat);
+    const size_t n = store_announcement_list_length(c.queue->announcements);
+    if (n > 0 && store_announcement_list_at(c.queue->announcements, n - 1).seq == post->seq) {
+        c.queue->announcement_by = nobody;
+    }
     if (store_announcements_remove(fsm->arena, &c.queue->announcements, post->seq)) {
         c.queue->announced_seq = chat->head_seq + 1; /* the change has not been appended yet */
         request_update(&c);
         store_notice_queue_save(fsm, chat, c.queue);
+    }
+}
+
+/* The author of a deleted post may be being erased. */
+static void forget_author(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
+{
+    Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id);
+    if (queue->post_seq == post->seq && queue->post_by[0] != '\0') {
+        queue->post_by = nobody;
+        store_notice_queue_save(fsm, chat, queue);
     }
 }
 
@@ -510,6 +531,7 @@ void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__
         withdraw(fsm, chat, post, quoted);
     }
     if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
+        forget_author(fsm, chat, post);
         store_notices_removed(fsm, chat, change->ref_count);
     }
 }
@@ -576,6 +598,20 @@ void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks)
         bool to_head = chat->head_ts <= marks->read_ms;
         advance(fsm, chat, row, to_head ? chat->head_seq : mesh_min(marks->read_seq, chat->head_seq));
         send_read_position(fsm, chat, marks->user, row, false);
+        update(fsm, chat, marks->user, row);
+    }
+}
+
+void store_notices_resume(store_fsm *fsm, const Mesh__Marks *marks)
+{
+    store_chat *chat;
+    const mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
+    if (err != MESH_OK) {
+        fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
+        return;
+    }
+    Store__SubscriberRow *row = chat->deleted ? NULL : store_subscriber_get(fsm, fsm->arena, chat, marks->user);
+    if (row != NULL && row->queue_number == 0) {
         update(fsm, chat, marks->user, row);
     }
 }

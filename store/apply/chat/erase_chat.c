@@ -7,6 +7,7 @@
 
 #include "mesh/num.h"
 #include "mesh/version.h"
+#include "store/apply/channel/notice_queue.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/cold_jobs.h"
@@ -433,21 +434,19 @@ static bool delete_messages(store_fsm *fsm, store_chat *chat, const Mesh__Marks 
     return finish_cold(fsm, chat, marks, &at, left);
 }
 
-/* The first step of the clean-up after a ban. Returns false if it must wait for a later log entry. */
-static bool begin_cleanup(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
+/* Removes the reactions that were added in a channel, which have no entries. The chat may since have become a group.
+ * Returns true if that is complete, and otherwise leaves the position in at->from. */
+static bool remove_channel_reactions(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, Mesh__Erasing *at,
+                                     budget *left)
 {
-    if (!may_continue(fsm, left)) {
-        return false;
+    const uint64_t last =
+        chat->channel ? at->upto : store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id)->post_seq;
+    at->from = mesh_max(at->from, last - mesh_min(last, STORE_BAN_CLEANUP_POSTS) + 1);
+    for (; at->from <= last && may_continue(fsm, left); at->from++) {
+        remove_reactions(fsm, chat, marks, at->from, left);
+        left->rows--;
     }
-    if (marks->cleanup->unlist && chat->created_ms <= marks->cleanup->until_ms) {
-        unlist(fsm, chat, marks->user, marks->erasing->by, left);
-    }
-    const uint64_t posts = chat->channel ? mesh_min(chat->head_seq, STORE_BAN_CLEANUP_POSTS) : 0;
-    for (uint64_t back = 0; back < posts && fsm->error == MESH_OK; back++) {
-        remove_reactions(fsm, chat, marks, chat->head_seq - back, left);
-    }
-    left->rows = subtract(left->rows, posts);
-    return true;
+    return at->from > last;
 }
 
 static void clean_up(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks, budget *left)
@@ -456,14 +455,17 @@ static void clean_up(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks,
     Mesh__Marks step = *marks;
     step.erasing = &at;
     fsm->slot = chat->slot;
-    if (at.upto == 0) {
-        if (!begin_cleanup(fsm, chat, marks, left)) {
-            queue_continuation(fsm, marks, at);
-            return;
+    if (at.upto == 0 && may_continue(fsm, left)) { /* the first step */
+        if (marks->cleanup->unlist && chat->created_ms <= marks->cleanup->until_ms) {
+            unlist(fsm, chat, marks->user, marks->erasing->by, left);
         }
         at.upto = chat->head_seq;
     }
-    (void)delete_messages(fsm, chat, &step, at, left);
+    if (may_continue(fsm, left) && remove_channel_reactions(fsm, chat, marks, &at, left)) {
+        (void)delete_messages(fsm, chat, &step, at, left);
+    } else {
+        queue_continuation(fsm, marks, at);
+    }
 }
 
 /* The moderator need not be a member, so the entries are marked as those of a request with admin access. */

@@ -556,6 +556,9 @@ void store_followers_on_change(store_fsm *fsm, const store_chat *chat, const Mes
     }
     if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED && change->n_users == 0) {
         unlist_reply(&t, place);
+        if (message->seq == t.row.alert_seq) { /* the author may be being erased */
+            t.row.alert_by = (char *)(uintptr_t) "";
+        }
     }
     for (follower *f = t.followers; f < t.followers + t.n; f++) {
         if (set_has(&f->unread, place)) {

@@ -166,17 +166,18 @@ static mesh_err add_stream(builder *m, Mesh__HookNews *news)
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Sets *obsolete_p if the user has received the overdue message, or can no longer see it. */
+/* Sets *obsolete_p if the user has received the overdue message, or can no longer see it. Below level 15, the
+ * second kind of event is sent, because it would suppress the user's later ones even if it were not. */
 static mesh_err check_undelivered(builder *m, Mesh__HookNews *news, bool *obsolete_p)
 {
     *obsolete_p = m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news);
-    if (*obsolete_p) {
+    if (*obsolete_p || m->fsm->level < STORE_GROUP_LEVEL_V1_5) {
         return MESH_OK;
     }
     mesh_arena_reset(m->fsm->row_arena);
     const mesh_err err = store_visibility_is_withdrawn(m->fsm, m->fsm->row_arena, m->chat,
                                                        store_chat_member(m->chat, news->user), news->seq, obsolete_p);
-    news->withdrawn = *obsolete_p && m->fsm->level >= STORE_GROUP_LEVEL_V1_5;
+    news->withdrawn = *obsolete_p;
     return err;
 }
 

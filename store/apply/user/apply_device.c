@@ -276,6 +276,10 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
+    if (msg->revoke->ban != NULL && msg->revoke->ban->delete_messages && store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+        return;
+    }
     if (msg->revoke->ban != NULL) {
         apply_ban(fsm, user, msg->revoke->ban);
         store_entry_respond_done(fsm->arena, answer);

@@ -4,7 +4,7 @@
  * - A blocked user's message causes no push notification, no mention and no `undelivered` event.
  * - A chat from an API key's own user is no message request.
  *
- * The user's shard decides, because it has the block list. The chat's shard stores the same rows as without a block, so
+ * The user's shard decides, because it has the block list. The chat's shard shows the same as without a block, so
  * the blocked user cannot learn of it. A notice names its author for that purpose (Marks.author).
  *
  * The replicas' configs can differ, so the leader records the policy in the log (Msg.blocks_everywhere). */

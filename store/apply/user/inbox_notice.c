@@ -135,6 +135,16 @@ static void replace_announcements(store_fsm *fsm, store_user *user, const Mesh__
     }
 }
 
+/* By default, a channel sends one notice until the subscriber reads. A blocked user's post must not use that one up. */
+static void ask_for_another_notice(store_fsm *fsm, const Mesh__Marks *silent)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = silent->chat;
+    marks.user = silent->to;
+    marks.wants_notice = true;
+    store_notice_enqueue(fsm, &marks);
+}
+
 void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Marks *marks, Store__UserChatRow *position)
 {
     const Mesh__ChannelNotice *notice = marks->channel_notice;
@@ -148,6 +158,10 @@ void store_inbox_notice_apply(store_fsm *fsm, store_user *user, const Mesh__Mark
     position->count = mesh_max(position->count, notice->count);
     store_receipts_user_apply_role(fsm, user, marks->chat, position);
     if (notice->reason == MESH__NOTICE_REASON__NOTICE_ROSTER) {
+        return;
+    }
+    if (notice->blocked) {
+        ask_for_another_notice(fsm, marks);
         return;
     }
     uint64_t mention_seq = is_new_mention(fsm, user, marks, position) ? notice->mention_seq : 0;
