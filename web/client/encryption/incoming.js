@@ -156,7 +156,10 @@ export class Incoming {
     const versions = batch.filter((one) => one.chat === chat && hasText(one));
     const newest = versions.sort((a, b) => (a.editedMs ?? 0) - (b.editedMs ?? 0)).at(-1);
     const { body = '', undecryptable, deleted } = newest ?? (await this.#quoted(chat, quote.seq));
-    if (deleted || batch.some((one) => one.chat === chat && one.kind === 'deleted' && one.refSeq === quote.seq))
+    // An edit has its text even if the user has deleted the message for themselves.
+    const [stored] = newest?.kind === 'edited' ? await this.#context.messages.get([{ chat, seq: quote.seq }]) : [];
+    const isGone = deleted || stored?.deleted;
+    if (isGone || batch.some((one) => one.chat === chat && one.kind === 'deleted' && one.refSeq === quote.seq))
       return { ...entry, quote: { ...quote, body: '', deleted: true } }; // possibly for this user only
     return { ...entry, quote: { ...quote, body: quoteBody(body), ...(undecryptable && { undecryptable }) } };
   }
