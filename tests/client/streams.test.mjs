@@ -11,10 +11,12 @@ import { startStream, view } from './lib/stream.mjs';
 
 let real;
 let backend;
+let reader; // unlike `backend`, it may read
 const clients = [];
 before(async () => {
   real = await Real.up();
   backend = new Backend({ url: real.url, key: real.command('key', 'make', 'bot', '--rights', 'send,as') });
+  reader = new Backend({ url: real.url, key: real.command('key', 'make', 'reader', '--rights', 'read,send,as') });
   await real.restart();
 });
 afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())));
@@ -187,6 +189,32 @@ for (const kind of ['Backend', 'Client'])
     await sees('third', 'finished');
     await until('one reply is unread', () => bob.chat(chat).unread === 1);
   });
+
+test('Backend: restart replaces a finished reply that is empty, if the key may read it', async () => {
+  const { bob, chat, sees } = await setUp();
+  const message = { chat, clientMsgId: 're', as: 'ann', moderated: true };
+  const { seq } = await reader.stream(message, []);
+  assert.equal((await reader.stream(message, ['without restart'])).seq, seq);
+  assert.equal((await backend.stream(message, assert.fail, { restart: true })).seq, seq);
+  assert.equal((await reader.stream(message, ['new'], { restart: true })).clientMsgId, 're.2');
+  assert.equal((await reader.stream(message, assert.fail, { restart: true })).clientMsgId, 're.2');
+  await sees('new', 'finished');
+  await until('one reply is unread', () => bob.chat(chat).unread === 1);
+});
+
+test('Backend: restart keeps a reply with only metadata, a file or edited text, and a stopped one', async () => {
+  const { chat } = await setUp();
+  for (const kind of ['metadata', 'file', 'edited', 'stopped']) {
+    const attachments = kind === 'file' ? [{ ref: 'app:1', contentType: 'image/png', size: 1 }] : undefined;
+    const message = { chat, clientMsgId: kind, as: 'ann', attachments };
+    const { seq } = await reader.call('send', { ...message, stream: true });
+    const place = { chat, seq, as: 'ann' };
+    if (kind === 'stopped') await reader.call('stream.stop', place);
+    await reader.call('stream.finish', { ...place, ...(kind === 'metadata' && { metadataPatch: { tool: 'search' } }) });
+    if (kind === 'edited') await reader.call('message.edit', { ...place, body: 'later' });
+    assert.equal((await reader.stream(message, assert.fail, { restart: true })).seq, seq, kind);
+  }
+});
 
 // Connects bob through a relay that counts the bytes he downloads. It can hide pieces by changing their type.
 async function meteredViewer(t, losesPiece) {

@@ -364,7 +364,10 @@ type Chunks = AsyncIterable<Chunk> | Iterable<Chunk> | { getReader(): unknown };
 export type PieceSource = Chunks | ((signal: AbortSignal) => Chunks | PromiseLike<Chunks>);
 export interface StreamOptions {
   signal?: AbortSignal;
-  /** If an earlier call with this `clientMsgId` is open or was interrupted, deletes its message and sends a new one. */
+  /**
+   * If an earlier call with this `clientMsgId` is open or was interrupted, deletes its message and sends a new one. A
+   * `Backend` whose key has `read` also replaces a finished message that has no text, metadata or files.
+   */
   restart?: boolean;
 }
 /** `stopped`: a reader ended the stream. `interrupted`: the server did, for example after a long outage. */

@@ -119,6 +119,31 @@ def test_a_second_writer_conflicts_unless_it_restarts(connect, backend, chat, st
     assert summary(stored(sent["seq"])) == ("new", "finished")
 
 
+def test_a_restart_replaces_a_finished_reply_that_is_empty(connect, chat, stored):
+    client, message = connect(), {"chat": chat, "client_msg_id": "re", "as_": "ann", "moderated": True}
+    client.stream([], **message)
+    assert client.stream(["new"], **message)["seq"] == 2
+    sent = client.stream(["new"], restart=True, **message)
+    assert (sent["client_msg_id"], stored()["deleted"]) == ("re.2", True)
+    assert summary(stored(sent["seq"])) == ("new", "finished")
+
+
+@pytest.mark.parametrize("kind", ["metadata", "file", "edited", "stopped", "unreadable"])
+def test_a_restart_keeps_other_replies_without_pieces(connect, server, backend, chat, stored, kind):
+    message = {"chat": chat, "client_msg_id": "re"}
+    if kind == "file":
+        message["attachments"] = [{"ref": "app:1", "content_type": "image/png", "size": 1}]
+    backend.send(stream=True, **message)
+    if kind == "stopped":
+        backend.stream_stop(chat=chat, seq=2)
+    backend.stream_finish(chat=chat, seq=2, metadata_patch={"tool": "search"} if kind == "metadata" else None)
+    if kind == "edited":
+        backend.message_edit(chat=chat, seq=2, body="later")
+    client = connect(key=server.make_key(f"send-{chat[-8:]}", "send")) if kind == "unreadable" else connect()
+    assert client.stream(["new"], restart=True, **message)["seq"] == 2
+    assert "deleted" not in stored()
+
+
 def test_a_restart_interrupts_a_message_that_it_may_not_delete(connect, backend, chat, stored):
     backend.send(chat=chat, client_msg_id="re", stream=True)
     backend.stream_append(chat=chat, seq=2, index=1, text="old")

@@ -210,6 +210,15 @@ export class Backend {
       metadata: message.metadata,
       send: (content, id) => this.call('send', { ...message, ...content, ...(id && { clientMsgId: id }) }, options),
       remove: (place) => call('message.delete', place, options),
+      isEmpty: async ({ chat, seq }) => {
+        const fields = { chat, around: seq, limit: 1, ...(message.as && { as: message.as }) };
+        const { messages } = await this.call('history', fields, options).catch((error) => {
+          if (error.name === 'denied' || error.name === 'not_found') return {}; // an unreadable reply may have content
+          throw error;
+        });
+        const reply = messages?.find((/** @type {Fields} */ entry) => entry.seq === seq);
+        return Boolean(reply && !reply.body && !reply.metadata && !reply.attachments);
+      },
       // After an abort, the last requests must still mark the message as interrupted.
       ask: (type, fields) => call(type, fields, options.signal?.aborted ? {} : options),
     };

@@ -13,6 +13,7 @@ import { Source } from './source.js';
  * @property {object} [metadata] The message's metadata before any patch.
  * @property {(type: string, fields: Record<string, any>) => Promise<import('../protocol.js').StreamStatus>} ask
  * @property {(place: MessageAt) => Promise<unknown>} remove Deletes a message.
+ * @property {(place: MessageAt) => Promise<boolean>} [isEmpty] Whether a message has no text, metadata or files.
  * @property {boolean} [canEncrypt]
  */
 
@@ -65,10 +66,10 @@ async function wholeContent({ metadata }, source) {
  * Returns the state of an earlier attempt that needs no repetition. Deletes any other.
  * @param {Transport} transport @param {MessageAt} place
  */
-async function keepOrRemove({ ask, remove }, place) {
+async function keepOrRemove({ ask, remove, isEmpty }, place) {
   try {
     const { state } = await ask('stream.append', { ...place, index: NEVER_NEXT });
-    if (state === 'finished' || state === 'stopped') return state;
+    if (state === 'stopped' || (state === 'finished' && !(await isEmpty?.(place)))) return state;
   } catch (error) {
     const { name } = /** @type {Error} */ (error);
     if (name === 'not_found') return null;

@@ -123,8 +123,9 @@ class Backend(Requests):
             pieces: It runs on the calling thread, so after a reader's stop, the call returns at the next piece. To
                 return sooner, pass a generator function. It gets a threading.Event that is set when the stream ends.
                 An exception marks the message as interrupted, and is raised again.
-            restart: Replaces an open or interrupted message with the same `client_msg_id`. If that message is finished
-                or stopped, the call returns without reading `pieces`.
+            restart: Replaces an open or interrupted message with the same `client_msg_id`. If the key has `read`, it
+                also replaces a finished one that has no text, metadata or files. Otherwise the call returns without
+                reading `pieces`.
             message: The fields of `send`, except for the content.
         """
         return stream_blocking(Writer(self._transport, message, restart), pieces)

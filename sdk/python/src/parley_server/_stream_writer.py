@@ -88,7 +88,7 @@ class Writer:
         """Returns the state of an earlier attempt that needs no repetition. Deletes any other."""
         try:
             state: str = (await self._ask("stream.append", index=_NEVER_NEXT))["state"]
-            if state in ("finished", "stopped"):
+            if state == "stopped" or (state == "finished" and not await self._is_empty()):
                 return state
         except ParleyError as error:
             if error.name == "not_found":
@@ -102,6 +102,19 @@ class Writer:
                 raise
             await self._ask("stream.finish", interrupted=True)
         return None
+
+    async def _is_empty(self) -> bool:
+        """Returns whether the message has no text, metadata or files."""
+        seq = self._sent["seq"]
+        fields = fields_of({"chat": self._sent["chat"], "around": seq, "limit": 1, "as": self._message.get("as")})
+        try:
+            page = await self._transport.request("history", fields)
+        except ParleyError as error:
+            if error.name in ("denied", "not_found"):  # an unreadable reply may have content
+                return False
+            raise
+        reply = next((entry for entry in page.get("messages", []) if entry["seq"] == seq), None)
+        return reply is not None and not any(reply.get(field) for field in ("body", "metadata", "attachments"))
 
     async def _append_all(self, buffer: Buffer, idle_s: float) -> str | None:
         """Returns the stream's state if it has ended before the buffer."""
