@@ -1,0 +1,90 @@
+// Streams the replies of Vercel's AI SDK 6 into a chat, and lets a user approve the tools that have `needsApproval`.
+// Install it with `npm ci --prefix examples/ai_sdk`. The key needs read and send.
+import { stepCountIs, streamText } from 'ai';
+
+/**
+ * @typedef {import('../../web/client/server/index.js').Backend} Backend In your app: '@parley/client/server'
+ * @typedef {object} Agent
+ * @property {import('ai').LanguageModel} model
+ * @property {import('ai').ToolSet} [tools]
+ * @property {import('ai').ModelMessage[]} messages The conversation, up to the user's question.
+ * @typedef {{approvalId: string, toolCallId: string, toolName: string, input: any}} ToolCall
+ */
+
+const BOT = 'app'; // the default user of an API key
+const STEPS_MAX = 5;
+
+/** @param {Agent} agent @param {string} approver @param {AbortSignal} abortSignal Aborts when a reader presses Stop. */
+async function* piecesOf(agent, approver, abortSignal) {
+  /** @type {ToolCall[]} */
+  const calls = [];
+  let hasText = false;
+  // `textStream` omits errors, so a failed reply would look finished.
+  const { fullStream } = streamText({ ...agent, abortSignal, stopWhen: stepCountIs(STEPS_MAX), onError() {} });
+  for await (const part of fullStream) {
+    if (part.type === 'error') throw part.error;
+    if (part.type === 'text-start' && hasText) yield '\n\n';
+    if (part.type === 'text-delta') {
+      hasText = true;
+      yield part.text;
+    }
+    // This also keeps `restart` from taking a reply without text for empty, and running its tool again.
+    if (part.type === 'tool-call') yield { metadataPatch: { tool: part.toolName } };
+    if (part.type === 'tool-approval-request') {
+      const { toolCallId, toolName, input } = part.toolCall;
+      calls.push({ approvalId: part.approvalId, toolCallId, toolName, input });
+    }
+  }
+  // All members can read the calls. The metadata holds 8,192 bytes.
+  if (calls.length > 0) yield { metadataPatch: { approval: 'pending', approver, calls } };
+}
+
+/**
+ * Answers a message. Call it again after a failure or a crash: one reply remains.
+ * @param {Backend} backend
+ * @param {{chat: string, messageId: string, sender: string}} question
+ * @param {Agent} agent
+ */
+export function reply(backend, { chat, messageId, sender }, agent) {
+  const message = { chat, clientMsgId: `re-${messageId}`, contentType: 'text/markdown' };
+  return backend.stream(message, (signal) => piecesOf(agent, sender, signal), { restart: true });
+}
+
+/**
+ * Approves or denies all tool calls of an ended reply, and streams the rest of the answer. A second decision, or one
+ * by another user, rejects with `conflict`. The tools therefore run at most once, and not at all after a crash here.
+ * @param {Backend} backend
+ * @param {{chat: string, seq: number, user: string, approved: boolean}} decision `user` is from your login session.
+ * @param {Agent} agent
+ */
+export async function decide(backend, { chat, seq, user, approved }, agent) {
+  const { messages = [] } = await backend.call('history', { chat, around: seq, limit: 1 });
+  const asked = messages.find((message) => message.seq === seq && message.sender === BOT); // users can set metadata too
+  const calls = /** @type {ToolCall[] | undefined} */ (asked?.metadata?.calls);
+  if (!calls) throw new Error(`message ${seq} asks for no approval`);
+  await backend.call('message.edit', {
+    chat,
+    seq,
+    messageId: asked.messageId,
+    metadataOnly: true,
+    ifMetadata: { approval: 'pending', approver: user },
+    metadataPatch: { approval: approved ? 'approved' : 'denied' },
+  });
+
+  /** @type {import('ai').ModelMessage[]} */
+  const turns = [
+    {
+      role: 'assistant',
+      content: calls.flatMap(({ approvalId, ...call }) => [
+        { type: 'tool-call', ...call },
+        { type: 'tool-approval-request', approvalId, toolCallId: call.toolCallId },
+      ]),
+    },
+    {
+      role: 'tool',
+      content: calls.map(({ approvalId }) => ({ type: 'tool-approval-response', approvalId, approved })),
+    },
+  ];
+  const continued = { ...agent, messages: [...agent.messages, ...turns] };
+  return reply(backend, { chat, messageId: asked.messageId, sender: user }, continued);
+}
