@@ -153,8 +153,7 @@ test('the survivor of three disks is salvaged', async (t) => {
   d.start('store2', 'store3');
   await d.diagnosed(/Only 1 of the 3 replicas of shard 0 have data.*parley store salvage` on store1/);
   await d.stop('store1');
-  const [salvage, putInPlace] = commandsOf('Salvage a store', 'which-restore');
-  await d.run(salvage, putInPlace);
+  await d.run(...commandsOf('A majority of the disks is lost'));
   d.start('store1');
   await d.green();
   await d.call('send', { chat, body: 'later' });
