@@ -1,19 +1,35 @@
-/* Dates a shard's entries while the leader's clock is wrong, and afterwards. Does nothing below feature level 14.
+/* Records when a chat entry was stored, so that a wrong clock on the leader does not make it expire much too early or
+ * too late. Does nothing below feature level 14.
  *
- * An entry's age normally comes from its ID. IDs never fall, so they stay in the future after a clock was ahead, and
- * stand still while one is behind. The shard therefore keeps its own time: the last stamp that it trusted, plus the
- * running time in the ticks since. Unlike the retention clock (retention_clock.h), that time does not follow a backward
- * jump, so the correction of a slow clock does not look like a forward jump.
+ * Terms:
+ * - The stamp is the leader's wall clock, as recorded in the log entry that is being applied (fsm->stamp).
+ * - A tick is a log entry, about one per hour, that says how long the leader has run since its previous tick.
+ * - The shard's time is the last stamp that the shard trusted, advanced by the running time of the ticks since.
+ * - The retention clock (retention_clock.h) decides what has expired. It follows a backward jump of the stamp, but the
+ *   shard's time does not. The correction of a slow clock therefore does not look like a forward jump here.
  *
- *   The stamp is                                Entry.stored_ms is
- *   ahead by over STORE_RETENTION_CLOCK_JUMP_MS the latest time to which the clock could be corrected; sets `jumped`
- *   behind by over an hour                      at least the shard's time
- *   trusted, and `jumped` is set                the stamp, but at least the shard's time
- *   trusted otherwise                           not set
+ * An entry's age normally comes from the stamp in its ID. But IDs never decrease: they stay in the future after a clock
+ * was ahead, and their time stands still while a clock is behind. Entry.stored_ms then replaces the time in the ID:
  *
- * Danger: a forward jump may be real, because the hosts were off. Once the retention clock accepts it, the stored times
- * are too early by its length. They then count as the time of the acceptance, or that of the ID if it is earlier. An
- * entry's time can thus rise, so read it only with store_retention_rules_stored_ms. */
+ *   Compared with the shard's time, the stamp is   The entry's time is
+ *   ahead by over 25 hours, which sets `jumped`    at most the shard's time plus 27 hours
+ *   behind by over an hour                         at least the shard's time plus 2 hours
+ *   between these (trusted), and `jumped` is set   the shard's time, unless the ID is earlier
+ *   trusted, and `jumped` is not set               that of the ID; stored_ms is 0
+ *
+ * The margins make the time late rather than early, because a late time only keeps the entry longer. The 2 hours cover
+ * running time that no tick has reported yet. The 27 hours add the largest forward jump that is trusted at once.
+ * A trusted tick clears `jumped` once the stamp has caught up with the IDs.
+ *
+ * Example: on 1 March at 12:00, the leader's clock jumps to 1 April.
+ * 1. Message A gets an ID of 1 April. The stamp is not trusted, so A's stored_ms is 2 March, 15:00.
+ * 2. The operator corrects the clock, and message B arrives at 12:30. Its ID is still in April, but its stored_ms is
+ *    1 March, 12:30. By their IDs, both messages would be kept a month too long.
+ *
+ * Danger: a forward jump may be real, because the hosts were off. In the example, the clock then stays in April, and
+ * the shard accepts the jump after three days, on 4 April. A would suddenly be a month old. An entry with stored_ms
+ * therefore counts as stored no earlier than the acceptance, or than its ID if that is earlier: 1 April for A. Because
+ * an entry's time can rise in this way, read it only with store_retention_rules_stored_ms. */
 #ifndef STORE_TRUSTED_TIME_H
 #define STORE_TRUSTED_TIME_H
 
@@ -32,17 +48,20 @@
 uint64_t store_trusted_time_of_id(uint64_t id);        /* the time in a message ID */
 uint64_t store_trusted_time_now(const store_fsm *fsm); /* the shard's time, or 0 if it has none yet */
 
-/* Judges the current stamp. Call before it becomes part of an ID. */
+/* Compares the current stamp with the shard's time. A trusted stamp advances that time, and one that is too far ahead
+ * sets `jumped`. Call before the stamp becomes part of an ID. */
 void store_trusted_time_observe(store_fsm *fsm);
-/* Returns Entry.stored_ms for the entry that has just received this ID. */
+/* Returns Entry.stored_ms for the entry that has just received this ID, or 0 if the time in the ID is right. */
 uint64_t store_trusted_time_of_new(const store_fsm *fsm, uint64_t id);
-/* Returns Entry.stored_ms for a new inbox notice, which has the current stamp and no ID. */
+/* Returns Entry.stored_ms for a new inbox notice, which has no ID, or 0 if the current stamp is trusted. */
 uint64_t store_trusted_time_of_notice(const store_fsm *fsm);
-/* Applies a tick, before the retention clock changes. `would_adopt` is true if that clock's own rules adopt the stamp.
- * Returns true if it may. */
+/* Applies a tick that reports `ran_ms` of running time. Call before the retention clock changes. `would_adopt` is true
+ * if the retention clock's own rules would adopt the stamp. Returns true if the retention clock may adopt it, which for
+ * a forward jump also requires that this module has waited for STORE_RETENTION_CLOCK_DISTRUST_MS. */
 bool store_trusted_time_tick(store_fsm *fsm, uint64_t ran_ms, bool would_adopt);
 
-/* A slot takes its shard's highest ID along, and entries that its shard has dated. */
+/* A slot that moves brings its entries and the source shard's highest ID, and both may come from a wrong clock. These
+ * functions write the source's state to a part of the slot, and merge it into the destination's state. */
 void store_trusted_time_send(const store_fsm *fsm, Mesh__SlotRows *part);
 void store_trusted_time_receive(store_fsm *fsm, const Mesh__SlotRows *part);
 
