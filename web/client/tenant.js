@@ -1,7 +1,15 @@
-// Binds a storage to one tenant, because two tenants can have the same user and chat IDs.
+// Binds a storage (the client's cached chats and queued writes) to one tenant. Two tenants can have the same user and
+// chat IDs, so a shared storage would show one tenant's messages to the other, or send its queued writes there.
 //
-// A token names its tenant in a claim. Without the claim it is normally for `default`, but an identity provider's token
-// can belong to any tenant. Such a token is trusted if its issuer is known, and otherwise `welcome` must confirm it.
+// The storage records its tenant in the row `k/tenant`, and each new token is compared with that row:
+// - A token with the claim `tenant` names its tenant. If that is another tenant, the client refuses the token: it ends
+//   the session with the error `wrong_user`.
+// - A token without that claim normally belongs to `default`, but an identity provider's token can belong to any
+//   tenant. It is trusted if its issuer (the claim `iss`) is the recorded one. Otherwise the client sends it only in
+//   `hello`, and the server's `welcome` names the tenant.
+//
+// For example, a storage of `acme` gets a token with a new issuer and no claim `tenant`. If `welcome` names `acme`, the
+// issuer is recorded, and its next token is trusted at once. If `welcome` names `globex`, the token is refused.
 import { claimsOf } from './codec.js';
 import { ParleyError } from './errors.js';
 
@@ -12,16 +20,22 @@ import { ParleyError } from './errors.js';
 
 const KEY = 'k/tenant';
 const PEEK_MS = 3000; // how long connect() waits for a token that only identifies the tenant
-const REPEAT_MS = 200; // delays a repeated refusal, because an application may answer each with connect()
+const REPEAT_MS = 200; // delays a repeated refusal, so that an app that reconnects after each one does not spin
 
-/** Returns the refusal if both tenants are known and differ. @param {string} [own] @param {string} [other] */
+/**
+ * Returns the error `wrong_user` if both tenants are known and differ.
+ * @param {string} [own] The storage's tenant. @param {string} [other]
+ */
 export function mismatch(own, other) {
   if (!own || !other || own === other) return undefined;
   const message = `the storage belongs to the tenant ${own}, not to ${other}; use a separate storage for each tenant`;
   return { name: 'wrong_user', message, code: 0 };
 }
 
-/** Returns a token's tenant as far as it can be told without a server. @param {string} token @param {State} [state] */
+/**
+ * Returns a token's tenant, or undefined if it is unknown until the server names it.
+ * @param {string} token @param {State} [state]
+ */
 export function tenantOf(token, state = {}) {
   const { tenant, iss = '' } = claimsOf(token);
   if (tenant || !token) return tenant;
@@ -30,7 +44,8 @@ export function tenantOf(token, state = {}) {
 }
 
 /**
- * Passes a token to `take`. Resolves after that, after a failure, or after PEEK_MS.
+ * Fetches a token only to learn its tenant, and passes it to `take`. Resolves after that, after a failure, or after
+ * PEEK_MS. A token that arrives later is still passed to `take`.
  * @param {import('./internal.js').GetToken} getToken @param {(token: string) => void} take
  */
 export async function peekToken(getToken, take) {
@@ -42,7 +57,11 @@ export async function peekToken(getToken, take) {
   clearTimeout(timer);
 }
 
-/** Only a server that names tenants leaves a secret `covered`. @param {import('./offline/registration.js').Removal} row */
+/**
+ * Infers the tenant of an earlier release's storage, which lacks `k/tenant`, from its push registration. A registration
+ * has both `secret` and `covered` only if the server names tenants in `welcome`, so no name then means `default`.
+ * @param {import('./offline/registration.js').Removal} row
+ */
 const tenantOfRegistration = ({ tenant, secret, covered } = {}) =>
   tenant ?? (secret && covered ? 'default' : undefined);
 
@@ -54,7 +73,7 @@ export class Tenant {
   /** @type {import('./internal.js').TenantRow} */
   #row = {};
   #isAdopted = false; // the tenant comes only from the push registration of an earlier release
-  #isFirstToken = true;
+  #isFirstToken = true; // no token has been accepted or refused yet, and the callback has not failed
   #isClosed = false;
 
   /** @param {import('./internal.js').Context} context @param {() => void} onChange */
@@ -76,7 +95,7 @@ export class Tenant {
     return [[KEY, this.#row]];
   }
 
-  /** The tenant that a token must have, unless it is of the recorded issuer. */
+  /** The tenant that a token must belong to, or undefined if any tenant may still take this storage. */
   get #expected() {
     const { tenant, issuer, option } = this.#row;
     if (tenant) return tenant;
@@ -84,7 +103,7 @@ export class Tenant {
     return this.#context.tenantOption ? undefined : option;
   }
 
-  /** Throws if the option `tenant` names another tenant. */
+  /** Reads the storage's tenant, and records the client option `tenant`. Throws if that names another tenant. */
   async load() {
     const { rows, tenantOption: option } = this.#context;
     const [row, registration] = await rows.get([KEY, 'k/push']);
@@ -97,10 +116,13 @@ export class Tenant {
     await rows.write({ put: this.rows });
   }
 
-  /** Earlier releases did not record the option, and a program may always have passed one that its tokens lack. */
+  /**
+   * Returns true if the option `tenant` is only the application's own name for the storage's tenant. Earlier releases
+   * did not record the option, so an application may always have passed a value that differs from its tokens' tenant.
+   */
   async #isOptionAlias() {
     const { rows, token } = this.#context;
-    let isAlias = Boolean(rows.database); // whose name has the option
+    let isAlias = Boolean(rows.database); // the database's name contains the option, so the option is unchanged
     if (!isAlias) await peekToken(token, (given) => (isAlias = tenantOf(given) === this.name));
     return isAlias;
   }
@@ -109,7 +131,11 @@ export class Tenant {
     this.#isClosed = true;
   }
 
-  /** Returns false if only `hello` may carry the token. @param {string} token */
+  /**
+   * Returns true if the token is known to match the storage. Any other token may be sent only in `hello`, so that
+   * confirm() checks its tenant before a request uses it.
+   * @param {string} token
+   */
   trusts(token) {
     const { tenant, iss = '' } = claimsOf(token);
     const expected = this.#expected;
@@ -143,7 +169,7 @@ export class Tenant {
 
   /**
    * Ends the session and returns false if `welcome` is from another tenant.
-   * @param {import('./internal.js').Frame} welcome @param {string} token That of `hello`.
+   * @param {import('./internal.js').Frame} welcome @param {string} token The token that `hello` carried.
    */
   confirm(welcome, token) {
     const { tenant: claim, iss = '' } = claimsOf(token);
@@ -156,7 +182,7 @@ export class Tenant {
     return !refusal;
   }
 
-  /** @param {import('./internal.js').TenantRow} change */
+  /** Records what an accepted token has shown, and ends a refusal. @param {import('./internal.js').TenantRow} change */
   async #accept(change) {
     const before = this.#isAdopted ? {} : this.#row;
     const isNew = Object.entries(change).some(([key, value]) => Reflect.get(before, key) !== value);
@@ -174,7 +200,8 @@ export class Tenant {
   #refuse(refusal) {
     const { mutations, updateSession } = this.#context;
     this.refusal = refusal;
-    // The writes since connect() came from a login of the other tenant, and must not be sent to this one later.
+    // If the first token is refused, the writes since connect() came from the other tenant's user. Reject them, so that
+    // a later login does not send them to the storage's tenant.
     if (this.#isFirstToken) mutations.rejectNew(refusal);
     this.#isFirstToken = false;
     updateSession((session) => session.refuse(refusal));
