@@ -45,6 +45,8 @@ struct mesh_loop {
     mesh_ms turn_at;   /* time at which the `turn` callback was last called */
     uint64_t turn_us;  /* see mesh_loop_pace */
     uint64_t paced_us; /* when the wakeups so far would have ended at exactly that pace */
+    uint64_t created_us;
+    uint64_t paused_us; /* total of the pauses that keep the pace */
     struct {
         mesh_loop_ready *ready;
         void *arg;
@@ -197,6 +199,7 @@ static void keep_pace(mesh_loop *loop)
     if (loop->paced_us > allowed) {
         const struct timespec pause = { .tv_nsec = (long)(loop->paced_us - allowed) * 1000 };
         (void)nanosleep(&pause, NULL);
+        loop->paused_us += mesh_clock_us() - now;
         uv_update_time(&loop->uv);
     }
 }
@@ -240,8 +243,11 @@ mesh_loop *mesh_loop_new(mesh_loop_turn *turn, void *arg)
     mesh_loop *loop = mesh_alloc(sizeof *loop);
     loop->turn = turn;
     loop->arg = arg;
+    loop->created_us = mesh_clock_us();
 
     int rc = uv_loop_init(&loop->uv);
+    assert(rc == 0);
+    rc = uv_loop_configure(&loop->uv, UV_METRICS_IDLE_TIME);
     assert(rc == 0);
     rc = uv_prepare_init(&loop->uv, &loop->prepare);
     assert(rc == 0);
@@ -296,6 +302,12 @@ void mesh_loop_destroy(mesh_loop **loop_p)
 uv_loop_t *mesh_loop_uv(mesh_loop *loop)
 {
     return &loop->uv;
+}
+
+double mesh_loop_busy_seconds(mesh_loop *loop)
+{
+    const uint64_t unpaused_us = mesh_clock_us() - loop->created_us - loop->paused_us;
+    return (double)unpaused_us / 1e6 - (double)uv_metrics_idle_time(&loop->uv) / 1e9;
 }
 
 void mesh_loop_watch_fd(mesh_loop *loop, int fd)

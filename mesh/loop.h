@@ -43,6 +43,9 @@ void mesh_loop_unwatch_ready(mesh_loop *loop, void *arg);
  * After a quiet time, MESH_LOOP_BURST wakeups may follow each other at once. A loop with work left never pauses. */
 #define MESH_LOOP_BURST 16
 void mesh_loop_pace(mesh_loop *loop, uint64_t turn_us);
+/* Returns the time since mesh_loop_new in which the loop neither waited for events nor paused for its pace. Unlike CPU
+ * time, it includes a turn's waits for the disk or for a core. Call from the loop's own thread. */
+double mesh_loop_busy_seconds(mesh_loop *loop);
 void mesh_loop_run(mesh_loop *loop);  /* until mesh_loop_stop */
 void mesh_loop_stop(mesh_loop *loop); /* from the loop's own thread */
 void mesh_loop_wake(mesh_loop *loop); /* from any thread */

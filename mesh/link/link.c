@@ -361,6 +361,13 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
                     "# TYPE parley_supported_level gauge\n"
                     "parley_supported_level{node=\"%s\"} %d\n",
                     node, STORE_GROUP_LEVEL);
+    if (link->loop != NULL) {
+        mesh_buf_printf(out,
+                        "# HELP parley_loop_busy_seconds_total Time for which the event loop was not idle.\n"
+                        "# TYPE parley_loop_busy_seconds_total counter\n"
+                        "parley_loop_busy_seconds_total{node=\"%s\"} %.3f\n",
+                        node, mesh_loop_busy_seconds(link->loop));
+    }
     mesh_log_writer_print_stats(node, out);
     mesh_file_guard_print_stats(node, out);
     mesh_cpu_wait_print(&link->cpu_wait, node, out);

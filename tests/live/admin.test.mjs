@@ -90,6 +90,7 @@ test('each node has its own admin port, although edges share the public port', a
     assert.match(body, new RegExp(`^parley_ready{node="${node}"} 1$`, 'm'));
     assert.match(body, new RegExp(`^parley_draining{node="${node}"} 0$`, 'm'));
     assert.match(body, /^parley_uptime_seconds/m);
+    assert.match(body, new RegExp(`^parley_loop_busy_seconds_total{node="${node}"} \\d+\\.\\d{3}$`, 'm'));
   }
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 200);
   assert.equal(curl(`${adminUrls.store1}/`).code, 404);

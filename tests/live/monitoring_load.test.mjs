@@ -324,6 +324,7 @@ test("a fault in the cluster's series raises its alert once, and a value within 
     ['Archive lag: shard {{shard}}', FAULTS.ArchiveBehind, 301],
     ['Inbox backlog age: {{node}}', FAULTS.InboxBacklog, 30001],
     ['Age of the oldest pending delivery: {{node}}', FAULTS.DeliveriesHang, 5001],
+    ['Event loop busy share: {{node}}', [['loop_busy_seconds_total{', '0+15']], 9 * 0.5],
     ['Session registry staleness: {{node}}', [['edge_registry_age_ms{', 7000]], 2 * 7000],
     [
       'Link backlog: {{node}}',
