@@ -6,15 +6,6 @@
 
 #include "mesh/conf/conf.h"
 
-/* The defaults of store.forget_s, store.forget_mib_s and store.copy_mib_s. */
-#define FORGET_S 21600.0
-#define FORGET_BYTES_S (64 * SIZE_MIB)
-#define COPY_BYTES_S (64 * SIZE_MIB)
-
-#define PURGE_PERIODS 4.5 /* a purge writes 1.5 times the tables, in a third of store.forget_s */
-/* At half of the size that the purge allows, its pauses leave an archive base half of store.forget_s. */
-#define BASE_PERIODS 2.0
-
 #define VERIFY_DAYS 30                             /* the default of cold.verify_days */
 #define VERIFY_DAILY_BYTES (256 * 1024 * SIZE_MIB) /* per shard */
 
@@ -53,7 +44,7 @@ static size_ceiling open_tables(const size_input *in, const size_plan *p)
 /* Returns the ceiling of a job that needs `s_per_byte` of store.forget_s for each byte of a replica. */
 static size_ceiling purge_period(const char *name, const char *effect, double s_per_byte, const size_plan *p)
 {
-    size_ceiling c = { .name = name, .effect = effect, .replica_bytes = FORGET_S / s_per_byte };
+    size_ceiling c = { .name = name, .effect = effect, .replica_bytes = SIZE_FORGET_S / s_per_byte };
     (void)snprintf(c.remedy, sizeof c.remedy, "Set store.forget_s to at least %.0f.",
                    ceil(p->replica_bytes * s_per_byte));
     return c;
@@ -166,7 +157,7 @@ static void add_if_passed(size_ceilings *list, const size_plan *p, size_ceiling 
 
 size_ceilings size_ceilings_of(const size_input *in, const size_costs *costs, const size_plan *p)
 {
-    const double purge_s_per_byte = PURGE_PERIODS / FORGET_BYTES_S;
+    const double purge_s_per_byte = size_upkeep_purge_s_per_byte();
     size_ceilings list = { 0 };
     if (p->total.nodes > MESH_NODES_MAX) {
         add_if_passed(&list, p,
@@ -180,7 +171,7 @@ size_ceilings size_ceilings_of(const size_input *in, const size_costs *costs, co
     add_if_passed(&list, p, cold_pass(in, costs, p));
     add_if_passed(&list, p, cold_verification(in, costs, p));
     if (in->archive_days > 0) {
-        const double s_per_byte = BASE_PERIODS * fmax(purge_s_per_byte, costs->storage.row_factor / COPY_BYTES_S);
+        const double s_per_byte = size_upkeep_base_s_per_byte(costs);
         add_if_passed(&list, p, purge_period("archive_base", "a purge can abort an archive base", s_per_byte, p));
     }
     for (size_ceiling *c = list.passed; c < list.passed + list.n; c++) {

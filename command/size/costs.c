@@ -100,7 +100,8 @@ static bool parse_storage(const json_t *object, size_storage_costs *out, char *e
            number(object, "storage", "cold_body_bytes", &out->cold_body_bytes, error) &&
            number(object, "storage", "index_share", &out->index_share, error) &&
            number(object, "storage", "row_factor", &out->row_factor, error) && parse_reads(object, out, error) &&
-           number(object, "storage", "archive_bytes", &out->archive_bytes, error);
+           number(object, "storage", "archive_bytes", &out->archive_bytes, error) &&
+           optional_number(object, "storage", "purge_byte_seconds", &out->purge_byte_seconds, error);
 }
 
 static bool parse_links(const json_t *object, size_link_costs *out, char *error)

@@ -62,6 +62,7 @@ typedef struct size_storage_costs {
     size_reads returning_device;        /* in a file: visit_reads and follower_visit_reads */
     size_reads new_device;              /* in a file: new_visit_reads and follower_new_visit_reads */
     double archive_bytes;               /* of archived log per message */
+    double purge_byte_seconds; /* CPU time per byte that a purge writes; the built-in one, if a file has none */
 } size_storage_costs;
 
 typedef struct size_costs {

@@ -25,8 +25,9 @@ typedef struct size_input {
     double utilization;
     double edge_sockets, router_sockets, shard_gb;
     double machine_cores, machine_memory_gb, machine_disk_gb;
-    bool tls;     /* the edges terminate TLS; needs costs with has_tls */
-    bool regions; /* the cluster spans SIZE_REGIONS home regions; `routers` then counts those of one region */
+    double machine_iops; /* 0 for no limit */
+    bool tls;            /* the edges terminate TLS; needs costs with has_tls */
+    bool regions;        /* the cluster spans SIZE_REGIONS home regions; `routers` then counts those of one region */
 } size_input;
 
 #endif

@@ -3,6 +3,7 @@
 #include <math.h>
 
 #define NODES_SEARCHED 1000000
+#define MACHINES_SEARCHED 1e15 /* a double still holds every whole number up to this one */
 /* A store's two write buffers each grow to an eighth of its data, within these bounds (store.write_buffer_mib). */
 #define WRITE_BUFFER_SHARE 8
 #define WRITE_BUFFER_MIN (64 * SIZE_MIB)
@@ -133,10 +134,13 @@ static void add_resources(const size_input *in, const size_costs *costs, size_pl
                                       fmin(c->buffer_bytes, c->message_bytes * p->history.stored / parts));
         if (r == SIZE_LEADER || r == SIZE_FOLLOWER) {
             t->memory_bytes += t->nodes * large_store_bytes(costs, p->replica_bytes);
+            t->purge_cores = t->nodes * p->purge.cores;
+            t->cores += t->purge_cores;
         }
         t->network_bytes_s = t->nodes * c->network_bytes * work_rate(c, p, shards) / parts;
         p->total.nodes += t->nodes;
         p->total.frame_cores += t->frame_cores;
+        p->total.purge_cores += t->purge_cores;
         p->total.cores += t->cores;
         p->total.memory_bytes += t->memory_bytes;
         p->total.network_bytes_s += t->network_bytes_s;
@@ -177,33 +181,89 @@ static size_tier home_region(const size_input *in, const size_plan *p, double re
     return home;
 }
 
+/* Followers apply a visit's writes, so they read as well. */
+static void count_visits(const size_input *in, const size_costs *costs, size_plan *p)
+{
+    const size_storage_costs *c = &costs->storage;
+    const double new_share = in->new_devices / 100;
+    p->visit_rate = in->users * in->visits / SIZE_DAY_S * in->peak;
+    p->visit_reads.leader = (1 - new_share) * c->returning_device.leader + new_share * c->new_device.leader;
+    p->visit_reads.follower = (1 - new_share) * c->returning_device.follower + new_share * c->new_device.follower;
+}
+
+/* The memory that the nodes leave is the page cache. */
+static double uncached_share(const size_input *in, const size_plan *p, double machines)
+{
+    const double cache_bytes = fmax(0, machines * in->machine_memory_gb * 1e9 - p->total.memory_bytes);
+    return p->disk_bytes > cache_bytes ? 1 - cache_bytes / p->disk_bytes : 0;
+}
+
+static double region_count(const size_input *in)
+{
+    return in->regions ? SIZE_REGIONS : 1;
+}
+
+/* Returns the stores of each shard in the home region, which is the whole cluster without --regions. */
+static double home_replicas(const size_input *in)
+{
+    return ceil(in->replicas / region_count(in));
+}
+
+/* Returns the most stores on one machine, if each region has `machines`. */
+static double machine_stores(const size_input *in, const size_plan *p, double machines)
+{
+    return ceil(p->tiers[SIZE_LEADER].nodes * home_replicas(in) / machines);
+}
+
+/* Returns the IOPS that the busiest machine needs, if each region has `machines`. It has its share of the leaders,
+ * rounded up. */
+static double machine_iops(const size_input *in, const size_plan *p, double machines)
+{
+    const double shards = p->tiers[SIZE_LEADER].nodes;
+    const double leaders = ceil(shards / machines), followers = machine_stores(in, p, machines) - leaders;
+    const double shard_visits = p->visit_rate / shards * uncached_share(in, p, region_count(in) * machines);
+    const double reads = shard_visits * (leaders * p->visit_reads.leader + followers * p->visit_reads.follower);
+    return reads / (in->utilization / 100);
+}
+
+/* Returns the machines that each region needs for --machine-iops. A store cannot use the disks of several machines. */
+static double machines_for_iops(const size_input *in, const size_plan *p)
+{
+    double too_few = 0, enough = fmin(p->tiers[SIZE_LEADER].nodes * home_replicas(in), MACHINES_SEARCHED);
+    while (enough - too_few > 1) {
+        const double machines = floor((too_few + enough) / 2);
+        if (machine_iops(in, p, machines) <= in->machine_iops) {
+            enough = machines;
+        } else {
+            too_few = machines;
+        }
+    }
+    return enough;
+}
+
 /* With regions, each one gets the machines of the home region. */
 static void count_machines(const size_input *in, size_plan *p)
 {
     const double share = in->utilization / 100;
-    const double regions = in->regions ? SIZE_REGIONS : 1, replicas = ceil(in->replicas / regions);
+    const double regions = region_count(in), replicas = home_replicas(in);
     const size_tier load = in->regions ? home_region(in, p, replicas) : p->total;
     p->for_cores = regions * ceil(load.cores / (in->machine_cores * share));
     p->for_memory = regions * ceil(load.memory_bytes / (in->machine_memory_gb * 1e9 * share));
     p->for_disk = regions * ceil(p->history.copy_bytes * replicas / (in->machine_disk_gb * 1e9 * share));
-    p->fewest_machines = fmax(p->for_cores, fmax(p->for_disk, in->replicas));
+    if (in->machine_iops > 0) {
+        p->for_iops = regions * machines_for_iops(in, p);
+    }
+    p->fewest_machines = fmax(fmax(p->for_cores, p->for_iops), fmax(p->for_disk, in->replicas));
     p->machine_memory_bytes = load.memory_bytes / floor(p->fewest_machines / regions) / share;
     p->machines = fmax(p->fewest_machines, p->for_memory);
+    p->machine_stores = machine_stores(in, p, ceil(p->machines / regions));
+    p->machine_iops = machine_iops(in, p, ceil(p->machines / regions));
 }
 
-/* The memory that the nodes leave is the page cache. Followers apply a visit's writes, so they read as well. */
-static void count_reads(const size_input *in, const size_costs *costs, size_plan *p)
+static void count_reads(const size_input *in, size_plan *p)
 {
-    const double cache_bytes = p->machines * in->machine_memory_gb * 1e9 - p->total.memory_bytes;
-    p->visit_rate = in->users * in->visits / SIZE_DAY_S * in->peak;
-    p->uncached = p->disk_bytes > cache_bytes ? 1 - cache_bytes / p->disk_bytes : 0;
-
-    const size_storage_costs *c = &costs->storage;
-    const double new_share = in->new_devices / 100;
-    p->visit_reads.leader = (1 - new_share) * c->returning_device.leader + new_share * c->new_device.leader;
-    p->visit_reads.follower = (1 - new_share) * c->returning_device.follower + new_share * c->new_device.follower;
-
     size_tier *leaders = &p->tiers[SIZE_LEADER], *followers = &p->tiers[SIZE_FOLLOWER];
+    p->uncached = uncached_share(in, p, p->machines);
     leaders->disk_reads = p->visit_rate * p->uncached * p->visit_reads.leader;
     followers->disk_reads = p->visit_rate * p->uncached * p->visit_reads.follower * (in->replicas - 1);
     p->total.disk_reads = leaders->disk_reads + followers->disk_reads;
@@ -239,9 +299,12 @@ size_plan size_model_plan(const size_input *in, const size_costs *costs)
     count_nodes(in, &node_costs, &p);
     add_frames(costs, SIZE_EDGE, costs->links.edge_frames, &p);
     add_frames(costs, SIZE_LEADER, costs->links.store_frames, &p);
+    p.purge = size_upkeep_purge(costs, p.replica_bytes, in->archive_days > 0, SIZE_FORGET_S);
+    p.rebuild_s = p.replica_bytes * size_upkeep_copy_s_per_byte(costs);
     add_resources(in, &node_costs, &p);
+    count_visits(in, costs, &p);
     count_machines(in, &p);
-    count_reads(in, costs, &p);
+    count_reads(in, &p);
     return p;
 }
 

@@ -3,16 +3,19 @@
 #define SIZE_MODEL_H
 
 #include "command/size/history.h"
+#include "command/size/upkeep.h"
 
 #define SIZE_DAY_S 86400.0
 #define SIZE_MIB 1048576.0
 #define SIZE_REGIONS 3
-#define SIZE_TURN_US 750 /* the value of cluster.turn_us that a large plan assumes */
+#define SIZE_TURN_US 750         /* the value of cluster.turn_us that a large plan assumes */
+#define SIZE_VOLUME_IOPS 40000.0 /* a machine that needs more is assumed to need local SSDs */
 
 /* The totals of all nodes of one role. */
 typedef struct size_tier {
     double nodes, cores, memory_bytes, network_bytes_s;
     double frame_cores; /* the part of `cores` for size_plan.extra_frames, which ZeroMQ's I/O thread mostly handles */
+    double purge_cores; /* the part of `cores` for size_plan.purge, which runs outside the event loop */
     double disk_reads;  /* per second */
     /* for_cpu is the number of nodes that the message rate requires. for_capacity is the number of edges or routers
      * that the connections require, or the number of shard leaders that the stored data requires. */
@@ -31,9 +34,14 @@ typedef struct size_plan {
     double index_bytes;               /* memory for the indexes and filters of all stores' tables */
     double extra_frames;              /* per second, beyond those of routers with one edge and one shard */
     size_archive archive;
+    size_purge purge; /* of each store, with the period that the ceilings advise */
     size_tier tiers[SIZE_ROLES], total;
     size_tier standbys; /* the routers of the other regions, which `total` includes */
     double machines, for_cores, for_memory, for_disk;
+    double for_iops;     /* 0 without a limit; no more than give each store its own machine */
+    double machine_iops; /* that the busiest machine needs, so that its reads stay within the utilization */
+    /* the most stores on one machine, and the least time to rebuild them all at once from other replicas */
+    double machine_stores, rebuild_s;
     /* the number of machines if memory were no limit, and the memory that each of them then needs */
     double fewest_machines, machine_memory_bytes;
     /* visits per second at the peak, and the share of the data that is not in memory */

@@ -55,6 +55,7 @@ static const number_option numbers[] = {
     { "machine-cores", "N", "cores of one machine (default: 32)", AT(machine_cores), 32, 1, 4096, true },
     { "machine-memory", "GB", "memory of one machine (default: 128)", AT(machine_memory_gb), 128, 0.1, 1e6, false },
     { "machine-disk", "GB", "disk space of one machine (default: 16000)", AT(machine_disk_gb), 16000, 1, 1e7, false },
+    { "machine-iops", "N", "disk IOPS of one machine (default: unlimited)", AT(machine_iops), 0, 1, 1e9, false },
 };
 #define N_NUMBERS (sizeof numbers / sizeof *numbers)
 

@@ -8,7 +8,8 @@
 #include "mesh/id.h"
 
 #define AMOUNT_MAX 32
-#define LINK_CORES_SHOWN 0.1
+#define CORES_SHOWN 0.1 /* the links and the purge get no line if they need less */
+#define WEEK_S (7 * SIZE_DAY_S)
 
 /* Formats `value` with three significant digits and an SI prefix, such as "1.23 GB". Returns `text`. */
 static const char *scaled(char text[AMOUNT_MAX], double value, const char *unit)
@@ -103,9 +104,63 @@ static void put_reads(const size_input *in, const size_costs *costs, const size_
     }
 }
 
+static bool needs_local_ssds(const size_plan *p)
+{
+    return p->machine_iops > SIZE_VOLUME_IOPS;
+}
+
+static void put_ssds(const size_plan *p, mesh_buf *out)
+{
+    if (needs_local_ssds(p)) {
+        mesh_buf_printf(out, "ssd        The busiest machine needs %s IOPS. Above %s, use local SSDs.\n",
+                        COUNT(p->machine_iops), COUNT(SIZE_VOLUME_IOPS));
+    }
+}
+
+static void put_purge(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    if (p->total.purge_cores < CORES_SHOWN) {
+        return;
+    }
+    mesh_buf_printf(out, "purge      %s x %.3g rewrites x %.3g s/GB / %.0f s (store.forget_s) = %.1f cores",
+                    BYTES(p->disk_bytes), p->purge.rounds * SIZE_PURGE_WRITES, 1e9 * costs->storage.purge_byte_seconds,
+                    p->purge.period_s, p->total.purge_cores);
+    if (p->purge.period_s < WEEK_S) {
+        const size_purge weekly = size_upkeep_purge(costs, p->replica_bytes, in->archive_days > 0, WEEK_S);
+        mesh_buf_printf(out, ", or %.1f at a week", weekly.cores * p->tiers[SIZE_LEADER].nodes * in->replicas);
+    }
+    mesh_buf_puts(out, "\n");
+}
+
+static void put_duration(double seconds, mesh_buf *out)
+{
+    if (seconds < 3600) {
+        mesh_buf_printf(out, "%.0f min", ceil(seconds / 60));
+    } else {
+        mesh_buf_printf(out, "%.1f h", seconds / 3600);
+    }
+}
+
+static void put_replacement(const size_input *in, const size_costs *costs, const size_plan *p, mesh_buf *out)
+{
+    if (in->replicas < 2) {
+        mesh_buf_puts(out, "replace    With one replica, a lost machine must be restored from a backup.\n");
+        return;
+    }
+    mesh_buf_printf(out, "replace    %s of rows / %s = ", BYTES(p->replica_bytes * costs->storage.row_factor),
+                    AMOUNT(SIZE_COPY_BYTES_S, "B/s"));
+    put_duration(p->rebuild_s, out);
+    mesh_buf_puts(out, " per machine");
+    if (p->machine_stores > 1) {
+        mesh_buf_printf(out, ", with %.0f stores at once (%s)", p->machine_stores,
+                        AMOUNT(8 * p->machine_stores * SIZE_COPY_BYTES_S, "bit/s"));
+    }
+    mesh_buf_puts(out, "\n");
+}
+
 static void put_links(const size_costs *costs, const size_plan *p, mesh_buf *out)
 {
-    if (p->total.frame_cores < LINK_CORES_SHOWN) {
+    if (p->total.frame_cores < CORES_SHOWN) {
         return;
     }
     mesh_buf_printf(
@@ -162,9 +217,12 @@ static void put_counts(const size_input *in, const size_plan *p, mesh_buf *out)
                         SIZE_REGIONS, p->tiers[SIZE_ROUTER].nodes, p->tiers[SIZE_ROUTER].nodes + p->standbys.nodes,
                         SIZE_REGIONS - 1);
     }
-    mesh_buf_printf(out, "machines   %.0f: %.0f for CPU, %.0f for memory, %.0f for disk, %g to separate the replicas\n",
+    mesh_buf_printf(out, "machines   %.0f: %.0f for CPU, %.0f for memory, %.0f for disk, %g to separate the replicas",
                     p->machines, p->for_cores, p->for_memory, p->for_disk, in->replicas);
-    mesh_buf_printf(out, "           each uses at most %g%% of %g cores, %s of memory and %s of disk\n",
+    if (in->machine_iops > 0) {
+        mesh_buf_printf(out, ", %.0f for %s IOPS each", p->for_iops, COUNT(in->machine_iops));
+    }
+    mesh_buf_printf(out, "\n           each uses at most %g%% of %g cores, %s of memory and %s of disk\n",
                     in->utilization, in->machine_cores, BYTES(in->machine_memory_gb * 1e9),
                     BYTES(in->machine_disk_gb * 1e9));
     mesh_buf_printf(out, "           on %.0f %s, each needs %s of memory (see --machine-memory)\n", p->fewest_machines,
@@ -192,6 +250,10 @@ static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out
                         BYTES(store_bytes), BYTES(usable_memory_bytes),
                         in->shards > 0 ? "raise --shards" : "lower --shard-gb");
     }
+    if (in->machine_iops > 0 && p->machine_iops > in->machine_iops) {
+        mesh_buf_printf(out, "warning    A store needs %s IOPS, but a machine has %s; raise --shards.\n",
+                        COUNT(p->machine_iops), COUNT(in->machine_iops));
+    }
     if (p->total.nodes > MESH_NODES_MAX) {
         mesh_buf_printf(out, "warning    The plan has %.0f nodes, but a cluster can have at most %d.\n", p->total.nodes,
                         MESH_NODES_MAX);
@@ -201,12 +263,13 @@ static void put_warnings(const size_input *in, const size_plan *p, mesh_buf *out
     }
     for (size_role r = SIZE_EDGE; r <= SIZE_LEADER; r++) {
         const size_tier *t = &p->tiers[r];
+        const double cores = t->cores - t->purge_cores;
         if (t->nodes < t->for_cpu || t->nodes < t->for_capacity) {
             mesh_buf_printf(out, "warning    The fixed number of %ss is too small for this workload.\n",
                             r == SIZE_LEADER ? "shard" : size_costs_roles[r]);
-        } else if (fmax(t->cores - t->frame_cores, t->frame_cores) > t->nodes) {
+        } else if (fmax(cores - t->frame_cores, t->frame_cores) > t->nodes) {
             mesh_buf_printf(out, "warning    With its links to other nodes, each %s needs %.1f cores.\n",
-                            size_costs_roles[r], t->cores / t->nodes);
+                            size_costs_roles[r], cores / t->nodes);
         }
     }
 }
@@ -241,7 +304,10 @@ void size_print_text(const size_input *in, const size_costs *costs, const size_p
     }
     put_counts(in, p, out);
     put_reads(in, costs, p, out);
+    put_ssds(p, out);
     put_links(costs, p, out);
+    put_purge(in, costs, p, out);
+    put_replacement(in, costs, p, out);
     mesh_buf_printf(out, "\n%-10s %7s %9s %10s %17s\n", "at peak", "nodes", "cores", "memory", "network in+out");
     for (size_role r = 0; r < SIZE_ROLES; r++) {
         put_tier(size_costs_roles[r], &p->tiers[r], out);
@@ -287,12 +353,22 @@ void size_print_json(const size_input *in, const size_costs *costs, const size_p
         put_json_tier("standby", &p->standbys, out);
     }
     put_json_tier("total", &p->total, out);
-    mesh_buf_printf(out, ",\"machines_for\":{\"cpu\":%.0f,\"memory\":%.0f,\"disk\":%.0f}", p->for_cores, p->for_memory,
+    mesh_buf_printf(out, ",\"machines_for\":{\"cpu\":%.0f,\"memory\":%.0f,\"disk\":%.0f", p->for_cores, p->for_memory,
                     p->for_disk);
+    if (in->machine_iops > 0) {
+        mesh_buf_printf(out, ",\"iops\":%.0f", p->for_iops);
+    }
+    mesh_buf_puts(out, "}");
     mesh_buf_printf(out, ",\"fewest_machines\":{\"count\":%.0f,\"memory_bytes_each\":%.0f}", p->fewest_machines,
                     p->machine_memory_bytes);
     mesh_buf_printf(out, ",\"disk_reads_per_s\":%.0f,\"archive_bytes\":%.0f", p->total.disk_reads, p->archive.bytes);
     mesh_buf_printf(out, ",\"frame_cores\":%.6g", p->total.frame_cores);
+    mesh_buf_printf(out, ",\"purge_cores\":%.6g,\"purge_period_s\":%.0f", p->total.purge_cores, p->purge.period_s);
+    mesh_buf_printf(out, ",\"iops_per_machine\":%.0f,\"needs_local_ssds\":%s", p->machine_iops,
+                    needs_local_ssds(p) ? "true" : "false");
+    if (in->replicas > 1) {
+        mesh_buf_printf(out, ",\"replace_machine_s\":%.0f", p->rebuild_s);
+    }
     const size_ceilings ceilings = size_ceilings_of(in, costs, p);
     put_json_ceilings(&ceilings, out);
     mesh_buf_puts(out, "}\n");

@@ -11,6 +11,7 @@ export const PAGE = 'docs/operations/capacity-planning.md';
 const EXAMPLE = { '--users': '50e6', '--days': '1825' };
 const VARIANTS = [
   { '--machine-memory': '256' },
+  { '--machine-iops': '40000' },
   { '--chat-messages': '39' },
   { '--chat-days': '365' },
   { '--chat-days': '1825' },

@@ -34,7 +34,7 @@ export async function validate(costs, scale) {
     const { usage, disk } = await runTrial({ ...trial, rate, seconds: SECONDS, disk: true });
     const total = (key) => sum(ROLES.map((role) => usage[role][key]));
     const cells = [
-      cell(plan.total.cores, total('cores'), 2),
+      cell(plan.total.cores - plan.purge_cores, total('cores'), 2), // the trial deletes nothing
       cell(plan.total.memory_bytes / 1e6, total('memory') / 1e6, 0),
       cell(plan.disk_bytes / 1e6, (disk * replicas) / 1e6, 1),
     ];

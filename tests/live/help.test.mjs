@@ -69,6 +69,21 @@ test('size reads back the costs that it prints, and names an unusable costs file
   rmSync(dir, { recursive: true });
 });
 
+test('size adds the IOPS, the purge and the replacement to its JSON, whose roles still sum to the total', () => {
+  const size = (...words) => JSON.parse(command('size', '--users', '50e6', '--json', ...words).stdout);
+  const plan = size();
+  assert.deepEqual(Object.keys(plan.machines_for), ['cpu', 'memory', 'disk']);
+  const cores = ['edge', 'router', 'leader', 'follower'].reduce((sum, role) => sum + plan[role].cores, 0);
+  assert.ok(Math.abs(cores - plan.total.cores) < 0.01);
+  assert.ok(plan.purge_cores > 1 && plan.purge_period_s > 21600 && plan.replace_machine_s > 3600);
+  assert.equal(plan.needs_local_ssds, true);
+  const limited = size('--machine-iops', '40000');
+  assert.equal(limited.machines, limited.machines_for.iops);
+  assert.ok(limited.iops_per_machine <= 40000);
+  assert.equal(limited.needs_local_ssds, false);
+  assert.equal(size('--replicas', '1').replace_machine_s, undefined);
+});
+
 test('Tab completes commands, subcommands, options and node names', () => {
   const dir = mkdtempSync(join(tmpdir(), 'parley-help-'));
   execFileSync(parley, ['init', '--data', join(dir, 'data'), '--edges', '1', '--routers', '2']);

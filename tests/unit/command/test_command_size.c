@@ -287,6 +287,89 @@ TEST(reads_depend_on_the_role_of_the_replica_and_on_the_share_of_new_devices)
     assert_false(prints(VISITS "--replicas 1", "per follower"));
 }
 
+/* 10,000 visits a second on 10 shards that are far larger than the memory: 37,000 reads a second on each leader, and
+ * 22,000 on each follower. */
+#define READING "--users 864000 --visits 200 --stored 1e11 --shards 10 --machine-disk 1e6 --utilization 50 "
+
+TEST(iops_limit_adds_machines_until_the_busiest_one_fits)
+{
+    const size_plan unlimited = plan_for(READING);
+    assert_true(unlimited.for_iops == 0);
+    assert_near(unlimited.machines, 3);
+    assert_near(unlimited.machine_iops, 2 * (4 * 37e3 + 6 * 22e3) * unlimited.uncached);
+
+    const size_plan p = plan_for(READING "--machine-iops 162000");
+    assert_near(p.machines, 10);
+    assert_near(p.fewest_machines, 10);
+    assert_near(p.machine_iops, 2 * (37e3 + 2 * 22e3) * p.uncached);
+    assert_near(plan_for(READING "--machine-iops 150000").machines, 15);
+    assert_near(plan_for(READING "--machine-iops 1e6").machines, 3);
+    assert_true(prints(READING "--machine-iops 162000", "3 to separate the replicas, 10 for 162k IOPS each\n"));
+    assert_true(prints(READING, "3 to separate the replicas\n"));
+    assert_false(parse("--users 1 --machine-iops 0", &(size_options){ 0 }));
+}
+
+TEST(iops_limit_counts_the_page_cache_of_the_added_machines)
+{
+    /* The 63 TB of all stores fit in the memory of 7 machines. */
+    assert_near(plan_for(READING "--machine-iops 1 --machine-memory 10000").machines, 7);
+}
+
+TEST(iops_limit_lets_each_region_hold_all_leaders)
+{
+    assert_near(plan_for(READING "--machine-iops 162000 --regions").machines, 3 * 5);
+}
+
+TEST(store_that_exceeds_the_iops_of_a_machine_is_reported)
+{
+    assert_near(plan_for(READING "--machine-iops 40000").machines, 30);
+    assert_true(prints(READING "--machine-iops 40000", "IOPS, but a machine has 40k; raise --shards"));
+    assert_false(prints(READING "--machine-iops 74000", "but a machine has"));
+}
+
+TEST(plan_says_when_it_needs_local_ssds)
+{
+    assert_true(prints(READING, "use local SSDs"));
+    assert_true(prints(READING "--machine-iops 1e6", "use local SSDs"));
+    assert_false(prints("--users 50e6 --shards 100 --machine-iops 40000", "SSD"));
+    assert_false(prints("--users 1e6", "SSD"));
+}
+
+TEST(purge_adds_cores_to_the_stores_but_no_shards)
+{
+    const char *line = "--users 50e6 --days 1825";
+    size_costs costs = built_in_costs();
+    const size_plan p = plan_with(&costs, line);
+    assert_near(p.total.purge_cores, p.disk_bytes * 1.7 * 1.5 * costs.storage.purge_byte_seconds / p.purge.period_s);
+    costs.storage.purge_byte_seconds = 0;
+    const size_plan without = plan_with(&costs, line);
+    assert_near(p.tiers[SIZE_LEADER].cores - without.tiers[SIZE_LEADER].cores, p.total.purge_cores / 3);
+    assert_near(p.total.cores - without.total.cores, p.total.purge_cores);
+    assert_near(p.total.nodes, without.total.nodes);
+    assert_true(p.for_cores > without.for_cores);
+}
+
+TEST(purge_uses_the_default_period_until_a_ceiling_advises_a_longer_one)
+{
+    size_costs costs = round_costs();
+    costs.storage.purge_byte_seconds = 1 / (64 * SIZE_MIB);
+    const double bytes = 1200 * 1024 * SIZE_MIB;
+    const size_purge constant = size_upkeep_purge(&costs, bytes, false, SIZE_FORGET_S);
+    assert_near(constant.period_s, 86400);
+    assert_near(constant.cores, 1);
+    assert_near(size_upkeep_purge(&costs, bytes, true, SIZE_FORGET_S).period_s, 2 * 86400);
+    assert_near(size_upkeep_purge(&costs, bytes / 100, true, SIZE_FORGET_S).period_s, 21600);
+    assert_near(size_upkeep_purge(&costs, bytes, false, 7 * 86400).cores, 1.7 / 3 / 7);
+}
+
+TEST(replacing_a_machine_takes_as_long_as_copying_one_replica)
+{
+    assert_near(plan_for(READING).rebuild_s, 2 * plan_for(READING).replica_bytes / (64 * SIZE_MIB));
+    assert_true(prints(READING, " h per machine, with 10 stores at once (5.37 Gbit/s)\n"));
+    assert_true(prints("--users 100", "= 1 min per machine\n"));
+    assert_true(prints("--users 100 --replicas 1", "restored from a backup"));
+}
+
 TEST(archive_holds_the_bases_and_the_log_of_its_window)
 {
     const size_plan p = plan_for("--users 1e6 --cold-days 0");
@@ -399,6 +482,16 @@ TEST(costs_file_of_an_earlier_release_is_valid)
     assert_true(size_costs_parse((mesh_slice){ (const uint8_t *)text, strlen(text) }, &costs, error));
     assert_near(costs.storage.index_share, built_in_costs().storage.index_share);
     assert_near(costs.roles[SIZE_LEADER].cross_shard_factor, 1);
+}
+
+TEST(costs_file_without_the_purge_gets_the_built_in_cost)
+{
+    char text[8192], error[SIZE_ERROR_MAX];
+    size_costs costs = { 0 };
+    snprintf(text, sizeof text, "%s", (const char *)size_costs_default().data);
+    strstr(text, "purge_byte_seconds")[0] = 'x';
+    assert_true(size_costs_parse((mesh_slice){ (const uint8_t *)text, strlen(text) }, &costs, error));
+    assert_near(costs.storage.purge_byte_seconds, built_in_costs().storage.purge_byte_seconds);
 }
 
 TEST(costs_file_with_one_number_of_reads_applies_it_to_all_visits_and_replicas)
