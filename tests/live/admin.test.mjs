@@ -155,7 +155,9 @@ test('parley serve has one admin port for all its nodes', async () => {
     const adminUrl = `http://127.0.0.1:${port + 1000}`;
     await until('the server is ready', () => curl(`${adminUrl}/health/ready`).code === 200);
     assert.equal(curl(`${adminUrl}/health/ready`).body.split('\n').length, 5);
-    checkPage(curl(`${adminUrl}/metrics`).body, ['edge1', 'router1', 'push1', 'store1']);
+    const { body } = curl(`${adminUrl}/metrics`);
+    checkPage(body, ['edge1', 'router1', 'push1', 'store1']);
+    assert.equal(body.match(/^parley_loop_busy_seconds_total{/gm).length, 4);
     server.child.kill('SIGTERM');
     await until('the admin port is closed', () => curl(`${adminUrl}/health/live`).exit === 7);
     await until('the server has exited', () => !server.running);
