@@ -114,13 +114,22 @@ mesh_fault cmd_moderation_ban_and_clean(cmd_user *u, const char *user)
     if (level < STORE_GROUP_LEVEL_V1_5) { /* a node of an earlier release would only ban */
         return level == 0 ? FAULT_UNAVAILABLE : FAULT_UNSUPPORTED;
     }
+    json_t *existing;
+    mesh_fault fault = cmd_moderation_read_ban(u, user, &existing);
+    if (fault != FAULT_NONE) {
+        json_decref(existing);
+        return fault;
+    }
+    const char *kept = json_string_value(json_object_get(existing, "reason"));
     mesh_qid by = cmd_report_review_admin_of(user);
     Mesh__UserBan ban = MESH__USER_BAN__INIT;
-    ban.reason = reason;
+    ban.reason = kept != NULL && kept[0] != '\0' ? (char *)(uintptr_t)kept : reason;
     ban.delete_messages = true;
     ban.by = by.s;
     ban.unlist = true;
-    return set_ban(u, user, &ban);
+    fault = set_ban(u, user, &ban);
+    json_decref(existing);
+    return fault;
 }
 
 mesh_fault cmd_moderation_lift_ban(cmd_user *u, const char *user)

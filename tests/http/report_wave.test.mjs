@@ -190,6 +190,14 @@ for (const [name, user, banAndClean] of [
     assert.deepEqual(await all(one, 'user.bans'), []);
   });
 
+test("the console keeps an existing ban's reason when it bans and cleans", async () => {
+  await one.call('user.ban', { user: 'stalker4', reason: 'Case 17', untilMs: Date.UTC(2100, 0, 1) });
+  assert.equal(await desk.act('ban-and-clean', { user: 'org-1/stalker4' }), '200');
+  const [{ reason, untilMs }] = await all(one, 'user.bans');
+  assert.deepEqual([reason, untilMs], ['Case 17', undefined]);
+  await one.call('user.ban', { user: 'stalker4', off: true });
+});
+
 test('`parley reports --user` lists one sender, and rejects other targets beside it', () => {
   assert.equal(command('reports', '--user', 'stalker1', '--tenant', 'org-1').match(/^org-1\//gm).length, 1);
   assert.throws(() => command('reports', '--user', 'spammer', '--tenant', 'org-*', '--done'), /a single tenant/);
