@@ -30,6 +30,7 @@ static const struct feature {
     { "polls", 0, STORE_GROUP_LEVEL_V1_4 },
     { "browse", 0, STORE_GROUP_LEVEL_V1_4 },
     { "clear", 0, STORE_GROUP_LEVEL_V1_4 },
+    { "remove_reactions", 0, STORE_GROUP_LEVEL_V1_5 },
     /* clang-format on */
 };
 #define FEATURES (sizeof table / sizeof *table)

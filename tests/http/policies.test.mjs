@@ -59,6 +59,7 @@ tenant
         list_chats = backend
         disappearing_messages = off
         group_presence = on
+        blocks_everywhere = off
 hook
     moderation
         url = "http://127.0.0.1:${hook.address().port}/"
@@ -145,6 +146,7 @@ test('welcome has the policies that apply to the session', async () => {
     reactions: 'any',
     custom_events: 'on',
     disappearing_messages: 'on',
+    blocks_everywhere: 'off',
   };
   assert.deepEqual(await policiesOf(token('pia'), ['state']), {
     create_chats: 'backend',
@@ -155,8 +157,13 @@ test('welcome has the policies that apply to the session', async () => {
     reactions: 'emoji',
     custom_events: 'off',
     disappearing_messages: 'off',
+    blocks_everywhere: 'off',
   });
-  assert.deepEqual(await policiesOf(cluster.token('pia'), ['state']), { ...unrestricted, encrypt_chats: 'backend' });
+  assert.deepEqual(await policiesOf(cluster.token('pia'), ['state']), {
+    ...unrestricted,
+    encrypt_chats: 'backend',
+    blocks_everywhere: 'on',
+  });
   assert.deepEqual(await policiesOf(token('robot', { app: true }), ['state']), unrestricted);
   assert.equal(await policiesOf(token('pia')), undefined);
 });

@@ -557,6 +557,8 @@ export interface Policies {
   disappearingMessages?: string;
   /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
   listChats?: string;
+  /** whether a block also holds in groups and channels: "on" or "off" */
+  blocksEverywhere?: string;
 }
 
 /** Response to `hello`. */

@@ -1314,6 +1314,27 @@ class Policies(json: Json) : Model(json) {
         customEvents: String? = null,
         disappearingMessages: String? = null,
         listChats: String? = null,
+        blocksEverywhere: String? = null,
+    ) : this(jsonOf(
+        Field("create_chats", createChats),
+        Field("encrypt_chats", encryptChats),
+        Field("stream_messages", streamMessages),
+        Field("change_name", changeName),
+        Field("reactions", reactions),
+        Field("custom_events", customEvents),
+        Field("disappearing_messages", disappearingMessages),
+        Field("list_chats", listChats),
+        Field("blocks_everywhere", blocksEverywhere),
+    ))
+    constructor(
+        createChats: String? = null,
+        encryptChats: String? = null,
+        streamMessages: String? = null,
+        changeName: String? = null,
+        reactions: String? = null,
+        customEvents: String? = null,
+        disappearingMessages: String? = null,
+        listChats: String? = null,
     ) : this(jsonOf(
         Field("create_chats", createChats),
         Field("encrypt_chats", encryptChats),
@@ -1340,6 +1361,8 @@ class Policies(json: Json) : Model(json) {
     val disappearingMessages: String get() = json.string("disappearing_messages")
     /** who may list a chat for chat.browse: "anyone" who owns it, or "backend" */
     val listChats: String get() = json.string("list_chats")
+    /** whether a block also holds in groups and channels: "on" or "off" */
+    val blocksEverywhere: String get() = json.string("blocks_everywhere")
 }
 
 /** Response to `hello`. */

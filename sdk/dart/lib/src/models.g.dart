@@ -987,6 +987,7 @@ final class Policies extends Model {
       String? customEvents,
       String? disappearingMessages,
       String? listChats,
+      String? blocksEverywhere,
   })
     : super(writeFields({
       'create_chats': createChats,
@@ -997,6 +998,7 @@ final class Policies extends Model {
       'custom_events': customEvents,
       'disappearing_messages': disappearingMessages,
       'list_chats': listChats,
+      'blocks_everywhere': blocksEverywhere,
   }));
   const Policies.fromJson(super.json);
   /// who may create chats: "anyone" or "backend"
@@ -1015,6 +1017,8 @@ final class Policies extends Model {
   String get disappearingMessages => json['disappearing_messages'] as String? ?? '';
   /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
   String get listChats => json['list_chats'] as String? ?? '';
+  /// whether a block also holds in groups and channels: "on" or "off"
+  String get blocksEverywhere => json['blocks_everywhere'] as String? ?? '';
 }
 
 /// Response to `hello`.

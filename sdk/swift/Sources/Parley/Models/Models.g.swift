@@ -1291,7 +1291,29 @@ public struct Policies: ParleyModel {
     reactions: String? = nil,
     customEvents: String? = nil,
     disappearingMessages: String? = nil,
-    listChats: String? = nil
+    listChats: String? = nil,
+    blocksEverywhere: String? = nil
+  ) {
+    json = JSONObject()
+    json.set("create_chats", createChats)
+    json.set("encrypt_chats", encryptChats)
+    json.set("stream_messages", streamMessages)
+    json.set("change_name", changeName)
+    json.set("reactions", reactions)
+    json.set("custom_events", customEvents)
+    json.set("disappearing_messages", disappearingMessages)
+    json.set("list_chats", listChats)
+    json.set("blocks_everywhere", blocksEverywhere)
+  }
+  public init(
+    createChats: String?,
+    encryptChats: String?,
+    streamMessages: String?,
+    changeName: String?,
+    reactions: String?,
+    customEvents: String?,
+    disappearingMessages: String?,
+    listChats: String?
   ) {
     json = JSONObject()
     json.set("create_chats", createChats)
@@ -1319,6 +1341,8 @@ public struct Policies: ParleyModel {
   public var disappearingMessages: String { json.get("disappearing_messages", or: "") }
   /// who may list a chat for chat.browse: "anyone" who owns it, or "backend"
   public var listChats: String { json.get("list_chats", or: "") }
+  /// whether a block also holds in groups and channels: "on" or "off"
+  public var blocksEverywhere: String { json.get("blocks_everywhere", or: "") }
 }
 
 /// Response to `hello`.
