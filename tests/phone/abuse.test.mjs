@@ -71,6 +71,23 @@ test('a group to which a blocked user adds the user is listed apart, has no badg
   await phone.until('both are in the main list', () => phone.rows(/^chat-/).length === 2);
 });
 
+test('the threads of a hidden request are neither listed nor counted until the user accepts it', async (t) => {
+  const laptop = await enter('gil');
+  await laptop.block('mal');
+  const { chat } = await mal.createGroup('Trap', ['gil', 'bob']);
+  const { seq } = await mal.send({ chat, body: 'Insult' });
+  await bob.send({ chat, replyTo: seq, threadOnly: true, body: 'Look', mentions: ['gil'] });
+  const { phone } = await open(t, 'gil', { screen: 'ChatList', callbacks: ['onOpenThreads'] });
+  await phone.until('the thread is unread', () => phone.run(({ client }) => client.threads[0]?.unread));
+  await phone.see('Hidden requests (1)');
+  await phone.see('Threads');
+  assert.doesNotMatch(phone.dump(), /New replies/);
+  await phone.setProps({ screen: 'ThreadList', callbacks: [] });
+  await phone.see('No threads yet');
+  await laptop.answer(chat, true);
+  await seeRow(phone, `thread-${chat}-${seq}`, /1 unread/);
+});
+
 test('an admin mutes and bans, and the deleted messages take one row', async (t) => {
   const { chat } = await bob.createGroup('Lobby', ['dan', 'mal']);
   await bob.setRole(chat, 'dan', 'admin');
@@ -109,4 +126,16 @@ test('a banned user reads that she is banned, and no promise to send later', asy
   const key = server.command('key', 'make', 'bans', '--rights', 'users', '--tenant', 'default');
   assert.equal((await server.call(key, 'user.ban', { user: 'eve' })).status, 200);
   await phone.see('Your account is banned.');
+});
+
+// This test changes the server's policy, so it is the last.
+test('an open chat shows the messages of a blocked user once the policy is off', async (t) => {
+  const laptop = await enter('hal');
+  const { chat } = await laptop.createGroup('Pond', ['mal']);
+  await laptop.block('mal');
+  await mal.send({ chat, body: 'Insult' });
+  const { phone } = await open(t, 'hal', { screen: 'Chat', params: { chat } });
+  await phone.see(BLOCKED);
+  await server.restart({ STORE_BLOCKS_EVERYWHERE: 'off' });
+  await phone.see(message('Insult'));
 });

@@ -14,6 +14,8 @@ import {
   numbered,
   openChat,
   pick,
+  restart,
+  stopServer,
   until,
 } from './lib.mjs';
 import { shoot } from './shots.mjs';
@@ -61,6 +63,7 @@ test("blocking from a message's menu hides its sender's texts in a group, until 
   await openChat(page, 'Chess');
   assert.deepEqual(await menuOf('Insult three'), ['Block Mal…']);
   await choose(page, 'Insult three', 'Block Mal…');
+  await see('[open]', 'their messages in groups are hidden');
   await confirm(page);
   await see('.run', '2 messages from blocked users');
   for (const place of ['.run', '.quote', '#pinned', '#chats .preview']) await see(place, 'Message from a blocked user');
@@ -97,6 +100,62 @@ test("a blocked user's message makes no sound, and reading the chat clears its b
   await mal('send', { chat, body: 'Insult' });
   await openChat(page, 'Garden');
   await until('the badges are gone', async () => (await page.locator('#chats .badge').count()) === 0);
+});
+
+test("in a closed channel, the new post's sender decides about the sound", async () => {
+  const kay = await enter('kay', 'Kay');
+  await kay('block', { user: 'mal' });
+  await until('the page knows of the block', () => inModel(({ client }) => client.me.blocked.length));
+  await page.click('#messages, .no-chats'); // a browser plays sound only after a click
+  const { chat } = await bob('chat.create', { name: 'Board', channel: true });
+  await bob('chat.add', { chat, members: ['kay', 'mal'] });
+  await bob('chat.role', { chat, user: 'mal', role: 'admin' });
+  await see('#chats button', 'Board');
+  const refresh = () => inModel(({ client }) => client.heads(client.chats.map(({ id }) => id)));
+
+  const { seq } = await mal('send', { chat, body: 'Insult' });
+  await see('#chats .badge', '1');
+  await page.evaluate(() => new Promise((done) => setTimeout(done, 600))); // follows the app's timer of 500 ms
+  await refresh(); // follows the app's own request
+  assert.equal(await page.evaluate(() => window.sounds), 0);
+  await kay('read', { chat, seq, client_msg_id: undefined });
+  await gone('#chats .badge');
+  await see('#chats .preview', 'Message from a blocked user');
+  await bob('send', { chat, body: 'Hello' });
+  await page.waitForFunction(() => window.sounds === 1);
+});
+
+test('the threads of a hidden request are neither listed nor counted until the user accepts it', async () => {
+  const lee = await enter('lee', 'Lee');
+  await lee('block', { user: 'mal' });
+  const { chat } = await mal('chat.create', { name: 'Trap', members: ['lee', 'bob'] });
+  const { seq } = await mal('send', { chat, body: 'Insult' });
+  await bob('send', { chat, body: 'Look', reply_to: seq, thread_only: true, mentions: ['lee'] });
+  await until('the thread is unread', () => inModel(({ client }) => client.threads[0]?.unread));
+  await page.click('#hidden-requests');
+  await see('#chats button', 'Trap');
+  assert.deepEqual([await page.locator('.list .badge').count(), await page.title()], [0, 'parley']);
+  await page.click('#filter-threads');
+  await see('.no-chats', 'No threads yet');
+  await inModel(({ client }) => client.answer(client.chats[0].id, true));
+  await see('#threads button', 'Trap');
+  await see('#filter-threads .badge', '1');
+});
+
+test("a stranger's request stays in the list after the user turns requests off", async () => {
+  const max = await enter('max', 'Max');
+  await max('settings', { requests: true });
+  await max('block', { user: 'mal' });
+  await bob('chat.create', { name: 'Choir', members: ['max'] });
+  await see('#chats button', /Choir.*Group invitation/s);
+  await max('settings', { requests: false });
+  await until('the page knows of the setting', () => inModel(({ client }) => !client.me.settings.requests));
+  await mal('chat.create', { name: 'Trap', members: ['max'] });
+  await until('both requests have arrived', () =>
+    inModel(({ client }) => client.chats.filter((chat) => chat.request).length === 2),
+  );
+  await see('#hidden-requests', 'Hidden requests (1)');
+  assert.deepEqual(await titles(), ['Choir']);
 });
 
 test('a group to which a blocked user adds the user is listed apart, has no badge and stays unanswered', async () => {
@@ -217,4 +276,28 @@ test('a banned user reads that she is banned, and no promise to send later', asy
     );
   }
   await shoot(page, 'banned');
+});
+
+// This test changes the server's policy, so it is the last.
+test('a block hides nothing without the policy, whose last value holds while offline', async () => {
+  const ned = await enter('ned', 'Ned');
+  const { chat } = await ned('chat.create', { name: 'Pond', members: ['bob', 'mal'] });
+  await ned('block', { user: 'mal' });
+  await mal('chat.create', { name: 'Trap', members: ['ned'] });
+  await bob('send', { chat, body: 'Hello' });
+  await mal('send', { chat, body: 'Insult' });
+  await openChat(page, 'Pond');
+  await see('.run', 'Message from a blocked user');
+  await see('#hidden-requests', 'Hidden requests (1)');
+  await stopServer();
+  await see('#state.off');
+  assert.equal(await page.getByText('Insult').count(), 0);
+  assert.deepEqual(await titles(), ['Pond']);
+
+  await restart({ STORE_BLOCKS_EVERYWHERE: 'off' });
+  await bubble(page, 'Insult').waitFor();
+  await see('#chats .preview', 'Insult');
+  await see('#chats button', /Trap.*Group invitation/s);
+  await choose(page, 'Hello', 'Block Bob…');
+  await see('[open]', 'You won’t receive their direct messages. They won’t be notified.');
 });

@@ -13,6 +13,7 @@ import { begunMention, EVERYBODY, matchMembers, mentionedUsers } from '../../web
 import { OnDemand } from '../../web/app/text/on_demand.js';
 import { Pacer } from '../../web/app/text/pacer.js';
 import { isLoneEmoji, trimBlankLines } from '../../web/client/view/text/parser.js';
+import { moderationActions } from '../../web/client/view/actions.js';
 import { findReactors } from '../../web/client/view/reactors.js';
 import { mentionable, mentionHighlighter, mentionsOf, suggestMentions } from '../../web/client/view/text/mentions.js';
 
@@ -543,4 +544,13 @@ test('loaded messages supply the members that an incomplete list lacks', () => {
   assert.equal(users({}, false), 'eve,ann,bob,zoe');
   assert.equal(users({ channel: true }, true), 'eve,ann,bob,zoe');
   assert.equal(users({}, true), 'ann,zoe');
+});
+
+test("an admin can remove another user's reaction only if the server has the feature", () => {
+  const message = { sender: 'bob', reactions: [{ reaction: 'spam.example', count: 1 }] };
+  const isOffered = (server) =>
+    moderationActions({ me: 'ann', client: { connection: { server } } }, { kind: 'group', role: 'owner' }, message)
+      .removeReaction;
+  const servers = [{ features: ['remove_reactions'] }, { features: ['clear'] }, undefined];
+  assert.deepEqual(servers.map(isOffered), [true, false, false]);
 });

@@ -119,7 +119,7 @@ function pinned(model, { id, pinnedMessages }) {
   const seq = pinnedMessages.findLast((one) => !model.messageAt(id, one)?.deleted);
   const message = seq && model.messageAt(id, seq);
   return html`<button id="pinned" class="pinned" type="button" ?hidden=${!seq} data-go=${seq ?? ''}><span class="sign" role="img"
-    aria-label=${t.pinned}>${icon('pin')}</span> <span dir="auto">${message ? visibleText(model.client, message) : t.pinnedMessage}</span></button>`;
+    aria-label=${t.pinned}>${icon('pin')}</span> <span dir="auto">${message ? visibleText(model, message) : t.pinnedMessage}</span></button>`;
 }
 
 const olderMissing = () => html`<p class="event">${t.olderLater}</p>`;

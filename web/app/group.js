@@ -126,7 +126,7 @@ function pinned(model, chat) {
   const row = (/** @type {number} */ seq) => {
     const message = model.messageAt(chat.id, seq);
     const words = message
-      ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${visibleText(model.client, message)}</span>`
+      ? html`<span class="top"><b dir="auto">${authorLabel(model.names, model.me, message)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${visibleText(model, message)}</span>`
       : t.pinnedMessage;
     return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(model, chat.id, seq)}>${words}</button></li>`;
   };

@@ -12,7 +12,7 @@ import { avatarOf, missingPart, withSender } from './text.js';
 import { lastVisible } from './text/last_message.js';
 import { draftRoots, draftSign, threadBadges, threadModule, threadViews, unreadThreads } from './threads/start.js';
 import { t } from '../client/view/texts.js';
-import { HiddenRequests, withoutBadge } from '../client/view/blocked.js';
+import { blocksEverywhere, HiddenRequests, withoutBadge } from '../client/view/blocked.js';
 import { formatTimestamp } from '../client/view/format.js';
 import {
   badgeLabel,
@@ -118,7 +118,15 @@ export const hasChats = (/** @type {Model} */ model) => model.client.chats.some(
 export const isHiddenRequest = (model, chat) => model.state(HiddenRequests).has(chat);
 
 /** Returns the values on which isHiddenRequest() depends, other than the chat. @param {Model} model */
-const hiddenDeps = (model) => [model.client.me, model.client.connection.live, model.state(HiddenRequests).version];
+const hiddenDeps = (model) => [
+  model.client.me,
+  blocksEverywhere(model),
+  model.client.connection.live,
+  model.state(HiddenRequests).version,
+];
+
+/** Returns the unread threads outside of hidden requests. @param {Model} model */
+const countedThreads = (model) => model.state(HiddenRequests).visibleThreads(unreadThreads(model));
 
 /** Returns the chats of all views, in display order. */
 export const listedChats = (/** @type {Model} */ model) =>
@@ -135,7 +143,7 @@ export function unreadTotal(model) {
   const sum = () => chats.filter(counts).reduce((n, chat) => n + chat.unread, 0);
   return (
     model.state(State).unread.get([chats, ...hiddenDeps(model), Math.floor(Date.now() / MUTE_CHECK_MS)], sum) +
-    unreadThreads(model).length
+    countedThreads(model).length
   );
 }
 
@@ -213,7 +221,7 @@ function setView(model, view) {
 /** @param {Model} model @param {number} unread The number of unread chats. */
 function filters(model, unread) {
   const { showsUnread, showsThreads } = model.state(State);
-  const threads = unreadThreads(model);
+  const threads = countedThreads(model);
   return html`<div class="filters" part="filters">
     <button id="filter-all" type="button" aria-pressed=${!showsUnread && !showsThreads} @click=${() => setView(model, { showsUnread: false })}>${t.filterAll}</button>
     <button id="filter-unread" type="button" aria-pressed=${showsUnread} @click=${() => setView(model, { showsUnread: !showsUnread })}>${t.filterUnread} ${unread || ''}</button>
@@ -228,7 +236,7 @@ function rowList(model) {
   const ids = rows.map(idOf);
   const stop = [focused, model.openId].find((id) => ids.includes(id)) ?? ids[0]; // the only chat that Tab reaches
   const today = new Date().toDateString();
-  const mentioned = new Set(unreadThreads(model).map(({ chat, mentions }) => mentions && chat));
+  const mentioned = new Set(countedThreads(model).map(({ chat, mentions }) => mentions && chat));
   const deps = rows.map((chat) => [chat.id === stop, mentioned.has(chat.id), today, ...rowDeps(model, chat)]);
   const item = (/** @type {Chat} */ chat, /** @type {number} */ i) =>
     html`<li class=${chat.id === model.openId ? 'open' : ''} aria-posinset=${above + i + 1} aria-setsize=${shown.length}>${guard(deps[i], () => row(model, chat, chat.id === stop, mentioned.has(chat.id)))}</li>`;

@@ -137,7 +137,7 @@ async function notifyLocally(message) {
     return;
   await new Promise((done) => setTimeout(done, NOTIFY_DELAY_MS));
   const chat = client.chat(message.chat);
-  if (!chat || chat.request || isFromBlocked(client, message) || isQuietHours(client.me.settings.push)) return;
+  if (!chat || chat.request || isFromBlocked(model, message) || isQuietHours(client.me.settings.push)) return;
   const followed = message.thread ? client.thread(chat.id, message.thread) : undefined;
   const isMuted = chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
   const isNews = followed

@@ -8,6 +8,7 @@ import { groupModule } from './panel.js';
 import { openConfirm } from './popup.js';
 import { loadPart, showError } from './text.js';
 import { importModule, OnDemand } from './text/on_demand.js';
+import { blocksEverywhere } from '../client/view/blocked.js';
 import { t } from '../client/view/texts.js';
 import { restrictionOf } from '../client/view/posting.js';
 
@@ -78,7 +79,12 @@ export async function openProfile(model, chat, user, at) {
 const confirmBlock = (model, user, block) =>
   openConfirm(
     model,
-    { title: t.blockAsk(nameOf(model, user)), text: t.blockEffect, action: t.block, isDanger: true },
+    {
+      title: t.blockAsk(nameOf(model, user)),
+      text: blocksEverywhere(model) ? t.blockEffectEverywhere : t.blockEffect,
+      action: t.block,
+      isDanger: true,
+    },
     () => block().catch((error) => showError(model, error)),
   );
 

@@ -89,8 +89,7 @@ export class Model {
   /** @type {Set<string>} The blocked users' messages that the user has expanded, by chat ID and seq. */
   expanded = new Set();
   /** @param {Message} message */
-  isCollapsed = (message) =>
-    isFromBlocked(this.client, message) && !this.expanded.has(`${message.chat} ${message.seq}`);
+  isCollapsed = (message) => isFromBlocked(this, message) && !this.expanded.has(`${message.chat} ${message.seq}`);
   timeline = new Timeline();
   thread = new Timeline(); // the messages of the open thread; threads/replies.js loads them
   threadPlace = 0; // the seq of a reply to scroll to, once its thread is shown
@@ -355,6 +354,7 @@ export class Model {
     if (this.isEmbedded) this.#learnState();
     this.listen('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name, server?.serverTimeMs ?? 0);
+      if (server && server.policies?.blocksEverywhere !== this.policies?.blocksEverywhere) this.redraw();
       if (server) this.policies = server.policies;
       this.isListed ||= live;
       this.#lostMs = state === 'online' ? 0 : this.#lostMs || Date.now();
@@ -391,7 +391,7 @@ export class Model {
     });
     this.listen('typing', ({ chat, users = [] }) => {
       if (chat === this.openId && this.has('typing'))
-        this.typing = withoutBlocked(client, users).filter((user) => user !== this.me);
+        this.typing = withoutBlocked(this, users).filter((user) => user !== this.me);
       this.changed();
     });
     this.listen('readBy', ({ chat, seq, count = 0 }) => {

@@ -1,5 +1,5 @@
 // Plays a sound when the unread count of a chat or thread rises. Unlike `message` events, the counts also cover closed channels.
-import { isFromBlocked } from '../../client/view/blocked.js';
+import { HiddenRequests, hiddenUsers, isFromBlocked } from '../../client/view/blocked.js';
 import { isQuietHours } from '../quiet.js';
 import { browserStorage } from '../storage.js';
 
@@ -75,21 +75,31 @@ export function startSound(model, isWanted = () => true) {
     await playInOneTab().catch(() => {}); // for example, there is no audio device
     isPlaying = false;
   };
+  /** A closed channel reports a new post without its content, so its `last` is an earlier post. @param {string} id */
+  const announcePost = async (id) => {
+    const [current] = hiddenUsers(model).length > 0 ? await client.heads([id]).catch(() => []) : [];
+    if (!isFromBlocked(model, current?.last)) announce(id);
+  };
   model.listen('chats', (chats) => {
     for (const chat of chats) {
-      if (client.connection.live && isNews(known.get(chat.id), chat) && !isFromBlocked(client, chat.last))
-        setTimeout(announce, READ_MS, chat.id);
+      if (client.connection.live && isNews(known.get(chat.id), chat)) {
+        if (chat.channel) setTimeout(announcePost, READ_MS, chat.id);
+        else if (!isFromBlocked(model, chat.last)) setTimeout(announce, READ_MS, chat.id);
+      }
       known.set(chat.id, chat);
     }
   });
   if (!client.threadsEnabled) return;
   /** @param {import('../../client/index.js').Thread} item */
   const announceReply = async ({ chat, thread, lastSeq }) => {
-    const reply = client.me.blocked.length > 0 ? await client.threadRoot(chat, lastSeq).catch(() => null) : null;
-    if (!isFromBlocked(client, reply)) announce(chat, thread);
+    const reply = hiddenUsers(model).length > 0 ? await client.threadRoot(chat, lastSeq).catch(() => null) : null;
+    if (!isFromBlocked(model, reply)) announce(chat, thread);
   };
   model.listen('threads', (threads) => {
-    for (const item of threads.filter((one) => one.unread && client.connection.live)) {
+    for (const item of model
+      .state(HiddenRequests)
+      .visibleThreads(threads)
+      .filter((one) => one.unread && client.connection.live)) {
       const before = knownThreads.find(({ chat, thread }) => chat === item.chat && thread === item.thread);
       if (item.unread > (before?.unread ?? 0)) setTimeout(announceReply, READ_MS, item);
     }

@@ -29,9 +29,10 @@ const STYLES = `
 const isSet = (launcher, name) => (launcher.getAttribute(name) ?? 'false') !== 'false';
 
 /** Returns the chat's newest unread message. @param {Model} model */
-function newestReply({ chat, timeline, me, client }) {
+function newestReply(model) {
+  const { chat, timeline, me } = model;
   if (!chat?.unread) return undefined;
-  const messages = [...timeline.lines, ...(chat.last ? [chat.last] : [])].filter((one) => !isFromBlocked(client, one));
+  const messages = [...timeline.lines, ...(chat.last ? [chat.last] : [])].filter((one) => !isFromBlocked(model, one));
   return messages.findLast(
     ({ kind, sender, seq, silent, deleted }) =>
       kind === 'text' && sender !== me && seq > chat.readSeq && !silent && !deleted,

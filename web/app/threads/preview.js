@@ -17,7 +17,7 @@ class State {
 /** @param {Model} model @param {import('../../client/index.js').Message | null} [message] */
 const previewOf = (model, message) =>
   message && !hasVanished(message)
-    ? withSender(authorLabel(model.names, model.me, message), visibleText(model.client, message))
+    ? withSender(authorLabel(model.names, model.me, message), visibleText(model, message))
     : '';
 
 /**

@@ -97,7 +97,7 @@ export function marked(words, text) {
 export function foundMessage(model, { words, scope, isFiltered }, chat, message) {
   addStyles(STYLES);
   const { sender, tsMs = 0 } = message;
-  const { body = '', attachments = [] } = isFromBlocked(model.client, message) ? { body: t.blockedMessage } : message;
+  const { body = '', attachments = [] } = isFromBlocked(model, message) ? { body: t.blockedMessage } : message;
   const who = authorLabel(model.names, model.me, message);
   const title = scope ? who : model.fullTitleOf(chat);
   const isPlain = scope || (chat.kind === 'direct' && sender !== model.me);

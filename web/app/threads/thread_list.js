@@ -1,5 +1,6 @@
 // The Threads view of the chat list: the threads that the user follows, by latest reply.
 import { addStyles } from '../elements/styles.js';
+import { HiddenRequests } from '../../client/view/blocked.js';
 import { formatTimestamp } from '../../client/view/format.js';
 import { html, nothing, repeat } from '../lit.js';
 import { openChatAndPanel } from '../open.js';
@@ -64,7 +65,7 @@ function showMore(model) {
 /** @param {Model} model */
 export function threadList(model) {
   addStyles(STYLES);
-  const { threads } = model.client;
+  const threads = model.state(HiddenRequests).visibleThreads(model.client.threads);
   if (threads.length === 0) return html`<p class="no-chats"><b>${t.noThreads}</b><br>${t.noThreadsHow}</p>`;
   // The badge counts all unread threads, so the list must reach them without paging.
   const shown = threads.filter(({ unread }, i) => unread || i < model.state(State).limit);

@@ -80,20 +80,21 @@ export function messageActions(viewer, chat, message) {
 
 /**
  * Returns which actions of the optional feature `moderation` a message's menu offers.
- * @param {Pick<Viewer, 'me'>} viewer
+ * @param {Pick<Viewer, 'client' | 'me'>} viewer
  * @param {Chat} chat
  * @param {Message} message
  * @param {import('../index.js').Role} [role] The sender's role, if it is known.
  */
-export function moderationActions({ me }, chat, { sender, system, reactions, poll }, role) {
+export function moderationActions({ client, me }, chat, { sender, system, reactions, poll }, role) {
   const block = Boolean(sender) && sender !== me && !system;
   const isModerator = isAdminOrOwner(chat);
   return {
     block,
     restrict: block && isModerator && role !== 'owner' && (role !== 'admin' || chat.role === 'owner'),
-    // A channel does not record who has reacted.
+    // A channel does not record who has reacted. A server without the feature would remove the admin's own reaction.
     removeReaction:
       isModerator &&
+      Boolean(client.connection.server?.features?.includes('remove_reactions')) &&
       !chat.channel &&
       !poll &&
       Boolean(reactions?.some(({ count, mine }) => count > Number(Boolean(mine)))),

@@ -6,6 +6,7 @@ import { useStable } from './stable.js';
 
 /**
  * @typedef {import('../../index.js').Chat} Chat
+ * @typedef {import('../../index.js').Client} BaseClient
  * @typedef {import('../../offline/index.js').Client} Client
  * @typedef {import('../../view/types.js').Viewer} Viewer
  * @typedef {import('./index.js').ChatTarget} ChatTarget
@@ -31,10 +32,10 @@ export function useClientValue(event, read) {
   return useSyncExternalStore(subscribe, snapshot, snapshot);
 }
 
-/** @type {WeakMap<Client, Client['connection']['server']>} */
+/** @type {WeakMap<BaseClient, Client['connection']['server']>} */
 const lastServers = new WeakMap();
 
-/** An offline client has no `server`, so this returns the last one that a screen has seen. @param {Client} client */
+/** An offline client has no `server`, so this returns the last one that a screen has seen. @param {BaseClient} client */
 export function lastServerOf(client) {
   const { server } = client.connection;
   if (server) lastServers.set(client, server);
@@ -44,8 +45,11 @@ export function lastServerOf(client) {
 /** @param {Client} client */
 const isGuestOf = (client) => Boolean(lastServerOf(client)?.guest);
 
-/** @param {Client} client */
+/** @param {BaseClient} client */
 const policiesOf = (client) => lastServerOf(client)?.policies;
+
+/** Returns the part of a viewer that decides what a block hides. @param {BaseClient} client */
+export const withPolicies = (client) => ({ client, policies: policiesOf(client) });
 
 /**
  * Returns the first argument of functions such as `titleOf` and `messageActions`. It changes with any user's name or

@@ -474,7 +474,8 @@ export default {
   unblock: 'Débloquer',
   blockName: (name) => `Bloquer ${name}…`,
   blockAsk: (name) => `Bloquer ${name}\u00a0?`,
-  blockEffect:
+  blockEffect: 'Vous ne recevrez plus ses messages directs. Cette personne n’en sera pas informée.',
+  blockEffectEverywhere:
     'Vous ne recevrez plus ses messages directs, et ses messages dans les groupes seront masqués. Cette personne n’en sera pas informée.',
   youBlocked: (name) => `Vous avez bloqué ${name}.`,
   blockedMessage: 'Message d’une personne bloquée',

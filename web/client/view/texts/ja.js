@@ -452,7 +452,8 @@ export default {
   unblock: 'ブロック解除',
   blockName: (name) => `${name}をブロック…`,
   blockAsk: (name) => `${name}をブロックしますか？`,
-  blockEffect:
+  blockEffect: 'この相手からのダイレクトメッセージが届かなくなります。相手には通知されません。',
+  blockEffectEverywhere:
     'この相手からのダイレクトメッセージが届かなくなり、グループでのメッセージは非表示になります。相手には通知されません。',
   youBlocked: (name) => `${name}をブロックしました。`,
   blockedMessage: 'ブロック中のユーザーからのメッセージ',

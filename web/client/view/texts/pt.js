@@ -467,7 +467,8 @@ export default {
   unblock: 'Desbloquear',
   blockName: (name) => `Bloquear ${name}…`,
   blockAsk: (name) => `Bloquear ${name}?`,
-  blockEffect:
+  blockEffect: 'Você não receberá mensagens diretas dessa pessoa. Ela não será notificada.',
+  blockEffectEverywhere:
     'Você não receberá mensagens diretas dessa pessoa, e as mensagens dela em grupos ficarão ocultas. Ela não será notificada.',
   youBlocked: (name) => `Você bloqueou ${name}.`,
   blockedMessage: 'Mensagem de um usuário bloqueado',

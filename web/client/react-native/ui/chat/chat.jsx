@@ -42,7 +42,7 @@ function ChatHeader(props) {
     <ScreenHeader
       screen="Chat"
       title={title}
-      subtitle={typingText(viewer, withoutBlocked(viewer.client, typists)) || description}
+      subtitle={typingText(viewer, withoutBlocked(viewer, typists)) || description}
       avatar={avatar}
       actions={actions}
       onBack={onBack}

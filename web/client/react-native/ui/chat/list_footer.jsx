@@ -18,7 +18,7 @@ export function ListFooter() {
   const isCounted = viewer.has('receipts') && chat?.kind === 'group' && !chat.channel;
   const own = isCounted && chat.last?.kind === 'text' && chat.last.sender === viewer.me ? chat.last : undefined;
   const readCount = useReadCount(chat?.id, own?.seq);
-  const typing = typingText(viewer, withoutBlocked(viewer.client, users));
+  const typing = typingText(viewer, withoutBlocked(viewer, users));
   return (
     <View style={[common.row, styles.footer]}>
       <Label kind="caption" color="muted" numberOfLines={1} aria-hidden={!typing} style={common.fill}>

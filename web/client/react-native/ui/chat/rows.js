@@ -6,8 +6,9 @@ import { describe, isSameDay } from '../../../view/format.js';
 import { foldLines, hasVanished, linesOf, runText } from '../../../view/lines.js';
 import { markOf } from '../../../view/marks.js';
 import { useFeature, useTexts } from '../contexts.js';
-import { useBlocked } from '../people/blocking.js';
+import { useHiddenUsers } from '../people/blocking.js';
 import { useStable } from '../stable.js';
+import { withPolicies } from '../viewer.js';
 
 /**
  * @typedef {import('../../../index.js').Chat} Chat
@@ -140,7 +141,7 @@ function useTops(messages) {
 /** Collapses the messages of blocked users, except in the ranges of seqs that the user has expanded. */
 function useCollapsing() {
   const client = useClient();
-  const blocked = useStable(useBlocked());
+  const blocked = useHiddenUsers();
   const [ranges, setRanges] = useState(/** @type {number[][]} */ ([]));
   const expand = useCallback(
     (/** @type {number} */ from, /** @type {number} */ to) => setRanges((all) => [...all, [from, to]]),
@@ -150,7 +151,7 @@ function useCollapsing() {
     /** @param {Message} message */
     const isCollapsed = (message) =>
       blocked.length > 0 &&
-      isFromBlocked(client, message) &&
+      isFromBlocked(withPolicies(client), message) &&
       !ranges.some(([from, to]) => from <= message.seq && message.seq <= to);
     return { isCollapsed, expand };
   }, [client, blocked, ranges, expand]);

@@ -1,6 +1,7 @@
 // Replaces the text field while the user cannot post, and offers the ways out.
 import { useState } from 'react';
 import { StyleSheet, View } from 'react-native';
+import { blocksEverywhere } from '../../../view/blocked.js';
 import { tagsAfterDeletion } from '../../../view/deleted_chats.js';
 import { useSelectActions, withoutGaps } from '../actions.js';
 import { Button } from '../base/button.jsx';
@@ -34,7 +35,8 @@ function useActions({ chat, restriction: can }) {
   const decline = () => Promise.all([client.answer(id, false), chat.kind === 'group' && client.archiveChat(id)]);
 
   async function block() {
-    const question = { title: t.blockAsk(title), text: t.blockEffect, action: t.block, isDanger: true };
+    const text = blocksEverywhere(viewer) ? t.blockEffectEverywhere : t.blockEffect;
+    const question = { title: t.blockAsk(title), text, action: t.block, isDanger: true };
     if (await overlay.confirm(question)) await Promise.all([decline(), client.block(peer)]);
   }
 

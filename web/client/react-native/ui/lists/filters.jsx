@@ -1,7 +1,7 @@
 // Selects the chats that the list shows.
-import { useMemo, useReducer, useState } from 'react';
+import { useState } from 'react';
 import { useChats, useThreads } from '../../../react/index.js';
-import { HiddenRequests, withoutBadge } from '../../../view/blocked.js';
+import { withoutBadge } from '../../../view/blocked.js';
 import { badgeText, belongsInList, isUnread } from '../../../view/chat_list.js';
 import { fold } from '../../../matching.js';
 import { Badge } from '../base/badge.jsx';
@@ -10,6 +10,7 @@ import { SearchField } from '../base/search_field.jsx';
 import { useFeature, useTexts } from '../contexts.js';
 import { titleOf } from '../../../view/titles.js';
 import { useClientValue, useViewer } from '../viewer.js';
+import { useHiddenRequests, useVisibleThreads } from './hidden_requests.js';
 
 /** @typedef {import('../../../index.js').Chat} Chat */
 /** @typedef {'all' | 'unread' | 'archived' | 'hidden'} Folder */
@@ -22,15 +23,6 @@ const FOLDERS = {
   hidden: (chat, isHidden) => !chat.archived && isHidden,
 };
 
-/** Returns the IDs of the requests from blocked users. @param {import('../../../index.js').Client} client @param {readonly Chat[]} chats */
-function useHiddenRequests(client, chats) {
-  const [, changed] = useReducer((/** @type {number} */ count) => count + 1, 0);
-  const requests = useMemo(() => new HiddenRequests({ client, changed }), [client]);
-  useClientValue('me', ({ me }) => me);
-  useClientValue('connection', ({ connection }) => connection.live);
-  return new Set(chats.filter((chat) => requests.has(chat)).map(({ id }) => id));
-}
-
 export function useFilter() {
   const viewer = useViewer();
   const hasSearch = useFeature('search');
@@ -40,7 +32,8 @@ export function useFilter() {
   const all = useChats();
   // An unread thread returns a cleared chat to the list.
   useClientValue('threads', () => all.filter((chat) => chat.cleared && belongsInList(viewer, chat)).length);
-  const hidden = useHiddenRequests(viewer.client, all);
+  const requests = useHiddenRequests();
+  const hidden = new Set(all.filter((chat) => requests.has(chat)).map(({ id }) => id));
   const listed = all
     .filter((chat) => chat.pendingMessage || belongsInList(viewer, chat))
     .map((chat) => (hidden.has(chat.id) ? withoutBadge(chat) : chat));
@@ -57,6 +50,7 @@ export function useFilter() {
     listed,
     archivedCount,
     hiddenCount,
+    requests,
     folder,
     setFolder,
     isSearching: query !== '',
@@ -65,15 +59,18 @@ export function useFilter() {
   };
 }
 
-/** @param {{onPress: () => void}} props */
-function ThreadsChip({ onPress }) {
+/** @param {{requests: ReturnType<typeof useHiddenRequests>, onPress: () => void}} props */
+function ThreadsChip({ requests, onPress }) {
   const t = useTexts();
-  const { available, unread, mentions } = useThreads();
+  const { available } = useThreads();
+  const threads = useVisibleThreads(requests);
   if (!available) return null;
+  const unread = threads.filter((item) => item.unread > 0).length;
+  const mentions = threads.some((item) => item.mentions > 0);
   const label = [t.threads, unread && t.unreadThreads(unread), mentions && t.mentionsYouInThread];
   return (
     <Chip text={t.threads} aria-label={label.filter(Boolean).join(', ')} onPress={() => onPress()}>
-      {mentions > 0 && <Badge value="@" />}
+      {mentions && <Badge value="@" />}
       {unread > 0 && <Badge value={badgeText({ unread })} />}
     </Chip>
   );
@@ -95,7 +92,7 @@ export function Filters({ filter, onOpenThreads }) {
         <Chips>
           {chip('all', t.filterAll)}
           {chip('unread', t.filterUnread)}
-          {hasThreads && onOpenThreads && <ThreadsChip onPress={onOpenThreads} />}
+          {hasThreads && onOpenThreads && <ThreadsChip requests={filter.requests} onPress={onOpenThreads} />}
           {filter.archivedCount > 0 && chip('archived', t.archivedChats(filter.archivedCount))}
           {filter.hiddenCount > 0 && chip('hidden', t.hiddenRequests(filter.hiddenCount))}
         </Chips>

@@ -9,6 +9,7 @@ import { RepeatedLoad } from '../../../view/retry.js';
 import { useFeature, useTexts } from '../contexts.js';
 import { useIsFromBlocked } from '../people/blocking.js';
 import { useRowViewer } from './row_viewer.js';
+import { withPolicies } from '../viewer.js';
 
 /**
  * @typedef {import('../../../index.js').Chat} Chat
@@ -78,7 +79,7 @@ export function usePreview(chat) {
   useIsFromBlocked(last); // previewOf() reads the blocked users
   if (chat.pendingMessage && !draft) return pendingPreview(t, chat.pendingMessage);
 
-  const preview = previewOf({ ...viewer, client: withoutOutbox(client) }, chat, draft, last);
+  const preview = previewOf({ ...viewer, ...withPolicies(client), client: withoutOutbox(client) }, chat, draft, last);
   if (chat.request || draft || last?.kind !== 'text' || last.deleted || last.sender !== viewer.me) return preview;
   return { ...preview, mark: hasReceipts ? markOf(chat, last) : 'sent' };
 }

@@ -1,9 +1,9 @@
 import { useCallback } from 'react';
-import { useThreads } from '../../../react/index.js';
 import { List } from '../base/list.jsx';
 import { Screen, ScreenHeader } from '../base/screen.jsx';
 import { useParts, useTexts } from '../contexts.js';
 import { useLatest } from '../stable.js';
+import { useHiddenRequests, useVisibleThreads } from './hidden_requests.js';
 import { Placeholder } from './placeholder.jsx';
 import { ThreadRow } from './thread_row.jsx';
 
@@ -16,7 +16,7 @@ const keyOf = ({ chat, thread }) => `${thread} ${chat}`;
 export function ThreadList({ onOpenThread, onBack, headerActions, style }) {
   const t = useTexts();
   const { Status } = useParts();
-  const { threads } = useThreads();
+  const threads = useVisibleThreads(useHiddenRequests());
   const onOpen = useLatest(onOpenThread);
   const renderItem = useCallback(
     (/** @type {{item: Thread}} */ { item }) => <ThreadRow item={item} onOpen={onOpen} />,
