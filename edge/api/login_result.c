@@ -136,6 +136,11 @@ static void issue_token(const edge_ctx *ctx, uint64_t bound_to)
     edge_password_wipe(&account.token);
 }
 
+static bool is_sign_up_or_login(const struct edge_login_request *in)
+{
+    return in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE || in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN;
+}
+
 static void refuse(const edge_ctx *ctx)
 {
     if (ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CODE) {
@@ -148,7 +153,7 @@ static void refuse(const edge_ctx *ctx)
     }
     bool makes = ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
     /* True if the client is already authenticated, which is the case for every request except sign-up and login. */
-    bool known = ctx->session->web->login->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN;
+    bool known = !is_sign_up_or_login(ctx->session->web->login);
     edge_ctx_error(ctx,
                    makes   ? FAULT_CONFLICT
                    : known ? FAULT_DENIED
@@ -209,13 +214,13 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
             set_first_password(&ctx, job->new_hash);
         } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
-        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_suspension_covers(core, s->user)) {
+        } else if (is_sign_up_or_login(in) && edge_suspension_covers(core, s->user)) {
             (void)edge_suspension_rejects(&ctx, s->user);
-        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && in->banned) {
+        } else if (is_sign_up_or_login(in) && in->banned) {
             /* Report the ban only after the password has been verified, so that only the account's owner learns of
              * it. */
             edge_ctx_error(&ctx, FAULT_BANNED, edge_user_ban_message(turn.arena, in->banned_until_ms));
-        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
+        } else if (is_sign_up_or_login(in) && edge_app_user_needs_claim(core, s->user)) {
             /* Reject the login, because this user ID is reserved for an API key, even if the account was created before
              * the key. */
             refuse(&ctx);
@@ -227,7 +232,7 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
             create_account(&ctx, job->new_hash);
             /* The account already exists and the password is correct, so log the user in. This also covers a
              * repeated sign-up. */
-        } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) {
+        } else if (is_sign_up_or_login(in)) {
             issue_token(&ctx, account_of(&ctx));
         } else {
             change_account(&ctx, job->new_hash);

@@ -4,6 +4,8 @@
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt.h"
 #include "edge/core/api_request.h"
+#include "edge/session/core_state.h"
+#include "mesh/msg/tenant_table.h"
 #include "tests/fixtures/edge/edge.h"
 
 static void call(world *w, uint64_t caller, const char *type, const char *body)
@@ -430,6 +432,49 @@ EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
     log_in(w, 3, "alice");
     finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 3, 200, "\"token\"");
+}
+
+static void set_suspended(world *w, Mesh__Switch to)
+{
+    Mesh__TenantSet set = MESH__TENANT_SET__INIT;
+    set.name = (char *)"default";
+    set.suspended = to;
+    uint32_t bucket;
+    assert_int_equal(mesh_tenant_table_set(w->core->tenant_table, &set, &bucket), MESH_OK);
+}
+
+EDGE_TEST(suspended_tenant_rejects_sign_ups_and_logins)
+{
+    world *w = *state;
+    const char *ann = "{\"user\":\"ann\",\"password\":\"long enough\"}";
+    enable_accounts(w);
+    set_suspended(w, MESH__SWITCH__SWITCH_ON);
+    call(w, 1, "account.create", ann);
+    finish_job(w, job_for(w, ""), true);
+    assert_mesh_idle(w); /* no account is created */
+    expect_reply(w, 1, 403, "suspended");
+    call(w, 2, "account.create", ann); /* for an existing account, a sign-up would act as a login */
+    finish_job(w, job_for(w, "a hash"), true);
+    expect_reply(w, 2, 403, "suspended");
+    log_in(w, 3, "ann");
+    finish_job(w, job_for(w, "a hash"), true);
+    expect_reply(w, 3, 403, "suspended");
+
+    set_suspended(w, MESH__SWITCH__SWITCH_OFF);
+    call(w, 4, "account.create", ann);
+    finish_job_ok(w, job_for(w, ""));
+    done(w, edge_only(w, ROUTER1, MESH__MSG__BODY_USER_ADD)->corr);
+    expect_reply(w, 4, 200, "\"token\"");
+}
+
+EDGE_TEST(api_key_resets_a_password_in_a_suspended_tenant)
+{
+    world *w = *state;
+    enable_accounts(w);
+    set_suspended(w, MESH__SWITCH__SWITCH_ON);
+    by_key(w, 1, "account.password", "{\"as\":\"ann\",\"new_password\":\"long enough\"}", true);
+    finish_job_ok(w, job_for(w, "a hash"));
+    assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke->password, "new hash");
 }
 
 /* The edge omits the name instead of truncating it. Truncation could split a UTF-8 character, which would make the
