@@ -10,7 +10,7 @@ Building
 
 Developing (see CONTRIBUTING.md)
   make test T=WORD [NAME=RE]   runs the test files with WORD in their path
-  make quick                   lints your changes, and runs their folders' unit tests
+  make quick                   lints your changes, and runs the related unit and simulation tests
   make check                   all tests and linters of the server, the JavaScript SDK and the web app
   make lint                    the static checks
   make format                  formats the code
@@ -254,7 +254,7 @@ test: export TEST_NAME := $(if $(filter command line,$(origin NAME)),$(value NAM
 test:
 	@set -f; scripts/test.sh $(TEST_MODE) $(TEST_B) $(T)
 
-# Lints the files that differ from main (or from BASE), and runs the unit tests of their folders.
+# Lints the files that differ from main (or from BASE), and runs the unit tests of their folders and the related simulations.
 quick:
 	@scripts/quick.sh $(TEST_MODE) $(TEST_B) $(BASE)
 

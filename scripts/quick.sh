@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# `make quick`: lints the changed files, and runs the unit tests of their top-level folders.
+# `make quick`: lints the changed files, and runs the unit tests of their top-level folders and the related simulations.
 #
 # usage: quick.sh MODE BUILD_DIR [BASE]
 # A file has changed if it is untracked, or differs from the commit at which HEAD branched from BASE (by default, main).
@@ -30,6 +30,19 @@ unit_folders() { # FILE: prints the folders of tests/unit that cover it
     esac
 }
 
+related_simulations() { # FILE: prints the sources of the programs that related-simulations.txt gives for it
+    local line word
+    case "$1" in
+    edge/* | mesh/* | presence/* | proto/* | push/* | router/* | store/* | tests/simulat*) ;;
+    *) return ;;
+    esac
+    while read -ra line; do
+        for word in "${line[@]:1}"; do
+            if [[ ${line[0]} == test_* && $1 == *$word* ]]; then echo "tests/simulation/${line[0]}.c"; fi
+        done
+    done <scripts/related-simulations.txt
+}
+
 if [ -z "$base" ]; then
     base=$(exists main && echo main || echo origin/main)
     # On main itself, a commit leaves no difference, so the last commit is checked.
@@ -47,24 +60,28 @@ fi
 echo "quick: files that differ from $base: $(wc -l <<<"$changed")"
 
 existing=()
-declare -A folders=() selected=() omitted=()
+declare -A folders=() related=() selected=() omitted=()
 while IFS= read -r file; do
     [ ! -f "$file" ] || existing+=("$file")
     case "$file" in
-    tests/unit/*/test_*.c) [ ! -f "$file" ] || selected[$file]=1 ;;
-    tests/simulation/test_*.c | *.test.mjs) [ ! -f "$file" ] || omitted[$file]=1 ;;
-    *.c | *.h | *.proto | *.awk) for folder in $(unit_folders "$file"); do folders[$folder]=1; done ;;
+    tests/unit/*/test_*.c | tests/simulation/test_*.c) [ ! -f "$file" ] || selected[$file]=1 ;;
+    *.test.mjs) [ ! -f "$file" ] || omitted[$file]=1 ;;
+    *.c | *.h | *.proto | *.awk)
+        for folder in $(unit_folders "$file"); do folders[$folder]=1; done
+        for program in $(related_simulations "$file"); do related[$program]=1; done
+        ;;
     esac
 done <<<"$changed"
 
 slow=$'\n'$(<scripts/slow-tests.txt)$'\n'
 shopt -s globstar nullglob
 for folder in "${!folders[@]}"; do
-    for file in tests/unit/"$folder"/**/test_*.c; do
-        name=${file##*/}
-        if [[ $slow != *$'\n'${name%.c}$'\n'* ]]; then selected[$file]=1; fi
-        [ -n "${selected[$file]:-}" ] || omitted[${name%.c}]=1
-    done
+    for file in tests/unit/"$folder"/**/test_*.c; do related[$file]=1; done
+done
+for file in "${!related[@]}"; do
+    name=${file##*/}
+    if [[ $slow != *$'\n'${name%.c}$'\n'* ]]; then selected[$file]=1; fi
+    [ -n "${selected[$file]:-}" ] || omitted[${name%.c}]=1
 done
 
 failed=()
@@ -72,7 +89,7 @@ LINT_FILES=$(printf '%s\n' "${existing[@]}") scripts/lint.sh || failed+=(lint)
 if [ ${#selected[@]} -gt 0 ]; then
     scripts/test.sh "$mode" "$build" "${!selected[@]}" || failed+=(tests)
 else
-    echo "quick: no unit tests cover the changed files"
+    echo "quick: no unit or simulation tests cover the changed files"
 fi
 [ ${#omitted[@]} -eq 0 ] ||
     echo "quick: to run the slower tests: make test T='$(printf '%s\n' "${!omitted[@]}" | sort | paste -s -d ' ')'"

@@ -2,7 +2,7 @@
 // that print their arguments.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
@@ -12,6 +12,8 @@ const COPIED = [
   ...['progress', 'traffic'].map((name) => `tests/lib/${name}.cjs`),
 ];
 const PROGRAMS = ['store/apply/test_edits', 'store/test_slow', 'disk/test_kv', 'edge/test_codec', 'mesh/test_ring'];
+const SIMULATIONS = ['simulation/test_polls', 'simulation/test_routes', 'simulation/test_storm'];
+const RELATED = '# a comment about router/\ntest_polls vote router/*poll\ntest_routes router/\ntest_storm router/\n';
 const NODE_FILE = "import { test } from 'node:test'; test('first one', () => {}); test('second one', () => {});";
 
 class Repository {
@@ -23,14 +25,15 @@ class Repository {
     for (const tool of ['make', 'clang-format', 'clang-tidy', 'shellcheck'])
       this.append(`build/bin/${tool}`, `#!/bin/sh\necho "${tool} $*"\n`);
     this.append('build/bin/cppcheck', '#!/bin/sh\ncat >build/cppcheck.files\n');
-    for (const program of PROGRAMS) {
-      this.append(`tests/unit/${program}.c`);
-      this.append(`build/tests/unit/${program}`, '#!/bin/sh\n[ -n "$TEST_NAME" ] || echo "[       OK ] stub"\n');
+    for (const program of [...PROGRAMS.map((name) => `unit/${name}`), ...SIMULATIONS]) {
+      this.append(`tests/${program}.c`);
+      this.append(`build/tests/${program}`, '#!/bin/sh\n[ -n "$TEST_NAME" ] || echo "[       OK ] stub"\n');
     }
     for (const file of ['live/edits', 'live/long/edits']) this.append(`tests/${file}.test.mjs`, NODE_FILE);
     for (const file of ['store/kv/kv.c', 'edge/codec.c', 'scripts/lint-docs.mjs', 'scripts/lint-layout.mjs'])
       this.append(file);
-    this.append('scripts/slow-tests.txt', 'test_slow\n');
+    this.append('scripts/slow-tests.txt', 'test_slow\ntest_storm\n');
+    this.append('scripts/related-simulations.txt', RELATED);
     this.append('.gitignore', 'build\n');
     this.git('init', '-b', 'main');
     this.commit();
@@ -135,6 +138,21 @@ test('make quick runs a changed slow test, and the tests for a deleted source fi
   assert.deepEqual([status, ran, linted], [0, ['test_codec', 'test_slow'], 'tests/unit/store/test_slow.c']);
 });
 
+test('make quick runs the simulations that relate to a changed server source, and names the slow ones', () => {
+  const repository = new Repository();
+  for (const file of ['command/vote.c', 'router/README.md']) repository.append(file);
+  assert.deepEqual(repository.run('quick').ran, []);
+  repository.append('router/core/links.h');
+  const { status, output, ran } = repository.run('quick');
+  assert.deepEqual([status, ran], [0, ['test_routes']]);
+  assert.match(output, /make test T='test_storm'/);
+  repository.append('router/core/polls.c');
+  repository.append('tests/simulation/test_storm.c');
+  assert.deepEqual(repository.run('quick').ran, ['test_polls', 'test_routes', 'test_storm']);
+  repository.append('build/tests/simulation/test_polls', 'exit 1\n');
+  assert.equal(repository.run('quick').status, 1);
+});
+
 test('make quick names the areas of the changed files', () => {
   const repository = new Repository();
   for (const file of ['edge/codec.c', 'sdk/dart_encryption/notes.txt']) repository.append(file);
@@ -152,8 +170,19 @@ test('make quick fails if lint, the build or a test fails', () => {
 });
 
 test('every program in slow-tests.txt exists', () => {
-  const files = execFileSync('find', ['tests/unit'], { encoding: 'utf8' }).split('\n');
+  const files = execFileSync('find', ['tests/unit', 'tests/simulation'], { encoding: 'utf8' }).split('\n');
   const programs = files.map((file) => basename(file, '.c'));
   for (const name of readFileSync('scripts/slow-tests.txt', 'utf8').match(/^\w+/gm))
     assert.ok(programs.includes(name), name);
+});
+
+test('related-simulations.txt has a line for each simulation, and each of its words matches a source', () => {
+  const text = readFileSync('scripts/related-simulations.txt', 'utf8');
+  const lines = text.match(/^\w.*/gm).map((line) => line.split(/ +/));
+  const programs = readdirSync('tests/simulation').filter((file) => /^test_.*\.c$/.test(file));
+  assert.deepEqual(lines.map(([name]) => `${name}.c`).sort(), programs.sort());
+  const folders = 'edge mesh presence proto push router store tests/simulator tests/simulation'.split(' ');
+  const sources = execFileSync('find', [...folders, '-type', 'f', '!', '-name', 'test_*'], { encoding: 'utf8' });
+  const unmatched = lines.flatMap(([, ...words]) => words).filter((word) => !sources.match(word.replaceAll('*', '.*')));
+  assert.deepEqual(unmatched, []);
 });
