@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { parley } from './cluster.mjs';
+import { missingHistory } from './history.mjs';
 
 const NOT_HERE = 3;
 
@@ -16,7 +17,7 @@ export function version(name) {
     encoding: 'utf8',
     env: { ...process.env, ...(isCommit && { PREVIOUS: name }) },
   });
-  if (status === NOT_HERE) return { skip: stderr.trim() };
+  if (status === NOT_HERE) return { skip: missingHistory(stderr.trim()) };
   if (status !== 0) throw new Error(`cannot build ${name}: ${stderr}`);
   return { binary: stdout.trim() };
 }

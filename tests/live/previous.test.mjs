@@ -2,10 +2,12 @@
 // with that of the previous version.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { missingHistory } from '../lib/history.mjs';
 import { numbers, previousCommit, schema } from '../lib/versions.mjs';
 
 const previous = previousCommit();
-const skip = previous ? false : 'this clone lacks the commit in tests/live/previous; run git fetch --unshallow --tags';
+const skip =
+  !previous && missingHistory('this clone lacks the commit in tests/live/previous; run git fetch --unshallow --tags');
 
 test('the schemas are compatible with the previous version', { skip }, () => {
   for (const file of ['client', 'mesh', 'store']) {

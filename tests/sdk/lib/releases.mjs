@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { tempDir } from '../../lib/cluster.mjs';
+import { missingHistory } from '../../lib/history.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { DRIVERS } from './drivers.mjs';
 
@@ -41,7 +42,7 @@ export const releasesWith = (sdk) => Object.entries(RELEASES).filter(([release])
 export const needs = (commit) => ({
   skip:
     spawnSync('git', ['cat-file', '-e', commit]).status !== 0 &&
-    `this clone lacks the commit ${commit}; run git fetch --unshallow`,
+    missingHistory(`this clone lacks the commit ${commit}; run git fetch --unshallow`),
 });
 
 /** Extracts files of a commit, and returns their root. @param {string} commit @param {string[]} paths */
