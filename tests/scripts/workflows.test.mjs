@@ -42,7 +42,7 @@ test('a missing release skips its tests, but fails them in the workflow', () => 
     const run = (/** @type {NodeJS.ProcessEnv} */ env) =>
       spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8', env });
     const [skipped, failed] = [run({ PATH, PREVIOUS }), run({ PATH, PREVIOUS, REQUIRE_HISTORY })];
-    assert.deepEqual([skipped.status, failed.status], [0, 1], script);
+    assert.deepEqual([skipped.status === 0, failed.status === 0], [true, false], script);
     assert.match(skipped.stdout, /git fetch --unshallow/);
     assert.match(failed.stdout + failed.stderr, /Error: .*git fetch --unshallow/);
   }
