@@ -31,10 +31,21 @@ const both = (w, action) => Promise.all([w.root, w.reply].map(({ seq }) => actio
 const RULES = {
   nothing: {},
   deleted: { forAll: true, keeps: ['threads'], hide: (w) => both(w, (at) => call(w.author, 'message.delete', at)) },
+  'deleted in a channel': {
+    forAll: true,
+    keeps: ['threads'],
+    create: { channel: true },
+    hide: (w) => both(w, (at) => call(w.author, 'message.delete', at)),
+  },
   edited: {
     forAll: true,
     keeps: ['download', 'chat.threads', 'threads'],
     hide: (w) => both(w, (at) => call(w.author, 'message.edit', { ...at, body: 'harmless' })),
+  },
+  'deleted for the reader after an unread reply': {
+    keeps: ['download', 'chat.threads', 'threads'],
+    hasEarlierReply: true, // which quotes the root, so only the last reply contains SECRET
+    hide: (w) => call(w.reader, 'message.delete', { chat: w.chat, seq: w.reply.seq, for_me: true }),
   },
   'deleted for the reader': {
     keeps: ['chat.threads', 'threads'],
@@ -85,15 +96,17 @@ const READS = {
   },
   chats: { requests: () => [{}] },
   'chat.get': { requests: (w) => [inChat(w)] },
+  'chat.peek': { requests: (w) => [inChat(w)] },
   heads: { requests: (w) => [{ chats: [w.chat] }] },
   download: { requests: (w) => [{ ...inChat(w), seq: w.root.seq, ref: w.ref }], shows: ({ type }) => type === 'link' },
   'chat.threads': { requests: (w) => [inChat(w)], shows: listsThread },
   threads: { requests: () => [{}], shows: listsThread },
 };
-const READS_WITHOUT_MESSAGES = `about blocks card cards chat.bans chat.browse chat.event chat.invites chat.peek
+const READS_WITHOUT_MESSAGES = `about blocks card cards chat.bans chat.browse chat.event chat.invites
   chat.preview connect contacts keys.query keys.restore members ping pushes tenant.get tenant.usage typing unread
   user.bans user.erased user.list user.presence user.search watch who`.split(/\s+/);
 // These are for the backend. They ignore what a user has cleared, and a report keeps its message on purpose.
+// The inbox is exempt too: it delivers cleared entries, which the clients discard.
 const EXEMPT_READS = ['chat.list', 'reports', 'user.export'];
 
 // `undelivered` is for one user, and the other events are for the backend.
@@ -144,9 +157,11 @@ async function populate(rule, number) {
   const file = { content_type: 'image/png', size: 3 };
   ({ ref: w.ref } = await call(w.author, 'upload', { ...inChat(w), ...file }));
   const attachments = [{ ref: w.ref, name: 'photo', ...file }];
-  w.root = await call(w.author, 'send', { ...inChat(w), body: `${SECRET} root`, attachments });
+  const body = rule.hasEarlierReply ? 'root' : `${SECRET} root`;
+  w.root = await call(w.author, 'send', { ...inChat(w), body, attachments });
   await call(w.author, 'message.pin', { ...inChat(w), seq: w.root.seq });
   const reply = { body: `${SECRET} reply`, reply_to: w.root.seq, thread_only: true, mentions: [w.reader] };
+  if (rule.hasEarlierReply) await call(w.author, 'send', { ...inChat(w), ...reply, body: 'harmless' });
   w.reply = await call(w.author, 'send', { ...inChat(w), ...reply });
   if (!rule.isDirect) await call('witness', 'report', { ...inChat(w), seq: w.root.seq });
   await rule.hide?.(w);
@@ -197,7 +212,7 @@ before(async () => {
     wrap: clock.wrap,
     settings: { ...settings, MEDIA_FREE_MIN_MIB: 1, STORE_KEEP_DAYS: 1, EDGE_RATE: 10000, EDGE_BURST: 10000 },
   });
-  key = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,as,users,erase,admin');
+  key = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,as,users,export,erase,admin');
   await startBackend();
   await server.restart();
   for (const [step, isOld] of [true, undefined].entries()) {
@@ -270,7 +285,7 @@ for (const [name, rule] of Object.entries(RULES).slice(1)) {
   });
 }
 
-test('admin access and an export still have a cleared message, and the user can still act on it', async () => {
+test('admin access still has a cleared message, and the user can still act on it', async () => {
   const w = worlds.cleared;
   assert.ok(hasSecret(await call(undefined, 'history', inChat(w))));
   const at = { ...inChat(w), seq: w.root.seq };
@@ -279,6 +294,18 @@ test('admin access and an export still have a cleared message, and the user can 
   await call(w.reader, 'send', { ...inChat(w), body: 'an answer', reply_to: w.root.seq });
   const { messages } = await call(w.reader, 'history', inChat(w));
   assert.equal(messages.at(-1).quote.body, `${SECRET} root`);
+});
+
+test('an author can still edit, vote on and export a cleared message', async () => {
+  const { chat } = await call('cy', 'chat.create', { members: ['di'] });
+  const text = await call('cy', 'send', { chat, body: 'draft' });
+  const poll = await call('cy', 'send', { chat, body: 'poll', poll: { options: 2 } });
+  await call('cy', 'chat.clear', { chat, seq: poll.seq });
+  await call('cy', 'message.edit', { chat, seq: text.seq, body: SECRET });
+  await call('cy', 'message.react', { chat, seq: poll.seq, reaction: '1\ufe0f\u20e3' });
+  const pages = [await call(undefined, 'user.export', { user: 'cy' })];
+  while (pages.at(-1).next) pages.push(await call(undefined, 'user.export', { user: 'cy', after: pages.at(-1).next }));
+  assert.equal(pages.flatMap(({ messages = [] }) => messages).find(({ seq }) => seq === text.seq).body, SECRET);
 });
 
 test('a dropped undelivered event does not use up the one event of its chat', async () => {

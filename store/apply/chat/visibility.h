@@ -11,8 +11,8 @@
  *
  * A deleted or hidden message stays visible as a placeholder (store_reactions_fill).
  *
- * Danger: no handler of a log entry may ask here. A write has its own, frozen rules, under which a user can still
- * quote, edit, report or vote on a cleared message. */
+ * Danger: nothing that a log entry writes may depend on this module. A write has its own, frozen rules, under which a
+ * user can still quote, edit, report or vote on a cleared message. */
 #ifndef STORE_VISIBILITY_H
 #define STORE_VISIBILITY_H
 

@@ -29,7 +29,7 @@ typedef struct unseen_message { /* a message from another user that the user has
     Mesh__Entry *row;         /* the message's inbox row, or else a notice of it */
     uint64_t thread;          /* the followed thread in which it is unread, or 0 */
     bool mentions;            /* it mentions the user in that thread */
-    bool gone;                /* it is a reply that was deleted after its notice */
+    bool gone;                /* it is a reply that was deleted or hidden after its notice */
     bool notifies;            /* it warrants a notification */
     bool leads;               /* it is the newest such message of its chat, or the newest mention */
 } unseen_message;
@@ -54,7 +54,9 @@ typedef struct builder {
     /* The number of long messages that is_gone has read for this job. At most STORE_PUSH_REFERENCED. */
     size_t named;
     unseen_message *unseen;
-    unseen_chat *chats; /* ordered by their newest message */
+    size_t n_deletions;
+    const Mesh__Entry **deletions; /* the inbox rows of the user's own deletions */
+    unseen_chat *chats;            /* ordered by their newest message */
 } builder;
 
 /* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
@@ -222,6 +224,9 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
     if (entry->thread_state != NULL) {
         return add_reply(m, key, entry);
     }
+    if (entry->kind == MESH__ENTRY_KIND__ENTRY_DELETED && strcmp(entry->sender, m->user->id) == 0) {
+        m->deletions[m->n_deletions++] = entry;
+    }
     if (!mesh_stream_entry_completes(entry) || entry->deleted || strcmp(entry->sender, m->user->id) == 0) {
         return MESH_OK;
     }
@@ -247,6 +252,21 @@ static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
         (void)add_unseen(m, chat, key, message_seq(entry), entry);
     }
     return err;
+}
+
+/* Drops the reply that the user has hidden with this deletion. The user's row for the chat lists hidden messages by
+ * their count, which a thread-only reply lacks. */
+static mesh_err drop_hidden_reply(builder *m, const Mesh__Entry *row)
+{
+    Mesh__Entry copy = *row, *deletion = &copy;
+    mesh_arena_reset(m->fsm->row_arena);
+    const mesh_err err = store_inbox_row_expand(m->fsm, m->fsm->row_arena, STORE_ON_COLD_SKIP, &deletion);
+    for (unseen_message *g = m->unseen; err == MESH_OK && g < m->unseen + m->n_unseen; g++) {
+        if (g->thread != 0 && g->seq == deletion->ref_seq && strcmp(g->row->chat, row->chat) == 0) {
+            g->gone = true;
+        }
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
 /* Returns the inbox position up to which no device needs a push notification. This is the lowest notified_upto among
@@ -286,8 +306,10 @@ static bool seek_row(const builder *m, store_scan *scan, uint64_t inbox_seq)
 static mesh_err read_inbox(builder *m, uint64_t after, uint64_t upto, const store_push_backlog *backlog)
 {
     const uint64_t seen = store_push_seen_upto(m->user), settled = settled_upto(m->user);
-    m->unseen = mesh_arena_alloc(m->arena, (upto - after + backlog->n_rows) * sizeof *m->unseen);
-    m->chats = mesh_arena_alloc(m->arena, (upto - after + backlog->n_rows) * sizeof *m->chats);
+    const size_t n_rows = upto - after + backlog->n_rows;
+    m->unseen = mesh_arena_alloc(m->arena, n_rows * sizeof *m->unseen);
+    m->deletions = mesh_arena_alloc(m->arena, n_rows * sizeof *m->deletions);
+    m->chats = mesh_arena_alloc(m->arena, n_rows * sizeof *m->chats);
     store_key key;
     store_key_inboxes(&key, m->user->slot, m->user->id);
     store_scan scan = store_scan_prefix(m->fsm->kv, &key);
@@ -301,6 +323,9 @@ static mesh_err read_inbox(builder *m, uint64_t after, uint64_t upto, const stor
         if (seek_row(m, &scan, backlog->rows[i]) && store_key_number(scan.key) == backlog->rows[i]) {
             err = add_row(m, scan.key, scan.value);
         }
+    }
+    for (size_t i = 0; i < m->n_deletions && m->has_replies && err == MESH_OK; i++) {
+        err = drop_hidden_reply(m, m->deletions[i]);
     }
     return store_scan_close(&scan, err);
 }
