@@ -16,6 +16,7 @@
 #include "store/kv/kv_warm.h"
 
 #define TABLES_MAX 6
+#define MEMBERS_PER_VISIT 16 /* adjacent member rows that cost as much as visiting one chat */
 /* While the store is disk-bound, a step reads no more than its predictor can warm. */
 #define WARMED_SLOTS 256
 #define WARMED_ITEMS_MIN 32
@@ -213,12 +214,14 @@ static mesh_err add_listed(scanner *s, const char *id)
     if (err != MESH_OK || !store_read_directory_shows(&s->step, row)) {
         return err;
     }
+    Mesh__ListedChat *listed = add_public_fields(s, id, row);
+    /* Only the member rows identify the app users. A bad one must not fail the page, which then counts them. */
     store_chat *chat;
-    err = store_chats_get(s->fsm->chats, id, &chat); /* only the member rows identify the app users */
-    if (err == MESH_OK) {
-        add_public_fields(s, id, row)->member_count = store_chat_displayed_size(chat);
+    if (store_chats_get(s->fsm->chats, id, &chat) == MESH_OK) {
+        listed->member_count = store_chat_displayed_size(chat);
+        s->scan->visited += (uint32_t)(chat->n_members / MEMBERS_PER_VISIT);
     }
-    return err;
+    return MESH_OK;
 }
 
 static mesh_err add_item(scanner *s, const char *id, mesh_slice value)
