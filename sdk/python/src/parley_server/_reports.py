@@ -10,7 +10,7 @@ async def resolve_reports(transport: Transport, user: str) -> int:
     after = ""
     while True:
         done = await transport.request("report.resolve", {"user": user, "after": after})
-        closed += done.get("closed", 0)
+        closed += int(done.get("closed", 0))
         if not done.get("next"):
             return closed
         if done["next"] == after:  # the slot may be moving to another shard
