@@ -55,7 +55,10 @@ static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time
     bool test = user->test;
     user->test = false;
     if (err == MESH_OK) {
-        err = store_read_push_job(p->fsm, arena, user->id, &user->backlog, (uint64_t)now.wall, test, &job, &later_ms,
+        const store_read_push_scope scope = test             ? STORE_READ_PUSH_TEST
+                                            : user->released ? STORE_READ_PUSH_PENDING
+                                                             : STORE_READ_PUSH_DUE;
+        err = store_read_push_job(p->fsm, arena, user->id, &user->backlog, (uint64_t)now.wall, scope, &job, &later_ms,
                                   &user->saw_earlier);
     }
     if (err != MESH_OK) {

@@ -157,7 +157,11 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 void store_pusher_noted(store_pusher *p, mesh_time now)
 {
     for (const store_push_candidate *ring = p->fsm->entry.push_candidates; ring != NULL; ring = ring->next) {
-        if (!ring->only_if_in_flight || is_in_flight(mesh_table_get(p->users, mesh_table_str(ring->id)))) {
+        push_user *user = mesh_table_get(p->users, mesh_table_str(ring->id));
+        if (ring->released && is_in_flight(user)) {
+            user->released = true;
+        }
+        if (!ring->only_if_in_flight || is_in_flight(user)) {
             store_pusher_add(p, ring->id, now);
         }
     }
@@ -258,6 +262,7 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     take_back(p, user);
     user->crashes = 0;
     user->blamed = MESH_NO_PEER;
+    user->released = user->released && user->again;
     if (fates->n_fates < user->devices) {
         /* The push node returned no result for some devices, so schedule a retry. */
         held = mesh_earlier(held, now.mono + STORE_PUSH_RETRY_MS);
@@ -339,8 +344,8 @@ bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena
         return false;
     }
     TAILQ_REMOVE(&p->to_suspend, user, link);
-    if (store_read_push_job(p->fsm, arena, user->id, &user->backlog, (uint64_t)now.wall, false, &job, &later,
-                            &saw_earlier) != MESH_OK) {
+    if (store_read_push_job(p->fsm, arena, user->id, &user->backlog, (uint64_t)now.wall, STORE_READ_PUSH_DUE, &job,
+                            &later, &saw_earlier) != MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
     }
     mesh__push_fates__init(log);

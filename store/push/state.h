@@ -27,6 +27,9 @@ typedef struct push_user {
      * turned out to have only lost its connection. */
     mesh_peer blamed;
     bool again; /* in PUSH_OUT and PUSH_LOGGED: another message has arrived since the job was built */
+    /* The preferences changed while a job was in flight. Its result may defer a device by the old ones, so the next job
+     * ignores deferrals. */
+    bool released;
     /* While a push node has the job: true if the user has seen every message about which a notification was sent
      * before. */
     bool saw_earlier;

@@ -48,6 +48,7 @@ typedef struct builder {
     mesh_arena *arena;
     const store_user *user;
     uint64_t now_ms;
+    store_read_push_scope scope;
     store_preview preview;
     size_t n_unseen, n_chats;
     bool has_replies; /* an element of `unseen` has `thread` set */
@@ -435,7 +436,7 @@ static mesh_err put_devices(const builder *m, const sums *all, bool saw_earlier,
         if (push == NULL || (!job->test && all->newest <= push->notified_upto)) {
             continue;
         }
-        if (push->held_until_ms > m->now_ms && !job->test) {
+        if (push->held_until_ms > m->now_ms && m->scope == STORE_READ_PUSH_DUE) {
             *later_ms = *later_ms == 0 ? push->held_until_ms : mesh_min(*later_ms, push->held_until_ms);
         } else {
             err = put_device(m, &m->user->devices[i], saw_earlier, job);
@@ -610,8 +611,10 @@ mesh_err store_read_push_search(store_fsm *fsm, mesh_arena *arena, const char *i
 }
 
 mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, const store_push_backlog *backlog,
-                             uint64_t now_ms, bool test, Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier)
+                             uint64_t now_ms, store_read_push_scope scope, Mesh__PushJob **job_p, uint64_t *later_ms,
+                             bool *saw_earlier)
 {
+    const bool test = scope == STORE_READ_PUSH_TEST;
     store_user *user;
     sums all = { 0 };
     *job_p = NULL;
@@ -622,7 +625,7 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
         (!test && store_tenant_rows_is_suspended(fsm, id))) {
         return err;
     }
-    builder m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };
+    builder m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms, .scope = scope };
     Mesh__PushJob *job = mesh_arena_alloc(arena, sizeof *job);
     mesh__push_job__init(job);
     job->test = test;

@@ -21,12 +21,18 @@ void store_read_push_backlog_fini(store_push_backlog *backlog);
 MESH_MUST mesh_err store_read_push_search(store_fsm *fsm, mesh_arena *arena, const char *user,
                                           store_push_backlog *backlog, bool *done_p);
 
+/* The devices that a job covers. */
+typedef enum store_read_push_scope {
+    STORE_READ_PUSH_DUE,     /* those with a pending notification that is not deferred */
+    STORE_READ_PUSH_PENDING, /* also those whose notification is deferred */
+    STORE_READ_PUSH_TEST     /* all registered devices, even if nothing is pending */
+} store_read_push_scope;
+
 /* Builds the user's push job, which borrows from arena. If nothing is due, *job_p is NULL, and *later_ms is the time at
  * which a deferred notification becomes due (0 if there is none). Sets *saw_earlier if the user has seen all messages
- * that earlier notifications announced. If `test` is set, the job covers all registered devices, even if nothing is
- * pending. Errors: MESH_CORRUPT. */
+ * that earlier notifications announced. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user,
-                                       const store_push_backlog *backlog, uint64_t now_ms, bool test,
+                                       const store_push_backlog *backlog, uint64_t now_ms, store_read_push_scope scope,
                                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *saw_earlier);
 
 /* Call after store_read_push_job found nothing to send. That function rereads the inbox back to the last position that

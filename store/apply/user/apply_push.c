@@ -18,6 +18,7 @@ static void add_candidate(store_fsm *fsm, store_user *user, bool only_if_in_flig
     ring->user = user;
     ring->id = mesh_arena_strdup(fsm->arena, user->id);
     ring->only_if_in_flight = only_if_in_flight;
+    ring->released = false;
     ring->next = fsm->entry.push_candidates;
     fsm->entry.push_candidates = ring;
 }
@@ -105,7 +106,8 @@ void store_push_release(store_fsm *fsm, store_user *user)
             store_user_save_device(user, &user->devices[i], fsm->rows);
         }
     }
-    store_push_schedule(fsm, user);
+    add_candidate(fsm, user, false);
+    fsm->entry.push_candidates->released = true;
 }
 
 /* ---- notification log ---- */

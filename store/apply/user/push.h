@@ -63,6 +63,7 @@ typedef struct store_push_candidate {
     store_user *user; /* valid only until the end of the log entry */
     char *id;
     bool only_if_in_flight; /* the user needs a check only if a notification awaits its result */
+    bool released;          /* see store_push_release */
 } store_push_candidate;
 
 /* Lists the user in fsm->entry.push_candidates, so that the leader checks for notifications to send. */

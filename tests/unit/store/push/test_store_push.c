@@ -201,12 +201,8 @@ TEST(deferred_notification_is_sent_when_due)
 
 /* A push node has deferred bob's job by an hour, as it does during quiet hours. Changing the time zone of the quiet
  * hours ends the deferral, and the next job carries the new preferences. */
-TEST(changed_preferences_end_a_deferral)
+static void move_to_tokyo(harness *r, const char *user)
 {
-    harness *r = fixture_with_phone();
-    fixture_send_direct(r, "ann", "bob", "one");
-    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, (uint64_t)r->now.wall + 3600000);
-    assert_no_job(r, SOON);
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
@@ -214,11 +210,38 @@ TEST(changed_preferences_end_a_deferral)
     settings.wishes = &wishes;
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
-    set.user = fixture_qualify(r, "bob");
+    set.user = fixture_qualify(r, user);
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
     ASSERT_KIND(fixture_call(r, &msg), DONE);
+}
+
+TEST(changed_preferences_end_a_deferral)
+{
+    harness *r = fixture_with_phone();
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, (uint64_t)r->now.wall + 3600000);
+    assert_no_job(r, SOON);
+    move_to_tokyo(r, "bob");
     assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->wishes->zone, "Asia/Tokyo");
+    fixture_destroy(r);
+}
+
+TEST(preferences_changed_during_a_job_end_its_deferral)
+{
+    harness *r = fixture_with_phone();
+    const uint64_t in_an_hour = (uint64_t)r->now.wall + 3600000;
+    fixture_send_direct(r, "ann", "bob", "one");
+    const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
+    move_to_tokyo(r, "bob");
+    fixture_push_result(r, FIXTURE_P1, job, HELD, in_an_hour);
+    job = fixture_wait_job(r, SOON, NULL);
+    assert_non_null(job);
+    assert_string_equal(job->push_job->wishes->zone, "Asia/Tokyo");
+
+    fixture_push_result(r, FIXTURE_P1, job, HELD, in_an_hour);
+    fixture_send_direct(r, "ann", "bob", "two");
+    assert_no_job(r, SOON);
     fixture_destroy(r);
 }
 
