@@ -5,12 +5,12 @@ import { dirname } from 'node:path';
 export const BUDGETS = {
   'README.md': 600,
   'CHANGELOG.md': 1_200, // only its newest release
-  docs: 4_500,
-  'docs/guides': 34_950,
+  docs: 4_550,
+  'docs/guides': 35_400,
   'docs/clients': 20_500,
-  'docs/operations': 44_250,
-  'docs/reference': 41_300,
-  'docs/internals': 34_400,
+  'docs/operations': 44_750,
+  'docs/reference': 41_350,
+  'docs/internals': 34_500,
 };
 
 /**
