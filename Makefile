@@ -133,7 +133,7 @@ $(B)/proto/client_descriptions.h: proto/describe.awk proto/client.proto edge/aut
 	@mkdir -p $(@D)
 	$(call show,GEN) awk -f $^ > $@.tmp && mv $@.tmp $@
 
-$(B)/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
+$(B)/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire/wire_pack.h
 	$(call show,CC) $(CC) $(OWN_CPPFLAGS) $(CFLAGS_$(MODE)) $(LTO) $(HARDEN) $(USER_FLAGS) -w -c -o $@ $<
 
 $(B)/llhttp/%.o: /usr/share/llhttp/%.c
@@ -406,7 +406,7 @@ dist: $(B)/parley page $(B)/archive/launcher $(B)/archive/overrides.so
 	+packaging/archive/build.sh $(B)
 
 # LDFLAGS are meant for dynamic programs: with -rpath, a static one crashes before main.
-$(B)/archive/launcher: packaging/archive/launcher.c mesh/system.c mesh/system.h
+$(B)/archive/launcher: packaging/archive/launcher.c mesh/os/system.c mesh/os/system.h
 	@mkdir -p $(@D)
 	$(call show,CC) $(CC) $(OWN_CPPFLAGS) -O2 $(HARDEN) $(WARN) $(USER_FLAGS) -static-pie -o $@ $(filter %.c,$^)
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* ---- llhttp callbacks; they return 0 to continue ---- */
 

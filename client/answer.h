@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define CLIENT_ANSWER_MAX (8u * 1024 * 1024) /* maximum body size; an edge sends up to 5 MiB */
 #define CLIENT_ANSWER_HEADER_SIZE 64         /* buffer size for a header name or value; longer ones are truncated */

@@ -4,7 +4,7 @@
 #define CLIENT_ASK_H
 
 #include "client/url.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define CLIENT_ASK_TOKEN_MAX 16384 /* longest token that an edge accepts, in bytes */
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "client/session_priv.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define REPAIR_PAGE 200 /* the server's maximum page size, in entries */
 

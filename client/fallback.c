@@ -1,7 +1,7 @@
 /* Counts failed WebSocket connections, and schedules the attempts to switch from long polling back to WebSocket. */
 #include "client/fallback.h"
 
-#include "mesh/backoff.h"
+#include "mesh/base/backoff.h"
 
 bool client_fallback_polls(const client_fallback *f)
 {

@@ -14,7 +14,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define CLIENT_FALLBACK_TRIES 2
 #define CLIENT_FALLBACK_SLOW_MS 5000

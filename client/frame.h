@@ -4,7 +4,7 @@
 #define CLIENT_FRAME_H
 
 #include "client.pb-c.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define CLIENT_FRAME_MAX (4u * 1024 * 1024) /* maximum size of an event; a larger one is malformed */
 #define CLIENT_FRAME_HEAD_MAX 5u            /* maximum size of the length prefix */

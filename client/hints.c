@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/session_priv.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* Sends a request without an ID, so the server does not respond. The request is dropped if the session is not READY.
  * That is harmless: open chats and activity are resent after a reconnect, and typing indicators expire anyway. */

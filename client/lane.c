@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "client/request_traits.h"
-#include "mesh/alloc.h"
-#include "mesh/id.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
 
 #define DIRECT_PREFIX "d:" /* prefix of direct chat IDs */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/session_priv.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define HIDDEN_MAX 100 /* maximum length of ChatState.hidden */
 

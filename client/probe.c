@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/id.h"
-#include "mesh/loop.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/loop.h"
 
 typedef struct probe {
     mesh_loop *loop;

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/fault.h"
 
 enum request_state { REQUEST_QUEUED, REQUEST_SENT, REQUEST_DELAYED };
 

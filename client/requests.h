@@ -5,8 +5,8 @@
 #include <stdbool.h>
 
 #include "client/lane.h"
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 typedef struct client_request client_request;
 typedef struct client_requests { /* zero-initialise */

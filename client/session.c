@@ -7,9 +7,9 @@
 #include <stdlib.h>
 
 #include "client/session_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/text/utf8.h"
 
 #define TO(s) (1u << CLIENT_##s)
 static const struct {

@@ -35,7 +35,7 @@
 #include <stdbool.h>
 
 #include "client/frame.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define CLIENT_BACKOFF_BASE_MS 200
 #define CLIENT_BACKOFF_CAP_MS 10000
@@ -185,7 +185,7 @@ void client_session_watch(client_session *s, const char *const *users, size_t n)
 /* Reports the user's activity, now and in each later hello. If the application never calls this function, the server
  * treats the session as active but does not suppress the user's push notifications. */
 void client_session_activity(client_session *s, Client__Activity activity);
-/* Generates a unique client_msg_id: a ULID (mesh/ulid.h), on the server's clock after the first welcome. */
+/* Generates a unique client_msg_id: a ULID (mesh/text/ulid.h), on the server's clock after the first welcome. */
 void client_session_msg_id(client_session *s, char out[33]);
 /* Makes subsequent client_msg_ids deterministic. They are derived from `about`, the device ID and a counter. `about`
  * is any string that identifies the current task, such as the message being replied to. A program that repeats the

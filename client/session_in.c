@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "client/session_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 
 static mesh_ms retry_delay(client_session *s, uint32_t after_ms)
 {

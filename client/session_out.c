@@ -4,8 +4,8 @@
 
 #include "client/session_priv.h"
 #include "client/target.h"
-#include "mesh/alloc.h"
-#include "mesh/ulid.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/ulid.h"
 
 static void put_frame(client_session *s, Client__Request *request, mesh_ms now)
 {

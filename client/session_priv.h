@@ -4,9 +4,9 @@
 
 #include "client/requests.h"
 #include "client/session.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/table.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/base/table.h"
 
 #define CLIENT_HEARTBEAT_MS 30000 /* ping interval until the server's welcome specifies one */
 #define CLIENT_WHY_MAX 160

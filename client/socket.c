@@ -10,9 +10,9 @@
 #include <stdlib.h>
 
 #include "client/transport.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/ulid.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/text/ulid.h"
 
 struct client_conn {
     client_socket *cs;

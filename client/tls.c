@@ -6,7 +6,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
-#include "mesh/system.h"
+#include "mesh/os/system.h"
 
 const char *client_tls_reason(void *context)
 {

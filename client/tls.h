@@ -13,7 +13,7 @@ const char *client_tls_reason(void *context);
  * NULL if out of memory. The caller frees the TLS context after destroying the libwebsockets context. libwebsockets
  * could create the TLS context itself, but doing so leaks memory when several libwebsockets contexts exist at once. */
 struct ssl_ctx_st *client_tls_new(void);
-void client_tls_trust(struct ssl_ctx_st *tls); /* loads the certificate authorities of mesh/system.h */
+void client_tls_trust(struct ssl_ctx_st *tls); /* loads the certificate authorities of mesh/os/system.h */
 void client_tls_destroy(struct ssl_ctx_st **tls_p);
 
 struct ssl_st;

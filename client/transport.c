@@ -15,8 +15,8 @@
 
 #include "client/fallback.h"
 #include "client/poll.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 struct client_transport {
     /* conf.url and conf.local may dangle after client_transport_new; use the copies below */

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/err.h"
+#include "mesh/base/err.h"
 
 typedef struct client_url {
     char host[128]; /* an IPv6 address has no brackets */

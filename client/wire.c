@@ -16,9 +16,9 @@
 #include "client/ask.h"
 #include "client/partial.h"
 #include "client/tls.h"
-#include "mesh/alloc.h"
-#include "mesh/lws.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/net/lws.h"
 #include "mesh/version.h"
 
 /* The size of the libwebsockets descriptor table, which would otherwise have a row for each possible descriptor. */
@@ -450,7 +450,8 @@ static void on_log(int level, const char *line)
 static void on_signal(void *handle, int signum)
 {
     (void)handle;
-    /* Do nothing, because mesh/loop.h handles signals. Without this callback, libwebsockets would stop on SIGTERM. */
+    /* Do nothing, because mesh/os/loop.h handles signals. Without this callback, libwebsockets would stop on SIGTERM.
+     */
     (void)signum;
 }
 

@@ -17,7 +17,7 @@
 
 #include "client/answer.h"
 #include "client/url.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 /* Timeout of each step of a connection, in seconds. It must exceed the 25 s that a long poll can last. */
 #define CLIENT_WIRE_LIMIT_S 60

@@ -7,7 +7,7 @@
 #include "command/node/args.h"
 #include "command/node/suggest.h"
 #include "mesh/commit.h"
-#include "mesh/system.h"
+#include "mesh/os/system.h"
 #include "mesh/version.h"
 
 #ifndef GIT_COMMIT /* set by the Makefile if it is known */

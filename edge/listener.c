@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "edge/net/tls_client.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/stats.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
+#include "mesh/os/stats.h"
 
 #define RETRY_ACCEPT_MS 1000 /* delay before listening again after running out of descriptors or memory */
 /* File descriptors that are not available for client sockets. They are reserved for links to other nodes, and for a

@@ -7,8 +7,8 @@
 #include "edge/media/media_damage.h"
 #include "edge/media/media_s3_damage.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 
 #define ID_SIZE (EDGE_MEDIA_ID + 1)

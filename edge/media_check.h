@@ -10,7 +10,7 @@
 
 #include "edge/core/core.h"
 #include "edge/media/media.h"
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 
 #define EDGE_MEDIA_CHECK_STEP_MS 60000
 #define EDGE_MEDIA_CHECK_WORK_MS 20000 /* time limit of one step */

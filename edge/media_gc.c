@@ -30,9 +30,9 @@
 #include "edge/media/media_clock.h"
 #include "edge/media/media_s3_damage.h"
 #include "edge/media/media_usage.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 #define CONNECT_MS 1000
 #define SAMPLE_USES 256

@@ -1,8 +1,8 @@
 /* Garbage collection of uploaded files: records which messages reference each file, and deletes unreferenced and
  * expired files.
  *
- * A sweep runs every EDGE_MEDIA_SWEEP_MS, if the cluster owns the file store (mesh/owner.h). What it scans depends on
- * the storage backend:
+ * A sweep runs every EDGE_MEDIA_SWEEP_MS, if the cluster owns the file store (mesh/msg/owner.h). What it scans depends
+ * on the storage backend:
  * - A directory (edge/media/media_dir.h): one of the 256 subdirectories. A full pass takes about four hours.
  * - An S3 bucket (edge/media/media_s3_gc.h): the next part of the object listing.
  * While that subdirectory or the bucket has more to check, further sweeps follow at the pace of `media.scan_rate`.
@@ -21,7 +21,7 @@
 #include "edge/handler/handle_media.h"
 #include "edge/media/media.h"
 #include "edge/media_check.h"
-#include "mesh/io_wait.h"
+#include "mesh/os/io_wait.h"
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
@@ -44,7 +44,7 @@ edge_media_gc *edge_media_gc_new(uv_loop_t *uv, const mesh_conf *conf, const edg
 void edge_media_gc_destroy(edge_media_gc **gc_p); /* waits for running jobs */
 /* Call this once per event loop iteration; gc may be NULL. Returns the next deadline. */
 mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now);
-/* Exports the timing of the edge's background jobs (mesh/job.h). gc may be NULL. */
+/* Exports the timing of the edge's background jobs (mesh/os/job.h). gc may be NULL. */
 void edge_media_gc_print_jobs(const edge_media_gc *gc, const char *node, mesh_ms now, mesh_buf *out);
 /* Adds the short jobs to a gauge, which must outlive gc. One of them runs in every cycle, also on an idle edge. Call
  * this before the first turn. */

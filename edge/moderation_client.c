@@ -6,10 +6,10 @@
 #include "edge/handler/moderation.h"
 #include "edge/media/media.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/http/webhook_json.h"
 #include "mesh/http/webhook_request.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 
 struct edge_moderation_client {
     const mesh_hook_conf *hook;

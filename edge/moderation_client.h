@@ -7,7 +7,7 @@
 
 #include "edge/core/core.h"
 #include "edge/handler/moderation.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 #define EDGE_MODERATION_CLIENT_RESPONSE_MAX (1280 * 1024) /* maximum response size; fits the longest text in JSON */
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "edge/handler/handle_media.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
 #include "mesh/s3/s3_client.h"
 
 struct edge_multipart_client {

@@ -13,10 +13,10 @@
 #include "edge/core/key_wait.h"
 #include "edge/handler/app_user.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
 
 struct edge_reload {
     uv_signal_t hangup;

@@ -11,7 +11,7 @@
 
 #include "edge/core/core.h"
 #include "edge/listener.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 /* Interval between checks of the API key file. After a change, the file is read only once it has stayed the same for
  * one interval, so that a partly written file is not loaded. A revoked key therefore stops working within two intervals

@@ -6,7 +6,8 @@ LIBPARLEY_ABI := 0
 LIBPARLEY_SO := libparley.so.$(LIBPARLEY_ABI)
 LIBPARLEY_PKGS := libwebsockets libuv libprotobuf-c libsodium openssl
 LIBPARLEY_C := $(wildcard libparley/*.c) $(filter-out client/probe.c,$(wildcard client/*.c)) \
-    $(patsubst %,mesh/%.c,alloc arena buf clock err id lws rand system table ulid utf8 wire wire_pack wire_unpack)
+    $(patsubst %,mesh/%.c,net/lws os/system text/ulid text/utf8 wire/wire wire/wire_pack wire/wire_unpack) \
+    $(patsubst %,mesh/base/%.c,alloc arena buf clock err id rand table)
 LIBPARLEY_O := $(LIBPARLEY_C:%.c=$(B)/pic/%.o) $(B)/pic/proto/client.pack.o $(B)/pic/proto/mesh.pack.o
 # The HTTP parser is either linked as a library or compiled in (see LLHTTP in the Makefile).
 LIBPARLEY_O += $(LLHTTP:/usr/share/llhttp/%.c=$(B)/pic/llhttp/%.o)
@@ -16,7 +17,7 @@ PIC := $(filter-out -fPIE,$(HARDEN)) $(filter-out -flto%,$(USER_FLAGS)) -fPIC
 
 libparley: $(B)/lib/$(LIBPARLEY_SO) $(B)/libparley/libparley.a
 
-$(B)/pic/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire_pack.h
+$(B)/pic/proto/%.pack.o: $(B)/proto/%.pack.c mesh/wire/wire_pack.h
 	@mkdir -p $(@D)
 	$(call show,CC) $(CC) $(OWN_CPPFLAGS) $(CFLAGS_$(MODE)) $(PIC) -w -c -o $@ $<
 

@@ -14,9 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/rand.h"
 #include "mesh/version.h"
 
 #define ROUNDS_MAX 16 /* maximum loop iterations in a non-blocking call */

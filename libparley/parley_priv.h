@@ -9,8 +9,8 @@
 #include "libparley/event.h"
 #include "libparley/parley.h"
 #include "libparley/pending.h"
-#include "mesh/id.h"
-#include "mesh/utf8.h"
+#include "mesh/base/id.h"
+#include "mesh/text/utf8.h"
 
 #define LIBPARLEY_ERROR_SIZE 256
 

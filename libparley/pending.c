@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "libparley/parley_priv.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define PLACE_BYTES (LIBPARLEY_CURSOR_SIZE - 1)
 #define TENANT_RECORD "tenant "

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "libparley/parley_priv.h"
-#include "mesh/id.h"
-#include "mesh/utf8.h"
+#include "mesh/base/id.h"
+#include "mesh/text/utf8.h"
 
 #define PACKED_MAX (512u * 1024) /* maximum size of a packed request */
 #define PAGE_MAX 200

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 #define BUCKET_MS 250
 #define BUCKETS 16384

@@ -19,8 +19,8 @@
 
 #include <sys/queue.h>
 
-#include "mesh/clock.h"
-#include "mesh/id.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/id.h"
 #include "presence/index.h"
 
 #define PRESENCE_GRACE_MS 15000

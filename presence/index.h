@@ -1,14 +1,14 @@
 /* Compact index of records by ID, for tables with around a million records.
  *
  * A record begins with a presence_item and holds its ID at a fixed offset. Each item costs 8 bytes in the record and 4
- * to 8 bytes in the index. The general-purpose mesh/table.h costs 44 to 88 bytes per item, and also preserves order.
- * The index does not own the records. IDs are hashed with the cluster's key, which clients do not know. */
+ * to 8 bytes in the index. The general-purpose mesh/base/table.h costs 44 to 88 bytes per item, and also preserves
+ * order. The index does not own the records. IDs are hashed with the cluster's key, which clients do not know. */
 #ifndef PRESENCE_INDEX_H
 #define PRESENCE_INDEX_H
 
 #include <stddef.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define PRESENCE_INDEX_FIRST 64 /* initial number of chains; doubles when the chains average two items */
 

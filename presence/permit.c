@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define WAYS 4
 #define MAY 3u /* the two low bits of an entry hold the permissions */

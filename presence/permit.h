@@ -12,8 +12,8 @@
 #ifndef PRESENCE_PERMIT_H
 #define PRESENCE_PERMIT_H
 
-#include "mesh/clock.h"
-#include "mesh/id.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/id.h"
 
 #define PRESENCE_DENIAL_TTL_MS 60000
 

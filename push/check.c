@@ -4,8 +4,8 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "mesh/log.h"
-#include "mesh/loop.h"
+#include "mesh/os/log.h"
+#include "mesh/os/loop.h"
 #include "push/apns.h"
 #include "push/fcm.h"
 #include "push/web.h"

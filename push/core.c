@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/text/utf8.h"
 #include "push/metrics.h"
 #include "push/service.h"
 #include "push/target.h"

@@ -18,7 +18,7 @@
 #include "push/response.h"
 #include "push/sender.h"
 
-/* maximum open jobs from all stores; further jobs are deferred immediately (mesh/tenant_usage.h) */
+/* maximum open jobs from all stores; further jobs are deferred immediately (mesh/fairness/tenant_usage.h) */
 #define PUSH_JOBS_MAX 10000
 #define PUSH_DEVICES_MAX 64 /* devices per job */
 /* Maximum time that a notification stays queued. After this time, the node returns it to the store, which resubmits it

@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define PUSH_POINT 65  /* bytes of an uncompressed public key: 0x04, x, y */
 #define PUSH_SECRET 32 /* bytes of a private key */

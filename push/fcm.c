@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/text_file.h"
 #include "push/crypt.h"
 #include "push/json.h"
 #include "push/sign.h"

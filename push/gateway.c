@@ -3,11 +3,11 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/log.h"
-#include "mesh/rand.h"
-#include "mesh/system.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
+#include "mesh/os/system.h"
 #include "push/apns.h"
 #include "push/crypt.h"
 #include "push/fcm.h"

@@ -4,8 +4,8 @@
 #define PUSH_GATEWAY_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
 #include "mesh/msg/out.h"
+#include "mesh/os/loop.h"
 #include "push/core.h"
 
 typedef struct push_gateway push_gateway;

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 push_job *push_job_new(push_job **list, mesh_peer from, mesh_slice packed, size_t n)
 {

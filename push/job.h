@@ -2,8 +2,8 @@
 #ifndef PUSH_JOB_H
 #define PUSH_JOB_H
 
-#include "mesh/arena.h"
-#include "mesh/fair_queue.h"
+#include "mesh/base/arena.h"
+#include "mesh/fairness/fair_queue.h"
 #include "mesh/msg/out.h"
 #include "push/response.h"
 

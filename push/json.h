@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 #include "push/payload.h"
 
 #define PUSH_JSON_WORD 64 /* maximum length of an error code or field name */

@@ -3,7 +3,7 @@
 #define PUSH_METRICS_H
 
 #include "mesh.pb-c.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 typedef struct push_metrics push_metrics;
 

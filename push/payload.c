@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/id.h"
-#include "mesh/media_type.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/text/media_type.h"
+#include "mesh/text/utf8.h"
 #include "push/template.h"
 #include "push/text.h"
 

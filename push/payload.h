@@ -12,7 +12,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "push/policy.h"
 #include "push/style.h"
 

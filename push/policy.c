@@ -1,7 +1,7 @@
 /* Applies muting, expiry, quiet hours and the per-device rate limit to push jobs. */
 #include "push/policy.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define MINUTE 60000
 

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 
 #include "mesh.pb-c.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "push/zone.h"
 
 #define PUSH_INTERVAL_MS 10000

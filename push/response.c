@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "push/json.h"
 
 #define SECOND 1000LL

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "mesh/backoff.h"
-#include "mesh/num.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
 
 void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform platform, mesh_ms now)
 {

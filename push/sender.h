@@ -10,13 +10,13 @@
  * - A configuration error pauses the service for PUSH_PAUSE_MS.
  * - After a pause, one request probes the service. The others wait until a request is accepted.
  *
- * Users choose their tokens and endpoints, so a failure that these can cause counts once per user (mesh/suspects.h).
- * The failures of a single user pause only that user's notifications, and leave the window unchanged. The same
- * holds for a single tenant, while other tenants use the service (mesh/breaker.h). */
+ * Users choose their tokens and endpoints, so a failure that these can cause counts once per user
+ * (mesh/fairness/suspects.h). The failures of a single user pause only that user's notifications, and leave the window
+ * unchanged. The same holds for a single tenant, while other tenants use the service (mesh/fairness/breaker.h). */
 #ifndef PUSH_SENDER_H
 #define PUSH_SENDER_H
 
-#include "mesh/breaker.h"
+#include "mesh/fairness/breaker.h"
 #include "push/response.h"
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */

@@ -3,13 +3,13 @@
 
 #include <inttypes.h>
 
-#include "mesh/fault.h"
-#include "mesh/file_guard.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "mesh/link/link.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/os/file_guard.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 #include "push/gateway.h"
 #include "push/webhook.h"
 

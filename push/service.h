@@ -2,7 +2,7 @@
 #ifndef PUSH_SERVICE_H
 #define PUSH_SERVICE_H
 
-#include "mesh/tenant_usage.h"
+#include "mesh/fairness/tenant_usage.h"
 #include "push/job.h"
 #include "push/sender.h"
 
@@ -36,7 +36,7 @@ void push_service_put(push_service *service, push_notification *notification);  
 void push_service_take(push_service *service, push_notification *notification); /* removes it from the queue */
 /* Removes and returns the next notification that may be sent now, or returns NULL. One user's stalled Web Push
  * endpoints could fill the window, so one request for another user may exceed it. Tenants take turns, and the
- * requests of the largest one do not count against much smaller ones (mesh/tenant_usage.h). */
+ * requests of the largest one do not count against much smaller ones (mesh/fairness/tenant_usage.h). */
 push_notification *push_service_start(push_service *service, mesh_ms now);
 void push_service_finish(push_service *service, push_notification *notification); /* its request has ended */
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/jwt.h"
+#include "mesh/text/jwt.h"
 #include "push/crypt.h"
 
 static json_t *optional_time(int64_t seconds)

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "mesh/err.h"
+#include "mesh/base/err.h"
 
 typedef enum push_sign_algorithm { PUSH_ES256, PUSH_RS256 } push_sign_algorithm;
 

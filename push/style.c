@@ -6,10 +6,10 @@
 #include <string.h>
 #include <strings.h>
 
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/text_file.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/os/text_file.h"
+#include "mesh/text/utf8.h"
 #include "push/template.h"
 
 #define ANY "*"

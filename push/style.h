@@ -2,7 +2,7 @@
 #ifndef PUSH_STYLE_H
 #define PUSH_STYLE_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 #define PUSH_STYLE_FILE_MAX (1024 * 1024)

@@ -4,9 +4,9 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "mesh/json.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/num.h"
+#include "mesh/text/json.h"
+#include "mesh/text/utf8.h"
 
 #define METADATA "metadata."
 

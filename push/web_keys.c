@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/file.h"
+#include "mesh/os/text_file.h"
 #include "push/crypt.h"
 
 #define FILE_MAX (16 * 1024)

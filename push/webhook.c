@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fair_queue.h"
+#include "mesh/base/alloc.h"
+#include "mesh/fairness/fair_queue.h"
 #include "mesh/http/webhook_json.h"
 #include "mesh/http/webhook_request.h"
 

@@ -5,7 +5,7 @@
  * to another push node if none arrives.
  *
  * The jobs of all shards share a webhook's connections. While several tenants use them over HTTP/1.1, the requests wait
- * in a fair queue (mesh/fair_queue.h), because the HTTP client would start them in their order of arrival.
+ * in a fair queue (mesh/fairness/fair_queue.h), because the HTTP client would start them in their order of arrival.
  *
  * The address filter of mesh/http/http.h applies: non-public addresses must be listed in push.allow. Headers and
  * signatures follow Standard Webhooks 1.0.0. */
@@ -13,8 +13,8 @@
 #define PUSH_WEBHOOK_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
 #include "mesh/msg/out.h"
+#include "mesh/os/loop.h"
 
 #define PUSH_HOOKS_MAX 1000 /* maximum requests in flight per webhook; further jobs are rejected as busy */
 

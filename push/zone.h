@@ -9,8 +9,8 @@
 
 #include <stdint.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define PUSH_ZONE_NAME_MAX 64
 #define PUSH_ZONE_FILE_MAX (64u * 1024)

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 
 typedef struct command {
     mesh_peer from, edge;

@@ -2,7 +2,7 @@
 #ifndef ROUTER_INSPECT_H
 #define ROUTER_INSPECT_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "router/core/core.h"
 
 /* Appends the sessions of a user, given by qualified ID, as a JSON array. */

@@ -8,11 +8,11 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "mesh/link/hint_socket.h"
 #include "mesh/link/link.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "router/command.h"
 #include "router/core/core.h"

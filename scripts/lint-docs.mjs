@@ -148,8 +148,8 @@ function checkDocumented(page, kind, names, minimum, format = (name) => `\`${nam
 
 // Clients can receive the errors with codes from 1 to 499.
 const errors = new Map();
-for (const [, name, number] of read('mesh/fault.h').matchAll(/^ *FAULT_([A-Z_]+) = (\d+)/gm)) {
-  if (Number(number) > 0 && Number(number) < 500 && read('mesh/fault.c').includes(`"${name.toLowerCase()}"`))
+for (const [, name, number] of read('mesh/wire/fault.h').matchAll(/^ *FAULT_([A-Z_]+) = (\d+)/gm)) {
+  if (Number(number) > 0 && Number(number) < 500 && read('mesh/wire/fault.c').includes(`"${name.toLowerCase()}"`))
     errors.set(name.toLowerCase(), number);
 }
 checkDocumented(

@@ -119,7 +119,7 @@ for (const [[schema], globs] of tables('schema').flat())
   checkConfined(`"${schema.replace('.proto', '.pb-c.h')}"`, globs);
 for (const [, [marker], globs] of tables('library').flat()) checkConfined(marker, globs);
 for (const marker of ['clock_gettime', 'gettimeofday', 'time(NULL)', 'zclock_'])
-  checkConfined(marker, ['mesh/clock.c']);
+  checkConfined(marker, ['mesh/base/clock.c']);
 for (const [restricted, files, reason] of textTables('name').flat()) {
   for (const name of names(restricted)) checkRestricted(name, names(files), reason.trim());
 }

@@ -1,5 +1,5 @@
 /* The signal handler that logs a crash. Danger: everything that it calls must be async-signal-safe, which rules out
- * mesh_log and snprintf. The lookups in mesh/wire.h only search constant tables. */
+ * mesh_log and snprintf. The lookups in mesh/wire/wire.h only search constant tables. */
 #include "store/crash_log.h"
 
 #include <errno.h>
@@ -10,9 +10,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/os/log.h"
 #include "store/apply/in_progress.h"
 
 #define STACK_BYTES (128 * 1024)

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/file.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"

@@ -16,7 +16,7 @@
 #ifndef STORE_DATABASE_H
 #define STORE_DATABASE_H
 
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "store/core/core.h"
 
 #define STORE_WRITE_BUFFER_MIB 64 /* initial size of the write buffer if store.write_buffer_mib is 0 */

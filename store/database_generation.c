@@ -2,8 +2,8 @@
 #include <errno.h>
 #include <string.h>
 
-#include "mesh/log.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
+#include "mesh/os/log.h"
 #include "store/database_priv.h"
 
 /* A trial copy keeps no file, so that it can be restored from an older backup again and again. */

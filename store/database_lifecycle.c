@@ -6,11 +6,11 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/clock.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/system.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/os/system.h"
 #include "store/apply/model/metrics.h"
 #include "store/database_priv.h"
 #include "store/kv/kv_disk.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
+#include "mesh/os/file.h"
 #include "store/kv/row.h"
 
 #define BOOTSTRAP "/BOOTSTRAP"

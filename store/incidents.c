@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 
 #define STOPPED "stopped\n"
 #define FILE_MAX 1024

@@ -7,8 +7,8 @@
 #ifndef STORE_INCIDENTS_H
 #define STORE_INCIDENTS_H
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 #define STORE_INCIDENTS_FILE ".crashes"

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/wire.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/fsm.h"

@@ -9,8 +9,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_files.h"
 
 #define MIB (UINT64_C(1) << 20)

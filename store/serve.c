@@ -15,15 +15,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "mesh/conf/facts.h"
-#include "mesh/fault.h"
-#include "mesh/huge_pages.h"
 #include "mesh/link/link.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/os/huge_pages.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 #include "store/core/row_check.h"
 #include "store/crash_log.h"
 #include "store/database.h"

@@ -7,7 +7,7 @@
 #include "command/archive/session.h"
 #include "command/archive/source.h"
 #include "command/node/args.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 
 #define LEADERS_MS 30000
 

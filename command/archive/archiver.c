@@ -35,10 +35,10 @@
 #include "command/archive/attempt.h"
 #include "command/node/archive_child.h"
 #include "command/node/args.h"
-#include "mesh/log.h"
-#include "mesh/log_writer.h"
-#include "mesh/loop.h"
-#include "mesh/thread.h"
+#include "mesh/os/log.h"
+#include "mesh/os/log_writer.h"
+#include "mesh/os/loop.h"
+#include "mesh/os/thread.h"
 
 #define WATCH_MS 100
 #define FINISH_POLL_MS 10

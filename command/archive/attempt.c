@@ -21,9 +21,9 @@
 
 #include "command/archive/session.h"
 #include "command/node/archive_child.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 #define IDLE_FLUSH_MS (5 * 60 * 1000)
 #define FIRST_FLUSH_MS 1000

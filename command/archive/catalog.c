@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "mesh/array.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
+#include "mesh/text/utf8.h"
 
 #define OWNER_LATE_MS (10 * 60 * 1000)
 

@@ -19,10 +19,10 @@
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
 #include "command/node/mount_point.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/permission.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/text_file.h"
 
 #define CONF_MAX (1024u * 1024)
 #define KEY_NAME "backup.key"

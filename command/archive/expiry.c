@@ -6,8 +6,8 @@
 
 #include "command/archive/config_copy.h"
 #include "command/archive/rebuild.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 #define RUN_MAX_MS ((CMD_EXPIRY_BASE_DAYS + 1) * CMD_EXPIRY_DAY_MS) /* each base opens a new run */
 #define STEP_MAX_MS (RUN_MAX_MS + CMD_EXPIRY_DAY_MS)

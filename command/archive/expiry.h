@@ -6,7 +6,7 @@
 #define CMD_EXPIRY_H
 
 #include "command/archive/damage.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define CMD_EXPIRY_DAY_MS ((uint64_t)24 * 3600 * 1000)
 #define CMD_EXPIRY_BASE_DAYS 7           /* the longest regular interval between bases */

@@ -13,9 +13,9 @@
 #include "command/backup/workers.h"
 #include "command/node/args.h"
 #include "command/node/point_in_time.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/permission.h"
 #include "store/recovery/budget.h"
 
 #define PROGRESS_MS 2000

@@ -10,8 +10,8 @@
 #include "command/backup/workers.h"
 #include "command/node/args.h"
 #include "command/node/point_in_time.h"
-#include "mesh/alloc.h"
-#include "mesh/permission.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/permission.h"
 #include "store/recovery/budget.h"
 
 #define DIRECTORY_WORKERS 8

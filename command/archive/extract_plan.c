@@ -6,8 +6,8 @@
 #include "command/backup/workers.h"
 #include "command/node/args.h"
 #include "command/node/point_in_time.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 static bool has_base_by(const cmd_extract_job *j, uint32_t shard, uint64_t time_ms)
 {

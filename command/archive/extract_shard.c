@@ -11,9 +11,9 @@
 #include "command/archive/undone.h"
 #include "command/backup/backup_files.h"
 #include "command/backup/contents.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
-#include "mesh/utf8.h"
+#include "mesh/base/num.h"
+#include "mesh/os/permission.h"
+#include "mesh/text/utf8.h"
 #include "mesh/version.h"
 #include "store/kv/kv_files.h"
 

@@ -3,9 +3,9 @@
 
 #include "command/archive/extract_job.h"
 #include "command/node/point_in_time.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 
 /* Steps back through the shards' changes until all have the same slot map. Returns the last time at which they did,
  * UINT64_MAX if they do at the end, or 0 if they never did after their bases. */

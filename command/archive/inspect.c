@@ -15,7 +15,7 @@
 #include "command/backup/media.h"
 #include "command/node/args.h"
 #include "command/node/point_in_time.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define MIB (1024.0 * 1024)
 #define SKEW_MS 60000 /* between the times of files and the archiver's clock */

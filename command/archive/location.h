@@ -2,7 +2,7 @@
 #ifndef CMD_LOCATION_H
 #define CMD_LOCATION_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 typedef struct cmd_location {

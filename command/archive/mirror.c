@@ -10,11 +10,11 @@
 
 #include "command/archive/mirror_priv.h"
 #include "edge/media/media_dir.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
+#include "mesh/text/utf8.h"
 
 #define HASH_BYTES 12
 #define GONE "gone-"

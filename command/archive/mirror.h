@@ -10,7 +10,7 @@
 #define CMD_MIRROR_H
 
 #include "command/archive/storage.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define CMD_MIRROR_LAG_MS                                                                                              \
     120000 /* ArchiveOwner.files_ms can be this far behind the log although no file is missing                         \

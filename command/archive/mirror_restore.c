@@ -11,9 +11,9 @@
 #include "command/archive/mirror_priv.h"
 #include "command/backup/contents.h"
 #include "edge/media/media_dir.h"
-#include "mesh/file.h"
-#include "mesh/permission.h"
-#include "mesh/utf8.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
+#include "mesh/text/utf8.h"
 
 #define UPLOAD_NAME_SIZE (MIRROR_PATH + sizeof "media/")
 

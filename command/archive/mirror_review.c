@@ -6,9 +6,9 @@
 
 #include "command/archive/mirror_priv.h"
 #include "edge/media/media_dir.h"
-#include "mesh/array.h"
-#include "mesh/file.h"
-#include "mesh/utf8.h"
+#include "mesh/base/array.h"
+#include "mesh/os/file.h"
+#include "mesh/text/utf8.h"
 
 typedef struct entry {
     mirror_archived file;

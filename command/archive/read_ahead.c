@@ -6,9 +6,9 @@
 #include <semaphore.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/thread.h"
 
 #define READERS_MIN 4
 #define WINDOW_BYTES (4u * 1024 * 1024) /* of sealed objects */

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #include "command/backup/backup_files.h"
-#include "mesh/num.h"
-#include "mesh/system.h"
+#include "mesh/base/num.h"
+#include "mesh/os/system.h"
 #include "store/apply/model/cache_limits.h"
 #include "store/apply/model/metrics.h"
 #include "store/kv/kv_rows.h"

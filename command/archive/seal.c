@@ -6,9 +6,9 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/file.h"
+#include "mesh/os/text_file.h"
 #include "store/archive/object.h"
 
 #define MAGIC "parley-archive"

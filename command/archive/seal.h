@@ -7,8 +7,8 @@
 #ifndef CMD_SEAL_H
 #define CMD_SEAL_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define CMD_SEAL_KEY_SIZE 32
 #define CMD_SEAL_KEY_RULE "must contain the archive's key as 64 hex digits"

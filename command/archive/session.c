@@ -8,12 +8,12 @@
 
 #include "command/backup/contents.h"
 #include "command/backup/media.h"
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/log.h"
-#include "mesh/rand.h"
-#include "mesh/thread.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/os/thread.h"
+#include "mesh/text/utf8.h"
 
 #define RETRY_MS 250
 #define RETRY_MAX_MS 5000

@@ -15,7 +15,7 @@
 
 #include "command/archive/catalog.h"
 #include "command/archive/mirror.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 #define CMD_SESSION_OWNER_RENEW_MS 60000
 #define CMD_SESSION_OWNER_LAPSE_MS 150000 /* after this time without a renewal, another archiver takes over */

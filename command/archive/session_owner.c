@@ -5,10 +5,10 @@
 #include "command/archive/config_copy.h"
 #include "command/archive/session.h"
 #include "command/node/account.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/thread.h"
-#include "mesh/utf8.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
+#include "mesh/os/thread.h"
+#include "mesh/text/utf8.h"
 
 #define RETRY_MS 1000
 #define CONFIRM_MS 200 /* of two archivers that claim at once, one reads the other's object after this time */

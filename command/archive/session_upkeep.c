@@ -7,10 +7,10 @@
 #include "command/archive/expiry.h"
 #include "command/archive/session.h"
 #include "command/archive/verify.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/owner.h"
-#include "mesh/thread.h"
+#include "mesh/base/num.h"
+#include "mesh/msg/owner.h"
+#include "mesh/os/log.h"
+#include "mesh/os/thread.h"
 
 #define RETRY_MS 60000
 #define SAMPLE_DAYS 30 /* every object is read once in this many days */

@@ -7,10 +7,10 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "command/node/mount_point.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/text_file.h"
 
 #define MIB ((size_t)1024 * 1024)
 #define BASE_LOG_BYTES (64 * MIB)

@@ -4,7 +4,7 @@
 
 #include "command/archive/catalog.h"
 #include "command/operator/operator.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 typedef struct cmd_source {
     const char *data; /* borrowed */

@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "command/node/account.h"
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/file.h"
-#include "mesh/permission.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
+#include "mesh/text/utf8.h"
 #include "store/cold_io/cold_dir.h"
 #include "store/cold_io/cold_s3.h"
 

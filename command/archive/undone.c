@@ -8,9 +8,9 @@
 
 #include "command/node/point_in_time.h"
 #include "command/operator/json.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/invite.h"
 #include "mesh/msg/keys_request.h"
-#include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/invite_rows.h"

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "command/archive/mirror.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/kv/scan.h"
 
 typedef struct walk {

@@ -3,8 +3,8 @@
 
 #include "command/node/args.h"
 #include "command/operator/cold_request.h"
-#include "mesh/rand.h"
-#include "mesh/utf8.h"
+#include "mesh/base/rand.h"
+#include "mesh/text/utf8.h"
 
 typedef struct reader {
     const char *dir;

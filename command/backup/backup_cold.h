@@ -2,7 +2,7 @@
 #ifndef CMD_BACKUP_COLD_H
 #define CMD_BACKUP_COLD_H
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/recovery/backup.h"
 
 typedef struct cmd_backup_cold {

@@ -18,11 +18,11 @@
 #include "command/operator/metrics.h"
 #include "command/operator/operator.h"
 #include "edge/media/media_damage.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/environment.h"
 #include "mesh/conf/notes.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
+#include "mesh/os/permission.h"
 #include "mesh/version.h"
 
 #define BUCKET_SCAN_MS 60000 /* the edges' daily sweep checks the rest of a large bucket */

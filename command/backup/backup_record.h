@@ -2,7 +2,7 @@
 #ifndef CMD_BACKUP_RECORD_H
 #define CMD_BACKUP_RECORD_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/recovery/backup.h"
 
 /* Reports the backup to the leader of each shard that it has. `started` is a monotonic time. A failure only causes a

@@ -14,8 +14,8 @@
 #include "command/operator/metrics.h"
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "store/recovery/budget.h"
 #include "store/replica/fetch.h"
 

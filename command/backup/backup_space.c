@@ -7,7 +7,7 @@
 #include "command/backup/contents.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define MIB ((uint64_t)1024 * 1024)
 #define MARGIN_MIN (2 * MIB)

@@ -21,8 +21,8 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "command/node/mount_point.h"
-#include "mesh/log.h"
-#include "mesh/permission.h"
+#include "mesh/os/log.h"
+#include "mesh/os/permission.h"
 #include "mesh/version.h"
 #include "store/recovery/restore.h"
 

@@ -11,7 +11,7 @@
 #include "command/node/data.h"
 #include "edge/media/media_damage.h"
 #include "edge/media/media_s3_damage.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 
 #define IDS_MAX 1000
 

@@ -2,7 +2,7 @@
 #include "command/backup/conf_files.h"
 
 #include "command/backup/contents.h"
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
 
 #define PEM_MAX (1024u * 1024)
 

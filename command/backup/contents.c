@@ -11,8 +11,8 @@
 
 #include "command/backup/backup_cold.h"
 #include "command/node/args.h"
-#include "mesh/clock.h"
-#include "mesh/permission.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/permission.h"
 
 #define BLOCK (64 * 1024)
 

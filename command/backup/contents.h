@@ -16,7 +16,7 @@
 
 #include <stdio.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/recovery/backup.h"
 
 #define CMD_CONTENTS_LIST "contents"

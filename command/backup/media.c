@@ -9,8 +9,8 @@
 #include "command/backup/contents.h"
 #include "edge/media/media_damage.h"
 #include "edge/media/media_s3_damage.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
+#include "mesh/base/num.h"
+#include "mesh/os/permission.h"
 #include "mesh/s3/s3_credentials.h"
 
 static void print_damaged(void *arg, const char *id, edge_media_health health)

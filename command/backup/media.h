@@ -4,7 +4,7 @@
 
 #include "edge/media/media.h"
 #include "edge/media/media_scan.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 typedef struct cmd_media {    /* must not be copied */
     edge_media_dir dir;       /* its fd is -1 for a bucket */

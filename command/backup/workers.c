@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "command/node/args.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define POLL_MS 10
 #define POLLS_PER_PROGRESS 50

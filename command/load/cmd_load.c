@@ -12,12 +12,12 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "edge/auth/jwt.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/loop.h"
-#include "mesh/permission.h"
-#include "mesh/system.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/file.h"
+#include "mesh/os/loop.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/system.h"
+#include "mesh/os/text_file.h"
 
 #define RESULT_BYTES_MAX (64u * 1024 * 1024)
 #define SPARE_FILES 32

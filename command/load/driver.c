@@ -11,8 +11,8 @@
 
 #include "command/load/driver_state.h"
 #include "edge/auth/jwt.h"
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
 
 #define READ_BYTES 65536
 

@@ -13,7 +13,7 @@
 #include "client.pb-c.h"
 #include "client/url.h"
 #include "command/load/watchdog.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define DRIVER_ACK_ENTRIES 32
 #define DRIVER_ACK_US 50000

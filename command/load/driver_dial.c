@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "command/load/driver_state.h"
-#include "mesh/backoff.h"
-#include "mesh/clock.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/clock.h"
 
 #define ADDRESSES 16 /* number of loopback source addresses for clients, starting at 127.0.0.2 */
 #define HANDSHAKE_US 15000000

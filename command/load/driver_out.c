@@ -3,8 +3,8 @@
 
 #include "command/load/driver_state.h"
 #include "edge/codec/codec.h"
-#include "mesh/clock.h"
-#include "mesh/ulid.h"
+#include "mesh/base/clock.h"
+#include "mesh/text/ulid.h"
 
 #define OUTPUT_MAX (64u * 1024 * 1024) /* unsent bytes per client */
 

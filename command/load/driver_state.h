@@ -5,7 +5,7 @@
 #include <netinet/in.h>
 
 #include "command/load/driver.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 
 typedef struct driver_target {
     client_url url;

@@ -8,9 +8,9 @@
 #include "command/load/text.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/id.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/id.h"
 
 #define CLIENTS_MAX 1000000
 #define SUBSCRIBERS_MAX 4000000

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 
 typedef struct load_scenario {
     const char *name;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 
 #define BOUND_CPU 0.9
 #define BOUND_LAG_MS 5.0

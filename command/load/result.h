@@ -5,7 +5,7 @@
 #include "command/load/histogram.h"
 #include "command/load/plan.h"
 #include "command/load/schedule.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define LOAD_PROBLEMS_MAX 24
 #define LOAD_POINTS_MAX 100000

@@ -6,8 +6,8 @@
 
 #include "command/load/run_state.h"
 #include "command/load/text.h"
-#include "mesh/alloc.h"
-#include "mesh/loop.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/loop.h"
 
 #define SECOND_US 1000000u
 #define TICK_US 500             /* the resolution of the schedule */

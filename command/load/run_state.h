@@ -4,7 +4,7 @@
 
 #include "command/load/run.h"
 #include "command/load/verify.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define LOAD_SETUP_WINDOW 64 /* setup requests in flight */
 #define LOAD_USER_SIZE 48

@@ -1,6 +1,6 @@
 #include "command/load/text.h"
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 
 #define CORPUS_BYTES (1024u * 1024)
 #define PICK(rand, words) (words)[mesh_rand_below(rand, sizeof(words) / sizeof *(words))]

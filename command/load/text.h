@@ -3,7 +3,7 @@
 #ifndef CMD_LOAD_TEXT_H
 #define CMD_LOAD_TEXT_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define LOAD_TEXT_MEAN_MAX 60000
 

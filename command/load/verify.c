@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 
 void load_verify_init(load_verify *v, uint32_t limit, uint32_t max_devices)
 {

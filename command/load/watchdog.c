@@ -1,7 +1,7 @@
 /* The timeouts match those of web/client/watchdog.js. */
 #include "command/load/watchdog.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define SILENCE_US 1000000 /* minimum wait before the ping */
 #define PONG_US 3000000    /* minimum wait after the ping */

@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "command/node/paths.h"
-#include "mesh/backoff.h"
+#include "mesh/base/backoff.h"
 #include "mesh/conf/conf.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 
 #define POLL_MS 1000
 #define STOP_POLL_US 5000

@@ -8,8 +8,8 @@
 
 #include <sys/types.h>
 
-#include "mesh/clock.h"
-#include "mesh/file.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/file.h"
 
 #define CMD_ARCHIVE_CHILD_STOP_MS 10000 /* the longest that an archiver takes to stop */
 #define CMD_ARCHIVE_CHILD_ADVICE "keep the data directory; the archiver catches up after the next start"

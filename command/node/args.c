@@ -10,8 +10,8 @@
 
 #include "command/node/account.h"
 #include "command/node/suggest.h"
-#include "mesh/id.h"
-#include "mesh/text_file.h"
+#include "mesh/base/id.h"
+#include "mesh/os/text_file.h"
 
 #define BLANKS " \t\r\n"
 #define DIGITS "0123456789"

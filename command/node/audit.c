@@ -11,9 +11,9 @@
 #include "command/node/account.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/log.h"
-#include "mesh/os_user.h"
-#include "mesh/permission.h"
+#include "mesh/os/log.h"
+#include "mesh/os/os_user.h"
+#include "mesh/os/permission.h"
 
 bool cmd_audit(const char *dir, const char *action, const char *on, const char *result)
 {

@@ -11,7 +11,7 @@
 #define CMD_BUNDLE_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 /* Characters with a special meaning in a systemd unit. `parley install` rejects a data directory that has one. */
 #define CMD_BUNDLE_UNIT_SPECIALS " \"'\\%"

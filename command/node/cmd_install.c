@@ -17,8 +17,8 @@
 #include "command/node/data.h"
 #include "command/node/install.h"
 #include "command/node/paths.h"
-#include "mesh/alloc.h"
-#include "mesh/host.h"
+#include "mesh/base/alloc.h"
+#include "mesh/net/host.h"
 
 #define ETC "/etc/parley"
 #define STATE CMD_DATA_INSTALLED

@@ -14,10 +14,10 @@
 #include "command/node/bundle.h"
 #include "command/node/data.h"
 #include "edge/auth/api_keys.h"
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/file.h"
-#include "mesh/permission.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
 
 #define FILE_SETTING "edge.api_key_file"
 

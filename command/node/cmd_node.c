@@ -11,13 +11,13 @@
 #include "command/node/data.h"
 #include "command/node/pod.h"
 #include "command/node/roles.h"
-#include "mesh/alloc.h"
-#include "mesh/host.h"
+#include "mesh/base/alloc.h"
 #include "mesh/link/link.h"
 #include "mesh/link/link_dns.h"
-#include "mesh/log.h"
-#include "mesh/log_writer.h"
-#include "mesh/loop.h"
+#include "mesh/net/host.h"
+#include "mesh/os/log.h"
+#include "mesh/os/log_writer.h"
+#include "mesh/os/loop.h"
 
 static bool find_self(const mesh_conf *conf, const char *path, const char *node, mesh_role role, mesh_peer *self)
 {

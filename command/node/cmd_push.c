@@ -7,8 +7,8 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/log.h"
-#include "mesh/loop.h"
+#include "mesh/os/log.h"
+#include "mesh/os/loop.h"
 #include "push/check.h"
 #include "push/web_keys.h"
 

@@ -21,12 +21,12 @@
 #include "command/node/paths.h"
 #include "command/node/roles.h"
 #include "edge/serve.h"
-#include "mesh/file.h"
 #include "mesh/link/link.h"
-#include "mesh/log.h"
-#include "mesh/log_writer.h"
-#include "mesh/loop.h"
-#include "mesh/thread.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
+#include "mesh/os/log_writer.h"
+#include "mesh/os/loop.h"
+#include "mesh/os/thread.h"
 #include "store/serve.h"
 
 #define START_MS 30000

@@ -8,8 +8,8 @@
 #include "command/node/data.h"
 #include "edge/auth/jwt.h"
 #include "edge/common/unicode.h"
-#include "mesh/alloc.h"
-#include "mesh/permission.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/permission.h"
 
 static int print_token(const char *path, const char *user, const char *tenant, const char *name, int64_t ttl,
                        unsigned flags)

@@ -8,9 +8,9 @@
 
 #include "command/node/args.h"
 #include "command/node/conf_text.h"
-#include "mesh/file.h"
-#include "mesh/permission.h"
-#include "mesh/text_file.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/text_file.h"
 
 #define CONF_MAX (1024u * 1024)
 #define NEW_KEY "public_key = "

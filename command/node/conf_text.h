@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 /* `name` is a dotted path such as edge.port or hook.app.secret_file. */

@@ -16,12 +16,12 @@
 #include "command/node/local.h"
 #include "command/node/paths.h"
 #include "edge/auth/jwt.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/conf/environment.h"
 #include "mesh/conf/notes.h"
-#include "mesh/file.h"
 #include "mesh/link/link.h"
-#include "mesh/permission.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
 
 #define TOKEN_KEY_BYTES 32
 /* Routers and stores listen on loopback ports that start this far above the client port, or this far below it if the

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 
 #include "command/node/data.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
 
 #define HEX "[0-9a-f]"
 #define PATTERN_SIZE 128

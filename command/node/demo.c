@@ -9,8 +9,8 @@
 
 #include "command/node/data.h"
 #include "command/node/demo_client.h"
-#include "mesh/file.h"
-#include "mesh/loop.h"
+#include "mesh/os/file.h"
+#include "mesh/os/loop.h"
 
 #define PHOTO_TYPE "image/jpeg"
 #define PHOTO_WIDTH 960

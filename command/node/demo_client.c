@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "command/node/data.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/http/curl_request.h"
-#include "mesh/json.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
+#include "mesh/text/json.h"
 
 #define TIMEOUT_MS 30000
 #define RESPONSE_MAX 65536

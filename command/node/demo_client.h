@@ -4,8 +4,8 @@
 #define CMD_DEMO_CLIENT_H
 
 #include "client/url.h"
-#include "mesh/buf.h"
-#include "mesh/id.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/id.h"
 
 typedef struct cmd_demo_client { /* set the first two fields, and zero the rest */
     const char *dir;             /* borrowed; has the token key */

@@ -2,7 +2,7 @@
 #ifndef CMD_INSTALL_H
 #define CMD_INSTALL_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 /* Gives the keys and secrets that root has written to `dir` since the Unix time `since` the owners that `parley
  * install` would give them. Does nothing unless root owns `dir`, and the group of the systemd units owns

@@ -9,8 +9,8 @@
 #include <strings.h>
 
 #include "command/node/args.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 #define ZONES_FOR_REPLICATION 3 /* With fewer zones, a single zone would hold a majority of each shard's replicas. */

@@ -13,8 +13,8 @@
 
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/file.h"
-#include "mesh/permission.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
 
 #define LOCK_TRIES 10
 #define LOCK_PAUSE_US 20000

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "command/node/args.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 /* Resolves `path`, or else its nearest existing parent. */
 static bool resolve(const char *path, char real[PATH_MAX])

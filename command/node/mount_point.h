@@ -5,7 +5,7 @@
 #ifndef CMD_MOUNT_POINT_H
 #define CMD_MOUNT_POINT_H
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 /* Returns true if this process runs in the image, which alone sets that variable. */
 bool cmd_mount_point_is_image(void);

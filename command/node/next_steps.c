@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "command/node/paths.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 void cmd_next_steps_add(cmd_next_steps *steps, const char *format, ...)
 {

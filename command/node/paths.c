@@ -14,8 +14,8 @@
 #include "command/node/args.h"
 #include "command/node/data.h"
 #include "command/node/data_dirs.h"
-#include "mesh/alloc.h"
-#include "mesh/buf.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/environment.h"
 #include "mesh/conf/notes.h"
 

@@ -11,9 +11,9 @@
 #include "command/node/bundle.h"
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
-#include "mesh/file.h"
 #include "mesh/link/link_auth.h"
-#include "mesh/text_file.h"
+#include "mesh/os/file.h"
+#include "mesh/os/text_file.h"
 
 #define FILE_MAX (1024u * 1024)
 #define SEED_MIN 32

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define CMD_POINT_IN_TIME_SIZE sizeof "2030-01-31T12:00:00.000Z"
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/edit_distance.h"
+#include "mesh/text/edit_distance.h"
 
 void cmd_suggest_consider(cmd_suggest *suggest, const char *name)
 {

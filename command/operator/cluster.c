@@ -12,9 +12,9 @@
 #include "command/node/args.h"
 #include "command/node/upgrade.h"
 #include "mesh/commit.h"
-#include "mesh/fault.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 #define RETRY_MS 200
 

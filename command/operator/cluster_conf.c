@@ -12,11 +12,11 @@
 #include "command/node/install.h"
 #include "command/node/paths.h"
 #include "command/operator/cluster.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
+#include "mesh/base/alloc.h"
 #include "mesh/link/link.h"
-#include "mesh/permission.h"
-#include "mesh/text_file.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/text_file.h"
 
 #define FILE_MAX (1024 * 1024)
 

@@ -8,9 +8,9 @@
 #include "command/node/args.h"
 #include "command/operator/cluster.h"
 #include "command/operator/metrics.h"
-#include "mesh/fault.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 #define RETRY_MS 200
 #define LEARN_MS 3000 /* followers learn of the leader's bad rows once a second */

@@ -12,8 +12,8 @@
 
 #include "command/node/args.h"
 #include "command/operator/cluster.h"
-#include "mesh/alloc.h"
-#include "mesh/loop.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/loop.h"
 
 #define POLL_MS 300
 #define BEGIN_MS 5000 /* timeout for the cluster to become healthy before the first restart */

@@ -6,8 +6,8 @@
 
 #include "command/node/args.h"
 #include "command/operator/cluster.h"
-#include "mesh/fault.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/fault.h"
 
 #define POLL_MS 50
 #define SHOW_MS 1000

@@ -7,8 +7,8 @@
 #include "command/node/data.h"
 #include "command/operator/cluster.h"
 #include "command/operator/message_question.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/regions.h"
-#include "mesh/num.h"
 
 typedef struct cluster_args { /* command-line arguments */
     const char *dir, *json, *shard, *endpoint, *zone, *region, *exec, *copy, *wait, *to, *count, *slots, *from;

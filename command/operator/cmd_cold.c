@@ -8,9 +8,9 @@
 #include "command/node/args.h"
 #include "command/operator/cold_request.h"
 #include "command/operator/view.h"
-#include "mesh/loop.h"
-#include "mesh/owner.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/msg/owner.h"
+#include "mesh/os/loop.h"
 #include "mesh/version.h"
 
 #define AGE_MAX_S (36500LL * 24 * 3600)

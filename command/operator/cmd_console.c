@@ -25,9 +25,9 @@
 #include "command/operator/sessions.h"
 #include "command/operator/view.h"
 #include "mesh/admin/admin.h"
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/os/loop.h"
 
 #define WAIT_MS 50 /* how long to wait for an HTTP request before servicing the links */
 #define CONNECTIONS 16

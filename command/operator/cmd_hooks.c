@@ -8,11 +8,11 @@
 #include "command/operator/metrics.h"
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
-#include "mesh/wire.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/os/loop.h"
+#include "mesh/text/utf8.h"
+#include "mesh/wire/wire.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
 #define WHY_MAX 100

@@ -11,10 +11,10 @@
 #include "command/operator/operator.h"
 #include "command/operator/push_why.h"
 #include "command/operator/view.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
-#include "mesh/wire.h"
+#include "mesh/base/id.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
 #define POLL_MS 500     /* poll interval for the results of a test notification */

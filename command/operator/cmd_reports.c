@@ -12,8 +12,8 @@
 #include "command/operator/operator.h"
 #include "command/operator/reports.h"
 #include "command/operator/view.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
+#include "mesh/base/id.h"
+#include "mesh/os/loop.h"
 
 /* ---- output ---- */
 

@@ -5,12 +5,12 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/utf8.h"
-#include "mesh/wire.h"
+#include "mesh/os/loop.h"
+#include "mesh/text/utf8.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 /* Interval between retries. While a router joins or leaves the hash ring, no router may be responsible for the user,
  * so the request must be retried. */

@@ -19,9 +19,9 @@
 #include "command/operator/metrics.h"
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/conf/pool.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 #define HTTP_MS 500
 #define TRIES_PER_EDGE 24

@@ -4,10 +4,10 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
-#include "mesh/wire.h"
+#include "mesh/base/id.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 #define POLL_MS 500
 

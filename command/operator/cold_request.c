@@ -3,10 +3,10 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
-#include "mesh/wire.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 #define REPEAT_MS 50
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "command/node/args.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define PAGE_ITEMS 50
 #define PAGE_STEPS 128 /* the console serves nothing else meanwhile */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/utf8.h"
 
 json_t *cmd_json_stringn(const uint8_t *bytes, size_t size)
 {

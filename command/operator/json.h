@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 /* Like json_stringn and json_string, but replace invalid UTF-8 with U+FFFD instead of failing. */
 json_t *cmd_json_stringn(const uint8_t *bytes, size_t size);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 #define WINDOW_MS ((mesh_ms)CMD_MESSAGE_LOOKUP_MINUTES * 60000)

@@ -4,7 +4,7 @@
 
 #include "command/operator/message_question.h"
 #include "command/operator/user.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define CMD_MESSAGE_LOOKUP_MINUTES 5 /* searched before and after the given time */
 #define CMD_MESSAGE_LOOKUP_MESSAGES 20

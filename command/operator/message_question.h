@@ -2,8 +2,8 @@
 #ifndef CMD_MESSAGE_QUESTION_H
 #define CMD_MESSAGE_QUESTION_H
 
-#include "mesh/clock.h"
-#include "mesh/id.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/id.h"
 
 typedef struct cmd_message_options { /* as typed; empty if absent */
     const char *from, *at, *to, *chat, *seq;

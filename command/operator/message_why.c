@@ -10,7 +10,7 @@
 #include "command/operator/message_lookup.h"
 #include "command/operator/push_why.h"
 #include "command/operator/sessions.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define RECIPIENTS_MAX 200 /* of all messages together */
 #define VERDICT(name) MESH__DELIVERY_VERDICT__VERDICT_##name

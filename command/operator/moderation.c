@@ -6,9 +6,9 @@
 
 #include "command/operator/report_review.h"
 #include "command/operator/reports.h"
-#include "mesh/id.h"
-#include "mesh/num.h"
-#include "mesh/wire.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/wire.h"
 
 #define MOVE_WAIT_MS 200
 #define PAGE_REPORTS 100

@@ -21,12 +21,12 @@
 #include "command/node/data.h"
 #include "command/node/local.h"
 #include "command/operator/metrics.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/rand.h"
 #include "mesh/link/link.h"
-#include "mesh/log.h"
-#include "mesh/loop.h"
-#include "mesh/rand.h"
-#include "mesh/utf8.h"
+#include "mesh/os/log.h"
+#include "mesh/os/loop.h"
+#include "mesh/text/utf8.h"
 #include "mesh/version.h"
 
 #define POLL_MS 2

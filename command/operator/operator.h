@@ -5,7 +5,7 @@
 #define CMD_OPERATOR_H
 
 #include "mesh.pb-c.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 
@@ -18,7 +18,7 @@ typedef struct cmd_operator cmd_operator;
 
 typedef struct cmd_operator_response {
     bool answered, done;
-    uint32_t code; /* error code from mesh/fault.h */
+    uint32_t code; /* error code from mesh/wire/fault.h */
     char detail[256];
     char leader[MESH_NODE_NAME_MAX + 1]; /* name of the current leader; set only with FAULT_NOT_LEADER */
 } cmd_operator_response;

@@ -3,8 +3,8 @@
 
 #include "command/operator/moderation.h"
 #include "command/operator/report_review.h"
-#include "mesh/id.h"
-#include "mesh/wire.h"
+#include "mesh/base/id.h"
+#include "mesh/wire/wire.h"
 
 typedef struct lookup {
     cmd_user *u;

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "command/operator/reports.h"
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/num.h"
-#include "mesh/text_fold.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/text/text_fold.h"
 
 typedef struct ranked {
     uint64_t latest_ms;

@@ -7,7 +7,7 @@
 
 #include "command/node/data.h"
 #include "edge/media/media.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "mesh/s3/s3_client.h"
 
 bool cmd_report_photo_id(const Mesh__Entry *entry, size_t index, char id[EDGE_MEDIA_ID + 1])

@@ -5,7 +5,7 @@
 
 #include "edge/media/media_ref.h"
 #include "mesh.pb-c.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 #define CMD_REPORT_PHOTO_MAX ((size_t)32 * 1024 * 1024) /* bytes */

@@ -7,10 +7,10 @@
 
 #include "command/operator/report_photo.h"
 #include "command/operator/reports.h"
-#include "mesh/clock.h"
-#include "mesh/num.h"
-#include "mesh/ulid.h"
-#include "mesh/wire.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/text/ulid.h"
+#include "mesh/wire/wire.h"
 
 #define ADMIN_USER "parley-operator"
 #define CONTEXT_ENTRIES (4 * CMD_REPORT_CONTEXT + 1) /* leaves room for entries that are not messages */

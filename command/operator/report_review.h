@@ -4,8 +4,8 @@
 #define CMD_REPORT_REVIEW_H
 
 #include "command/operator/user.h"
-#include "mesh/buf.h"
-#include "mesh/id.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/id.h"
 #include "mesh/version.h"
 
 #define CMD_REPORT_CONTEXT 5 /* messages on each side of the reported one */

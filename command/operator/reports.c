@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "command/operator/report_photo.h"
-#include "mesh/fault.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
-#include "mesh/wire.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
 

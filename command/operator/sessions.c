@@ -2,7 +2,7 @@
  * on more than one router. */
 #include "command/operator/sessions.h"
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef struct sessions_query {
     const mesh_conf *conf;

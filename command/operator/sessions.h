@@ -4,7 +4,7 @@
 
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define CMD_SESSIONS_MS 1500 /* Routers that do not respond within this time are omitted. */
 

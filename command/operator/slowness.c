@@ -5,10 +5,10 @@
 #include <stdlib.h>
 
 #include "command/operator/metrics.h"
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/buf.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/num.h"
 
 /* A warning consists of the node's name, `before`, the scaled value and `after`. */
 static const struct {

@@ -36,11 +36,11 @@
 #include "command/node/args.h"
 #include "command/operator/report_review.h"
 #include "command/operator/tenant_row.h"
-#include "mesh/id.h"
-#include "mesh/loop.h"
-#include "mesh/ulid.h"
+#include "mesh/base/id.h"
+#include "mesh/os/loop.h"
+#include "mesh/text/ulid.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define PAGE_ITEMS 100
 #define ROUNDS_MAX 5

@@ -3,7 +3,7 @@
 #define CMD_USER_H
 
 #include "command/operator/cluster.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define CMD_USER_TIMEOUT_MS 30000 /* timeout for a shard that has no leader or does not respond */
 

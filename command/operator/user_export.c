@@ -10,8 +10,8 @@
 #include "command/operator/user.h"
 #include "edge/api/export_walk.h"
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
-#include "mesh/permission.h"
+#include "mesh/os/permission.h"
+#include "mesh/wire/fault.h"
 
 typedef struct export_file {
     const char *user;

@@ -4,9 +4,9 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
-#include "mesh/fault.h"
-#include "mesh/loop.h"
-#include "mesh/wire.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 #define TIMEOUT_MS 5000
 #define RETRY_MS 300

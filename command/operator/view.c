@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "command/operator/metrics.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/pool.h"
 #include "mesh/link/pool_members.h"
-#include "mesh/num.h"
 
 #define PROBLEM_SIZE 256
 #define PROBLEMS_MAX (4 * MESH_NODES_MAX) /* capacity of the problem list; missing links are added last */

@@ -3,7 +3,7 @@
 #define CMD_VIEW_H
 
 #include "command/operator/slowness.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 #define CMD_VIEW_NO_SHARD UINT32_MAX

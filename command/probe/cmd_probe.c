@@ -11,13 +11,13 @@
 #include "command/probe/report.h"
 #include "edge/auth/jwt.h"
 #include "mesh/admin/admin.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/pool.h"
-#include "mesh/log.h"
-#include "mesh/log_writer.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
-#include "mesh/thread.h"
+#include "mesh/os/log.h"
+#include "mesh/os/log_writer.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/thread.h"
 
 /* The interval between requests for the slot map. Each request opens links to the nodes and closes them again, and the
  * nodes count each closed link as lost. This interval keeps that count well below the threshold of the ParleyLinksFlap

@@ -4,7 +4,7 @@
 #define PROBE_EDGE_HOST_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/host.h"
+#include "mesh/net/host.h"
 
 /* Sets host->name from the bundle in `dir` that holds the edge's key, or else from the endpoints in the edge's zone.
  * Returns false if the host is unknown, or if edge.host is not a wildcard address. */

@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "edge/auth/jwt.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/utf8.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/text/utf8.h"
 
 #define CHECK_MS 10 /* polling interval for an echo in progress; it does not affect the measured latency */
 

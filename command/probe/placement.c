@@ -5,8 +5,8 @@
 
 #include "command/operator/operator.h"
 #include "command/operator/view.h"
-#include "mesh/log.h"
 #include "mesh/msg/ring.h"
+#include "mesh/os/log.h"
 
 void probe_placement_initial_map(const mesh_conf *conf, probe_slot_map *map)
 {

@@ -1,4 +1,4 @@
-/* Formats the probe's results. It writes the Prometheus text itself instead of using mesh/stats.h, because the set
+/* Formats the probe's results. It writes the Prometheus text itself instead of using mesh/os/stats.h, because the set
  * of probed paths changes when slots move between shards. */
 #include "command/probe/report.h"
 

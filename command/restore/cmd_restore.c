@@ -17,7 +17,7 @@
 #include "command/restore/restore_load.h"
 #include "command/restore/restore_start.h"
 #include "command/restore/restore_write.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/recovery/restore.h"
 
 static void choose_paths(cmd_restore_job *r, const char *conf_path, const char *keys)

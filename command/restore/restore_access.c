@@ -10,8 +10,8 @@
 #include "command/node/conf_text.h"
 #include "command/node/paths.h"
 #include "command/restore/restore_conf.h"
-#include "mesh/owner.h"
-#include "mesh/permission.h"
+#include "mesh/msg/owner.h"
+#include "mesh/os/permission.h"
 #include "mesh/s3/s3_key_file.h"
 #include "store/cold_io/cold_s3.h"
 

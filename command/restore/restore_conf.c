@@ -13,8 +13,8 @@
 #include "command/node/conf_text.h"
 #include "command/node/data.h"
 #include "command/restore/restore_settings.h"
-#include "mesh/permission.h"
-#include "mesh/text_file.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/text_file.h"
 
 #define CONF_MAX (1024u * 1024)
 

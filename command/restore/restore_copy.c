@@ -13,8 +13,8 @@
 #include "command/backup/contents.h"
 #include "command/node/account.h"
 #include "command/node/args.h"
-#include "mesh/alloc.h"
-#include "mesh/permission.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/permission.h"
 #include "store/recovery/backup.h"
 
 #define COPIES "restore.copy"

@@ -13,9 +13,9 @@
 #include "command/node/args.h"
 #include "command/node/conf_text.h"
 #include "edge/media/media_sum.h"
-#include "mesh/hard_link.h"
 #include "mesh/link/link.h"
-#include "mesh/permission.h"
+#include "mesh/os/hard_link.h"
+#include "mesh/os/permission.h"
 
 static bool exists(const char *path)
 {

@@ -2,7 +2,7 @@
 #ifndef CMD_RESTORE_FILES_H
 #define CMD_RESTORE_FILES_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 typedef struct cmd_restore_files {

@@ -13,7 +13,7 @@
 #include "command/backup/contents.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/permission.h"
+#include "mesh/os/permission.h"
 #include "mesh/version.h"
 
 #define LOCK_TRIES 100 /* the workers of a killed restore hold the lock until they have exited */

@@ -5,7 +5,7 @@
 #define CMD_RESTORE_MARK_H
 
 #include "command/archive/extract_state.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/recovery/restore.h"
 
 #define CMD_RESTORE_MARK_SCRATCH "restore.tmp" /* the directory of the extraction, beside the file */

@@ -3,7 +3,7 @@
 #ifndef CMD_RESTORE_SETTINGS_H
 #define CMD_RESTORE_SETTINGS_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 /* Sets the earlier values in `text`, and prints each. Paths, keys, buckets, the archive, webhooks, tenants and the

@@ -6,7 +6,7 @@
 #include "command/node/args.h"
 #include "command/size/options.h"
 #include "command/size/print.h"
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
 
 #define COSTS_BYTES_MAX 65536
 

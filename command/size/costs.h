@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define SIZE_POINTS_MAX 16
 #define SIZE_ERROR_MAX 160

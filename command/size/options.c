@@ -6,7 +6,7 @@
 #include "command/node/args.h"
 #include "edge/listener.h"
 #include "mesh/conf/conf.h"
-#include "mesh/system.h"
+#include "mesh/os/system.h"
 
 typedef struct number_option {
     const char *name, *value_name, *help;

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "command/size/ceilings.h"
+#include "mesh/base/id.h"
 #include "mesh/conf/conf.h"
-#include "mesh/id.h"
 
 #define AMOUNT_MAX 32
 #define CORES_SHOWN 0.1 /* the links and the purge get no line if they need less */

@@ -8,8 +8,8 @@
 
 #include "edge/auth/request_types.h"
 #include "edge/session/http_types.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
 
 struct edge_api_audit_record {
     char key[EDGE_API_KEY_NAME_MAX + 1];

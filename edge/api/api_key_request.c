@@ -14,10 +14,10 @@
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s)
 {

@@ -12,7 +12,7 @@
 #include "edge/session/user_ban.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 /* once a page reaches this size, the edge returns it without reading further shards */

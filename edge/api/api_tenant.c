@@ -5,8 +5,8 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/fault.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 static char *tenant_of(const edge_ctx *ctx)
 {

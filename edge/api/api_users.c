@@ -12,7 +12,7 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
 

@@ -8,7 +8,7 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* ---- the page ---- */
 

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* Redacts `entry` in place for the export of `user`, an ID without the tenant. Returns true if the entry belongs in
  * the export: the user wrote it, or it refers to the user. The entry must come from an export read

@@ -10,7 +10,7 @@
 #include "edge/api/export_entry.h"
 #include "edge/session/client_event.h"
 #include "edge/session/user_ban.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define ALL_FEATURES UINT_MAX
 #define CURSOR_SIZE (2 + 21 + 21 + MESH_ID_MAX + 1)

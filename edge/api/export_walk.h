@@ -16,9 +16,9 @@
 #define EDGE_EXPORT_WALK_H
 
 #include "client.pb-c.h"
-#include "mesh/arena.h"
-#include "mesh/id.h"
-#include "mesh/wire.h"
+#include "mesh/base/arena.h"
+#include "mesh/base/id.h"
+#include "mesh/wire/wire.h"
 
 typedef enum edge_export_stage {
     EDGE_EXPORT_STATE = 's',

@@ -17,11 +17,11 @@
 #include "edge/upstream/field_check.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 void edge_login_init(edge_core *core, mesh_time now)
 {

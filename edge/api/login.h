@@ -20,8 +20,8 @@
 #include "edge/auth/password.h"
 #include "edge/common/token_bucket.h"
 #include "edge/session/ctx.h"
-#include "mesh/buf.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/buf.h"
+#include "mesh/fairness/tenant_usage.h"
 
 #define EDGE_LOGIN_MAX 64    /* maximum password requests in progress; further requests get FAULT_BUSY */
 #define EDGE_LOGIN_TRIES 10  /* password attempts allowed per user before rate limiting starts */

@@ -11,9 +11,9 @@
 #include "edge/limit/suspension.h"
 #include "edge/session/core_state.h"
 #include "edge/session/user_ban.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/wire/fault.h"
 
 /* ---- passwords ---- */
 

@@ -11,8 +11,8 @@
 #include "edge/session/token_cache.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/alloc.h"
+#include "mesh/fairness/tenant_usage.h"
 #include "mesh/version.h"
 
 /* an HTTP request that waits for the revocation check; `bytes` holds its name, query and body */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
 
 #define RESERVED "#reserved "
 #define FAMILY "#family "

@@ -15,9 +15,9 @@
 #define EDGE_API_KEYS_H
 
 #include "edge/auth/permissions.h"
-#include "mesh/buf.h"
-#include "mesh/err.h"
-#include "mesh/id.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
+#include "mesh/base/id.h"
 
 #define EDGE_API_KEYS_MAX 100
 #define EDGE_API_KEYS_BYTES_MAX 131072 /* maximum file size */

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/base64.h"
+#include "mesh/text/base64.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define FIELD_MAX 1024 /* maximum decoded field size: the modulus of an 8,192-bit RSA key */
 

@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/http/curl_request.h"
-#include "mesh/ip_filter.h"
-#include "mesh/log.h"
-#include "mesh/thread.h"
+#include "mesh/net/ip_filter.h"
+#include "mesh/os/log.h"
+#include "mesh/os/thread.h"
 
 struct edge_jwks_fetch {
     const char *url, *ca_file; /* borrowed from the config */

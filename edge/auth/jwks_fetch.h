@@ -2,14 +2,14 @@
  * thread, so that a slow identity provider does not block the edge.
  *
  * The fetch requires HTTPS with a valid certificate, status 200 and at most EDGE_JWKS_BYTES_MAX bytes. It uses no
- * proxies or redirects. The address must be public (mesh/ip_filter.h) or listed in edge.token_jwks_allow. After a
+ * proxies or redirects. The address must be public (mesh/net/ip_filter.h) or listed in edge.token_jwks_allow. After a
  * failure, the previous keys stay in use. */
 #ifndef EDGE_JWKS_FETCH_H
 #define EDGE_JWKS_FETCH_H
 
 #include "edge/auth/jwks.h"
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 #define EDGE_JWKS_FETCH_MS (5 * 60 * 1000)
 /* Minimum interval between the extra fetches that are triggered by tokens signed with an unknown key. */

@@ -9,10 +9,10 @@
 
 #include "edge/auth/api_keys.h"
 #include "edge/common/unicode.h"
-#include "mesh/base64.h"
-#include "mesh/fault.h"
-#include "mesh/json.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/text/base64.h"
+#include "mesh/text/json.h"
+#include "mesh/wire/fault.h"
 
 /* Upper bound for time claims, in seconds (the year 33658). A larger value means that the issuer used milliseconds by
  * mistake. Read as seconds, such a value would give a token that never expires. */

@@ -10,10 +10,10 @@
 #include <stdbool.h>
 
 #include "edge/auth/jwt_keys.h"
-#include "mesh/buf.h"
-#include "mesh/clock.h"
-#include "mesh/err.h"
-#include "mesh/id.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/err.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 
 #define EDGE_JWT_MAX 16384 /* maximum token size in bytes */

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define HALF 32             /* bytes in a P-256 coordinate, and in each half of an ES256 signature */
 #define TOKEN_KEY_DIGITS 64 /* length of a generated token.key */

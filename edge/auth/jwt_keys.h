@@ -10,8 +10,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 /* Maximum number of keys in a set. The limit bounds the time needed to verify a token. A token.key counts as up to 4
  * keys, because it is added in several forms; see edge_jwt_keys_add_text. */

@@ -8,11 +8,11 @@
 
 #include "edge/auth/jwt.h"
 #include "edge/auth/permissions.h"
-#include "mesh/file.h"
-#include "mesh/hmac.h"
-#include "mesh/jwt.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
+#include "mesh/text/hmac.h"
+#include "mesh/text/jwt.h"
+#include "mesh/text/utf8.h"
 
 static bool has(const uint8_t *bytes, size_t n, const char *word)
 {

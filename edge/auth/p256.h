@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define EDGE_P256_POINT 65 /* bytes of an uncompressed point: 0x04, x, y */
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "edge/common/unicode.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES,
               "EDGE_PASSWORD_HASH must match libsodium's hash size");

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/fair_queue.h"
+#include "mesh/fairness/fair_queue.h"
 
 #define EDGE_PASSWORD_MIN 8    /* minimum password length in bytes */
 #define EDGE_PASSWORD_MAX 1024 /* maximum password length in bytes */

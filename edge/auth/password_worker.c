@@ -16,8 +16,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/thread.h"
 
 /* Beside one busy thread, this leaves the worker a quarter of a core. With SCHED_IDLE's 0.3%, logins would time out. */
 #define NICE_INCREMENT 5

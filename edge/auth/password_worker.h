@@ -4,7 +4,7 @@
 #define EDGE_PASSWORD_WORKER_H
 
 #include "edge/auth/password.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 typedef struct edge_password_worker edge_password_worker;
 /* Completion callback. Runs on the event loop thread and takes ownership of the job. */

@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 typedef enum edge_right {
     EDGE_RIGHT_NONE = 0,

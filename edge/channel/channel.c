@@ -10,8 +10,8 @@
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 void edge_channel_init(edge_core *core, edge_viewer_changed *on_change)
 {

@@ -11,7 +11,7 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/user_ban.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 /* ---- events ---- */
 

@@ -7,7 +7,7 @@
 
 #include "edge/codec/frame_id.h"
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define VARINT_MAX 10
 

@@ -10,8 +10,8 @@
 
 #include "client.pb-c.h"
 #include "edge/common/types.h"
-#include "mesh/buf.h"
-#include "mesh/wire.h"
+#include "mesh/base/buf.h"
+#include "mesh/wire/wire.h"
 
 /* Iterates over the frames of one WebSocket message. */
 typedef struct edge_codec_reader {

@@ -3,7 +3,7 @@
 #ifndef EDGE_FRAME_ID_H
 #define EDGE_FRAME_ID_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 uint64_t edge_frame_id_of_json(mesh_slice line);
 /* Looks only at the first field. Encoders write fields in the order of their numbers, and `id` has the number 1. */

@@ -6,7 +6,7 @@
 
 #include "client.pb-c.h"
 #include "edge/codec/json_ignored.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define EDGE_JSON_DEPTH 32
 /* Nesting limit of metadata. It is lower than EDGE_JSON_DEPTH because metadata is itself nested inside a frame. */
@@ -18,7 +18,7 @@
 #define EDGE_JSON_INT_MAX ((UINT64_C(1) << 53) - 1)
 
 typedef struct edge_json_error {
-    uint32_t fault; /* a code from mesh/fault.h */
+    uint32_t fault; /* a code from mesh/wire/fault.h */
     char *detail;   /* caller's buffer of `size` bytes for the error message, which names the invalid field */
     size_t size;
 } edge_json_error;

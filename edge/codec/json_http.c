@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
-#include "mesh/percent.h"
+#include "mesh/text/percent.h"
+#include "mesh/wire/fault.h"
 
 #define TYPE_MAX 31
 #define UNKNOWN "unknown request type; see /v1/openapi.json"

@@ -4,7 +4,7 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
 {

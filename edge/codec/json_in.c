@@ -8,8 +8,8 @@
 
 #include "edge/codec/frame_id.h"
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
-#include "mesh/json.h"
+#include "mesh/text/json.h"
+#include "mesh/wire/fault.h"
 
 typedef struct reader {
     mesh_arena *arena;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "edge/codec/json.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 /* Maximum line size. A line this short cannot exceed the limits on array items and JSON values, so this parser does not
  * check them. */

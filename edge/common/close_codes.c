@@ -3,7 +3,7 @@
 
 #include <stddef.h>
 
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 static const edge_close_info closes[] = {
     { EDGE_CLOSE_TOO_BIG, "too_big", "message too big" },

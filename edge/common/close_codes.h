@@ -36,6 +36,6 @@ const edge_close_info *edge_close_get(uint16_t code); /* NULL if the code is unk
 /* Returns the close code for a session that is closed because of this fault. */
 edge_close edge_close_of_fault(uint32_t fault);
 
-unsigned edge_close_status(uint32_t fault); /* HTTP status for a fault of mesh/fault.h */
+unsigned edge_close_status(uint32_t fault); /* HTTP status for a fault of mesh/wire/fault.h */
 
 #endif

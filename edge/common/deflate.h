@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define EDGE_DEFLATE_FAST 1
 #define EDGE_DEFLATE_BEST 9

@@ -4,7 +4,7 @@
 #define EDGE_FEATURES_H
 
 #include "client.pb-c.h"
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 
 typedef enum edge_feature {                         /* bits of edge_session.features */
                             EDGE_FEATURE_STATE = 1, /* "state": StateChanges frames */

@@ -2,8 +2,8 @@
 #ifndef EDGE_HTTP_DATE_H
 #define EDGE_HTTP_DATE_H
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 /* Appends the header line for the Unix time `wall`, including its CRLF. */
 void edge_http_date_put(mesh_ms wall, mesh_buf *out);

@@ -1,7 +1,7 @@
 /* Prometheus names and help texts of the edge core's metrics. */
 #include "edge/common/metrics.h"
 
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define C(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_COUNTER, NULL }
 #define G(stat, name, help) [stat] = { "parley_edge_" name, help, MESH_GAUGE, NULL }

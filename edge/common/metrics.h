@@ -2,8 +2,8 @@
 #ifndef EDGE_METRICS_H
 #define EDGE_METRICS_H
 
-#include "mesh/clock.h"
-#include "mesh/stats.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/stats.h"
 
 #define EDGE_METRIC_BOUNDS 10          /* number of buckets in the response time histogram */
 #define EDGE_METRIC_DURATION_BOUNDS 13 /* number of buckets in the request duration histogram */

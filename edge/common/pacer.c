@@ -1,7 +1,7 @@
 /* Limits how many clients get a presence update, typing indicator or read count in one batch. */
 #include "edge/common/pacer.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 size_t edge_pacer_take(edge_pacer *pacer, size_t waiting, mesh_ms now)
 {

@@ -6,7 +6,7 @@
 
 #include <stddef.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define EDGE_PACER 32          /* minimum batch size, in clients */
 #define EDGE_PACER_MS 10       /* interval between batches */

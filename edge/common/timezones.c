@@ -2,7 +2,7 @@
  * nodes use UTC for any name that they cannot resolve. */
 #include "edge/common/timezones.h"
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 /* Parses one line of tzdata.zi. Returns the zone name or alias that it defines, NUL-terminated in place, or NULL if it
  * defines neither. */

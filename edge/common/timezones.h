@@ -2,7 +2,7 @@
 #ifndef EDGE_TIMEZONES_H
 #define EDGE_TIMEZONES_H
 
-#include "mesh/table.h"
+#include "mesh/base/table.h"
 
 #define EDGE_TIMEZONES_FILE "tzdata.zi"    /* in the directory of the time zones */
 #define EDGE_TIMEZONES_FILE_MAX (1u << 20) /* maximum file size in bytes; the actual file has about 110,000 */

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define EDGE_TOKEN_BUCKET_REQUEST 1000 /* cost of an ordinary request */
 #define EDGE_TOKEN_BUCKET_ACK 100      /* cost of an ack; low because a busy device acks often */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <utf8proc.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
 
 char *edge_unicode_normalize(const char *text, edge_unicode_form form)

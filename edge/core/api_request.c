@@ -24,10 +24,10 @@
 #include "edge/session/http_session.h"
 #include "edge/session/request_log.h"
 #include "edge/session/stall.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/log_writer.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log_writer.h"
+#include "mesh/text/utf8.h"
+#include "mesh/wire/fault.h"
 
 void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *reply)
 {

@@ -35,11 +35,11 @@
 #include "edge/session/token_cache.h"
 #include "edge/upstream/backpressure.h"
 #include "edge/upstream/pending.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/tenant_usage.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 /* Builds the context for one call into the core. `out` is NULL if the call sends nothing to other nodes, such as a call
  * that rejects input or starts draining. */

@@ -9,21 +9,21 @@
  * is the next one in sequence, and drops duplicates. If an entry skips ahead, some entries were lost, and the edge
  * attaches again to get them.
  *
- * Invalid input causes one documented error (mesh/fault.h) or close code, increments one metric, and changes nothing
- * else. */
+ * Invalid input causes one documented error (mesh/wire/fault.h) or close code, increments one metric, and changes
+ * nothing else. */
 #ifndef EDGE_CORE_H
 #define EDGE_CORE_H
 
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt_keys.h"
 #include "edge/common/types.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/table.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/ring.h"
-#include "mesh/stats.h"
-#include "mesh/table.h"
+#include "mesh/os/stats.h"
 
 typedef struct edge_core_conf {
     const mesh_conf *conf; /* must outlive the core */

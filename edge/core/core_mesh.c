@@ -23,8 +23,8 @@
 #include "edge/session/core_state.h"
 #include "edge/session/log_limit.h"
 #include "edge/upstream/pending.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 static void follow_ring(const mesh_turn *turn, edge_core *core)
 {

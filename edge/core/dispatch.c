@@ -8,7 +8,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define CALL_HANDLER(TYPE, member, handler, ...)                                                                       \
     case CLIENT__REQUEST__BODY_##TYPE:                                                                                 \

@@ -6,9 +6,9 @@
 #include "edge/common/metrics.h"
 #include "edge/handler/discovery.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 typedef struct router_health {
     bool no_lease, no_shard;

@@ -7,7 +7,7 @@
 
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 typedef struct held {
     TAILQ_ENTRY(held) link;

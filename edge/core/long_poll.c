@@ -16,7 +16,7 @@
 #include "edge/presence/focus.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_session.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
 {

@@ -24,8 +24,8 @@
 #include "edge/session/user_ban.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/target.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 
 static_assert((int)CLIENT__ENTRY_KIND__ENTRY_KIND_RULES == (int)MESH__ENTRY_KIND__ENTRY_RULES, "kinds differ");
 static_assert((int)CLIENT__ROLE__ROLE_MEMBER == (int)MESH__ROLE__ROLE_MEMBER, "roles differ");

@@ -3,7 +3,7 @@
 #define EDGE_RESPONSE_H
 
 #include "edge/handler/handle_media.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Msg *msg, size_t size);
 void edge_response_expire(const mesh_turn *turn, edge_core *core);

@@ -8,8 +8,8 @@
 #include "edge/inbox/attach.h"
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/fault.h"
 
 #define REGISTRY_AGE_INTERVAL_MS 5000
 

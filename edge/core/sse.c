@@ -7,7 +7,7 @@
 
 #include "edge/codec/codec.h"
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 typedef struct event_id {
     Client__Cursor cursor;

@@ -7,7 +7,7 @@
 #include "edge/limit/rate_tenant.h"
 #include "edge/limit/suspension.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/tenant_sync.h"
 
 struct edge_tenant_sync {

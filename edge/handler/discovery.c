@@ -7,9 +7,9 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/field_check.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/fault.h"
 
 #define FULL 1000 /* 100% load, in thousandths */
 

@@ -15,8 +15,8 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/id.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/invite.h"
 #include "mesh/version.h"
 

@@ -9,7 +9,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/version.h"
 
 bool edge_handle_channel_rules(const edge_ctx *ctx, const Client__ChatRules *rules, Mesh__Rules *to)

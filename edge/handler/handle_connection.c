@@ -6,7 +6,7 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 void edge_handle_ack(const edge_ctx *ctx, const Client__Ack *ack)
 {

@@ -17,10 +17,10 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 /* ---- messages ---- */
 

@@ -8,7 +8,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 static void send_event(const edge_ctx *ctx, const char *chat, Mesh__ChatEvent *event)
 {

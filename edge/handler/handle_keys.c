@@ -10,8 +10,8 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/keys_request.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 
 #define PAGE_BYTES (512u * 1024) /* of the directories in a response to `keys.query` */

@@ -12,7 +12,7 @@
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/version.h"
 
 #define SEND_MARGIN_MS (3600 * 1000) /* an upload is continued only if its ref stays valid for this long */

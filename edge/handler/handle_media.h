@@ -69,7 +69,7 @@ bool edge_handle_media_has_shedding(const edge_core *core);
 /* Gets the next result of a file usage query. Returns false if there is none. */
 bool edge_handle_media_next_use_result(edge_core *core, edge_media_use_result *told);
 
-/* Returns true if the cluster's feature level has ownership checks (mesh/owner.h). */
+/* Returns true if the cluster's feature level has ownership checks (mesh/msg/owner.h). */
 bool edge_handle_media_has_ownership(const edge_core *core);
 /* These three send such a check to shard 0 and report its verdict, in the same way as for a file usage query. */
 uint64_t edge_handle_media_check_owner(edge_core *core, Mesh__OwnerCheck *check, mesh_out *out);

@@ -24,13 +24,13 @@
 #include "edge/upstream/pending.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/page_token.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 /* The range of a poll's until_ms. A time before 1973 is almost certainly a duration, or a timestamp in seconds. */
 #define POLL_UNTIL_MS_MIN UINT64_C(100000000000)

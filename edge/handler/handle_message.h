@@ -3,7 +3,7 @@
 #define EDGE_HANDLE_MESSAGE_H
 
 #include "edge/session/ctx.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define EDGE_PAGE_DEFAULT 50 /* page size for chats and messages if `limit` is 0 */
 

@@ -14,10 +14,10 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/base64.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/base64.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 #define AUTH_BYTES 16
 #define SECRET_MIN 22 /* 128 bits in base64 */

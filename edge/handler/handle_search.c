@@ -27,8 +27,8 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/id.h"
-#include "mesh/num.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 #define EDGE_SEARCH_QUERY_MAX 256    /* bytes */

@@ -10,9 +10,9 @@
 #include "edge/upstream/multi_step.h"
 #include "edge/upstream/target.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 void edge_handle_state_set(const edge_ctx *ctx, Mesh__StateSet *to)
 {

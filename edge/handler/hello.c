@@ -22,11 +22,11 @@
 #include "edge/session/handlers.h"
 #include "edge/upstream/field_check.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 typedef struct login { /* the result of verifying a token */
     edge_jwt_claims claims;

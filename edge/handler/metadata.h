@@ -3,7 +3,7 @@
 #define EDGE_METADATA_H
 
 #include "edge/session/ctx.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 /* Stores the canonical form of a message's metadata in *out. The result is valid until ctx->turn->arena is reset.
  * Leaves *out unchanged if `text` is empty. Returns NULL on success. Otherwise returns the error message. */

@@ -14,12 +14,12 @@
 #include "edge/session/core_state.h"
 #include "edge/session/request_log.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/forward_source.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/os/log.h"
+#include "mesh/text/utf8.h"
 
 #define TENANT_PROBES 2
 

@@ -9,8 +9,8 @@
  * The held messages of a session are sent to the routers in their original order.
  * Other requests and other sessions do not wait for them.
  *
- * Tenants and users share the calls and the room for held messages (mesh/fair_queue.h). The timeout starts with a
- * message's call, so a flood cannot make messages skip moderation.
+ * Tenants and users share the calls and the room for held messages (mesh/fairness/fair_queue.h). The timeout starts
+ * with a message's call, so a flood cannot make messages skip moderation.
  *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. An allowed message is
@@ -30,7 +30,7 @@
  *   the message is allowed.
  * - If the backend cannot accept the message, for example because of its size, the message is rejected.
  * - After EDGE_MODERATION_FAILURES consecutive failures, a circuit breaker opens, and `before_default` applies without
- *   a call to the webhook. Unless the backend is unreachable, it opens for one tenant (mesh/breaker.h). After
+ *   a call to the webhook. Unless the backend is unreachable, it opens for one tenant (mesh/fairness/breaker.h). After
  *   each backoff delay, messages of up to two users test whether the webhook has recovered.
  * - If the client disconnects, its held messages are dropped. The client has no ack for them, so it resends them. */
 #ifndef EDGE_MODERATION_H
@@ -38,8 +38,8 @@
 
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
-#include "mesh/breaker.h"
-#include "mesh/fair_queue.h"
+#include "mesh/fairness/breaker.h"
+#include "mesh/fairness/fair_queue.h"
 
 #define EDGE_MODERATION_MAX 1000                  /* maximum messages that wait for moderation; more get FAULT_BUSY */
 #define EDGE_MODERATION_EVENTS_MAX 500            /* custom events get FAULT_BUSY once this many messages wait */

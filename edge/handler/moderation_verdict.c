@@ -5,9 +5,9 @@
 #include "edge/handler/moderation_priv.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/suspects.h"
 #include "mesh/msg/dedupe_hash.h"
-#include "mesh/num.h"
-#include "mesh/suspects.h"
 
 /* Sends only the text that the store will keep, so that rejected text never reaches the Raft log. */
 static edge_request *pass_piece(const edge_ctx *ctx, Mesh__Msg msg, Mesh__PieceVerdict verdict, const char *body)

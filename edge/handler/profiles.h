@@ -3,7 +3,7 @@
 #define EDGE_PROFILES_H
 
 #include "edge/session/ctx.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* Sends a completed response to the client. */
 typedef void edge_profiles_reply(const edge_ctx *ctx, const Mesh__Msg *response);

@@ -8,8 +8,8 @@
 
 #include "edge/core/sse.h"
 #include "edge/http/http_conn_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 
 void edge_http_api_end(edge_http_conn *c)
 {

@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 #define EDGE_HTTP_APP_VERSION_SIZE 64
 

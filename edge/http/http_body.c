@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <ctype.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define SIZE_DIGITS 16 /* further digits of a chunk size are padding, and count like an extension */
 

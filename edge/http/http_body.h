@@ -9,8 +9,8 @@
 #include <llhttp.h>
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define EDGE_HTTP_BODY_EXTRA_MAX 16384 /* maximum total bytes of chunk extensions and trailers */
 #define EDGE_HTTP_BODY_TRAILERS 100    /* maximum number of trailer lines */

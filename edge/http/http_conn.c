@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "edge/net/proxy_protocol.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 #define LINGER_READS 16 /* maximum 4 KiB reads per socket event when discarding input before a close */
 

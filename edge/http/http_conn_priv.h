@@ -4,8 +4,8 @@
 
 #include "edge/http/http_body.h"
 #include "edge/http/http_conn.h"
-#include "mesh/stats.h"
-#include "mesh/table.h"
+#include "mesh/base/table.h"
+#include "mesh/os/stats.h"
 
 enum {
     EDGE_HTTP_STAT_CONNS,

@@ -8,7 +8,7 @@
 
 #include "edge/http/http_head_priv.h"
 #include "edge/media/media_signed_url.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 bool edge_http_head_is(mesh_slice s, const char *text)
 {

@@ -88,8 +88,8 @@ MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, 
  * - 403: the Origin is not allowed.
  * - 404, 405, 426, 501: as defined by HTTP.
  *
- * An Origin is allowed if it is listed in `origins` (mesh/origin.h), or if it matches Host or X-Forwarded-Host. Those
- * two headers are trusted because a web page cannot set them. */
+ * An Origin is allowed if it is listed in `origins` (mesh/net/origin.h), or if it matches Host or X-Forwarded-Host.
+ * Those two headers are trusted because a web page cannot set them. */
 unsigned edge_http_head_route(edge_http_head *head, const char *origins);
 
 /* Appends the handshake request for libwebsockets. It contains only values that edge_http_head_route validated. */

@@ -6,7 +6,7 @@
 #include "edge/auth/jwt.h"
 #include "edge/http/http_head_priv.h"
 #include "edge/media/media_signed_url.h"
-#include "mesh/origin.h"
+#include "mesh/net/origin.h"
 
 static const char *const TOKEN_ARGUMENTS[] = { "token", "access_token", "jwt", "auth", "authorization" };
 

@@ -13,12 +13,12 @@
 
 #include "edge/http/http_tus.h"
 #include "edge/media/media_reservations.h"
-#include "mesh/alloc.h"
-#include "mesh/fair_queue.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/stats.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/fair_queue.h"
+#include "mesh/os/log.h"
+#include "mesh/os/stats.h"
+#include "mesh/wire/fault.h"
 
 enum { STAT_TRANSFERS, STAT_UPLOADS, STAT_DOWNLOADS, STAT_REFUSED, STATS };
 

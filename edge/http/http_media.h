@@ -4,7 +4,7 @@
  * The event loop only waits for sockets and advances the state. Blocking I/O runs in at most EDGE_MEDIA_JOBS threads of
  * the libuv pool, in steps of up to EDGE_MEDIA_PIECE bytes (edge/http/http_media_io.h). A large file or a slow disk
  * therefore delays other files but never messages. Files are streamed, not buffered in memory. Tenants and
- * users share the threads fairly (mesh/fair_queue.h).
+ * users share the threads fairly (mesh/fairness/fair_queue.h).
  *
  * A transfer that is idle for EDGE_MEDIA_IDLE_MS ends. As in edge/http/http_conn.h, a request gets a response before
  * the edge closes its connection.
@@ -22,8 +22,8 @@
 #include "edge/http/http_media_io.h"
 #include "edge/media/media.h"
 #include "edge/net/conn_limit.h"
-#include "mesh/io_wait.h"
-#include "mesh/wire.h"
+#include "mesh/os/io_wait.h"
+#include "mesh/wire/wire.h"
 
 #define EDGE_MEDIA_JOBS 2            /* maximum concurrent I/O jobs; leaves two of libuv's four threads free */
 #define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */

@@ -8,7 +8,7 @@
 
 #include "edge/media/media_damage.h"
 #include "edge/media/media_resume.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define BUFFER ((size_t)64 * 1024) /* bytes per socket read */
 /* A chunked upload may send at most this many bytes per byte of file content. The limit stops a client from sending

@@ -10,7 +10,7 @@
 #include "edge/http/http_static.h"
 #include "edge/http/http_tus.h"
 #include "edge/media/media.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define DIGITS_MAX 18
 #define EXPOSED "Access-Control-Expose-Headers: Accept-Ranges, Content-Disposition, Content-Range, ETag\r\n"

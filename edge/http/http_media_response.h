@@ -33,7 +33,7 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
                                        uint64_t size, mesh_slice origin, mesh_buf *out);
 /* Appends the complete response to a successful upload. */
 void edge_http_media_response_put_done(mesh_slice origin, mesh_buf *out);
-/* Appends a complete error response for a code from mesh/fault.h. A status of 0 selects the code's default status.
+/* Appends a complete error response for a code from mesh/wire/fault.h. A status of 0 selects the code's default status.
  * `size` is that of the file, for status 416. */
 void edge_http_media_response_put_error(uint32_t fault, unsigned status, const char *detail, const edge_http_head *head,
                                         uint64_t size, mesh_buf *out);

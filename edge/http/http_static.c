@@ -19,9 +19,9 @@
 #include "edge/http/http_head_priv.h"
 #include "edge/http/http_tus.h"
 #include "edge/media/media_signed_url.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 #define PATH_LENGTH_MAX 256
 #define STORAGE_MAX 256

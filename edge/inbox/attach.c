@@ -23,13 +23,13 @@
 #include "edge/session/http_types.h"
 #include "edge/session/user_ban.h"
 #include "edge/upstream/pending.h"
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/tenant_table.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
 {

@@ -13,8 +13,8 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
-#include "mesh/fault.h"
 #include "mesh/msg/stream_entry.h"
+#include "mesh/wire/fault.h"
 
 static void raise_head(edge_session *s, uint64_t head)
 {

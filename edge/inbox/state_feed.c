@@ -9,7 +9,7 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 static bool wants_state(const edge_session *s)
 {

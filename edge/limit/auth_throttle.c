@@ -7,8 +7,8 @@
 #include "edge/common/metrics.h"
 #include "edge/limit/rate_ip.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 
 void edge_auth_throttle_set_limits(edge_core *core)
 {

@@ -4,9 +4,9 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/tenant_usage.h"
 
 typedef struct shard {
     mesh_tenant_usage *open; /* the requests in flight */

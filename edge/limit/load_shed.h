@@ -11,7 +11,7 @@
  * Between regions, each of these times is longer by the distance: the round trips that a request needs even without
  * load (mesh/msg/distances.h). It comes from pings, because response times would absorb a lasting overload.
  *
- * The tenant that has filled the limit is rejected first (mesh/tenant_usage.h). */
+ * The tenant that has filled the limit is rejected first (mesh/fairness/tenant_usage.h). */
 #ifndef EDGE_LOAD_SHED_H
 #define EDGE_LOAD_SHED_H
 
@@ -19,7 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 #define EDGE_LOAD_SHED_MS 300    /* target for the maximum queueing delay */

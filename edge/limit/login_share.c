@@ -7,8 +7,8 @@
 #include "edge/common/metrics.h"
 #include "edge/limit/load_shed.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 typedef struct edge_waiting_login {
     edge_session *session;

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 /* One second in microseconds. Milliseconds are too coarse for rates above 1,000 per second. */
 #define SECOND 1000000

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define EDGE_ADDRESS_BURST_S 100
 #define EDGE_ADDRESS_ROWS 65536 /* number of addresses tracked, at 32 bytes each */

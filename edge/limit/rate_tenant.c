@@ -6,12 +6,12 @@
 
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/family_limits.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
 #include "mesh/msg/tenant_table.h"
-#include "mesh/num.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 #define EVICTION_TRIES 8
 

@@ -7,8 +7,8 @@
 #include "edge/common/metrics.h"
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 
 struct edge_rate_user {
     char *user; /* key in core->user_rates */

@@ -3,8 +3,8 @@
 
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
-#include "mesh/fault.h"
 #include "mesh/msg/tenant_table.h"
+#include "mesh/wire/fault.h"
 
 bool edge_suspension_covers(const edge_core *core, const char *tenant)
 {

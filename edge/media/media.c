@@ -8,15 +8,15 @@
 #include <string.h>
 
 #include "edge/media/media_s3_gc.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/log.h"
-#include "mesh/media_type.h"
-#include "mesh/num.h"
-#include "mesh/percent.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
 #include "mesh/s3/s3_credentials.h"
 #include "mesh/s3/s3_key_file.h"
 #include "mesh/s3/s3_presign.h"
+#include "mesh/text/media_type.h"
+#include "mesh/text/percent.h"
 
 #define MIB (1024u * 1024)
 #define DAY_MS ((mesh_ms)24 * 3600 * 1000)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 /* Size of the clock file, which holds two 20-digit numbers. The size is fixed, so that several edges can overwrite
  * the file concurrently. */

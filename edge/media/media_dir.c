@@ -13,9 +13,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/log.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
 
 static const char KEY[] = "key";
 static const char PART[] = EDGE_MEDIA_PART;

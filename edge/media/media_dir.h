@@ -26,8 +26,8 @@
 #include <dirent.h>
 
 #include "edge/media/media_ref.h"
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define EDGE_MEDIA_SUBDIRS 256
 #define EDGE_MEDIA_KEY 32                         /* size of the signing key in bytes */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 
 #define NAME_SIZE (EDGE_MEDIA_ID + 2 * MESH_QID_MAX + MESH_ID_MAX + 4)
 

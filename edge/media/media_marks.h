@@ -10,7 +10,7 @@
 #define EDGE_MEDIA_MARKS_H
 
 #include "edge/media/media_retention.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 /* References that wait for their marks. A user's share holds two `chat.import` requests of the maximum size. */
 #define EDGE_MEDIA_MARKS_USER_MAX 4096

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/s3/s3_list.h"
 
 #define COMPLETE_MS 30000 /* some services copy the parts when they complete an upload */

@@ -15,7 +15,7 @@
 #include <sys/queue.h>
 
 #include "edge/media/media_ref.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/s3/s3_call.h"
 
 #define EDGE_MEDIA_MULTIPART_RECORD "parley.upload."

@@ -2,7 +2,7 @@
 #include "edge/media/media_owner.h"
 
 #include "edge/media/media_s3_gc.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 
 static const char *const NAMES[MESH_OWNER_OBJECTS] = { MESH_OWNER_NAME, MESH_OWNER_NAME ".dispute" };
 

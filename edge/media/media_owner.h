@@ -1,10 +1,11 @@
-/* Reads and writes the owner objects (mesh/owner.h) of the file store. These functions block, except for the first. */
+/* Reads and writes the owner objects (mesh/msg/owner.h) of the file store. These functions block, except for the first.
+ */
 #ifndef EDGE_MEDIA_OWNER_H
 #define EDGE_MEDIA_OWNER_H
 
 #include "edge/media/media.h"
 #include "edge/media/media_retention.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
 
 typedef struct edge_media_owner { /* must not be copied */
     const edge_media *media;

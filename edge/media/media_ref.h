@@ -17,8 +17,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/clock.h"
-#include "mesh/hmac.h"
+#include "mesh/base/clock.h"
+#include "mesh/text/hmac.h"
 
 #define EDGE_MEDIA_ID 32
 #define EDGE_MEDIA_REF_SIZE 73 /* buffer size for a reference, including the NUL */

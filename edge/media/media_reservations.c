@@ -6,9 +6,9 @@
 #include <stdlib.h>
 
 #include "edge/media/media_resume.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
 
 typedef struct reservation {
     char id[EDGE_MEDIA_ID + 1];

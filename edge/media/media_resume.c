@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "edge/media/media_sum.h"
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 
 #define LOCK_ATTEMPTS 100
 #define LOCK_PAUSE_MS 2

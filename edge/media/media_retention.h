@@ -9,7 +9,7 @@
 #define EDGE_MEDIA_RETENTION_H
 
 #include "edge/media/media_ref.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define EDGE_MEDIA_USES 64 /* maximum references to one file that are checked per batch */
 #define EDGE_MEDIA_CHECK_MS ((mesh_ms)24 * 3600 * 1000)

@@ -14,10 +14,10 @@
 
 #include "edge/media/media_multipart.h"
 #include "edge/media/media_s3_list.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
 #include "mesh/s3/s3_client.h"
 #include "mesh/s3/s3_credentials.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/num.h"
-#include "mesh/percent.h"
+#include "mesh/base/num.h"
+#include "mesh/text/percent.h"
 
 #define SEGMENT_MAX 255 /* maximum bytes between two slashes in an object name; MinIO and SeaweedFS reject more */
 /* Separator that splits a long object name into path segments. Earlier releases cannot parse metadata from a name that

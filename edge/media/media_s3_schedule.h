@@ -9,7 +9,7 @@
 #ifndef EDGE_MEDIA_S3_SCHEDULE_H
 #define EDGE_MEDIA_S3_SCHEDULE_H
 
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 #include "mesh/s3/s3_list.h"
 
 #define EDGE_MEDIA_S3_SCHEDULE_FULL_MS (30 * MESH_JOB_DAY_MS) /* the longest full scan that counts as punctual */

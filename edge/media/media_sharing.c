@@ -12,9 +12,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/rand.h"
 #include "mesh/conf/conf.h"
-#include "mesh/rand.h"
 
 #define SUBDIR "edges"
 #define MARKER_SIZE 16

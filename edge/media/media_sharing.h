@@ -7,7 +7,7 @@
 #include <uv.h>
 
 #include "edge/media/media_dir.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 typedef struct edge_media_sharing edge_media_sharing;
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/percent.h"
+#include "mesh/text/percent.h"
 
 static const char SIG[] = "&sig=";
 #define SIG_SIZE (sizeof SIG - 1)

@@ -9,7 +9,7 @@
 #define EDGE_MEDIA_SIGNED_URL_H
 
 #include "edge/media/media_ref.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 
 /* Interval to which the expiry of a signed URL is rounded. A URL is valid for between one and two intervals. A file's

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define SIZE_FORMAT "%020" PRIu64 "\n"
 #define SIZE_LINE 21

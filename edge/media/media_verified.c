@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
 
 typedef struct block_key { /* has no padding */
     char id[EDGE_MEDIA_ID];

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/table.h"
 
 struct edge_conn_limit {
     /* The key of this entry: an IPv4 address or an IPv6 /64 prefix, as text. For a trusted IPv6 proxy, the key is

@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-#include "mesh/err.h"
-#include "mesh/ip_filter.h"
+#include "mesh/base/err.h"
+#include "mesh/net/ip_filter.h"
 
 /* An address may exceed its limit by this many sockets, which are accepted only to send a 429 response. Any further
  * sockets are closed without a response. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define LINE_MAX 107 /* longest version 1 header, including CRLF */
 #define HEAD_SIZE 16 /* fixed part of a version 2 header, before the addresses */

@@ -9,9 +9,9 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
-#include "mesh/ip_filter.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
+#include "mesh/net/ip_filter.h"
 
 #define EDGE_PROXY_PROTOCOL_HEADER_MAX 4096 /* maximum header size in bytes, including extension fields */
 

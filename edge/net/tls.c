@@ -15,11 +15,11 @@
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
 #include "edge/net/tls_tickets.h"
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/log.h"
-#include "mesh/stats.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
+#include "mesh/os/stats.h"
+#include "mesh/os/text_file.h"
 
 /* Maximum rounds of the in-memory test handshake; enough for a 100 KiB certificate chain. */
 #define HANDSHAKE_ROUNDS_MAX 16

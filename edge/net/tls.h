@@ -16,9 +16,9 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/err.h"
 
 #define EDGE_TLS_FILES 3          /* descriptors per client: its socket and the socket pair */
 #define EDGE_TLS_SPARE_FILES 2000 /* descriptors reserved for closed connections that are still flushing */

@@ -11,7 +11,7 @@
 
 #include "edge/common/http_date.h"
 #include "edge/net/proxy_protocol.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define TLS_HANDSHAKE 0x16 /* first byte of a TLS connection (RFC 8446, 5.1) */
 

@@ -16,10 +16,10 @@
 #include <unistd.h>
 
 #include "edge/net/tls_client.h"
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/num.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/os/thread.h"
 
 #define EVENTS 64 /* events per epoll_wait */
 

@@ -18,8 +18,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 #define EDGE_TLS_STEPS 4
 #define EDGE_TLS_OVERLOAD_MS 1000 /* while a ClientHello has waited this long, the newest one goes first */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define NAME_SIZE 16 /* fixed by OpenSSL */
 #define IV_SIZE 16

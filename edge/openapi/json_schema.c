@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 static void put_reference(edge_json_schemas *to, const ProtobufCMessageDescriptor *desc, mesh_buf *out)
 {

@@ -9,8 +9,8 @@
 #include "edge/presence/focus.h"
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
-#include "mesh/id.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/id.h"
+#include "mesh/fairness/tenant_usage.h"
 
 typedef struct delivery {
     Client__Event event;

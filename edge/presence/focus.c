@@ -13,8 +13,8 @@
 #include "edge/session/hint_source.h"
 #include "edge/upstream/pending.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/alloc.h"
+#include "mesh/fairness/tenant_usage.h"
 
 enum { SEND_FOCUS = 1, SEND_TYPING = 2, SEND_OFF = 4 };
 

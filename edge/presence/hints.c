@@ -11,8 +11,8 @@
 #include "edge/session/client_event.h"
 #include "edge/session/core_state.h"
 #include "edge/session/hint_source.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now)
 {

@@ -9,7 +9,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/session/hint_source.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "presence/permit.h"
 
 /* ---- to clients ---- */

@@ -12,9 +12,9 @@
 #include "edge/session/core_state.h"
 #include "edge/session/hint_source.h"
 #include "edge/upstream/upstream.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/fault.h"
 
 void edge_watch_cancel_notify(edge_core *core, edge_watch *watch)
 {

@@ -6,7 +6,7 @@
 
 #include "edge/presence/watch.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* A subscription is identified by a number: the index of its watch list * PLACES + its position in that list. */
 #define PLACES 256u

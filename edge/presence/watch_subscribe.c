@@ -7,8 +7,8 @@
 #include "edge/presence/watch.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "presence/permit.h"
 
 static mesh_peer router_of(const edge_core *core, const edge_watched_user *person)

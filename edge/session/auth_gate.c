@@ -7,10 +7,10 @@
 
 #include "edge/session/core_state.h"
 #include "edge/session/request_log.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/tenant_usage.h"
+#include "mesh/wire/fault.h"
 
 typedef struct header { /* precedes each frame in edge_auth_gate.requests */
     uint64_t id;

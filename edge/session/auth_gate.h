@@ -41,7 +41,7 @@ mesh_buf edge_auth_gate_open(const mesh_turn *turn, edge_core *core, edge_sessio
 bool edge_auth_gate_next(mesh_slice *held, uint64_t *id, mesh_slice *frame);
 /* Discards the state of the pending token check of s, if any, along with the held requests. */
 void edge_auth_gate_drop(edge_core *core, edge_session *s);
-/* Returns true if a request of `size` bytes fits into EDGE_REVOCATION_CHECK_HELD_MAX (mesh/tenant_usage.h). */
+/* Returns true if a request of `size` bytes fits into EDGE_REVOCATION_CHECK_HELD_MAX (mesh/fairness/tenant_usage.h). */
 bool edge_auth_gate_has_room(const edge_core *core, const edge_session *s, size_t size);
 
 #endif

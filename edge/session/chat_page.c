@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 void edge_chat_page_remember(edge_session *s, const Client__ChatList *page)
 {

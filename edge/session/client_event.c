@@ -6,10 +6,10 @@
 #include "edge/auth/permissions.h"
 #include "edge/common/features.h"
 #include "edge/session/user_ban.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 char *edge_client_event_bare(const char *qid)
 {

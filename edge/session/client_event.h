@@ -5,8 +5,8 @@
 
 #include "client.pb-c.h"
 #include "edge/session/session.h"
-#include "mesh/fault.h"
-#include "mesh/wire.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 /* A chat entry is sent to clients in one of three forms. Sessions with the feature "edits" get the full form. Other
  * sessions get the plain form. In the plain form, a message has its current content but no quote, reactions, mentions

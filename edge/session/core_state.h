@@ -17,11 +17,11 @@
 #include "edge/session/session.h"
 #include "edge/session/timer_wheel.h"
 #include "edge/session/write_delay.h"
+#include "mesh/base/rand.h"
+#include "mesh/base/table.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/ring.h"
-#include "mesh/rand.h"
-#include "mesh/stats.h"
-#include "mesh/table.h"
+#include "mesh/os/stats.h"
 
 TAILQ_HEAD(edge_rate_user_list, edge_rate_user);
 

@@ -2,7 +2,7 @@
 #include "edge/session/hint_source.h"
 
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 edge_hint_source *edge_hint_source_new(const mesh_conf *conf)
 {

@@ -4,7 +4,7 @@
 #define EDGE_HINT_SOURCE_H
 
 #include "edge/common/types.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 /* A session with more bytes than this in its send queue gets no presence, typing or read count updates. */

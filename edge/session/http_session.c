@@ -5,7 +5,7 @@
 
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 bool edge_http_session_has_capacity(const edge_core *core)
 {

@@ -7,8 +7,8 @@
 
 #include "edge/auth/jwt.h"
 #include "edge/common/types.h"
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 #define EDGE_CALL_TOKEN_MAX EDGE_JWT_MAX
 #define EDGE_CALL_MS 60000 /* timeout of a single request; longer than the mesh timeout, router.ttl_ms */

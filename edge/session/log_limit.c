@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
+#include "mesh/os/log.h"
 
 #define KEY_SIZE (32 + MESH_QID_MAX + 1)
 

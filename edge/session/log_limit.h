@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/clock.h"
-#include "mesh/id.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/id.h"
 
 #define EDGE_LOG_LIMIT_USER_MS 10000  /* minimum time between two lines of the same user and kind */
 #define EDGE_LOG_LIMIT_PER_SECOND 100 /* lines of all users together */

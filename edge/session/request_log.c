@@ -8,9 +8,9 @@
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
 #include "edge/session/log_limit.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 enum { CHAT, TO, CLIENT_MSG_ID, FIELDS };
 

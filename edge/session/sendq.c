@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 size_t edge_sendq_size(const edge_sendq *queue)
 {

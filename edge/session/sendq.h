@@ -6,7 +6,7 @@
 
 #include "client.pb-c.h"
 #include "edge/common/types.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 /* Maximum size of a WebSocket message. One message carries one or more frames of parley's protocol. A frame is never
  * split, so a single large frame can exceed this size. */

@@ -10,9 +10,9 @@
 #include "edge/session/core_state.h"
 #include "edge/session/http_types.h"
 #include "edge/session/user_ban.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/fault.h"
 
 void edge_session_drop_token(edge_core *core, edge_session *s)
 {

@@ -28,9 +28,9 @@
 #include "edge/common/token_bucket.h"
 #include "edge/common/types.h"
 #include "edge/session/sendq.h"
+#include "mesh/base/table.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/turn.h"
-#include "mesh/table.h"
 
 /* Hard limit of the send queue: EDGE_SENDQ_MAX plus room for the largest response, which is a full page of results in
  * JSON. Only a client that sends requests without reading the responses can exceed this limit. That client is

@@ -5,8 +5,8 @@
 
 #include "edge/auth/request_types.h"
 #include "edge/session/core_state.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 static bool is_overdue(const edge_core *core, mesh_ms now)
 {

@@ -1,7 +1,7 @@
 /* Timer wheel for session deadlines. */
 #include "edge/session/timer_wheel.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define LOOK_AHEAD 50 /* how many ticks edge_timer_wheel_next searches ahead */
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 void edge_token_cache_init(edge_core *core)
 {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define MESSAGE_SIZE 80
 

@@ -4,7 +4,7 @@
 #define EDGE_USER_BAN_H
 
 #include "client.pb-c.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* Returns the message of the error `banned`, allocated from arena. until_ms is 0 for a permanent ban. */
 const char *edge_user_ban_message(mesh_arena *arena, uint64_t until_ms);

@@ -4,7 +4,7 @@
 #define EDGE_ATTACHMENTS_H
 
 #include "edge/session/session.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef struct edge_attachments_waiter { /* the request that waits for the marks */
     const edge_session *session;

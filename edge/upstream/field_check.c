@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "edge/common/unicode.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 #define MESSAGE_SIZE 256
 

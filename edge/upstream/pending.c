@@ -14,11 +14,11 @@
 #include "edge/session/request_log.h"
 #include "edge/session/stall.h"
 #include "edge/upstream/attachments.h"
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/suspects.h"
 #include "mesh/msg/forward_source.h"
-#include "mesh/num.h"
-#include "mesh/suspects.h"
+#include "mesh/os/log.h"
 
 bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
 {

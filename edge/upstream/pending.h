@@ -4,7 +4,7 @@
 
 #include "edge/limit/login_share.h"
 #include "edge/session/ctx.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #define EDGE_ATTACH_MS 2000 /* timeout of an inbox subscription request (attach), which is then retried */
 

@@ -1,7 +1,7 @@
 /* Handles the request fields message_id, reply_to_id and cursor_era. */
 #include "edge/upstream/target.h"
 
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 const char edge_target_mismatch[] =
     "The chat has no message with this seq and this ID. A restore from backup may have lost the message.";

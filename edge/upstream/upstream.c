@@ -8,7 +8,7 @@
 #include "edge/limit/load_shed.h"
 #include "edge/limit/rate_user.h"
 #include "edge/session/core_state.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/version.h"
 
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id)

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 #define RX_BUFFER 1024 /* receive buffer per connection; accounts for most of an idle connection's memory */
 #define TX_PACKET 65536
@@ -212,7 +212,7 @@ static void drop_lws_log(int level, const char *line)
 static void on_lws_signal(void *handle, int signum)
 {
     (void)handle;
-    /* Do nothing: mesh/loop.c handles signals. Without this callback, libwebsockets would stop on SIGTERM. */
+    /* Do nothing: mesh/os/loop.c handles signals. Without this callback, libwebsockets would stop on SIGTERM. */
     (void)signum;
 }
 

@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 
 #include "edge/core/compression.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define CLOSE_REASON_MAX 123 /* a control frame holds 125 bytes, including the 2-byte code */
 #define SHORT_FRAME_MAX 125  /* the longest payload whose frame header has 2 bytes (RFC 6455, 5.2) */

@@ -7,8 +7,8 @@
 
 #include "edge/ws/ws.h"
 #include "edge/ws/ws_reassembly.h"
-#include "mesh/lws.h"
-#include "mesh/table.h"
+#include "mesh/base/table.h"
+#include "mesh/net/lws.h"
 
 typedef enum edge_ws_stat {
     EDGE_WS_STAT_OPEN,

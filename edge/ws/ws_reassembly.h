@@ -5,8 +5,8 @@
 #ifndef EDGE_WS_REASSEMBLY_H
 #define EDGE_WS_REASSEMBLY_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define EDGE_WS_REASSEMBLY_MAX (64u * 1024 * 1024) /* bytes for all partial messages of one edge */
 /* A frame's declared size causes at most this many bytes to be allocated in advance. The limit exists because a client

@@ -18,10 +18,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/host.h"
-#include "mesh/log.h"
-#include "mesh/system.h"
+#include "mesh/base/alloc.h"
+#include "mesh/net/host.h"
+#include "mesh/os/log.h"
+#include "mesh/os/system.h"
 
 #define BACKLOG 16
 

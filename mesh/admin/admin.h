@@ -10,9 +10,9 @@
 #ifndef MESH_ADMIN_H
 #define MESH_ADMIN_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 #define ADMIN_ANSWER_MS 2000
 #define ADMIN_CONNECTIONS_MAX 32

@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/host.h"
-#include "mesh/ip_filter.h"
-#include "mesh/origin.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/net/host.h"
+#include "mesh/net/ip_filter.h"
+#include "mesh/net/origin.h"
+#include "mesh/text/utf8.h"
 
 static size_t index_of(const char *name)
 {

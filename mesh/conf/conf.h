@@ -33,8 +33,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "mesh/err.h"
-#include "mesh/id.h"
+#include "mesh/base/err.h"
+#include "mesh/base/id.h"
 
 #define MESH_NODES_MAX 1024
 #define MESH_NODE_NAME_MAX 32
@@ -82,7 +82,7 @@ typedef enum mesh_setting_type {
     MESH_SETTING_NAME,      /* same syntax as a node name */
     MESH_SETTING_HEX,       /* 32 hex digits */
     MESH_SETTING_TENANTS,   /* space-separated, at least one */
-    MESH_SETTING_ORIGINS,   /* see mesh/origin.h */
+    MESH_SETTING_ORIGINS,   /* see mesh/net/origin.h */
     MESH_SETTING_RANGES,    /* see mesh_ip_filter_parse */
     MESH_SETTING_LEVEL,     /* debug, info, warn, error */
     MESH_SETTING_SWITCH,    /* on (1) or off (0) */

@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/regions.h"
 #include "mesh/conf/s3_source.h"
-#include "mesh/host.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/net/host.h"
+#include "mesh/text/utf8.h"
 
 typedef struct check {
     const mesh_conf *conf;

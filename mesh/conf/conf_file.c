@@ -7,12 +7,12 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/buf.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/environment.h"
-#include "mesh/file.h"
-#include "mesh/permission.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
 
 #define FILE_MAX (1024u * 1024)
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/conf/conf_priv.h"
-#include "mesh/num.h"
 
 void mesh_conf_allow_growth(mesh_conf *conf)
 {

@@ -4,7 +4,7 @@
 
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/s3_source.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 typedef struct check {
     const mesh_conf *conf;

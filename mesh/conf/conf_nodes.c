@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/host.h"
+#include "mesh/base/alloc.h"
+#include "mesh/net/host.h"
 
 const char *mesh_role_name(mesh_role role)
 {

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 typedef struct mesh_conf_value {

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
 
 #define INDENT 4u /* spaces per level */
 /* Maximum line length. It is below 1,024, because a longer line makes zconfig read past the end of the text. */

@@ -1,11 +1,11 @@
 /* Finds the environment variables that were probably meant as settings, but have no effect. */
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/environment.h"
-#include "mesh/edit_distance.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/text/edit_distance.h"
+#include "mesh/text/utf8.h"
 
 #define PREFIX "PARLEY_"
 #define PREFIX_SIZE (sizeof PREFIX - 1)

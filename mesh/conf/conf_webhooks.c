@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define HOOK_MESSAGE (1u << 1)
 

@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf_priv.h"
 #include "mesh/conf/notes.h"
-#include "mesh/file.h"
-#include "mesh/system.h"
+#include "mesh/os/file.h"
+#include "mesh/os/system.h"
 
 #define FILE_MAX (1024u * 1024)
 #define FILES_PER_NODE 2 /* a link and a hint socket */

@@ -16,7 +16,7 @@
 #ifndef MESH_FACTS_H
 #define MESH_FACTS_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 #define MESH_FACTS_FINGERPRINT 9 /* 8 hex digits and a NUL */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 static bool is_in_section(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit)
 {

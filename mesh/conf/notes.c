@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/conf/conf_priv.h"
 
 static const mesh_note *note_at(const mesh_conf *conf, size_t i)

@@ -7,10 +7,10 @@
 #include <sys/queue.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
+#include "mesh/os/log.h"
 
 #define EVENTS 64 /* events per epoll_wait */
 

@@ -14,7 +14,7 @@
 
 #include <curl/curl.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define MESH_CURL_POOL_RENEW_MS 10000 /* minimum time between two renewals */
 

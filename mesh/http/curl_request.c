@@ -4,8 +4,8 @@
 #include <assert.h>
 #include <sys/socket.h>
 
-#include "mesh/num.h"
-#include "mesh/system.h"
+#include "mesh/base/num.h"
+#include "mesh/os/system.h"
 #include "mesh/version.h"
 
 static size_t on_body(char *data, size_t size, size_t n, void *arg)

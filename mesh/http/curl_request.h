@@ -8,9 +8,9 @@
 #include <curl/curl.h>
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
-#include "mesh/ip_filter.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
+#include "mesh/net/ip_filter.h"
 
 /* The options and state of one request. */
 typedef struct mesh_curl_request {

@@ -11,12 +11,12 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/http/curl_pool.h"
 #include "mesh/http/curl_request.h"
 #include "mesh/http/resolve.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/os/log.h"
 
 #define HEADER_MAX 64 /* buffer size for a response header value */
 

@@ -5,8 +5,8 @@
  * set.
  *
  * To prevent server-side request forgery (SSRF), requests marked `untrusted_host` go only to addresses that
- * mesh/ip_filter.h allows. All addresses of the host are checked before connecting, and each is checked again when its
- * socket is opened.
+ * mesh/net/ip_filter.h allows. All addresses of the host are checked before connecting, and each is checked again when
+ * its socket is opened.
  *
  * libcurl retries a request on a new connection if the server reports that it did not process it (REFUSED_STREAM, or a
  * stream ID above the last one in a GOAWAY). A connection that hangs is replaced (mesh/http/curl_pool.h). */
@@ -14,8 +14,8 @@
 #define MESH_HTTP_H
 
 #include "mesh/http/reply.h"
-#include "mesh/ip_filter.h"
-#include "mesh/loop.h"
+#include "mesh/net/ip_filter.h"
+#include "mesh/os/loop.h"
 
 #define MESH_HTTP_CONNECT_MS 8000   /* connect timeout, including the TLS handshake */
 #define MESH_HTTP_ANSWER_MS 20000   /* default timeout for the whole request */

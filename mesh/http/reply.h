@@ -4,13 +4,13 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 typedef enum mesh_http_error {
     MESH_HTTP_ANSWERED,    /* no transport error; `status` is set */
     MESH_HTTP_UNREACHABLE, /* DNS, connection or certificate failure */
-    MESH_HTTP_BAD_ADDRESS, /* blocked by the address filter (mesh/ip_filter.h) */
+    MESH_HTTP_BAD_ADDRESS, /* blocked by the address filter (mesh/net/ip_filter.h) */
     MESH_HTTP_TIMEOUT,
     MESH_HTTP_DISCONNECTED, /* connection lost; the server may or may not have processed the request */
     MESH_HTTP_NOT_PROCESSED /* the server reported that it did not process the request */

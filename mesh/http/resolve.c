@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/thread.h"
 
 typedef struct name {
     char pins[MESH_RESOLVE_PINS_MAX]; /* the addresses, as "+HOST:PORT:ADDRESS,..." */

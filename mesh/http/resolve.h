@@ -9,8 +9,8 @@
 #define MESH_RESOLVE_H
 
 #include "mesh/http/reply.h"
-#include "mesh/ip_filter.h"
-#include "mesh/loop.h"
+#include "mesh/net/ip_filter.h"
+#include "mesh/os/loop.h"
 
 #define MESH_RESOLVE_MS 60000 /* age at which a cached result is refreshed */
 #define MESH_RESOLVE_OLD_MS (60 * 60 * 1000)

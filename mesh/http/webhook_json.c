@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/id.h"
-#include "mesh/json.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
+#include "mesh/text/json.h"
 
 /* The put_* helpers omit empty and zero values. */
 static void put_text(json_t *to, const char *name, const char *text, size_t size)

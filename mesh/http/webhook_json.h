@@ -4,8 +4,8 @@
 #define MESH_WEBHOOK_JSON_H
 
 #include "mesh.pb-c.h"
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 void mesh_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/http/webhook_json.h"
 
 /* Returns the offset after the JSON string that starts at `at`. The result exceeds text.size if the string is

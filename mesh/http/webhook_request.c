@@ -3,11 +3,11 @@
 
 #include <stdio.h>
 
-#include "mesh/file.h"
 #include "mesh/http/webhook_sign.h"
-#include "mesh/log.h"
-#include "mesh/text_file.h"
-#include "mesh/utf8.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
+#include "mesh/os/text_file.h"
+#include "mesh/text/utf8.h"
 
 #define SECRET_FILE_MAX 1024
 

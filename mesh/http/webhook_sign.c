@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/base64.h"
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
+#include "mesh/text/base64.h"
 
 #define PREFIX "whsec_"
 #define MAC_TEXT 45 /* size of a 32-byte HMAC in base64, including the NUL */

@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define MESH_HOOK_SECRETS 4 /* maximum secrets per file; each adds a signature */
 #define MESH_HOOK_SECRET_MIN 24

@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
 #include "mesh/link/link_sock.h"
 #include "mesh/link/missing.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/stats.h"
+#include "mesh/os/log.h"
+#include "mesh/os/stats.h"
 
 enum { STAT_OUT, STAT_IN, STAT_BYTES, STAT_DROPPED, STAT_REFUSED, STAT_MALFORMED, STATS };
 

@@ -1,9 +1,9 @@
 /* Best-effort transport for hints, such as typing indicators and read counts. It uses separate sockets, so hints never
  * delay messages.
  *
- * Each router has one XPUB socket, which sends each edge only the frames (mesh/wire.h) addressed to that edge. Each
- * edge has one SUB socket per router whose link is up. A frame's topic is the edge's name plus a NUL, because topics
- * match by prefix and "edge1" alone would also match "edge10".
+ * Each router has one XPUB socket, which sends each edge only the frames (mesh/wire/wire.h) addressed to that edge.
+ * Each edge has one SUB socket per router whose link is up. A frame's topic is the edge's name plus a NUL, because
+ * topics match by prefix and "edge1" alone would also match "edge10".
  *
  * Access control: TCP uses CURVE with the same ZAP handler as the links (mesh/link/link_auth.h). The XPUB is in manual
  * mode, so the router chooses the subscriptions. The router identifies an edge by its key and subscribes it to the
@@ -17,9 +17,9 @@
 #define MESH_HINT_SOCKET_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
 #include "mesh/msg/out.h"
-#include "mesh/wire.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/wire.h"
 
 #define MESH_HINT_SOCKET_HWM 8          /* frames queued per edge; further frames are dropped */
 #define MESH_HINT_SOCKET_DRAIN 32       /* maximum frames read per socket in one event loop iteration */

@@ -10,14 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/commit.h"
-#include "mesh/file_guard.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/link/missing.h"
-#include "mesh/log.h"
-#include "mesh/log_writer.h"
-#include "mesh/num.h"
+#include "mesh/os/file_guard.h"
+#include "mesh/os/log.h"
+#include "mesh/os/log_writer.h"
 #include "mesh/version.h"
 
 #define HELLO_MS 300     /* retry interval for an unanswered hello */

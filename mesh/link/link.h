@@ -2,7 +2,7 @@
  *
  * A dialing node has one DEALER socket per peer, and a listening node has one ROUTER socket. Edges dial routers,
  * routers and push nodes dial stores, and a store dials the stores of its shard that follow it in the config. Frames
- * (mesh/wire.h) flow in both directions.
+ * (mesh/wire/wire.h) flow in both directions.
  *
  * Authentication: TCP links always use CURVE, even on loopback. A ZAP handler maps each key to its node name in the
  * config. A NodeHello with a different name is rejected and counted.
@@ -23,10 +23,10 @@
 #define MESH_LINK_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
-#include "mesh/wire.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/wire.h"
 
 #define LINK_PING_MS 500
 #define LINK_DEAD_MS 2000

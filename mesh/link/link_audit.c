@@ -7,9 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/fault.h"
 #include "mesh/link/link_priv.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
+#include "mesh/wire/fault.h"
 
 typedef struct audit_action {
     const char *action; /* NULL if the message is not audited */

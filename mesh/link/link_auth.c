@@ -17,10 +17,10 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/link/link.h"
-#include "mesh/log.h"
-#include "mesh/thread.h"
+#include "mesh/os/log.h"
+#include "mesh/os/thread.h"
 
 #define RAW_KEY 32
 #define ZAP_ENDPOINT "inproc://zeromq.zap.01"

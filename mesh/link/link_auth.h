@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 
 #define MESH_LINK_KEY_SIZE 41           /* z85 text plus NUL */

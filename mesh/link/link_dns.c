@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/host.h"
-#include "mesh/log.h"
-#include "mesh/loop.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/net/host.h"
+#include "mesh/os/log.h"
+#include "mesh/os/loop.h"
+#include "mesh/os/thread.h"
 
 #define ADDRESS_SIZE 72 /* for "[IPv6%interface]" */
 #define POLL_US 5000

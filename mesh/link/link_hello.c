@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "mesh/link/link_priv.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 
 void mesh_link_rid(char *rid, const char *name, uint64_t boot, uint64_t number)

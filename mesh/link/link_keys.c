@@ -12,12 +12,12 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "mesh/file.h"
-#include "mesh/hmac.h"
 #include "mesh/link/link.h"
 #include "mesh/link/link_auth.h"
-#include "mesh/log.h"
-#include "mesh/text_file.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
+#include "mesh/os/text_file.h"
+#include "mesh/text/hmac.h"
 
 #define KEY_CHARS (MESH_LINK_KEY_SIZE - 1)
 #define KEY_FILE_MAX 256 /* the rest of a longer file is ignored */
@@ -76,9 +76,9 @@ mesh_err mesh_link_keys_derive(mesh_slice seed, const char *name, const char *ke
     return ok ? MESH_OK : MESH_IO;
 }
 
-/* Reads a key from fd. Returns NULL on success, or a description of the problem. This function avoids mesh/file.h for
- * two reasons: the file's permissions must be checked on the same descriptor that is read, and no stray copy of the key
- * may remain in memory. */
+/* Reads a key from fd. Returns NULL on success, or a description of the problem. This function avoids mesh/os/file.h
+ * for two reasons: the file's permissions must be checked on the same descriptor that is read, and no stray copy of the
+ * key may remain in memory. */
 static const char *read_key(int fd, bool any_mode, mesh_link_keys *keys)
 {
     struct stat st;

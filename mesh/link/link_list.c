@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/link/link_priv.h"
 
 void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before)

@@ -20,12 +20,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/base/num.h"
 #include "mesh/conf/regions.h"
-#include "mesh/fault.h"
 #include "mesh/link/link_priv.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 
 #define FIRST_RESOLVE_MS 5 /* most lookups end within this time */
 #define TO(state) (1u << (state))

@@ -1,8 +1,8 @@
 /* Sends pings, and derives each link's round-trip time from the pongs. A ping carries the time at which it was sent,
  * which every release echoes. The result includes the delay of both event loops. */
+#include "mesh/base/num.h"
 #include "mesh/conf/regions.h"
 #include "mesh/link/link_priv.h"
-#include "mesh/num.h"
 
 void mesh_link_ping_send(mesh_link *link, mesh_link_peer *peer, mesh_time now)
 {

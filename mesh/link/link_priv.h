@@ -2,13 +2,13 @@
 #ifndef MESH_LINK_PRIV_H
 #define MESH_LINK_PRIV_H
 
-#include "mesh/cpu_wait.h"
+#include "mesh/base/table.h"
 #include "mesh/link/link.h"
 #include "mesh/link/link_sock.h"
 #include "mesh/msg/control.h"
-#include "mesh/os_user.h"
-#include "mesh/stats.h"
-#include "mesh/table.h"
+#include "mesh/os/cpu_wait.h"
+#include "mesh/os/os_user.h"
+#include "mesh/os/stats.h"
 
 /* Maximum length of a ZeroMQ routing ID, which has the form <node name>.<boot ID>.<socket number>. */
 #define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20)

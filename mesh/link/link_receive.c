@@ -9,11 +9,11 @@
  * also belong to the name that the sender uses. */
 #include <string.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 #include "mesh/conf/facts.h"
-#include "mesh/file_guard.h"
 #include "mesh/link/link_priv.h"
-#include "mesh/log.h"
+#include "mesh/os/file_guard.h"
+#include "mesh/os/log.h"
 
 #define FRAME_MSGS 65536u /* a frame with more messages is malformed */
 

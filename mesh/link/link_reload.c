@@ -1,9 +1,9 @@
 /* Adds nodes to a running node's config and links, and sets its log level, after SIGHUP or `parley cluster reload`. */
 #include <string.h>
 
-#include "mesh/file_guard.h"
 #include "mesh/link/link_priv.h"
-#include "mesh/log.h"
+#include "mesh/os/file_guard.h"
+#include "mesh/os/log.h"
 
 /* The config that a reload may add nodes to, set by mesh_link_allow_reload. It is NULL under `parley serve`, because
  * only a process that runs a single node may add nodes. The variable is global because a reload affects the whole

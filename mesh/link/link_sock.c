@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/system.h"
-#include "mesh/wire.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/log.h"
+#include "mesh/os/system.h"
+#include "mesh/wire/wire.h"
 
 #define NEVER_MS (24 * 3600 * 1000) /* reconnect interval of one day, which in effect disables it */
 

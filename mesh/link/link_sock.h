@@ -10,7 +10,7 @@
 
 #include "mesh/link/link_auth.h"
 #include "mesh/link/link_dns.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 #define MESH_LINK_HWM 256 /* frames that ZeroMQ queues per connection (high-water mark) */
 

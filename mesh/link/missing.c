@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 void mesh_missing_add(mesh_missing *missing, const char *peer, mesh_ms for_ms)
 {

@@ -3,8 +3,8 @@
 #ifndef MESH_MISSING_H
 #define MESH_MISSING_H
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 #define MESH_MISSING_NAMED_MAX 64 /* further links are only counted */
 

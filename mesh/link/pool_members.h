@@ -5,8 +5,8 @@
 #ifndef MESH_POOL_MEMBERS_H
 #define MESH_POOL_MEMBERS_H
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 /* How long a vanished member is reported. It may never return, for example if its host was removed. */

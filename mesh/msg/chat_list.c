@@ -4,9 +4,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 
 #define LIST_ELEMENTS 4096u
 /* Once the list exceeds MESH_CHAT_LIST_BYTES or LIST_ELEMENTS, the last message of each further chat is cut to this

@@ -3,7 +3,7 @@
 #ifndef MESH_CHAT_LIST_H
 #define MESH_CHAT_LIST_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* maximum chats in one list, including those still to be fetched from other shards */
 #define MESH_CHAT_LIST_MAX 200u

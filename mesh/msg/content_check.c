@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 mesh_text_state mesh_content_text(mesh_slice body)
 {

@@ -12,9 +12,9 @@
 
 #include <stdbool.h>
 
-#include "mesh/arena.h"
-#include "mesh/buf.h"
-#include "mesh/wire.h"
+#include "mesh/base/arena.h"
+#include "mesh/base/buf.h"
+#include "mesh/wire/wire.h"
 
 #define MESH_TEXT_MAX 100000 /* code points of a message body */
 #define MESH_DRAFT_MAX 4000  /* code points of a draft */

@@ -14,7 +14,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef enum mesh_control {
     MESH_CONTROL_NONE,

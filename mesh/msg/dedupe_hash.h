@@ -6,9 +6,9 @@
 #ifndef MESH_DEDUPE_HASH_H
 #define MESH_DEDUPE_HASH_H
 
-#include "mesh/buf.h"
-#include "mesh/id.h"
-#include "mesh/wire.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/id.h"
+#include "mesh/wire/wire.h"
 
 /* Hashes a send or change request. Ignores the fields that may differ in a retry:
  * - the user's display name

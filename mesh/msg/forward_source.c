@@ -1,9 +1,9 @@
 /* The rules for the original of a forwarded message that edges and routers share. */
 #include "mesh/msg/forward_source.h"
 
-#include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
+#include "mesh/wire/fault.h"
 
 Mesh__History mesh_forward_source_query(const Mesh__Send *send)
 {

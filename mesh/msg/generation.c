@@ -1,7 +1,7 @@
 /* Compares the histories of a shard, and keeps the table of the best known ones. */
 #include "mesh/msg/generation.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define US_PER_MS 1000
 

@@ -6,9 +6,9 @@
 #ifndef MESH_GENERATION_H
 #define MESH_GENERATION_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define MESH_GENERATION_FIRST 1
 #define MESH_GENERATION_MAX                                                                                            \

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/id.h"
-#include "mesh/wire.h"
+#include "mesh/base/id.h"
+#include "mesh/wire/wire.h"
 
 typedef struct checker {
     char error[160]; /* empty while all fields are valid */

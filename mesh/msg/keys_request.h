@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "mesh.pb-c.h"
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 
 /* Danger: these limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define MESH_KEYS_VALUE_BYTES 8192

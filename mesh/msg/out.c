@@ -5,10 +5,10 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/control.h"
-#include "mesh/num.h"
+#include "mesh/os/log.h"
 
 typedef struct frame {
     struct frame *next;

@@ -5,9 +5,9 @@
 
 #include <stddef.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef struct mesh_out mesh_out;
 

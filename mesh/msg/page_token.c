@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define DIGITS_MAX 19 /* a longer number could overflow */
 #define TOKEN_MAX (DIGITS_MAX + 1 + MESH_ID_MAX)

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 
 typedef struct mesh_page_token {
     uint64_t position;    /* inbox position of the chat's last entry; for an imported chat, time of its last message */

@@ -4,7 +4,7 @@
 #ifndef MESH_PEER_LEVELS_H
 #define MESH_PEER_LEVELS_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 /* After a node starts, it waits this long for edges and push nodes to report their feature levels (mesh/version.h). The

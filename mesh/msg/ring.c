@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 typedef struct unlisted {
     char name[MESH_NODE_NAME_MAX + 1];

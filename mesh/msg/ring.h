@@ -11,7 +11,7 @@
 #define MESH_RING_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef struct mesh_ring mesh_ring;
 

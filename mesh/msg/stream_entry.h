@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "mesh.pb-c.h"
-#include "mesh/arena.h"
-#include "mesh/utf8.h"
+#include "mesh/base/arena.h"
+#include "mesh/text/utf8.h"
 
 /* The edited_ms of a stream's final text. Stores order that text like an edit that precedes all others, but clients and
  * webhooks do not see the message as edited. */

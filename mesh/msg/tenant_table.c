@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 typedef struct bucket {
     mesh_tenant_row *rows; /* sorted by name */

@@ -8,7 +8,7 @@
 #define MESH_TENANT_TABLE_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* Danger: these three values affect how log entries are applied. */
 #define MESH_TENANT_TABLE_BUCKETS 256

@@ -4,8 +4,8 @@
 #ifndef MESH_TURN_H
 #define MESH_TURN_H
 
-#include "mesh/arena.h"
-#include "mesh/clock.h"
+#include "mesh/base/arena.h"
+#include "mesh/base/clock.h"
 #include "mesh/msg/out.h"
 
 typedef struct mesh_turn { /* all borrowed */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "mesh/s3/s3_list.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 void mesh_s3_call_sign(mesh_s3_call *call, const mesh_s3 *s3, mesh_s3_request request)
 {

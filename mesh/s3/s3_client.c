@@ -10,13 +10,13 @@
 #include <sys/queue.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "mesh/http/curl_pool.h"
 #include "mesh/http/curl_request.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 
 #define ABORT_CHECK_MS 100 /* how often a running request checks the abort flag give_up */
 #define BACKOFF_MS 50

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "mesh/backoff.h"
-#include "mesh/log.h"
-#include "mesh/rand.h"
-#include "mesh/thread.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/os/thread.h"
 
 #define RETRY_MS 1000 /* also the shortest interval between successful renewals */
 #define RETRY_MAX_MS 10000

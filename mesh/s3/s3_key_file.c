@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
 
 mesh_err mesh_s3_key_file_load(const char *path, mesh_s3 *s3)
 {

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 static const char *find(mesh_slice xml, const char *word)
 {

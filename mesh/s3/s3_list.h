@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define MESH_S3_NAME_SIZE 1025       /* buffer size for an object name, including the NUL */
 #define MESH_S3_LIST_ERROR_SIZE 64   /* buffer size for an error code */

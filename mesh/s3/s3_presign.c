@@ -8,8 +8,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/hmac.h"
-#include "mesh/percent.h"
+#include "mesh/text/hmac.h"
+#include "mesh/text/percent.h"
 
 #define SCOPE_MAX (8 + MESH_S3_REGION_MAX + sizeof "//s3/aws4_request")
 

@@ -7,10 +7,10 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/err.h"
 #include "mesh/conf/s3_source.h"
-#include "mesh/err.h"
 
 #define MESH_S3_ID_MAX 128
 #define MESH_S3_SECRET_MAX 128

@@ -8,13 +8,13 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "mesh/base/num.h"
 #include "mesh/http/curl_request.h"
-#include "mesh/json.h"
-#include "mesh/num.h"
-#include "mesh/percent.h"
+#include "mesh/os/text_file.h"
 #include "mesh/s3/s3_list.h"
-#include "mesh/text_file.h"
-#include "mesh/utf8.h"
+#include "mesh/text/json.h"
+#include "mesh/text/percent.h"
+#include "mesh/text/utf8.h"
 
 #define ECS_AGENT "169.254.170.2"
 #define ATTEMPTS 3

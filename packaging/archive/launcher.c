@@ -8,7 +8,7 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
-#include "mesh/system.h"
+#include "mesh/os/system.h"
 
 static char *join(const char *top, const char *name)
 {

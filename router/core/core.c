@@ -11,7 +11,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/conf/pool.h"
 #include "mesh/version.h"
 #include "router/core/generation.h"

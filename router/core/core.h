@@ -25,12 +25,12 @@
 #ifndef ROUTER_CORE_H
 #define ROUTER_CORE_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/ring.h"
-#include "mesh/stats.h"
+#include "mesh/os/stats.h"
 #include "router/state/types.h"
 
 typedef struct router_core_conf {

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/generation.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 
 typedef struct store_state {

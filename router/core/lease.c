@@ -6,7 +6,7 @@
  * (router/state/leaders.h). */
 #include "router/core/lease.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "router/core/links.h"
 #include "router/core/tenants.h"
 #include "router/inbox/session.h"

@@ -2,7 +2,7 @@
  * request. */
 #include "router/core/response.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "router/core/lease.h"
 #include "router/handler/attach.h"
 #include "router/handler/chat_quota.h"

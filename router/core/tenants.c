@@ -1,7 +1,7 @@
 /* Keeps the router's copy of the tenant table. */
 #include "router/core/tenants.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/tenant_sync.h"
 
 struct router_tenants {

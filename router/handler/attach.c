@@ -16,7 +16,7 @@
  * both sessions attach again, and uses the less delayed measurement of each. */
 #include "router/handler/attach.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/handler/chats.h"
 #include "router/inbox/ack.h"
 #include "router/inbox/session.h"

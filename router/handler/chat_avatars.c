@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "mesh/id.h"
-#include "mesh/num.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
 #include "router/upstream/upstream.h"
 
 /* Marks the avatars of the users in `asked` as no longer pending. Returns true if other avatars are still pending. */

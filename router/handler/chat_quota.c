@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/handler/daily_quota.h"
 #include "router/state/message_types.h"
 #include "router/upstream/upstream.h"
@@ -123,7 +123,7 @@ static bool all_valid(const Mesh__Room *room)
 
 /* Unpacks a request that the chat's store rejected because users on other shards need a check of their per-user chat
  * limit (FAULT_ASK_ROOM). Sets *open to those users. Returns NULL if the request exceeds the size limits of
- * mesh/wire.h, which can happen after router/handler/forward.c has copied a forwarded chat message into it. */
+ * mesh/wire/wire.h, which can happen after router/handler/forward.c has copied a forwarded chat message into it. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

@@ -14,7 +14,7 @@
 
 #include <assert.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/page_token.h"
 #include "router/handler/chat_avatars.h"

@@ -2,7 +2,7 @@
  * other. */
 #include "router/handler/forward.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/forward_source.h"
 #include "router/handler/chat_quota.h"
 #include "router/upstream/upstream.h"

@@ -1,7 +1,7 @@
 /* Batches the Delivered responses with which the router confirms deliveries to each store. */
 #include "router/inbox/confirm.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 typedef struct router_confirmations {
     size_t n;

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/inbox/confirm.h"
 #include "router/inbox/session.h"
 #include "router/upstream/upstream.h"

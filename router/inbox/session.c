@@ -2,7 +2,7 @@
  * date gets new entries from router/inbox/fanout.c; one that lags reads pages from the store. */
 #include "router/inbox/session.h"
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 #include "router/presence/presence.h"
 #include "router/upstream/upstream.h"
 

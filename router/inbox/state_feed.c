@@ -2,7 +2,7 @@
  * updates may have been lost, so that router/inbox/inbox_heads.c can tell the edges to read them from the store. */
 #include "router/inbox/state_feed.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "router/inbox/session.h"
 
 /* Returns true if the update must also be sent for sessions that do not subscribe to state updates. This applies to

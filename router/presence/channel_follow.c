@@ -4,8 +4,8 @@
 
 #include <sys/queue.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 
 typedef struct follower { /* one edge that follows one channel */
     struct followed *channel;

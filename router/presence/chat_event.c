@@ -1,7 +1,7 @@
 /* The queue of custom events, and the choice of their recipients. */
 #include "router/presence/chat_event.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/presence/channel_follow.h"
 #include "router/presence/focus.h"
 #include "router/presence/hints.h"

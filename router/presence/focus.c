@@ -2,7 +2,7 @@
  * router/presence/hints.c publishes typing indicators and read counts for these chats. */
 #include "router/presence/focus.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 router_focuses *router_focus_new(const mesh_conf *conf)
 {

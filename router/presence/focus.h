@@ -10,7 +10,7 @@
 
 #include <sys/queue.h>
 
-#include "mesh/table.h"
+#include "mesh/base/table.h"
 #include "router/state/state.h"
 
 #define ROUTER_FOCUS_MAX 1000000     /* maximum (session, open chat) pairs; further ones are ignored */

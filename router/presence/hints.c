@@ -3,7 +3,7 @@
  * session gets an update whenever the version last sent to it is not the current one (router/presence/focus.h). */
 #include "router/presence/hints.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/link/hint_socket.h"
 #include "router/presence/channel_follow.h"
 #include "router/presence/focus.h"

@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <stddef.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* The subscription array grows by this many elements at a time. One step adds 16 bytes, the granularity of malloc's
  * block sizes. */

@@ -1,6 +1,6 @@
 /* Adds presence changes to the batches of updates that router/presence/hints.c sends to the edges. An edge receives a
  * change only if one of its clients may see it. This module also writes last-seen times to the stores. */
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/presence/hints.h"
 #include "router/presence/presence.h"
 #include "router/presence/watch.h"

@@ -6,7 +6,7 @@
  * that is not cached, a `router_pair` is added to the watched user's list of pending lookups. */
 #include "router/presence/watch.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/presence/hints.h"
 #include "router/presence/watch_permits.h"
 

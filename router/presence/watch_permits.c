@@ -6,7 +6,7 @@
  * - If visibility changed while the query was in flight, the response is discarded and the query is queued again. */
 #include "router/presence/watch_permits.h"
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/upstream/upstream.h"
 
 static void queue(router_core *core, router_permit_query *query)

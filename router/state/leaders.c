@@ -5,8 +5,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
 
 typedef struct shard {
     uint32_t number;

@@ -11,7 +11,7 @@
 #ifndef ROUTER_LEADERS_H
 #define ROUTER_LEADERS_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 #define ROUTER_BACKOFF_MIN_MS 20

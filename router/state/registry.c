@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/table.h"
 #include "router/state/types.h"
 
 struct router_registry {

@@ -3,9 +3,9 @@
 #ifndef ROUTER_REGISTRY_H
 #define ROUTER_REGISTRY_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "router/state/unread.h"
 
 typedef enum router_session_state {

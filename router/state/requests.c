@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 #include "router/state/shard_budget.h"
 #include "router/state/types.h"
 

@@ -7,8 +7,8 @@
 #ifndef ROUTER_REQUESTS_H
 #define ROUTER_REQUESTS_H
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 
 typedef enum router_request_kind {

@@ -5,16 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/conf.h"
-#include "mesh/fault.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
 #include "mesh/msg/ring.h"
 #include "mesh/msg/turn.h"
-#include "mesh/num.h"
-#include "mesh/stats.h"
+#include "mesh/os/stats.h"
+#include "mesh/wire/fault.h"
 #include "router/state/leaders.h"
 #include "router/state/registry.h"
 #include "router/state/requests.h"

@@ -6,7 +6,7 @@
 #ifndef ROUTER_UNREAD_H
 #define ROUTER_UNREAD_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef struct router_unread {
     uint64_t upto;      /* the user has written or read every entry above this inbox_seq */

@@ -21,7 +21,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 
 /* Gives the request a new correlation ID for its next try. If a session refers to the request by its old ID, updates
  * that reference too. */

@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "router/state/message_types.h"
 #include "router/upstream/retry.h"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Generates the tables of the native SDKs' local search from those of the server, in mesh/text_fold.c. Dart cannot
+// Generates the tables of the native SDKs' local search from those of the server, in mesh/text/text_fold.c. Dart cannot
 // normalize text, so it also gets Node's Unicode data, unless its file has a newer version of that.
 //
 // usage: node scripts/generate/sdk-search.mjs
@@ -21,7 +21,7 @@ const wrap = (items, quote = '') =>
     .join('\n');
 
 function readTables() {
-  const source = readFileSync(inRepository('mesh/text_fold.c'), 'utf8');
+  const source = readFileSync(inRepository('mesh/text/text_fold.c'), 'utf8');
   const table = (/** @type {string} */ name) => source.match(new RegExp(`\\b${name}\\[\\][^=]*= ([^;]*);`))?.[1] ?? '';
   const numbers = (/** @type {string} */ name) => wrap((table(name).match(/0x\w+/g) ?? []).map((one) => `${one},`));
   const variants = [...table('VARIANTS').matchAll(/(0x\w+), "(.+?)"/g)].map(([, point, base]) => ({
@@ -36,7 +36,7 @@ export function generateSearchTables() {
   const { unspaced, ignored, scripts, variants } = readTables();
   const entries = variants.map(({ point, base }) => `    ${point}: [${base.join(', ')}],`).join('\n');
   const pairs = variants.map(({ point, base }) => `    ${point} to intArrayOf(${base.join(', ')}),`).join('\n');
-  const head = `${NOTICE}\n// mesh/text_fold.c describes the tables. Each range is a first and a last code point.`;
+  const head = `${NOTICE}\n// mesh/text/text_fold.c describes the tables. Each range is a first and a last code point.`;
   return {
     'sdk/dart/lib/src/matching/tables.g.dart': `${head}
 const unspacedRanges = [\n${unspaced}\n];

@@ -1,7 +1,7 @@
 /* Applies ColdOffload, ColdRecall and ColdSweep. */
 #include "store/apply/apply_cold.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/cold_jobs.h"
 #include "store/apply/chat/cold_select.h"

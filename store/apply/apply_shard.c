@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/slot_rows.h"
 

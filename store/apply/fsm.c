@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/admission/restrictions.h"
 #include "store/apply/apply_cold.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/msg/tenant_table.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_cache.h"

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 typedef struct store_in_progress {
     uint64_t index;           /* the log entry that is being applied, or 0 */

@@ -1,7 +1,7 @@
 /* Applies BackupDone. */
 #include "store/apply/last_backup.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/kv/row.h"
 

@@ -8,8 +8,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/admission/apply_ban.h"
 #include "store/apply/admission/invites.h"

@@ -2,7 +2,7 @@
 #include "store/apply/notice_fields.h"
 
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* CONVERSATION is the level of notices as such. Many later fields have it too: shards send them only after `finalize`,
  * and their handlers work on a shard whose level has yet to rise. Give a new field the level that introduces it. */

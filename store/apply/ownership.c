@@ -1,7 +1,7 @@
 /* Applies OwnerCheck and OwnerAdopt. */
 #include "store/apply/ownership.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 #define EDGE_RENEWALS_MS 1000

@@ -1,5 +1,5 @@
-/* Decides whether this cluster owns the cold store or the file store, from the objects of mesh/owner.h. Each shard has
- * its own claim on the cold store. Shard 0 keeps the claim on the file store for all edges.
+/* Decides whether this cluster owns the cold store or the file store, from the objects of mesh/msg/owner.h. Each shard
+ * has its own claim on the cold store. Shard 0 keeps the claim on the file store for all edges.
  *
  * - The owner regularly writes a new random value to the claim, and logs each value before it writes it. Two copies of
  *   one cluster draw different values, so the one that looks second finds a value that is not in its log.
@@ -13,7 +13,7 @@
 #ifndef STORE_OWNERSHIP_H
 #define STORE_OWNERSHIP_H
 
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/validate.h"
 

@@ -2,7 +2,7 @@
  * so that the memory has arrived when the next loop follows the next one. */
 #include "store/apply/prefetch.h"
 
-#include "mesh/prefetch.h"
+#include "mesh/base/prefetch.h"
 
 #define MEMBERS_MAX 32 /* the members of a larger chat would displace what was prefetched before them */
 

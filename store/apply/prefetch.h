@@ -6,7 +6,7 @@
 #ifndef STORE_PREFETCH_H
 #define STORE_PREFETCH_H
 
-#include "mesh/table.h"
+#include "mesh/base/table.h"
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_PREFETCH_MESSAGES MESH_TABLE_MANY

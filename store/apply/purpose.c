@@ -2,7 +2,7 @@
 #include "store/apply/purpose.h"
 
 #include "mesh/msg/keys_request.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/apply/notice_fields.h"
 
 static store_purpose removal_if(bool removes)

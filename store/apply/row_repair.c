@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/search_index.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "mesh/base/id.h"
 #include "mesh/conf/conf.h"
-#include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/invite.h"
 #include "mesh/msg/keys_request.h"

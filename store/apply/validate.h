@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/fault.h"
-#include "mesh/wire.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 
 /* Returns true if the IDs are valid and belong to one tenant, and all strings and lists are within their bounds. */
 typedef bool store_field_validator(const Mesh__Msg *msg);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "mesh/msg/content_check.h"
 
 /* Danger: these bounds determine which log entries take effect. They are wider than the limits in

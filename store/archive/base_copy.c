@@ -5,9 +5,9 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/utf8.h"
+#include "mesh/wire/fault.h"
 #include "store/replica/transfer.h"
 
 #define REPEAT_MS 1000

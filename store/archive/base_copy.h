@@ -3,7 +3,7 @@
 #ifndef STORE_BASE_COPY_H
 #define STORE_BASE_COPY_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/msg/out.h"
 #include "store/archive/object.h"
 

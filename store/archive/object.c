@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/utf8.h"
 
 #define DIGITS "0123456789"
 

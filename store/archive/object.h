@@ -5,7 +5,7 @@
 #ifndef STORE_ARCHIVE_OBJECT_H
 #define STORE_ARCHIVE_OBJECT_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/cold/job.h"
 

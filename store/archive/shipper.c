@@ -5,10 +5,10 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/log.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
 #include "store/apply/fsm.h"
 #include "store/archive/base_copy.h"
 #include "store/kv/kv_rows.h"

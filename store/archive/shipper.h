@@ -6,7 +6,7 @@
 #ifndef STORE_SHIPPER_H
 #define STORE_SHIPPER_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/msg/generation.h"
 #include "mesh/msg/out.h"
 #include "store/archive/object.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/apply_cold.h"
 #include "store/apply/cold/cold_cache.h"

@@ -4,7 +4,7 @@
 #ifndef STORE_COLD_H
 #define STORE_COLD_H
 
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 #include "store/cold/context.h"
 
 #define STORE_COLD_FIRST_PASS_MS 15000        /* a new leader first lets the retention clock tick */

@@ -2,8 +2,8 @@
 #ifndef STORE_COLD_CONTEXT_H
 #define STORE_COLD_CONTEXT_H
 
-#include "mesh/owner.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/msg/owner.h"
 #include "store/apply/chat/cold_select.h"
 #include "store/cold/job.h"
 

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/cold/segment.h"

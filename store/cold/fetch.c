@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fair_queue.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/fair_queue.h"
+#include "mesh/os/log.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/model/metrics.h"

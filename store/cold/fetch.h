@@ -1,8 +1,8 @@
 /* Fetches the blocks that requests and waiting jobs need. A read gets its block through the cache. For a write or a
  * job, the block is recalled. All who need the same block share one fetch.
  *
- * Tenants and users share the STORE_COLD_FETCHES_MAX fetches (mesh/fair_queue.h). The fetches of further requests are
- * queued, so that a free slot does not simply go to the client that retries most often.
+ * Tenants and users share the STORE_COLD_FETCHES_MAX fetches (mesh/fairness/fair_queue.h). The fetches of further
+ * requests are queued, so that a free slot does not simply go to the client that retries most often.
  *
  * The block's filter pack is recalled before it, because a change to a message would otherwise drop the pack, and all
  * its filters would be built again. The block does not wait for a pack that cannot be read.

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 store_cold_job *store_cold_job_new(store_cold_job_op op, const char *name)
 {

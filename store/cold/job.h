@@ -8,8 +8,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define STORE_COLD_NAME_MAX 63                     /* bytes in the name of a segment or an owner object */
 #define STORE_COLD_SEGMENT_MAX (16u * 1024 * 1024) /* bytes in an object */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/cold/range.h"
 #include "store/cold/segment.h"

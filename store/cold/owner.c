@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "mesh/alloc.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/utf8.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/ownership.h"

@@ -1,4 +1,4 @@
-/* The leader's checks of who owns the cold store (mesh/owner.h). One runs after the election, before each pass, and
+/* The leader's checks of who owns the cold store (mesh/msg/owner.h). One runs after the election, before each pass, and
  * every STORE_OWNERSHIP_RENEW_MS. It leaves its result in cx->ownership.
  *
  * A trial cluster, or one below feature level 11, notices an outage but never owns the store. Only the latter disputes.

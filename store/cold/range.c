@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_pack.h"

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/model/metrics.h"

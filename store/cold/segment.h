@@ -3,7 +3,7 @@
 #ifndef STORE_COLD_SEGMENT_H
 #define STORE_COLD_SEGMENT_H
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "store/cold/job.h"
 
 typedef struct store_cold_segment_id {

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/cold/segment.h"

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/apply/cold/cold_index.h"
 
 #define SCAN_ROWS 64    /* per call of a stage, so that the pass can yield while the disk is slow */

@@ -5,7 +5,7 @@
 #ifndef STORE_COLD_VISIT_H
 #define STORE_COLD_VISIT_H
 
-#include "mesh/table.h"
+#include "mesh/base/table.h"
 #include "store/cold/damage.h"
 
 #define STORE_COLD_LOST_MAX 4096 /* bytes of ColdReport.lost after which no line is added */

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
-#include "mesh/file.h"
-#include "mesh/utf8.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/file.h"
+#include "mesh/text/utf8.h"
 
 #define DRAFT_KEEP_S (24 * 3600) /* an older temporary file was left by a crash */
 

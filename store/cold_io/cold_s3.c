@@ -4,11 +4,11 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/s3/s3_credentials.h"
 #include "mesh/s3/s3_key_file.h"
 #include "mesh/s3/s3_list.h"
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 #include "store/cold/segment.h"
 
 typedef struct exchange {

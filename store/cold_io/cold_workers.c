@@ -6,13 +6,13 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/io_wait.h"
-#include "mesh/log.h"
-#include "mesh/owner.h"
-#include "mesh/permission.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/msg/owner.h"
+#include "mesh/os/file.h"
+#include "mesh/os/io_wait.h"
+#include "mesh/os/log.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/thread.h"
 #include "store/cold_io/cold_dir.h"
 #include "store/cold_io/cold_s3.h"
 

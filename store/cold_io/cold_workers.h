@@ -6,7 +6,7 @@
 #define STORE_COLD_WORKERS_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "store/cold/job.h"
 
 /* Further jobs fail at once. The limit leaves room for jobs that still run after the core has given up on them. */

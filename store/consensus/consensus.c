@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/consensus/consensus_priv.h"
 
 /* The log is compacted once the removable part exceeds this many entries, or `trail` bytes (see

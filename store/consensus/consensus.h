@@ -24,7 +24,7 @@
 #define STORE_CONSENSUS_H
 
 #include "mesh.pb-c.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/kv/kv.h"
 
 /* Maximum number of uncommitted entries. At this limit, the leader collects further writes in its next batch. */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 typedef struct consensus_cached {
     uint64_t term;

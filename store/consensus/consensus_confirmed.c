@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus_priv.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/consensus/consensus_priv.h"
 
 #define INSTALL_TIMES 2 /* election timeouts before the leader repeats a snapshot offer */

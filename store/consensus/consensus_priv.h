@@ -16,7 +16,7 @@
 
 #include <raft.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/consensus/consensus.h"
 #include "store/consensus/consensus_cache.h"
 #include "store/consensus/consensus_log.h"

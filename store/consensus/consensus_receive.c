@@ -13,7 +13,7 @@
  *   - An InstallSnapshot is rejected while a log compaction is being written. */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/consensus/consensus_priv.h"
 
 #define TERM_MAX (1ull << 48) /* upper bound for received terms: never reached in practice, and safe from overflow */

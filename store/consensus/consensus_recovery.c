@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/consensus/consensus_priv.h"
 
 void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index, uint64_t term, store_kv_batch *batch)

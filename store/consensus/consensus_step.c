@@ -16,8 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/consensus/consensus_priv.h"
 
 static bool asks(const store_consensus *cons, unsigned flags)

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <sys/queue.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/search_criteria.h"

@@ -11,7 +11,7 @@
 #ifndef STORE_ALLOWANCE_H
 #define STORE_ALLOWANCE_H
 
-#include "mesh/stats.h"
+#include "mesh/os/stats.h"
 #include "store/core/batch.h"
 
 #define STORE_ALLOWANCE_USERS 65536                  /* beyond this, the least recently active user is forgotten */

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/core/core_state.h"
 
 #define HIDDEN_MS 3000

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/row_repair.h"

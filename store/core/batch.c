@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
 #include "mesh/version.h"
 #include "store/apply/common/search_journal.h"
 #include "store/apply/model/fsm_state.h"

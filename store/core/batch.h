@@ -3,9 +3,9 @@
 #ifndef STORE_BATCH_H
 #define STORE_BATCH_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define STORE_ENTRY_SOFT_MAX (256u * 1024) /* target size of a log entry; a larger message gets its own entry */
 /* Maximum bytes waiting to be submitted to Raft. Further writes get FAULT_BUSY. */

@@ -19,11 +19,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/tenant_usage.h"
 #include "mesh/msg/tenant_sync.h"
-#include "mesh/num.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/cache_limits.h"

@@ -26,13 +26,13 @@
 #ifndef STORE_CORE_H
 #define STORE_CORE_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/generation.h"
 #include "mesh/msg/out.h"
 #include "mesh/msg/peer_levels.h"
-#include "mesh/stats.h"
+#include "mesh/os/stats.h"
 #include "store/apply/model/pace.h"
 #include "store/cold/job.h"
 #include "store/kv/kv.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/apply/admission/restrictions.h"
 #include "store/apply/chat/encrypted_size.h"
 #include "store/apply/chat/followers.h"

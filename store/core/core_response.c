@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/fsm.h"

@@ -2,8 +2,8 @@
 #ifndef STORE_CORE_STATE_H
 #define STORE_CORE_STATE_H
 
-#include "mesh/fault.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/wire/fault.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/cold/cold.h"
 #include "store/consensus/consensus.h"

@@ -1,6 +1,6 @@
 /* Writes two kinds of webhook data to the Raft log: the list of configured webhooks, and each delivery that the backend
  * has accepted. store/webhooks/webhooks.c decides what to send and when. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"

@@ -1,8 +1,8 @@
 /* Samples the progress of the database's threads. */
 #include "store/core/disk_health.h"
 
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 
 #define SAMPLE_MS 50
 /* After a longer gap between two samples, the whole process was suspended. That time says nothing about the disk. */

@@ -8,7 +8,7 @@
 #ifndef STORE_DISK_HEALTH_H
 #define STORE_DISK_HEALTH_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/kv/kv_progress.h"
 
 #define STORE_DISK_STALLED_MS 2000

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/core/core_state.h"
 #include "store/kv/kv_warm.h"
 

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/ownership.h"

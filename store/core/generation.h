@@ -11,7 +11,7 @@
 #define STORE_CORE_GENERATION_H
 
 #include "mesh/msg/generation.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
 #include "store/core/core.h"
 
 #define STORE_GENERATION_WAIT_MS 2000

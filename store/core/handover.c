@@ -1,8 +1,8 @@
 /* Heartbeats give a leader a turn every store.heartbeat_ms, so this module needs no deadline of its own. */
 #include "store/core/handover.h"
 
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/core/core_state.h"
 #include "store/replica/fitness.h"
 

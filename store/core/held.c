@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/kv/kv_warm.h"

@@ -1,7 +1,7 @@
 /* Collects the timing of each background job that this replica runs. */
 #include "store/core/jobs.h"
 
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 #include "store/core/core_state.h"
 
 void store_jobs_print(const store_core *core, mesh_buf *out)

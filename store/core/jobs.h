@@ -1,4 +1,4 @@
-/* Exports the timing of a store's background jobs (mesh/job.h). */
+/* Exports the timing of a store's background jobs (mesh/os/job.h). */
 #ifndef STORE_JOBS_H
 #define STORE_JOBS_H
 

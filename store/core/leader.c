@@ -10,9 +10,9 @@
  * The sender learns the outcome by retrying the request on the next leader. */
 #include <stdlib.h>
 
-#include "mesh/log.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/tenant_table.h"
-#include "mesh/num.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/search_journal.h"

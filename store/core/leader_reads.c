@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 

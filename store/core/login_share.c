@@ -1,7 +1,7 @@
 /* A token bucket of time, whose level also sets the age that a login must have. */
 #include "store/core/login_share.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 static mesh_ms interval_of(uint64_t cost_ns)
 {

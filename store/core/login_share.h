@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define STORE_LOGIN_SHARE 8             /* logins get 1/N of the time */
 #define STORE_LOGIN_SHARE_SAVED_MS 1000 /* the most unused time that accumulates; longer than an edge's retry delay */

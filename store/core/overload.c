@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/num.h"
+#include "mesh/fairness/tenant_usage.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 #include "store/kv/kv_warm.h"

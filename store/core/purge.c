@@ -2,7 +2,7 @@
  * replica runs it locally, without sending messages. */
 #include "store/core/purge.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/core/core_state.h"
 
 #define RETRY_MS 1000 /* retry delay for a step that is not possible yet */

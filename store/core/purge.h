@@ -29,8 +29,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/clock.h"
-#include "mesh/job.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/job.h"
 
 /* A purge must finish within the setting `store.forget_s`, which is divided into this many intervals. The worst case
  * for the log takes five intervals: the text just misses one round, and a lagging replica delays the log compaction.

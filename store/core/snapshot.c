@@ -11,8 +11,8 @@
  * store/core/snapshot_tail.c handles the entries that are committed during the fetch. */
 #include <string.h>
 
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 

@@ -10,7 +10,7 @@
  *
  * A replica applies entries outside Raft only after it has installed a snapshot, and only until its Raft log has
  * reached its applied index (store_consensus_is_ahead). */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 

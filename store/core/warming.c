@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 #include "store/kv/kv_warm.h"
 
 _Static_assert(2 * (STORE_PRIORITIES - STORE_PRIORITY_ESSENTIAL) <= STORE_KV_JOB_PRIORITIES,

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/integrity/compare.h"
 #include "store/integrity/range.h"
 

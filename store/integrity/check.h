@@ -11,8 +11,8 @@
 #define STORE_CHECK_H
 
 #include "mesh/conf/conf.h"
-#include "mesh/job.h"
 #include "mesh/msg/out.h"
+#include "mesh/os/job.h"
 #include "store/integrity/findings.h"
 
 #define STORE_CHECK_FIRST_MS 600000 /* a store that has never been checked waits this long after its start */

@@ -8,8 +8,8 @@
 #include <stdbool.h>
 
 #include "mesh.pb-c.h"
-#include "mesh/arena.h"
-#include "mesh/buf.h"
+#include "mesh/base/arena.h"
+#include "mesh/base/buf.h"
 
 #define STORE_COMPARE_DIFFERENCES 50 /* once a pass has found this many, it looks for no more */
 

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store.pb-c.h"
 #include "store/integrity/row_format.h"
 #include "store/kv/kv_rows.h"

@@ -3,7 +3,7 @@
 #ifndef STORE_ROW_FORMAT_H
 #define STORE_ROW_FORMAT_H
 
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 #include "store/kv/key.h"
 
 /* Returns false if the value cannot be decoded, or the key belongs to no table. Resets the arena. */

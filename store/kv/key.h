@@ -9,8 +9,8 @@
 #ifndef STORE_KEY_H
 #define STORE_KEY_H
 
-#include "mesh/buf.h"
-#include "mesh/id.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/id.h"
 #include "store/kv/tables.h"
 
 /* Maximum key size. The longest key is a dedupe key: the slot, two qualified IDs and a client_msg_id. */

@@ -27,8 +27,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 #include "store/kv/work.h"
 
 /* When more than this many bytes are queued, store_kv_full returns true and callers must stop writing. */

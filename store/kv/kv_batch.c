@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* Special values in a row's value size field: KV_DELETED marks a deletion, and the bit KV_ADDED marks a new key.
  * Sizes use native byte order, because a batch never leaves the process. */

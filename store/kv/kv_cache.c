@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 #include "store/kv/tables.h"
 
 #define TYPICAL_ROW 192 /* bytes */

@@ -15,10 +15,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/array.h"
-#include "mesh/clock.h"
-#include "mesh/num.h"
-#include "mesh/thread.h"
+#include "mesh/base/array.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/os/thread.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_read.h"
 

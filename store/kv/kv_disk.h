@@ -5,7 +5,7 @@
 #ifndef STORE_KV_DISK_H
 #define STORE_KV_DISK_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/kv/kv.h"
 
 #define STORE_KV_DISK_BOUND_READS 8 /* within 3 s */

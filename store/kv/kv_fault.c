@@ -16,7 +16,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_crc.h"
 

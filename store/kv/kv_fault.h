@@ -14,7 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "mesh/err.h"
+#include "mesh/base/err.h"
 
 /* Call after a pread up to offset `end` has failed or was short. Exits if the file is an unreadable SSTable. */
 void store_kv_fault_incomplete_read(int fd, uint64_t end);

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/buf.h"
-#include "mesh/file.h"
-#include "mesh/hard_link.h"
+#include "mesh/base/buf.h"
+#include "mesh/os/file.h"
+#include "mesh/os/hard_link.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_manifest.h"
 #include "store/kv/kv_records.h"

@@ -15,8 +15,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 /* The key of the row that records which of these files still contain deleted text (store/kv/kv_purge.c). It belongs to
  * the files rather than to the data, so it must stay in a database that keeps its files. */

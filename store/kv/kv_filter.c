@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 

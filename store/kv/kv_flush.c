@@ -10,10 +10,10 @@
 #include <errno.h>
 #include <time.h>
 
-#include "mesh/clock.h"
-#include "mesh/num.h"
-#include "mesh/prefetch.h"
-#include "mesh/thread.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/base/prefetch.h"
+#include "mesh/os/thread.h"
 #include "store/kv/kv_leveldb.h"
 
 #define KV_MEMTABLE_SHARE 8

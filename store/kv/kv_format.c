@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "mesh/version.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"

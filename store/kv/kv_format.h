@@ -3,7 +3,7 @@
 #ifndef STORE_KV_FORMAT_H
 #define STORE_KV_FORMAT_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/kv/kv.h"
 
 /* Call about once per second, with the shard's feature level. Once that allows format 2, the database writes it from

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "mesh/alloc.h"
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_move.h"
 #include "store/kv/kv_rows.h"

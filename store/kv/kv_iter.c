@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/kv/kv_leveldb.h"
 
 /* The sources of rows, newest first: the three write buffers of store_kv, the Raft log, and LevelDB. */

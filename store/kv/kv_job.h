@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <sys/queue.h>
 
-#include "mesh/buf.h"
-#include "mesh/clock.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
 
 #define STORE_KV_JOB_PRIORITIES 10
 /* Every Nth job is chosen by its deadline, so that a low priority cannot starve. */

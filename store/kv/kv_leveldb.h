@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "store/kv/kv_batch.h"
 #include "store/kv/kv_cache.h"
 #include "store/kv/kv_filter.h"

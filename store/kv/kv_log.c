@@ -10,8 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_log_priv.h"
 
 struct kv_log {

@@ -33,8 +33,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 #include "store/kv/kv.h"
 
 #define KV_LOG_FILE_BYTES (16u * 1024 * 1024) /* size at which writing continues in the next file */

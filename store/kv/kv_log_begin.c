@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/kv/kv_leveldb.h"
 
 /* While Raft log entries are moved from LevelDB to the log files, sync each time this many payload bytes are

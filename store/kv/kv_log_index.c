@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_log_priv.h"
 

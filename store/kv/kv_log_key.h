@@ -2,7 +2,7 @@
 #ifndef STORE_KV_LOG_KEY_H
 #define STORE_KV_LOG_KEY_H
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define KV_LOG_KEY_SECOND 'L'
 #define KV_LOG_KEY_SIZE 10

@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_log_priv.h"
 
 #define SECTOR 512u /* the unit that a disk writes atomically */

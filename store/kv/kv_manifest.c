@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/array.h"
-#include "mesh/file.h"
-#include "mesh/table.h"
+#include "mesh/base/array.h"
+#include "mesh/base/table.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_records.h"
 #include "store/kv/omap.h"
 

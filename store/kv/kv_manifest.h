@@ -7,8 +7,8 @@
 #ifndef STORE_KV_MANIFEST_H
 #define STORE_KV_MANIFEST_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define STORE_KV_LEVELS 7
 

@@ -12,7 +12,7 @@
 #ifndef STORE_KV_MOVE_H
 #define STORE_KV_MOVE_H
 
-#include "mesh/err.h"
+#include "mesh/base/err.h"
 #include "store/kv/kv_plan.h"
 
 #define KV_INCOMING "/incoming"

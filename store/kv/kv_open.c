@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
-#include "mesh/system.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
+#include "mesh/os/system.h"
 #include "store/kv/kv_disk.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_files.h"

@@ -4,7 +4,7 @@
 #ifndef STORE_KV_OVERLAY_H
 #define STORE_KV_OVERLAY_H
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 
 /* Returns true if this process cannot write to the directory or to one of its files, or would leave files there
  * that the directory's owner cannot read. */

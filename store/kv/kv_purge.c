@@ -17,8 +17,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/clock.h"
-#include "mesh/num.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_leveldb.h"

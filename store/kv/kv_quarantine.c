@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_move.h"
 

@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_progress.h"
 

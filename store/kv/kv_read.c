@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_read_ahead.h"
 

@@ -3,7 +3,7 @@
 
 #include <fcntl.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define KIB UINT64_C(1024)
 #define RUNS 64            /* a scan alternates between the tables of all levels */

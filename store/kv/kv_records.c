@@ -3,8 +3,8 @@
 
 #include <stdint.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_crc.h"
 
 #define BLOCK 32768u

@@ -6,8 +6,8 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 typedef struct store_kv_records_found {
     uint64_t size;       /* file size */

@@ -3,8 +3,8 @@
 #ifndef STORE_KV_ROWS_H
 #define STORE_KV_ROWS_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 #define STORE_KV_ROW_HEAD 8 /* per-row overhead in bytes */
 

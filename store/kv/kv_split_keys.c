@@ -9,7 +9,7 @@
  * compaction that merges it into their level takes both files, because both contain the key.
  *
  * Source: leveldb commit 13e3c4e, which fixes the compaction but is in no release. */
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_leveldb.h"
 

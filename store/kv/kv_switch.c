@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_move.h"

@@ -9,7 +9,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/kv/key.h"
 
 #define BLOCK_MIN 8192u         /* a block ends between two owners after this size, or anywhere at twice this size */

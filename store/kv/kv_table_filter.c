@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
 #include "store/kv/id_time.h"
 #include "store/kv/tables.h"
 

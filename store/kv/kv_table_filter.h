@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 /* Each function appends a filter of n keys to out. Format 1 is LevelDB's own Bloom filter. The order of the keys and
  * the Unix time now_ms affect only the size and the false positives. */

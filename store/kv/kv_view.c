@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/thread.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_leveldb.h"
 

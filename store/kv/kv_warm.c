@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/eventfd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/thread.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/thread.h"
 #include "store/kv/kv_leveldb.h"
 
 #define SCAN_BYTES (1024u * 1024) /* ends a scan, like the limit of a response does */

@@ -9,9 +9,9 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
-#include "mesh/num.h"
-#include "mesh/thread.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/os/thread.h"
 #include "store/kv/kv_leveldb.h"
 
 #define SYNCS_AVERAGED 32u

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/num.h"
-#include "mesh/prefetch.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/base/prefetch.h"
+#include "mesh/base/rand.h"
 
 #define SLAB_NODES 256
 #define TABLES 256

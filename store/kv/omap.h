@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define STORE_OMAP_PREFETCH 32
 

@@ -2,7 +2,7 @@
 #ifndef STORE_ROW_H
 #define STORE_ROW_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/kv/key.h"
 #include "store/kv/kv.h"
 

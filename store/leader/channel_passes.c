@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/model/metrics.h"
 

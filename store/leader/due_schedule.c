@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/due_index.h"
 
 typedef struct step {

@@ -17,7 +17,7 @@
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/msg/peer_levels.h"
 #include "mesh/msg/ring.h"
 

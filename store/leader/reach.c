@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
 #include "mesh/conf/regions.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 
 #define CUT_TICKS (STORE_REACH_CUT_MS / STORE_REACH_TICK_MS)
 

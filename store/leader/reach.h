@@ -11,7 +11,7 @@
 #ifndef STORE_REACH_H
 #define STORE_REACH_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/msg/peer_set.h"
 #include "mesh/msg/ring.h"
 

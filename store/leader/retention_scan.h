@@ -18,7 +18,7 @@
 #ifndef STORE_RETENTION_SCAN_H
 #define STORE_RETENTION_SCAN_H
 
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 #include "store/apply/model/fsm_state.h"
 
 #define STORE_RETENTION_SCAN_EVERY_MS (3600 * 1000)

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/block_users.h"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/slot_move_state.h"

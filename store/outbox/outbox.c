@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"

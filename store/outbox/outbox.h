@@ -28,7 +28,7 @@
 #ifndef STORE_OUTBOX_H
 #define STORE_OUTBOX_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 

@@ -5,7 +5,7 @@
  * it accepts the delivery that follows them, they have all arrived. */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/outbox/outbox_state.h"

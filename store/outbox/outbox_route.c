@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/outbox/outbox_state.h"
 
 #define READ_ITEMS 512 /* queued items read and sent per event loop iteration */

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"

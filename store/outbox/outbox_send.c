@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
 

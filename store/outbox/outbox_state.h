@@ -6,8 +6,8 @@
 #ifndef STORE_OUTBOX_STATE_H
 #define STORE_OUTBOX_STATE_H
 
-#include "mesh/fair_queue.h"
-#include "mesh/table.h"
+#include "mesh/base/table.h"
+#include "mesh/fairness/fair_queue.h"
 #include "store/outbox/outbox.h"
 #include "store/outbox/split.h"
 

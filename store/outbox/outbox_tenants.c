@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
 #include "store/outbox/outbox_state.h"
 
 typedef struct store_outbox_lane { /* exists while it has items */

@@ -1,5 +1,5 @@
 /* Builds push notification jobs for the users who are due, and assigns each job to the least loaded push node. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"

@@ -1,5 +1,5 @@
 /* A binary min-heap of users, ordered by their next deadline. */
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 #include "store/push/state.h"
 
 static void set_at(push_heap *heap, size_t i, push_user *user)

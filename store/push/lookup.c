@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/apply/read/read_preview.h"
 #include "store/apply/user/push.h"
 #include "store/push/state.h"

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"

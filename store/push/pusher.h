@@ -16,8 +16,8 @@
  * dropped because more than STORE_PUSH_USERS needed tracking at once. Memory is therefore bounded, and an outage of all
  * push nodes does not affect messaging.
  *
- * Tenants take turns, and share STORE_PUSH_USERS (mesh/fair_queue.h). STORE_PUSH_OUT_MAX and STORE_PUSH_LOOKUPS are a
- * quarter higher for a tenant that needs less than that quarter.
+ * Tenants take turns, and share STORE_PUSH_USERS (mesh/fairness/fair_queue.h). STORE_PUSH_OUT_MAX and
+ * STORE_PUSH_LOOKUPS are a quarter higher for a tenant that needs less than that quarter.
  *
  * Failure handling:
  *   - A push node times out or crashes: its jobs are reassigned. A device may be notified twice; the second

@@ -2,7 +2,7 @@
  * A new leader starts with this scan. */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
 #include "store/push/state.h"

@@ -4,8 +4,8 @@
 
 #include <sys/queue.h>
 
-#include "mesh/fair_queue.h"
-#include "mesh/table.h"
+#include "mesh/base/table.h"
+#include "mesh/fairness/fair_queue.h"
 #include "store/apply/read/read_push.h"
 #include "store/push/pusher.h"
 

@@ -12,13 +12,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/file.h"
-#include "mesh/num.h"
-#include "mesh/permission.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
+#include "mesh/os/permission.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/consensus/consensus_log.h"

@@ -17,7 +17,7 @@
 #ifndef STORE_BACKUP_H
 #define STORE_BACKUP_H
 
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 #include "mesh/conf/conf.h"
 #include "store.pb-c.h"
 #include "store/kv/kv.h"

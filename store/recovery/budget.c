@@ -1,8 +1,8 @@
 /* Divides the memory among processes, and that of a process among its buffers. */
 #include "store/recovery/budget.h"
 
-#include "mesh/num.h"
-#include "mesh/system.h"
+#include "mesh/base/num.h"
+#include "mesh/os/system.h"
 
 #define MIB (UINT64_C(1) << 20)
 #define BUFFERS 16 /* in a share; a database has two write buffers and a cache, and a restore opens two at once */

@@ -2,7 +2,7 @@
  * of every subscription to the subscriber's shard. */
 #include "store/recovery/restore_channels.h"
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/common/announcement_list.h"
 #include "store/kv/scan.h"

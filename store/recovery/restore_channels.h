@@ -3,7 +3,7 @@
 #ifndef STORE_RESTORE_CHANNELS_H
 #define STORE_RESTORE_CHANNELS_H
 
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/kv.h"

@@ -1,7 +1,7 @@
 /* Compares each copy of a chat entry in a backup with its original on the chat's shard. */
 #include "store/recovery/restore_copies.h"
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/kv/scan.h"

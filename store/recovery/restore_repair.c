@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/deleted_index.h"

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/slot_rows.h"

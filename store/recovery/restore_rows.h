@@ -3,9 +3,9 @@
 #ifndef STORE_RESTORE_ROWS_H
 #define STORE_RESTORE_ROWS_H
 
-#include "mesh/arena.h"
-#include "mesh/clock.h"
-#include "mesh/rand.h"
+#include "mesh/base/arena.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/rand.h"
 #include "store/recovery/restore_repair.h"
 
 typedef struct restore {

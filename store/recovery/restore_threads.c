@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/common/notice.h"
 #include "store/kv/scan.h"

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/file.h"
 #include "store/core/lost_tail.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_fault.h"

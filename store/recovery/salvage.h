@@ -8,8 +8,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "mesh/base/err.h"
 #include "mesh/conf/conf.h"
-#include "mesh/err.h"
 #include "store/kv/key.h"
 #include "store/kv/kv.h"
 

@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/id.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
-#include "mesh/wire.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/cold/cold_index.h"

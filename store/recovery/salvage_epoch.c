@@ -7,8 +7,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/num.h"
-#include "mesh/wire.h"
+#include "mesh/base/num.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/scan.h"

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "mesh/owner.h"
-#include "mesh/rand.h"
-#include "mesh/wire.h"
+#include "mesh/base/rand.h"
+#include "mesh/msg/owner.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/generation_file.h"
 #include "store/kv/key.h"

@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/rand.h"
-#include "mesh/system.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/system.h"
 #include "store/apply/model/metrics.h"
 #include "store/consensus/consensus.h"
 #include "store/core/core.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define SPAN_MIN_MS 50
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define STORE_APPLY_LAG_SPANS 32
 

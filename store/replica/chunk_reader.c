@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer_format.h"

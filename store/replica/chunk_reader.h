@@ -4,7 +4,7 @@
 #ifndef STORE_CHUNK_READER_H
 #define STORE_CHUNK_READER_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/kv/kv.h"
 
 typedef struct store_chunk_reader store_chunk_reader;

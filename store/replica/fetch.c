@@ -12,11 +12,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"

@@ -18,7 +18,7 @@
 #ifndef STORE_FETCH_H
 #define STORE_FETCH_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 #include "store/kv/kv.h"

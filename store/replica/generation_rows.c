@@ -1,7 +1,7 @@
 /* Reads and writes the rows that record generations. */
 #include "store/replica/generation_rows.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/kv/row.h"
 
 static mesh_err get(store_kv *kv, const store_key *key, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,

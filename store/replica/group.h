@@ -74,7 +74,7 @@
 #ifndef STORE_GROUP_H
 #define STORE_GROUP_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/distances.h"
 #include "mesh/msg/out.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/replica/group_priv.h"
 

@@ -5,8 +5,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/replica/transfer.h"
 
 typedef struct hold { /* another store's request that this store keep its Raft log entries */

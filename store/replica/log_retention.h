@@ -20,7 +20,7 @@
 #ifndef STORE_LOG_RETENTION_H
 #define STORE_LOG_RETENTION_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 

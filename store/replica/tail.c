@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define ENTRIES_MAX 1024 /* entries per response */
 #define DROP_MAX 16      /* rows deleted per call */

@@ -21,7 +21,7 @@
 #ifndef STORE_TAIL_H
 #define STORE_TAIL_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 #include "store/consensus/consensus.h"

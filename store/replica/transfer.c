@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/job.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/job.h"
+#include "mesh/wire/fault.h"
 #include "store/replica/chunk_reader.h"
 
 #define BASE_PAUSE_MIN_MS (3600 * 1000) /* exceeds the archiver's backoff */

@@ -22,7 +22,7 @@
 #ifndef STORE_TRANSFER_H
 #define STORE_TRANSFER_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 #include "store/kv/kv.h"

@@ -7,7 +7,7 @@
 #ifndef STORE_TRANSFER_FORMAT_H
 #define STORE_TRANSFER_FORMAT_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 #define STORE_TRANSFER_CHUNK (256u * 1024) /* row bytes per chunk; a larger row is sent alone */
 /* Hard limit on the total size of a chunk's rows. A chunk exceeds STORE_TRANSFER_CHUNK only if it holds a single large

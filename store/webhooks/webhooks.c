@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/backoff.h"
-#include "mesh/log.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
+#include "mesh/text/utf8.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_webhook_job.h"
 #include "store/webhooks/webhooks_state.h"

@@ -14,9 +14,9 @@
  * Each webhook has its own queues, concurrency limit and backoff. A failing webhook does not delay the others, and
  * messages never wait for webhooks. An event that the backend always rejects blocks only its own chat.
  *
- * Tenants and users share a webhook's concurrency and its STORE_WEBHOOKS_CHATS (mesh/fair_queue.h). A chat belongs to
- * the user who caused its first event since its last job. The chats that a scan finds, or that a job has left with
- * events, count as one more user of their tenant.
+ * Tenants and users share a webhook's concurrency and its STORE_WEBHOOKS_CHATS (mesh/fairness/fair_queue.h). A chat
+ * belongs to the user who caused its first event since its last job. The chats that a scan finds, or that a job has
+ * left with events, count as one more user of their tenant.
  *
  * This state is not persistent. A new leader rebuilds it by scanning all rows, STORE_WEBHOOKS_SCAN_ROWS per turn. It
  * also scans after slots arrive from another shard, and after chats were dropped because a webhook had more than
@@ -31,7 +31,7 @@
  *   - The events of STORE_WEBHOOKS_FAILURES users in a row fail, or the backend is unreachable: retries are paused, and
  *     one job at a time probes for recovery (circuit breaker). First attempts wait only for an unreachable backend,
  *     because one user's content, such as a group name, also appears in the requests for other users' events.
- *     The failures of one tenant pause only its own retries (mesh/breaker.h).
+ *     The failures of one tenant pause only its own retries (mesh/fairness/breaker.h).
  *   - No delivery succeeds for STORE_WEBHOOKS_DEAD_MS: the webhook is suspended and retried once an hour. Even then
  *     no events are lost.
  *

@@ -1,6 +1,6 @@
 /* Reports webhook delivery status for `parley hooks` and the metrics. Also detects whether the webhooks in the config
  * file differ from the list recorded in the Raft log, so that the leader can record the new list. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/webhooks/webhooks_state.h"

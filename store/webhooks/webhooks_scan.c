@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/log.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/log.h"
 #include "store/webhooks/webhooks_state.h"
 
 void store_webhooks_scan(store_webhooks *h)

@@ -4,11 +4,11 @@
 
 #include <sys/queue.h>
 
-#include "mesh/breaker.h"
-#include "mesh/fair_queue.h"
-#include "mesh/rand.h"
-#include "mesh/suspects.h"
-#include "mesh/table.h"
+#include "mesh/base/rand.h"
+#include "mesh/base/table.h"
+#include "mesh/fairness/breaker.h"
+#include "mesh/fairness/fair_queue.h"
+#include "mesh/fairness/suspects.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/webhooks/webhooks.h"
 

@@ -4,7 +4,7 @@
  * (store/apply/chat/webhook_undelivered.c). */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/webhooks/webhooks_state.h"
 
 /* Returns the chat ID if the scan's row schedules a check for undelivered messages (STORE_WEBHOOK_QUEUE_DUE) for

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
 
 #define BATCH 1000          /* the most users that one request can add */
 #define BACKLOG_MAX 10000   /* add_users pauses while the outbox has more items than this */

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/buf.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/buf.h"
 
 /* Counts message events by searching for a substring. Message texts cause no false match, because the benchmark's texts
  * contain no quotes. */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "tests/bench/bench.h"
 
 static const struct {

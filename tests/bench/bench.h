@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "command/load/driver.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define BENCH_NODES 16
 /* Each round of a comparison measures both sides, so that changes in the host's speed affect both. */

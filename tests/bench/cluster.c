@@ -13,7 +13,7 @@
 
 #include "command/node/data.h"
 #include "edge/auth/jwt.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "tests/bench/bench.h"
 
 #define PORT_OF_ROUTERS 1000 /* offset of the node ports from the edge port in `parley init` */

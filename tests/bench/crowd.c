@@ -10,8 +10,8 @@
 
 #include "edge/presence/watch.h"
 #include "edge/session/core_state.h"
-#include "mesh/alloc.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/rand.h"
 #include "router/presence/watch_permits.h"
 #include "router/state/state.h"
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "edge/core/core.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "router/core/core.h"
 
 #define CROWD_STEP_US 1000

@@ -5,7 +5,7 @@
 
 #include "edge/auth/jwt.h"
 #include "edge/codec/codec.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/bench/crowd.h"
 
 static void send_request(crowd *c, crowd_node *n, edge_session_id id, const Client__Request *request)

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/wire/fault.h"
 
 #define RETRY_US 20000     /* retry delay if the error specifies none */
 #define TIMEOUT_US 6000000 /* retry delay if there is no response */

@@ -4,7 +4,7 @@
 #ifndef TESTS_BENCH_LOAD_H
 #define TESTS_BENCH_LOAD_H
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "tests/bench/bench.h"
 
 #define LOAD_BODY 64        /* default text size in bytes */

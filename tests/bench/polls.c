@@ -8,8 +8,8 @@
 #include <time.h>
 
 #include "edge/auth/jwt.h"
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/web.h"
 
 typedef struct person {

@@ -1,7 +1,7 @@
 /* Live delivery in one large channel: the latency of a post, and the deliveries per second. */
 #include <stdio.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/audience.h"
 
 #define FLOOD_WINDOW 64 /* posts in flight; the same as in the workload of a group of 100 */

@@ -1,7 +1,7 @@
 /* Compares the CPU time per message of groups and channels of the same size. */
 #include <stdio.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/audience.h"
 
 #define POSTS_PER_S 15 /* slow enough that a channel does not send several posts together */

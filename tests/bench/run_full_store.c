@@ -4,7 +4,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/load.h"
 

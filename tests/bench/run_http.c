@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/clock.h"
-#include "mesh/ulid.h"
+#include "mesh/base/clock.h"
+#include "mesh/text/ulid.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/web.h"
 

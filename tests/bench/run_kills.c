@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/clock.h"
-#include "mesh/rand.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/rand.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/load.h"
 

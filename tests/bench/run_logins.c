@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "edge/api/login.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/load.h"
 #include "tests/bench/web.h"
 

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/wire/fault.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/load.h"
 

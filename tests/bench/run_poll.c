@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
+#include "mesh/wire/fault.h"
 #include "tests/bench/polls.h"
 
 #define READERS 1000

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "router/presence/hints.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/crowd.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "push/gateway.h"
 #include "store/push/pusher.h"
 #include "tests/bench/bench.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "command/node/data.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/load.h"
 

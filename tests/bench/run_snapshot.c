@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/bench.h"
 #include "tests/bench/load.h"
 

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "command/node/data.h"
-#include "mesh/alloc.h"
-#include "mesh/id.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/rand.h"
 #include "mesh/link/link.h"
-#include "mesh/rand.h"
 #include "mesh/version.h"
 #include "tests/bench/bench.h"
 

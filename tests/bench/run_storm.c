@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/clock.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/bench.h"
 
 #define VISITORS 10000

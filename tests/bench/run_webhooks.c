@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/bench/backend.h"
 #include "tests/bench/load.h"
 

@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define READ_BYTES 16384
 #define EVENTS 256

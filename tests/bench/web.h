@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 typedef struct web web;
 

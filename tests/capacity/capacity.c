@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
 #include "mesh/conf/conf.h"
-#include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/ring.h"
 #include "tests/simulator/sim.h"

@@ -1,7 +1,7 @@
 /* Walks a message by its descriptor. */
 #include "tests/fuzz/alter.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/fuzz/fuzz.h"
 
 static size_t choose(mesh_slice *path, size_t n)

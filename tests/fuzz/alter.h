@@ -2,7 +2,7 @@
 #ifndef TESTS_FUZZ_ALTER_H
 #define TESTS_FUZZ_ALTER_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* Each byte of `path` selects a field or a list element, until it reaches a number or a string, which gets the
  * remaining bytes as its value. If the path ends at a submessage, it is removed. If it ends at a list element, the list

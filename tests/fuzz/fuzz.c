@@ -8,9 +8,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mesh/log.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
+#include "mesh/os/log.h"
 
 #define GROWN_MAX (1040u * 1000) /* largest body that keeps the message below its size limit */
 

@@ -8,7 +8,7 @@
 
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerInitialize(int *argc, char ***argv);

@@ -4,7 +4,7 @@
 
 #include "client/url.h"
 #include "command/node/args.h"
-#include "mesh/host.h"
+#include "mesh/net/host.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_url(const char *text)

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <ctype.h>
 
-#include "mesh/ulid.h"
+#include "mesh/text/ulid.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/cold/segment.h"

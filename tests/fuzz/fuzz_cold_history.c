@@ -8,8 +8,8 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "mesh/num.h"
-#include "mesh/ulid.h"
+#include "mesh/base/num.h"
+#include "mesh/text/ulid.h"
 #include "mesh/version.h"
 #include "store/apply/chat/cold_select.h"
 #include "store/apply/cold/cold_cache.h"

@@ -5,7 +5,7 @@
 
 #include "command/node/conf_text.h"
 #include "command/restore/restore_settings.h"
-#include "mesh/text_file.h"
+#include "mesh/os/text_file.h"
 #include "tests/fuzz/fuzz.h"
 
 static void remove_unknown(void *text, const char *name)

@@ -15,8 +15,8 @@
 #include "edge/http/http_conn.h"
 #include "edge/http/http_media.h"
 #include "edge/ws/ws.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "tests/fuzz/fuzz.h"
 
 enum {

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "command/node/pod.h"
-#include "mesh/file.h"
-#include "mesh/system.h"
+#include "mesh/os/file.h"
+#include "mesh/os/system.h"
 #include "tests/fuzz/fuzz.h"
 
 #define VARIABLES_MAX 16

@@ -3,8 +3,8 @@
 #include <assert.h>
 
 #include "edge/codec/json.h"
-#include "mesh/json.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/text/json.h"
 #include "store/apply/chat/metadata_patch.h"
 #include "tests/fuzz/fuzz.h"
 

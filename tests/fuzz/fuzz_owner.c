@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "mesh/msg/generation.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

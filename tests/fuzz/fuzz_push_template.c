@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/utf8.h"
 #include "push/apns.h"
 #include "push/json.h"
 #include "push/template.h"

@@ -2,8 +2,8 @@
  * store must be able to start from any rows that it has written itself. */
 #include <assert.h>
 
+#include "mesh/base/num.h"
 #include "mesh/link/link_priv.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/tenant_index.h"
 #include "store/core/core.h"

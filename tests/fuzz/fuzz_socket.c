@@ -9,8 +9,8 @@
 #include "edge/codec/codec.h"
 #include "edge/http/http_conn.h"
 #include "edge/ws/ws_priv.h"
-#include "mesh/clock.h"
-#include "mesh/num.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/num.h"
 #include "tests/fuzz/cluster.h"
 #include "tests/fuzz/fuzz.h"
 

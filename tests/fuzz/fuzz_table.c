@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "command/backup/backup_files.h"
-#include "mesh/file.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/file.h"
 #include "mesh/version.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "command/node/point_in_time.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fuzz/fuzz.h"
 
 #define ZONE "XST-1XDT,M3.5.0,M10.5.0/3" /* abbreviations that the parser knows only from the host */

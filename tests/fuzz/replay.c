@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/buf.h"
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "tests/fuzz/fuzz.h"
 
 #define CHANGED 100           /* mutations per file */

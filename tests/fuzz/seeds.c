@@ -8,7 +8,7 @@
 
 #include "client.pb-c.h"
 #include "edge/codec/codec.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "tests/fuzz/seeds.h"
 
 static const char *folder;

@@ -4,7 +4,7 @@
 
 #include "client.pb-c.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 
 /* Starts a corpus: the next inputs are written to DIR/NAME/00, 01, ... Any failure ends the program. */
 void seeds_begin(const char *dir, const char *name);

@@ -1,7 +1,7 @@
 /* Seeds for fuzz_operator.c. */
 #include <string.h>
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "tests/fuzz/seeds.h"
 
 #define SENT_MS 1700000000000

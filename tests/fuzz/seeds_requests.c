@@ -6,7 +6,7 @@
 
 #include "edge/auth/request_types.h"
 #include "edge/codec/codec.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 #include "tests/fuzz/seeds.h"
 
 #define REQUESTS_PER_SEED 16

@@ -2,7 +2,7 @@
  * LevelDB files. */
 #include "client.pb-c.h"
 #include "edge/codec/codec.h"
-#include "mesh/owner.h"
+#include "mesh/msg/owner.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "tests/fuzz/seeds.h"

@@ -16,9 +16,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/log.h"
-#include "mesh/loop.h"
-#include "mesh/wire.h"
+#include "mesh/os/log.h"
+#include "mesh/os/loop.h"
+#include "mesh/wire/wire.h"
 #include "push/gateway.h"
 
 typedef struct stand {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/leader/retention_scan.h"
 #include "tests/simulator/cold.h"
 #include "tests/simulator/impl.h"

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 void channel_log_append(channel_log *log, const Client__Message *m, const char *text)
 {

@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/keys_request.h"
+#include "mesh/wire/fault.h"
 #include "store/apply/encryption/mailbox.h"
 #include "tests/random/plan.h"
 

@@ -86,7 +86,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core/core.h"

@@ -25,7 +25,7 @@ const commands = (args, env) =>
     .filter((line) => line.includes(` -o ${dir}/`));
 
 /** @type {(...args: string[]) => string} */
-const compilation = (...args) => commands([...args, `${dir}/mesh/buf.o`])[0];
+const compilation = (...args) => commands([...args, `${dir}/mesh/base/buf.o`])[0];
 
 /** Returns the make argument for a mock compiler. @type {(version: string, machine: string) => string} */
 function debianGcc(version, machine) {
@@ -50,7 +50,7 @@ test("the caller's flags reach every compilation and dynamic link, from the envi
 test("a distribution's flags do not disable assertions, redefine a macro or expose the library's symbols", () => {
   assert.match(compilation('CFLAGS=-DNDEBUG'), /-DNDEBUG -UNDEBUG/);
   assert.deepEqual(compilation('CPPFLAGS=-D_FORTIFY_SOURCE=3').match(/FORTIFY_SOURCE=\d/g), ['FORTIFY_SOURCE=3']);
-  assert.doesNotMatch(commands(['CFLAGS=-flto=auto', `${dir}/pic/mesh/buf.o`])[0], /-flto/);
+  assert.doesNotMatch(commands(['CFLAGS=-flto=auto', `${dir}/pic/mesh/base/buf.o`])[0], /-flto/);
 });
 
 test("the tarball's launcher starts if LDFLAGS has a library path", () => {

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/fault.h"
-#include "mesh/wire.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 #include "tests/fixtures/test.h"
 #include "tests/simulator/sim.h"
 

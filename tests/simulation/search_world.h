@@ -3,8 +3,8 @@
 #ifndef TESTS_SEARCH_WORLD_H
 #define TESTS_SEARCH_WORLD_H
 
-#include "mesh/alloc.h"
-#include "mesh/text_fold.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/text_fold.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/model/metrics.h"

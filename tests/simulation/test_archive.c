@@ -1,7 +1,7 @@
 /* Continuous archiving against real stores. Every test ends by checking that base plus log equals the leader's rows. */
 #include "scenario.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 

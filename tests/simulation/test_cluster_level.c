@@ -3,8 +3,8 @@
 #include "scenario.h"
 
 #include "edge/session/core_state.h"
-#include "mesh/fault.h"
 #include "mesh/version.h"
+#include "mesh/wire/fault.h"
 #include "store/core/core_state.h"
 
 #define LONG_ENOUGH_MS (2 * MESH_PEER_LEVELS_SETTLE_MS)

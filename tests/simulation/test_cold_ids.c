@@ -1,7 +1,7 @@
 /* Retries of requests whose entries are cold, with any ID and any clock. */
 #include <inttypes.h>
 
-#include "mesh/ulid.h"
+#include "mesh/text/ulid.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/core/core_state.h"

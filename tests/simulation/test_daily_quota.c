@@ -2,7 +2,7 @@
  * failovers. */
 #include "scenario.h"
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 static void expect_limited(sim *s, sim_op *op)
 {

@@ -2,7 +2,7 @@
  * which also stores the ring. */
 #include "scenario.h"
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #define OUTAGE_MS 60000
 #define TALK_MS 250    /* interval between messages */

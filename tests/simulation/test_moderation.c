@@ -3,7 +3,7 @@
 #include "scenario.h"
 
 #include "edge/handler/moderation.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 static sim *new_mesh(unsigned replicas, uint64_t seed)
 {

@@ -1,5 +1,5 @@
 /* The search index in a whole cluster. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "tests/simulation/search_world.h"
 

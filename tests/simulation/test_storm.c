@@ -1,5 +1,5 @@
 /* A storm of logins and chat lists: a shard is offered three times the visits that its disk or its CPU allows. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "scenario.h"
 #include "store/core/overload.h"
 

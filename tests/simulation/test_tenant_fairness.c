@@ -3,7 +3,7 @@
  * The simulator has no real push node and no files. tests/unit/push/test_push_tenants.c and
  * tests/http/tenant_fairness.test.mjs cover the push node. */
 #include "edge/handler/moderation.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/cold/cold.h"
 #include "store/push/pusher.h"
 #include "tests/simulation/scenario.h"

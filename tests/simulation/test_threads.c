@@ -2,7 +2,7 @@
  * shards, so that every change has to travel. */
 #include "scenario.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/common/search_index.h"

@@ -1,5 +1,5 @@
 /* Retention, offloads and retries while the clock of a shard's leader jumps, and all other clocks are right. */
-#include "mesh/ulid.h"
+#include "mesh/text/ulid.h"
 #include "mesh/version.h"
 #include "store/core/core_state.h"
 #include "tests/simulation/scenario.h"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/array.h"
-#include "mesh/num.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
 #include "store/core/core_state.h"
 
 #define OBJECT_BYTES 2048

@@ -3,8 +3,8 @@
  * new clients read it (check_read.c). */
 #include "tests/simulator/check.h"
 
-#include "mesh/id.h"
-#include "mesh/num.h"
+#include "mesh/base/id.h"
+#include "mesh/base/num.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

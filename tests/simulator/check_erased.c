@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/apply/chat/reports.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core/core_state.h"

@@ -4,7 +4,7 @@
  * so these events are derived from the user's requests. */
 #include "tests/simulator/check.h"
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/core/core_state.h"
 #include "tests/simulator/impl.h"
 

@@ -2,8 +2,8 @@
 #ifndef TESTS_IMPL_H
 #define TESTS_IMPL_H
 
-#include "mesh/alloc.h"
-#include "mesh/rand.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/rand.h"
 #include "tests/simulator/archive.h"
 #include "tests/simulator/cold.h"
 #include "tests/simulator/kv_mem.h"

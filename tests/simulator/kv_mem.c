@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/kv/kv_batch.h"
 #include "store/kv/kv_log_key.h"
 #include "store/kv/kv_plan.h"

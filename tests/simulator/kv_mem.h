@@ -10,7 +10,7 @@
 #ifndef TESTS_KV_MEM_H
 #define TESTS_KV_MEM_H
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv_progress.h"
 #include "store/kv/kv_warm.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/simulator/impl.h"
 
 /* These are also the first three options of a poll. */

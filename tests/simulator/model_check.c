@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 typedef struct badges {
     uint64_t unread, mentions, read_seq, cleared_seq;

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/fault.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
+#include "mesh/wire/fault.h"
 #include "tests/simulator/impl.h"
 
 #define ANSWER_MS 10000

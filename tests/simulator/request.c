@@ -4,8 +4,8 @@
 #include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
-#include "mesh/fault.h"
-#include "mesh/ulid.h"
+#include "mesh/text/ulid.h"
+#include "mesh/wire/fault.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/kv/kv_batch.h"
 #include "store/kv/kv_rows.h"
 #include "store/recovery/restore_rows.h"

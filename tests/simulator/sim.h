@@ -30,7 +30,7 @@
 
 #include "client.pb-c.h"
 #include "edge/core/core.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "router/core/core.h"
 #include "store/core/core.h"
 #include "tests/simulator/kv_mem.h"

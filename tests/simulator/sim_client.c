@@ -5,7 +5,7 @@
 
 #include "edge/codec/codec.h"
 #include "edge/common/close_codes.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/table.h"
+#include "mesh/base/table.h"
 
 enum { OPEN = 1, BYTES, CLOSE };
 #define FLUSH_MAX 100000 /* maximum writes per turn; more mean that the edge core is in an endless loop */

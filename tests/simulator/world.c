@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "mesh/conf/regions.h"
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/apply/model/metrics.h"
 
 void sim_kill(sim *s, const char *node)

@@ -134,7 +134,7 @@ test('every documented error has a sentence in every language', async (context) 
   const ofServer = [...read('docs/reference/errors.md').matchAll(/^\| (?<code>\d{3}) \| `(?<name>\w+)` \|/gm)];
   const ofClient = [...read('web/client/README.md').matchAll(/^\| `(?<name>\w+)` \| (?<code>0) \|/gm)];
   assert.ok(ofServer.length >= 29 && ofClient.length >= 11, 'the tables were found');
-  const [, message] = /"refused",.*"(.+)"/.exec(read('mesh/fault.c')); // from a webhook that gives no reason
+  const [, message] = /"refused",.*"(.+)"/.exec(read('mesh/wire/fault.c')); // from a webhook that gives no reason
   const errors = [...ofServer, ...ofClient].map(({ groups }) => ({
     name: groups.name,
     code: Number(groups.code),

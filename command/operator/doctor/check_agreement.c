@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "command/operator/doctor/diagnosis.h"
+#include "mesh/base/num.h"
 #include "mesh/conf/facts.h"
 #include "mesh/conf/notes.h"
-#include "mesh/num.h"
 
 #define NAMES_SHOWN 4  /* node names per value */
 #define VALUES_SHOWN 4 /* values per finding */

@@ -5,7 +5,7 @@
 #include "command/operator/doctor/diagnosis.h"
 #include "command/operator/metrics.h"
 #include "command/operator/view.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define METRIC(name) "parley_store_archive_" name
 #define PROBLEM(name) MESH__ARCHIVE_PROBLEM__ARCHIVE_##name

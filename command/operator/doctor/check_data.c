@@ -6,7 +6,7 @@
 #include "command/operator/doctor/diagnosis.h"
 #include "command/operator/metrics.h"
 #include "command/operator/view.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 #define AHEAD_WARN_H 25

@@ -5,8 +5,8 @@
 
 #include "command/operator/doctor/diagnosis.h"
 #include "command/operator/metrics.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 
 #define DAY_S 86400
 

@@ -1,10 +1,10 @@
-/* The check of `parley doctor` that compares each background job's rounds with its period (mesh/job.h). */
+/* The check of `parley doctor` that compares each background job's rounds with its period (mesh/os/job.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "command/operator/doctor/diagnosis.h"
 #include "command/operator/metrics.h"
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 
 #define DURATION_SIZE 32
 #define HOUR_S UINT64_C(3600)

@@ -8,7 +8,7 @@
 #include "command/operator/doctor/row_pass.h"
 #include "command/operator/view.h"
 #include "mesh/conf/facts.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "mesh/version.h"
 
 /* An edge tests its media directory in the background, and reports the result in the next poll. At least two polls are

@@ -9,8 +9,8 @@
 
 #include "command/operator/json.h"
 #include "command/operator/view.h"
-#include "mesh/num.h"
-#include "mesh/owner.h"
+#include "mesh/base/num.h"
+#include "mesh/msg/owner.h"
 
 #define FINDING_SIZE 4096
 

@@ -4,7 +4,7 @@
 #define CMD_DIAGNOSIS_H
 
 #include "command/operator/operator.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define CMD_DIAGNOSIS_SYNC_WARN_MS 25
 #define CMD_DIAGNOSIS_READ_WARN_MS 10

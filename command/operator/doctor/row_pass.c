@@ -7,8 +7,8 @@
 
 #include "command/node/args.h"
 #include "command/operator/doctor/diagnosis.h"
-#include "mesh/alloc.h"
-#include "mesh/loop.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/loop.h"
 
 #define POLL_MS 200
 #define PROGRESS_MS 5000

@@ -16,10 +16,10 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
+#include "mesh/text/utf8.h"
 
 talk_chat *talk_chat_new(const talk_chat_conf *conf)
 {

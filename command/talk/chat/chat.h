@@ -4,7 +4,7 @@
 #define COMMAND_CHAT_H
 
 #include "client/session.h"
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 typedef struct talk_chat talk_chat;
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 static bool is_open(const talk_chat *chat, const talk_room *room)
 {

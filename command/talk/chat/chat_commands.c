@@ -6,9 +6,9 @@
 #include <strings.h>
 
 #include "command/talk/chat/chat_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/text/utf8.h"
 
 #define OPEN_PAGE 20
 #define HELP_COLUMNS 80

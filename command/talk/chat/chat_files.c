@@ -11,8 +11,8 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
-#include "mesh/alloc.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/text/utf8.h"
 
 #define FILES_MAX 10 /* attachments per message */
 /* Maximum length of a file name. The file system allows 255 bytes; the rest is reserved for adding a number to the

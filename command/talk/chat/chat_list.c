@@ -5,8 +5,8 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
-#include "mesh/backoff.h"
-#include "mesh/num.h"
+#include "mesh/base/backoff.h"
+#include "mesh/base/num.h"
 
 #define PREVIEW 60 /* length of the last-message preview, in bytes */
 /* Presence is requested only for the first WATCHED_MAX users in the chat list. */

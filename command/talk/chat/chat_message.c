@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 uint64_t talk_chat_take_number(talk_chat *chat, char **rest, uint64_t last)
 {

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "command/talk/chat/chat_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/text/utf8.h"
 
 void talk_chat_disown(talk_chat *chat, const char *msg_id)
 {

@@ -7,9 +7,9 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/text/utf8.h"
 
 static void free_person(talk_presence *person)
 {

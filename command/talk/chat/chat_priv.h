@@ -5,8 +5,8 @@
 
 #include "command/talk/chat/chat.h"
 #include "command/talk/term/term.h"
+#include "mesh/base/table.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/table.h"
 
 #define TALK_CHAT_LISTED 1000           /* maximum number of chats that /open can select by number */
 #define TALK_CHAT_SHOWN 199             /* maximum number of users in a printed list whose presence is watched */

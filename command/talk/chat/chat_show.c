@@ -5,8 +5,8 @@
 #include "client/stream_end.h"
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 
 #define QUOTE 40 /* length of the quoted excerpt in a reply, in bytes */
 #define PLACE 30 /* maximum length of the chat name in the prompt, in bytes */

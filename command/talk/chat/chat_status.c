@@ -6,7 +6,7 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 static const char *const shows[] = { [CLIENT__STATUS_SHOW__STATUS_SHOW_AUTO] = "auto",
                                      [CLIENT__STATUS_SHOW__STATUS_SHOW_AWAY] = "away",

@@ -6,7 +6,7 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 #define NAME 20 /* maximum length of a chat name in the status bar, in bytes */
 #define NAMES 5 /* number of unread chats listed by name; the rest are only counted */

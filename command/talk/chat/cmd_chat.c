@@ -7,8 +7,8 @@
 #include "command/node/data.h"
 #include "command/talk/chat/identity.h"
 #include "command/talk/chat/shell.h"
-#include "mesh/loop.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/loop.h"
 
 /* Builds a session config that resumes at the saved inbox cursor. Each `hello` frame must have a higher attempt number
  * than the previous one. The config therefore starts above the last number saved in the state file or the lock file. */

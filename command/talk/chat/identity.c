@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "command/node/args.h"
-#include "mesh/alloc.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/text_file.h"
 
 #define HASH_BYTES 16
 #define TOKEN_MAX 16384 /* maximum size of a token file, in bytes */

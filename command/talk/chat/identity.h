@@ -2,7 +2,7 @@
 #ifndef COMMAND_IDENTITY_H
 #define COMMAND_IDENTITY_H
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 
 /* Number of distinct device IDs for clients of one user that run at the same time. Any further clients share the last
  * ID. */

@@ -13,10 +13,10 @@
 #include <string.h>
 
 #include "edge/codec/codec.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/id.h"
+#include "mesh/base/table.h"
+#include "mesh/wire/fault.h"
 
 typedef struct pending_request {
     uint64_t id;       /* request ID assigned by the session */

@@ -13,9 +13,9 @@
 #include "command/talk/chat/transfer.h"
 #include "command/talk/term/draw.h"
 #include "command/talk/term/line_editor.h"
-#include "mesh/alloc.h"
-#include "mesh/loop.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/loop.h"
 
 #define WAITING_MAX 1000 /* Input is paused while this many requests are pending. */
 #define LINE_MAX_BYTES (400u * 1024)

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/system.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/system.h"
 
 #define PATH_BYTES 4096
 #define STALL_S 60L /* a transfer fails after this long without progress */

@@ -8,9 +8,9 @@
 #include "command/node/data.h"
 #include "command/talk/replay/replay.h"
 #include "edge/auth/jwt.h"
-#include "mesh/loop.h"
-#include "mesh/rand.h"
-#include "mesh/system.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/loop.h"
+#include "mesh/os/system.h"
 
 #define FILES_MAX 64
 

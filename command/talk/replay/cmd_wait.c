@@ -6,7 +6,7 @@
 #include "client/probe.h"
 #include "command/node/args.h"
 #include "command/node/data.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 
 int cmd_wait_run(int argc, char **argv)
 {

@@ -9,11 +9,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/file.h"
-#include "mesh/table.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/table.h"
+#include "mesh/os/file.h"
+#include "mesh/text/utf8.h"
 
 /* ---- user IDs ---- */
 

@@ -21,9 +21,9 @@
 #ifndef COMMAND_IRC_H
 #define COMMAND_IRC_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
-#include "mesh/id.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
+#include "mesh/base/id.h"
 
 #define TALK_IRC_NICK_MAX 64 /* maximum length of a nick, in bytes */
 #define TALK_IRC_FILE_MAX (64u << 20)

@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "mesh/text_file.h"
-#include "mesh/utf8.h"
+#include "mesh/os/text_file.h"
+#include "mesh/text/utf8.h"
 
 /* ---- Latin-1 ---- */
 

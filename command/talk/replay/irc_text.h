@@ -2,8 +2,8 @@
 #ifndef COMMAND_IRC_TEXT_H
 #define COMMAND_IRC_TEXT_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
 
 /* Appends the text to `out` as UTF-8, without byte order marks and without the \r of line endings. Returns the
  * source encoding, "UTF-16" or "Latin-1", or NULL if nothing was converted.

@@ -15,9 +15,9 @@
 #include <string.h>
 
 #include "command/talk/replay/replay_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/table.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
+#include "mesh/text/utf8.h"
 
 #define NONE ((size_t)-1)
 

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "command/talk/replay/replay_priv.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/text_file.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/os/text_file.h"
 
 #define NONE ((size_t)-1)
 

@@ -3,8 +3,8 @@
 #define COMMAND_REPLAY_PRIV_H
 
 #include "command/talk/replay/replay.h"
-#include "mesh/rand.h"
-#include "mesh/table.h"
+#include "mesh/base/rand.h"
+#include "mesh/base/table.h"
 
 #define TALK_REPLAY_ACTION "text/x-irc-action"
 

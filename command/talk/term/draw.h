@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 /* Marks a line break in the text. It is drawn as a symbol, because the input stays on one line. */
 #define TALK_DRAW_BREAK '\v'

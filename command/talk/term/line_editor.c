@@ -17,7 +17,7 @@
 #include <wchar.h>
 
 #include "command/talk/term/draw.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 #define COLUMNS 80 /* fallback if the terminal does not report its width */
 #define CTRL_C '\x03'

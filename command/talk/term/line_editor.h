@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define TALK_LINE_EDITOR_HISTORY 500 /* number of lines kept in the history */
 

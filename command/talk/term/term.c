@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 
 /* Decodes the UTF-8 character at p and returns its length in bytes, or 0 if it is invalid. Never reads past the
  * terminating NUL. */

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define TALK_TERM_DAY 32
 

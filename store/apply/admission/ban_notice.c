@@ -1,7 +1,7 @@
 /* Carries a change of a mute or ban from the chat's shard to the user's state feed. */
 #include "store/apply/admission/ban_notice.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"

@@ -1,7 +1,7 @@
 /* Deletes a channel's obsolete reaction, dedupe and slow mode rows in bounded steps. */
 #include "store/apply/channel/cleanup.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_clock.h"
 

@@ -9,8 +9,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/announcements.h"
 #include "store/apply/channel/notice_queue.h"

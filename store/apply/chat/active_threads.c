@@ -1,8 +1,8 @@
 /* Maintains a chat's list of active threads, and serves the part of it that a user may see. */
 #include "store/apply/chat/active_threads.h"
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/visibility.h"
 #include "store/apply/common/entry.h"

@@ -4,9 +4,9 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/channel/notices.h"

@@ -1,7 +1,7 @@
 /* Raises a member's cleared_seq, and notifies the user's shard. */
 #include "store/apply/chat/apply_clear.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/common/entry.h"

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/redelivery.h"
 #include "store/apply/cold/cold_block.h"

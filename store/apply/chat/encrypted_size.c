@@ -1,8 +1,8 @@
 /* Carries the tenant's limit `encrypted_members` through the log. */
 #include "store/apply/chat/encrypted_size.h"
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/tenant_rows.h"
 

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 

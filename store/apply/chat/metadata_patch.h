@@ -5,8 +5,8 @@
 #ifndef STORE_METADATA_PATCH_H
 #define STORE_METADATA_PATCH_H
 
-#include "mesh/arena.h"
-#include "mesh/fault.h"
+#include "mesh/base/arena.h"
+#include "mesh/wire/fault.h"
 
 /* Applies `patch` to *metadata_p, and replaces it with the result in arena, which is "{}" if no key is left.
  * Errors: FAULT_CONFLICT if a key of `expected` has another value; FAULT_INVALID if the result exceeds `max` bytes. */

@@ -1,7 +1,7 @@
 /* Enforces slow mode and the channel post rate. */
 #include "store/apply/chat/post_limits.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"

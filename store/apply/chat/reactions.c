@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/cleanup.h"
 #include "store/apply/common/entry.h"

@@ -6,7 +6,7 @@
 #include "store/apply/common/notice.h"
 #include "store/apply/common/webhook_queue.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"

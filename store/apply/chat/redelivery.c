@@ -1,7 +1,7 @@
 /* Announces expired entries to other shards, and redelivers the edits and deletions that former members missed. */
 #include "store/apply/chat/redelivery.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/apply_change.h"

@@ -1,7 +1,7 @@
 /* Computes the ranges of seqs that a user may see, and applies them to summaries and single messages. */
 #include "store/apply/chat/visibility.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/common/entry.h"

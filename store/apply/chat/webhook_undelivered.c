@@ -17,7 +17,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/followers.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <zlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/kv/row.h"
 
 #define VERSION 1

@@ -6,7 +6,7 @@
 #ifndef STORE_COLD_BLOCK_H
 #define STORE_COLD_BLOCK_H
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */

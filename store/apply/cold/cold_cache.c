@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 
 typedef struct item {
     uint8_t key[STORE_COLD_KEY_SIZE];

@@ -3,7 +3,7 @@
 #ifndef STORE_COLD_CACHE_H
 #define STORE_COLD_CACHE_H
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "store/apply/cold/cold_block.h"
 
 /* The cache keeps this many blocks whatever its limit, because one entry of a page can need several blocks at once. */

@@ -1,7 +1,7 @@
 /* Finds cold blocks, and builds and reads the summaries in their rows. */
 #include "store/apply/cold/cold_index.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/cold/cold_cache.h"
 
 #define USER_HASH_SIZE 2

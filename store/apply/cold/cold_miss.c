@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
 

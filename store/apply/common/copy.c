@@ -1,7 +1,7 @@
 /* Reads and writes this shard's copies of chat entries, and maintains their reference counts. */
 #include "store/apply/common/copy.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry_resolve.h"

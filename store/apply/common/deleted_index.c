@@ -1,7 +1,7 @@
 /* Counts a chat's deleted messages. The totals are stored in trees, which deleted_index.h describes. */
 #include "store/apply/common/deleted_index.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 /* Danger: these values define the format of the stored rows. Level 0 of a tree has one counter per message, and each

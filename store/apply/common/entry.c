@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "mesh/log.h"
 #include "mesh/msg/dedupe_hash.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_miss.h"

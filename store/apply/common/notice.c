@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 #include "store/apply/model/metrics.h"
 
 bool store_notice_budget_spent(const store_fsm *fsm)

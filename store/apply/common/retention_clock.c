@@ -4,7 +4,7 @@
 
 #include <inttypes.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "store/apply/common/trusted_time.h"
 #include "store/apply/model/metrics.h"
 

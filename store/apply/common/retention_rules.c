@@ -2,7 +2,7 @@
  * tombstone when it expires. */
 #include "store/apply/common/retention_rules.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/retention_clock.h"
 #include "store/apply/common/trusted_time.h"
 

@@ -1,7 +1,7 @@
 /* Stores the filters that the leader has built, and removes those whose text has changed. */
 #include "store/apply/common/search_index.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/cold/cold_index.h"
 #include "store/apply/cold/cold_pack.h"

@@ -18,8 +18,8 @@
 #ifndef STORE_STATE_FEED_H
 #define STORE_STATE_FEED_H
 
-#include "mesh/arena.h"
-#include "mesh/wire.h"
+#include "mesh/base/arena.h"
+#include "mesh/wire/wire.h"
 #include "store/apply/model/user.h"
 
 #define STORE_STATE_SETTINGS "settings"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 /* USER is last, because an erasure can replace a user's only other row with a user row during the scan. */

@@ -1,8 +1,8 @@
 /* Loads, reads and changes the shard's tenant table. */
 #include "store/apply/common/tenant_rows.h"
 
+#include "mesh/base/num.h"
 #include "mesh/msg/tenant_table.h"
-#include "mesh/num.h"
 #include "store/apply/common/entry.h"
 #include "store/kv/row.h"
 

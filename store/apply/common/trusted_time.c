@@ -1,7 +1,7 @@
 /* Compares each stamp with the shard's own time. Whenever the two disagree, the later date is the safe one. */
 #include "store/apply/common/trusted_time.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */

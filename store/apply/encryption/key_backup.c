@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/keys_request.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 

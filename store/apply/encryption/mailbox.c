@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/keys_request.h"
-#include "mesh/num.h"
 #include "store/apply/common/entry.h"
 
 /* The hash is keyed, so a user cannot choose an ID that uses up another sender's share. */

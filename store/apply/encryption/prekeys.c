@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 uint32_t store_prekeys_count(const store_keyring *ring, const Store__KeyringDevice *device)
 {

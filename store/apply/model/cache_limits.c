@@ -1,7 +1,7 @@
 /* Converts a share of the memory into numbers of users and chats. */
 #include "store/apply/model/cache_limits.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 
 #define MEMORY_PARTS 16 /* the users get one part, and the chats another */

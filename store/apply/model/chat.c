@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/table.h"
 #include "store.pb-c.h"
 
 struct store_chats {

@@ -13,9 +13,9 @@
 
 #include <sys/queue.h>
 
+#include "mesh/base/table.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/table.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/apply/model/rows.h"
 
 /* Danger: these two limits and MESH_GROUP_MAX affect how log entries are applied. A release with other values would

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
 #include "store.pb-c.h"
 #include "store/apply/model/chat.h"
 

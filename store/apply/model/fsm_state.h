@@ -22,13 +22,13 @@
 #ifndef STORE_FSM_STATE_H
 #define STORE_FSM_STATE_H
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "mesh/conf/conf.h"
-#include "mesh/fault.h"
 #include "mesh/msg/generation.h"
 #include "mesh/msg/ring.h"
-#include "mesh/stats.h"
-#include "mesh/wire.h"
+#include "mesh/os/stats.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/chat.h"
 #include "store/apply/model/pace.h"
@@ -41,7 +41,7 @@
 #define STORE_PAGE_ROWS 200
 /* A page ends early once the messages that its replies quote have this size in total. */
 #define STORE_QUOTED_BYTES (1024u * 1024)
-/* Maximum protobuf elements per page (mesh/wire.h). Must stay below MESH_WIRE_ELEMENTS, the most that a receiver
+/* Maximum protobuf elements per page (mesh/wire/wire.h). Must stay below MESH_WIRE_ELEMENTS, the most that a receiver
  * accepts. */
 #define STORE_PAGE_ELEMENTS 4096
 

@@ -2,7 +2,7 @@
 #ifndef STORE_METRICS_H
 #define STORE_METRICS_H
 
-#include "mesh/stats.h"
+#include "mesh/os/stats.h"
 #include "store/kv/kv.h"
 
 enum store_metric {

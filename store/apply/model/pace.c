@@ -1,7 +1,7 @@
 /* Times the steps of background scans. */
 #include "store/apply/model/pace.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 store_pace store_pace_begin(const store_pacing *pacing)
 {

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 
 #define STORE_PACE_STEP_US 2000 /* a limited step starts no further row after this time */
 #define STORE_PACE_IDLE_SHARE 2 /* a limited scan gets 1/N of the loop's time */

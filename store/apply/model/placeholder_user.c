@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 
 static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user)

@@ -18,7 +18,7 @@
 #ifndef STORE_PLACEHOLDER_USER_H
 #define STORE_PLACEHOLDER_USER_H
 
-#include "mesh/arena.h"
+#include "mesh/base/arena.h"
 #include "store/apply/model/user.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */

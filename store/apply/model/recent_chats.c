@@ -10,9 +10,9 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/id.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/id.h"
 
 #define EMPTY UINT32_MAX
 

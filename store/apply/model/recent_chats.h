@@ -19,7 +19,7 @@
 
 #include <stdbool.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/msg/page_token.h"
 
 /* Maximum chats per list. Regular users stay below it because of the limits in store/apply/model/user.h, even if

@@ -13,8 +13,8 @@
 #ifndef STORE_REVOKED_TOKENS_H
 #define STORE_REVOKED_TOKENS_H
 
-#include "mesh/fault.h"
-#include "mesh/wire.h"
+#include "mesh/wire/fault.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/user.h"
 

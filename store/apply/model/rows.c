@@ -7,12 +7,12 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#include "mesh/alloc.h"
-#include "mesh/array.h"
-#include "mesh/num.h"
-#include "mesh/prefetch.h"
-#include "mesh/table.h"
-#include "mesh/wire.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/array.h"
+#include "mesh/base/num.h"
+#include "mesh/base/prefetch.h"
+#include "mesh/base/table.h"
+#include "mesh/wire/wire.h"
 #include "store/kv/kv_warm.h"
 
 /* Most rows are cached for only one log entry. Small row structs are therefore reused, which saves two allocations per

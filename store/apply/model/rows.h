@@ -7,7 +7,7 @@
 #ifndef STORE_ROWS_H
 #define STORE_ROWS_H
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "store/kv/key.h"
 #include "store/kv/scan.h"
 

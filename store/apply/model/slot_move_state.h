@@ -32,10 +32,10 @@
 #ifndef STORE_SLOT_MOVE_STATE_H
 #define STORE_SLOT_MOVE_STATE_H
 
-#include "mesh/buf.h"
-#include "mesh/err.h"
-#include "mesh/id.h"
-#include "mesh/wire.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/err.h"
+#include "mesh/base/id.h"
+#include "mesh/wire/wire.h"
 
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
-#include "mesh/table.h"
-#include "mesh/wire.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
+#include "mesh/base/table.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/revoked_tokens.h"

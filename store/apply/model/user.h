@@ -6,8 +6,8 @@
 
 #include <sys/queue.h>
 
-#include "mesh/id.h"
-#include "mesh/table.h"
+#include "mesh/base/id.h"
+#include "mesh/base/table.h"
 #include "store/apply/model/recent_chats.h"
 #include "store/apply/model/rows.h"
 

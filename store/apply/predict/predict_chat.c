@@ -1,7 +1,7 @@
 /* Mirrors the handlers in store/apply/chat/ and store/apply/channel/. */
 #include "store/apply/predict/predict_chat.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/notice_queue.h"
 #include "store/apply/cold/cold_pack.h"
 #include "store/apply/common/cold_ids.h"

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/tenant_index.h"
 #include "store/apply/predict/predict_user.h"
 #include "store/apply/read/read_directory.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/keys_request.h"
-#include "mesh/num.h"
 #include "store/apply/encryption/keyring.h"
 
 static void single_row(store_prediction *p, const store_keyring *ring, uint64_t set, store_keyring_kind kind)

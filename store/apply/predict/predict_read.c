@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/apply/common/names.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 
 /* Jobs run in parallel, but each costs a thread switch. A job is closed at about the cost of loading one chat. */
 #define JOB_COST 5

@@ -3,7 +3,7 @@
 #ifndef STORE_WARM_SET_H
 #define STORE_WARM_SET_H
 
-#include "mesh/id.h"
+#include "mesh/base/id.h"
 #include "store/kv/kv_job.h"
 
 typedef struct store_warm_set store_warm_set;

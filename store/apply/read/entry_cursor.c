@@ -1,7 +1,7 @@
 /* Merges a scan of a chat's entry rows with its cold blocks. */
 #include "store/apply/read/entry_cursor.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/cold/cold_cache.h"
 #include "store/apply/cold/cold_index.h"
 

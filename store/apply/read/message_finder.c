@@ -2,7 +2,7 @@
  * of the previous message. */
 #include "store/apply/read/message_finder.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/model/metrics.h"
 
 void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat, bool timeline)

@@ -1,13 +1,13 @@
 /* Serves the read requests `heads` (chat list summaries) and `inbox_read` on the leader. An `inbox_read` response is
- * one page of the inbox, limited in rows, in bytes and in protobuf elements (mesh/wire.h). */
+ * one page of the inbox, limited in rows, in bytes and in protobuf elements (mesh/wire/wire.h). */
 #include "store/apply/read/read.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/chat_list.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/notices.h"
 #include "store/apply/channel/privacy.h"

@@ -17,7 +17,7 @@
  * searches only the last 100 entries for those posts, so it may find fewer. */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/channel/roster.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reactions.h"

@@ -2,7 +2,7 @@
  * The router then fetches each chat's summary from the chat's shard. */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/model/metrics.h"

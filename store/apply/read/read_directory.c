@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/tenant_index.h"
 #include "store/apply/read/read.h"

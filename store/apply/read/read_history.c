@@ -10,9 +10,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "store/apply/channel/privacy.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/reactions.h"

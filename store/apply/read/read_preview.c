@@ -3,10 +3,10 @@
 
 #include <string.h>
 
-#include "mesh/media_type.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
-#include "mesh/utf8.h"
+#include "mesh/text/media_type.h"
+#include "mesh/text/utf8.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/user/push.h"

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"

@@ -2,7 +2,7 @@
  * log. For a message that never caused a notification, the reason is derived from the user's current rows. */
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/tenant_rows.h"
 #include "store/apply/read/read_push.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 
 static bool is_name_or_empty(const char *text)

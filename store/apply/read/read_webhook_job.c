@@ -4,9 +4,9 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/chat/direct_chat.h"
 #include "store/apply/chat/reactions.h"

@@ -1,7 +1,7 @@
 /* Derives keys from texts and from queries, and sets or tests their bits. */
 #include "store/apply/read/search_filter.h"
 
-#include "mesh/text_fold.h"
+#include "mesh/text/text_fold.h"
 
 /* Danger: filters are stored. Raise this number with any change to the keys or their bits. */
 #define LAYOUT 1u

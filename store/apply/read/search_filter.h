@@ -22,7 +22,7 @@ typedef struct store_search_filter_query {
  * same value can be tested. Never 0. */
 uint32_t store_search_filter_format(void);
 
-/* Adds the keys of a text that mesh/text_fold.h has folded. */
+/* Adds the keys of a text that mesh/text/text_fold.h has folded. */
 void store_search_filter_add(store_search_filter *filter, mesh_slice text);
 /* Shrinks a sparse filter, and returns its final bits. They borrow from `filter`. */
 mesh_slice store_search_filter_finish(store_search_filter *filter);

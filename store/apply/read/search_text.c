@@ -1,10 +1,10 @@
-/* Splits a query into terms and finds them in a text, ignoring case and accents (mesh/text_fold.h). */
+/* Splits a query into terms and finds them in a text, ignoring case and accents (mesh/text/text_fold.h). */
 #include "store/apply/read/search_text.h"
 
 #include <string.h>
 
 #include "mesh/msg/content_check.h"
-#include "mesh/text_fold.h"
+#include "mesh/text/text_fold.h"
 
 #define NON_JOINER MESH_TEXT_FOLD_NON_JOINER
 #define QUICK_BYTES 8

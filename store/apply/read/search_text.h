@@ -9,12 +9,12 @@
 #include <stdbool.h>
 
 #include "mesh.pb-c.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 
 #define STORE_SEARCH_TERMS_MAX 16 /* words, URLs and phrases per query */
 
 typedef struct store_search_text {
-    mesh_buf query, text; /* both normalized for matching (folded) by mesh/text_fold.h */
+    mesh_buf query, text; /* both normalized for matching (folded) by mesh/text/text_fold.h */
     mesh_buf points;      /* scratch space for folding */
     struct store_search_term {
         size_t at, size; /* location in `query` */

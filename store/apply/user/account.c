@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/blocks.h"

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "mesh/base/num.h"
 #include "mesh/msg/stream_entry.h"
-#include "mesh/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy_merge.h"
 #include "store/apply/common/entry.h"

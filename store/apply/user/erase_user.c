@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/chain.h"
 #include "store/apply/common/entry.h"

@@ -2,7 +2,7 @@
  * feed. */
 #include "store/apply/user/hidden_messages.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/notice.h"
 #include "store/apply/common/state_feed.h"

@@ -2,7 +2,7 @@
  * and records the others in the user's row for the channel. */
 #include "store/apply/user/inbox_notice.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/notice.h"

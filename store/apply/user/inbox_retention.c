@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/retention_rules.h"
 
 #define HOUR_MS (3600ull * 1000)

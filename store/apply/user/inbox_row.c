@@ -2,7 +2,7 @@
  * row references. */
 #include "store/apply/user/inbox_row.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/common/copy_merge.h"

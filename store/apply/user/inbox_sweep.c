@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
 #include "store/apply/user/erase_names.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/version.h"
 
 typedef struct store_inbox_tail {

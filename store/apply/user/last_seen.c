@@ -1,6 +1,6 @@
 /* Tracks when a user was last seen and when the user was invisible. The times come from active sessions, and from
  * routers that report a user going offline. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"

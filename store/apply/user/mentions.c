@@ -1,7 +1,7 @@
 /* Combines a user's individual mentions with a channel's announcements. */
 #include "store/apply/user/mentions.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "store/apply/common/announcement_list.h"
 #include "store/apply/common/notice.h"
 

@@ -1,7 +1,7 @@
 /* Reports a vote in a channel to the voter's state feed. */
 #include "store/apply/user/votes.h"
 
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/notice.h"
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/kv/key.h"
 #include "tests/bench/tables/tool.h"
 

@@ -10,8 +10,8 @@
 #include "client/frame.h"
 #include "client/session.h"
 #include "command/talk/replay/irc.h"
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 #include "tests/fixtures/test.h"
 
 /* ---- frames ---- */

@@ -1,6 +1,6 @@
 /* Tests reassembly and the size limit of fragmented WebSocket messages from the server. */
 #include "client/partial.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/fixture.h"
 
 TEST(unfragmented_message_is_not_copied)

@@ -1,6 +1,6 @@
 
 /* Tests the client's session state machine, with server events that come from the test. */
-#include "mesh/ulid.h"
+#include "mesh/text/ulid.h"
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "client/target.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/fixture.h"
 
 /* Returns NULL if the body has no such field. */

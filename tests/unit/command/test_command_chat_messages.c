@@ -1,5 +1,5 @@
 /* Tests replies, edits, reactions and read receipts in the terminal client: input, requests and output. */
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "tests/fixtures/client/terminal.h"
 
 TEST_WITH(commands_apply_to_the_last_or_a_numbered_message, terminal_setup_tty, terminal_teardown)

@@ -9,7 +9,7 @@
 
 #include "command/operator/cluster.h"
 #include "command/operator/metrics.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/link/missing.h"
 #include "mesh/version.h"
 #include "tests/fixtures/test.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "command/operator/doctor/diagnosis.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/conf/facts.h"
 #include "mesh/conf/notes.h"
 #include "tests/fixtures/test.h"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "command/operator/doctor/diagnosis.h"
-#include "mesh/job.h"
+#include "mesh/os/job.h"
 #include "tests/fixtures/test.h"
 
 #define NODES 2

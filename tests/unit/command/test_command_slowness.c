@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "command/operator/slowness.h"
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "tests/fixtures/test.h"
 
 #define NODES 4

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/cold_io/cold_workers.h"
 #include "tests/fixtures/test.h"
 

@@ -5,8 +5,8 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#include "mesh/file.h"
-#include "mesh/log.h"
+#include "mesh/os/file.h"
+#include "mesh/os/log.h"
 #include "store/apply/fsm.h"
 #include "store/core/core_state.h"
 #include "store/crash_log.h"

@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/database.h"
 #include "tests/fixtures/test.h"
 

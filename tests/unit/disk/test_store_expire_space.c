@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/leader/retention_scan.h"
 
 #define MESSAGES 10000

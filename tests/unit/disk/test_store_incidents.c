@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "command/operator/metrics.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "store/incidents.h"
 #include "tests/fixtures/test.h"
 

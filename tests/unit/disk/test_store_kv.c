@@ -1,7 +1,7 @@
 
 /* Tests the key-value layer on real LevelDB: reads of queued writes, ordering, group commit, kill -9 and a full
  * disk. */
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "tests/fixtures/disk/kv.h"
 #include "tests/fixtures/disk/kv_steps.h"
 #include "tests/fixtures/test.h"

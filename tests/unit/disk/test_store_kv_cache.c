@@ -1,6 +1,6 @@
 /* Tests the cache of state feed rows: it must never return an outdated row, and it must spare receipts a LevelDB read.
  */
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 

@@ -2,8 +2,8 @@
 #include <glob.h>
 #include <sys/stat.h>
 
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_rows.h"
 #include "tests/fixtures/disk/kv_steps.h"

@@ -1,6 +1,6 @@
 /* Tests corrupt LevelDB databases: flipped bits, missing files, unreadable rows and quarantine. */
-#include "mesh/clock.h"
-#include "mesh/file.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/file.h"
 #include "store/kv/kv_files.h"
 #include "tests/fixtures/disk/kv.h"
 #include "tests/fixtures/disk/kv_steps.h"

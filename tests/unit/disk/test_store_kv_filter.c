@@ -1,5 +1,5 @@
 /* Tests the filter of absent keys: it must never hide a row, and it must spare a busy chat most LevelDB lookups. */
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_steps.h"
 

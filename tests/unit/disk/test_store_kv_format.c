@@ -1,9 +1,9 @@
 /* Tests when a database writes which format of table files, and the rewrite of the old ones. */
 #include <glob.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "mesh/version.h"
-#include "mesh/wire_reader.h"
+#include "mesh/wire/wire_reader.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"

@@ -6,8 +6,8 @@
 #include <stdatomic.h>
 #include <sys/syscall.h>
 
-#include "mesh/file.h"
-#include "mesh/num.h"
+#include "mesh/base/num.h"
+#include "mesh/os/file.h"
 #include "store/core/lost_tail.h"
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/shell.h"

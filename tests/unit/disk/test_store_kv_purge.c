@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <sys/stat.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 #include "tests/fixtures/disk/kv_log_steps.h"

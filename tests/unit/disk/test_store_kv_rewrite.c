@@ -1,6 +1,6 @@
 /* Tests the forced rewrite of table files, and how a purge behaves beside views and write errors. */
-#include "mesh/file.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/file.h"
 #include "store/kv/key.h"
 #include "tests/fixtures/disk/table_files.h"
 #include "tests/fixtures/files.h"

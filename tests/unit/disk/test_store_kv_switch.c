@@ -1,5 +1,5 @@
 /* Tests replacing the live database with an incoming snapshot, including recovery from an interrupted switch. */
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_plan.h"

@@ -1,8 +1,8 @@
 /* Tests the filters in table files, alone and against reads that use no filter. */
 #include <sodium.h>
 
-#include "mesh/file.h"
-#include "mesh/ulid.h"
+#include "mesh/os/file.h"
+#include "mesh/text/ulid.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_leveldb.h"
 #include "store/kv/kv_table_filter.h"

@@ -1,7 +1,7 @@
 
 /* Tests both ends of a snapshot on real LevelDB: reading a view of a database during writes, and filling an incoming
  * database. */
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_plan.h"
 #include "store/kv/kv_rows.h"

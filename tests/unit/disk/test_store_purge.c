@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core/core_state.h"
 #include "store/core/purge.h"

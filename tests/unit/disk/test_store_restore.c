@@ -1,7 +1,7 @@
 
 /* Tests backups and restores on real databases: the manifest, verification, access control and rejected restores. */
 #include "mesh/msg/ring.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/kv/key.h"

@@ -3,7 +3,7 @@
  * history). */
 #include "mesh/msg/ring.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/slot_move_state.h"
 #include "store/kv/key.h"

@@ -1,7 +1,7 @@
 
 /* Tests how damaged databases are scanned, opened and salvaged. Each test image simulates a power failure: it is a
  * closed database whose newest log file is truncated or garbled after the last sync. */
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/cold/cold_block.h"
 #include "store/consensus/consensus.h"

@@ -1,6 +1,6 @@
 /* Tests the state of a store that salvage has recovered from damaged data. Its inbox history gets a new ID (era), which
  * invalidates the cursors of devices. The replica becomes a Raft group with a single voter. */
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"

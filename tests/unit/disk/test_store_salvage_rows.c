@@ -1,8 +1,8 @@
 /* Tests how salvage treats rows that cannot be decoded, --drop-row, and damaged table files. */
 #include <string.h>
 
-#include "mesh/hmac.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/text/hmac.h"
 #include "store/kv/scan.h"
 #include "store/recovery/restore_threads.h"
 #include "tests/fixtures/disk/salvage.h"

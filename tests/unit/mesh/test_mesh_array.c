@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "mesh/array.h"
+#include "mesh/base/array.h"
 #include "tests/fixtures/test.h"
 
 TEST(array_doubles_only_when_full_and_keeps_its_elements)

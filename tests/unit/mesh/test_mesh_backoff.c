@@ -1,5 +1,5 @@
 /* Tests exponential backoff. */
-#include "mesh/backoff.h"
+#include "mesh/base/backoff.h"
 #include "tests/fixtures/test.h"
 
 static const mesh_ms delays[] = { 100, 200, 400, 800, 1600, 2000, 2000 };

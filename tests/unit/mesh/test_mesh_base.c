@@ -6,16 +6,16 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
-#include "mesh/buf.h"
-#include "mesh/clock.h"
-#include "mesh/err.h"
-#include "mesh/fault.h"
-#include "mesh/id.h"
-#include "mesh/log.h"
-#include "mesh/rand.h"
-#include "mesh/stats.h"
-#include "mesh/utf8.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/buf.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/err.h"
+#include "mesh/base/id.h"
+#include "mesh/base/rand.h"
+#include "mesh/os/log.h"
+#include "mesh/os/stats.h"
+#include "mesh/text/utf8.h"
+#include "mesh/wire/fault.h"
 #include "tests/fixtures/capture.h"
 #include "tests/fixtures/test.h"
 

@@ -1,5 +1,5 @@
 /* Tests that base64 is decoded in both alphabets, with or without padding. */
-#include "mesh/base64.h"
+#include "mesh/text/base64.h"
 #include "tests/fixtures/fixture.h"
 
 TEST(every_variant_decodes_to_the_same_bytes)

@@ -1,5 +1,5 @@
 /* Tests which tenants a failure pauses. */
-#include "mesh/breaker.h"
+#include "mesh/fairness/breaker.h"
 #include "tests/fixtures/test.h"
 
 enum { THRESHOLD = 3, PAUSE_MS = 1000, HEALTHY = 5000 };

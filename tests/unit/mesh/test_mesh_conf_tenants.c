@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/buf.h"
+#include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 #include "mesh/conf/family_limits.h"
 #include "tests/fixtures/test.h"

@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/cpu_wait.h"
+#include "mesh/os/cpu_wait.h"
 #include "tests/fixtures/test.h"
 
 #define RIVAL_MS 200

@@ -1,7 +1,7 @@
 /* Tests which item gets the next slot, and which one makes room in a full queue. */
-#include "mesh/fair_queue.h"
+#include "mesh/fairness/fair_queue.h"
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "tests/fixtures/test.h"
 
 enum { ITEMS = 200 };

@@ -2,7 +2,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "tests/fixtures/fixture.h"
 
 static char dir[64];

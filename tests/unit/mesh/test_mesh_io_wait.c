@@ -1,5 +1,5 @@
 /* Tests the gauge and the budget for waiting on I/O. */
-#include "mesh/io_wait.h"
+#include "mesh/os/io_wait.h"
 #include "tests/fixtures/test.h"
 
 TEST(gauge_shows_the_oldest_operation_until_a_while_after_its_end)

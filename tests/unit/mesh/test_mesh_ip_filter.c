@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
-#include "mesh/ip_filter.h"
+#include "mesh/net/ip_filter.h"
 #include "push/target.h"
 #include "tests/fixtures/fixture.h"
 

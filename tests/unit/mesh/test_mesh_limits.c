@@ -7,10 +7,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/conf/conf.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "tests/fixtures/test.h"
 
 /* ---- frames ---- */

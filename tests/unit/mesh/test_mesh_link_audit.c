@@ -1,8 +1,8 @@
 /* Tests that the audit log records each operator action and its result, regardless of log level and rate limit. */
 #include <fcntl.h>
 
-#include "mesh/fault.h"
-#include "mesh/os_user.h"
+#include "mesh/os/os_user.h"
+#include "mesh/wire/fault.h"
 #include "tests/fixtures/mesh/link.h"
 
 /* Number of slot move commands. It exceeds the log's per-second rate limit, which must not apply to audit events. */

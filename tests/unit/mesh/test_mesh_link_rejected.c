@@ -1,7 +1,7 @@
 /* Tests what a link rejects: unknown keys, false names, other clusters, malformed frames and unauthorized commands. */
 #include <errno.h>
 
-#include "mesh/host.h"
+#include "mesh/net/host.h"
 #include "mesh/version.h"
 #include "tests/fixtures/mesh/link.h"
 

@@ -9,9 +9,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "mesh/clock.h"
-#include "mesh/log.h"
-#include "mesh/log_writer.h"
+#include "mesh/base/clock.h"
+#include "mesh/os/log.h"
+#include "mesh/os/log_writer.h"
 #include "tests/fixtures/test.h"
 
 #define LINE 4000

@@ -1,7 +1,7 @@
 /* Tests which parts of a loop's time count as busy. */
 #include <unistd.h>
 
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "tests/fixtures/test.h"
 
 #define WORK_US 20000

@@ -1,7 +1,7 @@
 /* Tests the limit on a loop's wakeups. It counts the pauses, because a busy host makes durations unreliable. */
 #include <time.h>
 
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "tests/fixtures/test.h"
 
 #define TURN_US 900000 /* so long that the loop is always ahead of its pace */

@@ -1,5 +1,5 @@
-/* Tests that libwebsockets contexts (mesh/lws.c) are created and destroyed without leaks and without affecting other
- * threads. */
+/* Tests that libwebsockets contexts (mesh/net/lws.c) are created and destroyed without leaks and without affecting
+ * other threads. */
 #include <dirent.h>
 #include <errno.h>
 #include <libwebsockets.h>
@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "mesh/lws.h"
+#include "mesh/net/lws.h"
 #include "tests/fixtures/fixture.h"
 
 #define THREADS 4

@@ -1,6 +1,6 @@
 /* Tests matching of the Origin header that browsers send against the edge.origins setting. */
 #include "mesh/conf/conf.h"
-#include "mesh/origin.h"
+#include "mesh/net/origin.h"
 #include "tests/fixtures/fixture.h"
 
 TEST(origin_list_accepts_common_notations)

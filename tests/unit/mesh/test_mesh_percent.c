@@ -1,7 +1,7 @@
 /* Tests percent-decoding. */
 #include <string.h>
 
-#include "mesh/percent.h"
+#include "mesh/text/percent.h"
 #include "tests/fixtures/test.h"
 
 static char decoded[16];

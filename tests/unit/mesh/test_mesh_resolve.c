@@ -1,7 +1,7 @@
 /* Tests DNS resolution, filtering and caching of host names that clients supply. Only localhost is looked up. */
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/http/resolve.h"
-#include "mesh/loop.h"
+#include "mesh/os/loop.h"
 #include "store/apply/model/user.h"
 #include "tests/fixtures/fixture.h"
 

@@ -1,6 +1,6 @@
 /* Tests the lookup of certificate authorities and of the cgroup's memory limit. */
-#include "mesh/file.h"
-#include "mesh/system.h"
+#include "mesh/os/file.h"
+#include "mesh/os/system.h"
 #include "tests/fixtures/fixture.h"
 
 static void put(const char *root, const char *dir, const char *name, const char *content)

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
-#include "mesh/rand.h"
-#include "mesh/table.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/rand.h"
+#include "mesh/base/table.h"
 #include "tests/fixtures/test.h"
 
 /* number of keys in the model test: enough to grow the table often, few enough to hit existing keys */

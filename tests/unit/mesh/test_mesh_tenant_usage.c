@@ -1,6 +1,6 @@
 /* Tests which tenants may exceed a shared limit. */
-#include "mesh/rand.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/base/rand.h"
+#include "mesh/fairness/tenant_usage.h"
 #include "tests/fixtures/test.h"
 
 enum { LIMIT = 100, TENANTS = 20 };

@@ -1,5 +1,5 @@
 /* Tests the check for plain text, and that truncated text ends at a character boundary. */
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 #include "tests/fixtures/fixture.h"
 
 TEST(plain_text_check_sees_every_byte_at_every_position)

@@ -1,15 +1,15 @@
-/* Tests mesh/wire.h, mesh/arena.c and mesh/msg/out.c: round trips, and safe rejection of malformed input. */
+/* Tests mesh/wire/wire.h, mesh/base/arena.c and mesh/msg/out.c: round trips, and safe rejection of malformed input. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client.pb-c.h"
-#include "mesh/clock.h"
+#include "mesh/base/clock.h"
+#include "mesh/base/rand.h"
 #include "mesh/msg/out.h"
-#include "mesh/rand.h"
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "tests/fixtures/test.h"
 
 static mesh_err unpack(mesh_arena *arena, const ProtobufCMessageDescriptor *desc, const void *bytes, size_t n)

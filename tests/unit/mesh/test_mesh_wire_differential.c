@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/rand.h"
-#include "mesh/wire_pack.h"
+#include "mesh/base/rand.h"
+#include "mesh/wire/wire_pack.h"
 #include "tests/fixtures/mesh/wire_reference.h"
 #include "tests/fixtures/test.h"
 

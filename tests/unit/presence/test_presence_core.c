@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "presence/core.h"
 #include "tests/fixtures/fixture.h"
 #include "tests/fixtures/heap.h"

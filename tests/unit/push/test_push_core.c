@@ -1,5 +1,5 @@
 /* Tests how the push core handles jobs, responses and failures, on a virtual clock. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/fixtures/push/push.h"
 
 #define HELD MESH__PUSH_VERDICT__PUSH_HELD

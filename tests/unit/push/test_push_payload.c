@@ -1,5 +1,5 @@
 /* Tests the content of push notifications, and that they leak no private data. */
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 #include "push/json.h"
 #include "push/payload.h"
 #include "push/template.h"

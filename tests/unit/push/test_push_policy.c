@@ -1,6 +1,6 @@
 /* Tests which notifications are sent, held or dropped: mutes, quiet hours across daylight saving changes, and the
  * per-device rate limit. */
-#include "mesh/system.h"
+#include "mesh/os/system.h"
 #include "push/policy.h"
 #include "tests/fixtures/push/push.h"
 

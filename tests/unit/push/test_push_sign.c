@@ -4,7 +4,7 @@
 #include <openssl/rsa.h>
 #include <stdlib.h>
 
-#include "mesh/base64.h"
+#include "mesh/text/base64.h"
 #include "push/crypt.h"
 #include "push/sign.h"
 #include "tests/fixtures/test.h"

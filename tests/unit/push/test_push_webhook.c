@@ -1,7 +1,7 @@
 /* Tests webhook signatures and bodies, and the parsing of moderation responses. */
 #include "mesh/http/webhook_json.h"
 #include "mesh/http/webhook_sign.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "push/webhook.h"
 #include "tests/fixtures/fixture.h"
 

@@ -2,8 +2,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "mesh/file.h"
-#include "mesh/system.h"
+#include "mesh/os/file.h"
+#include "mesh/os/system.h"
 #include "push/zone.h"
 #include "push/zone_rule.h"
 #include "tests/fixtures/fixture.h"

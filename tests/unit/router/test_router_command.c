@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/fault.h"
+#include "mesh/wire/fault.h"
 #include "router/command.h"
 #include "tests/fixtures/test.h"
 

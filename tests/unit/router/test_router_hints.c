@@ -405,7 +405,8 @@ TEST_WITH(hints_that_do_not_fit_go_in_the_next_frame, steps_setup, router_teardo
     size_t told = 0;
     hints(f, 2 * ROUTER_HINTS_MS);
     assert_true(f->n_sent >= 2);
-    for (size_t i = 0; i < f->n_sent; i++) { /* each frame was decoded, so it is within the limits of mesh/wire.h */
+    for (size_t i = 0; i < f->n_sent;
+         i++) { /* each frame was decoded, so it is within the limits of mesh/wire/wire.h */
         told += f->sent[i].msg->hints->n_typing > 0 ? f->sent[i].msg->hints->typing[0]->n_to : 0;
     }
     assert_int_equal(told, SESSIONS);

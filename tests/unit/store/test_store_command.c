@@ -3,7 +3,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "mesh/log.h"
+#include "mesh/os/log.h"
 #include "mesh/version.h"
 #include "store.pb-c.h"
 #include "store/apply/fsm.h"

@@ -1,5 +1,5 @@
 /* Tests which writes a low disk accepts, and that their number is bounded. */
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/core/low_disk.h"
 #include "tests/fixtures/test.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/test.h"
 
 /* A node list has one letter for each node: stores s and t of shards 0 and 1, routers a and b, and edges e and f. */

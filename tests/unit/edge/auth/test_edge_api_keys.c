@@ -4,7 +4,7 @@
 #include "edge/auth/api_keys.h"
 #include "edge/auth/request_types.h"
 #include "edge/core/api_request.h"
-#include "mesh/file.h"
+#include "mesh/os/file.h"
 #include "tests/fixtures/fixture.h"
 
 static mesh_slice slice(const char *s)

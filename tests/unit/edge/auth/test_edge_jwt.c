@@ -11,8 +11,8 @@
 
 #include "edge/auth/jwt.h"
 #include "edge/common/unicode.h"
-#include "mesh/fault.h"
-#include "mesh/jwt.h"
+#include "mesh/text/jwt.h"
+#include "mesh/wire/fault.h"
 #include "tests/fixtures/test.h"
 
 static const mesh_slice key = { (const uint8_t *)"0123456789abcdef0123456789abcdef", 32 };

@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "edge/auth/password_worker.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/fixture.h"
 
 #define JOBS 3

@@ -2,8 +2,8 @@
 /* Tests the JSON and protobuf encodings of client frames, with a round trip for every message type. */
 #include "edge/codec/codec.h"
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/wire/fault.h"
 #include "tests/fixtures/edge/codec.h"
 #include "tests/fixtures/fixture.h"
 

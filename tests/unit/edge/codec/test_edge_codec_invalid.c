@@ -1,8 +1,8 @@
 /* Tests that both codecs reject frames that are malformed, nested too deeply or too large. */
 #include "edge/codec/codec.h"
 #include "edge/codec/json.h"
-#include "mesh/fault.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
+#include "mesh/wire/fault.h"
 #include "tests/fixtures/edge/codec.h"
 #include "tests/fixtures/fixture.h"
 

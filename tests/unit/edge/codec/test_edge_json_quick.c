@@ -1,6 +1,6 @@
 /* Tests that the one-pass JSON parser accepts the usual frames. For every frame that it accepts, its result must equal
  * the result from jansson. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/fixtures/edge/codec.h"
 #include "tests/fixtures/edge/json_reference.h"
 

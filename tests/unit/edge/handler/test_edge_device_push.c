@@ -3,7 +3,7 @@
 
 #include "edge/common/timezones.h"
 #include "edge/session/core_state.h"
-#include "mesh/system.h"
+#include "mesh/os/system.h"
 #include "mesh/version.h"
 
 #define POINT "BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKWT-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"

@@ -2,7 +2,7 @@
 #include "edge/core/api_request.h"
 #include "edge/core/core.h"
 #include "edge/handler/discovery.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "router/core/core.h"
 #include "tests/fixtures/fixture.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "edge/http/http_app_version.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "mesh/version.h"
 #include "tests/fixtures/test.h"
 

@@ -13,7 +13,7 @@
 #include <uv.h>
 
 #include "edge/http/http_conn.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/test.h"
 

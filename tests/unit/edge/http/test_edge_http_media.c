@@ -11,8 +11,8 @@
 
 #include "edge/media/media_damage.h"
 #include "edge/media/media_reservations.h"
-#include "mesh/alloc.h"
-#include "mesh/ip_filter.h"
+#include "mesh/base/alloc.h"
+#include "mesh/net/ip_filter.h"
 
 #define SIZE (3u * 1024 * 1024) /* spans several chunks and exceeds the socket buffer */
 #define ID "6b2c36af9098423e2de53e654019f91f"

@@ -3,7 +3,7 @@
 #include "edge/limit/load_shed.h"
 #include "edge/limit/login_share.h"
 #include "edge/session/core_state.h"
-#include "mesh/suspects.h"
+#include "mesh/fairness/suspects.h"
 #include "tests/fixtures/edge/edge.h"
 
 #define PLACES (EDGE_LOAD_SHED_MIN / EDGE_LOAD_SHED_LOGIN_SHARE)

@@ -4,7 +4,7 @@
 #include "edge/limit/rate_tenant.h"
 #include "edge/session/core_state.h"
 #include "mesh/conf/family_limits.h"
-#include "mesh/suspects.h"
+#include "mesh/fairness/suspects.h"
 #include "tests/fixtures/edge/edge.h"
 
 enum { CAPACITY = 10 };

@@ -5,7 +5,7 @@
 #include "edge/media/media_resume.h"
 #include "edge/media/media_usage.h"
 #include "edge/media/media_verified.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 

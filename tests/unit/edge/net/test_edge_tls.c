@@ -16,8 +16,8 @@
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
 #include "edge/net/tls_tickets.h"
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 

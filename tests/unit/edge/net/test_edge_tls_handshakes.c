@@ -9,7 +9,7 @@
 
 #include "edge/net/tls_client.h"
 #include "edge/net/tls_relay.h"
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "tests/fixtures/fake_clock.h"
 #include "tests/fixtures/fixture.h"
 

@@ -4,7 +4,7 @@
 #include "edge/presence/activity.h"
 #include "edge/presence/hints.h"
 #include "edge/presence/watch.h"
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "presence/permit.h"
 #include "tests/fixtures/edge/edge.h"
 #include "tests/fixtures/heap.h"

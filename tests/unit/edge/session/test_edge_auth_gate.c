@@ -3,7 +3,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/upstream/pending.h"
-#include "mesh/tenant_usage.h"
+#include "mesh/fairness/tenant_usage.h"
 #include "tests/fixtures/edge/edge.h"
 
 #define HELLO "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}\n"

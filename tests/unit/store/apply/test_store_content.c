@@ -1,6 +1,6 @@
 /* Tests content validation. The store accepts the same texts, names and attachments as the edge. Content that was
  * committed without validation is sanitized identically by every replica and never stops a store. */
-#include "mesh/utf8.h"
+#include "mesh/text/utf8.h"
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/slot_rows.h"

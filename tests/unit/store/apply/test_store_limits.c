@@ -48,7 +48,7 @@ static Mesh__History after(uint64_t seq)
     return h;
 }
 
-/* ---- responses must stay within the decoding limits of mesh/wire.h ---- */
+/* ---- responses must stay within the decoding limits of mesh/wire/wire.h ---- */
 
 /* Creates a group with 21 entries that list 900 users each. */
 static void create_large_group(harness *r)

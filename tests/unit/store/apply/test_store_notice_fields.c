@@ -1,6 +1,6 @@
 /* Checks that every field of a notice is classified, and that an append follows the classification. */
 #include "mesh/version.h"
-#include "mesh/wire.h"
+#include "mesh/wire/wire.h"
 #include "store/apply/message_types.h"
 #include "store/apply/notice_fields.h"
 #include "tests/fixtures/test.h"

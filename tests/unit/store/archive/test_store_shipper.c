@@ -2,8 +2,8 @@
  */
 #include <stdlib.h>
 
-#include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/base/alloc.h"
+#include "mesh/base/num.h"
 #include "store/archive/shipper.h"
 #include "tests/fixtures/test.h"
 

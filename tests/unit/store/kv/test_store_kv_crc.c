@@ -2,7 +2,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/kv_crc.h"
 #include "tests/fixtures/test.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "store/kv/omap.h"
 #include "tests/fixtures/test.h"
 

@@ -1,5 +1,5 @@
 /* Tests that no item is lost or reordered in a tenant's lane. test_tenant_fairness.c measures the others' delays. */
-#include "mesh/suspects.h"
+#include "mesh/fairness/suspects.h"
 #include "store/core/core_state.h"
 #include "store/outbox/outbox_tenants.h"
 #include "tests/fixtures/store/outbox.h"

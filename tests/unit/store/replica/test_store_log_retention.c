@@ -1,5 +1,5 @@
 /* Tests log retention for lagging replicas: how a replica requests it and how its peers handle the request. */
-#include "mesh/alloc.h"
+#include "mesh/base/alloc.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core.h"
 #include "store/replica/log_retention.h"

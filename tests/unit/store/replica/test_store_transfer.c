@@ -1,9 +1,9 @@
 
 /* Tests snapshot transfers between replicas on fake disks, over a network that drops, duplicates, delays and corrupts
  * messages. */
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
-#include "mesh/job.h"
+#include "mesh/base/alloc.h"
+#include "mesh/os/job.h"
+#include "mesh/wire/fault.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"

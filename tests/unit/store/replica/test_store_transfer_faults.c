@@ -1,7 +1,7 @@
 /* Tests snapshot transfers under rate limits and failures: full disks, invalid requests, invalid chunks and an
  * interrupted switch to the downloaded database. */
-#include "mesh/alloc.h"
-#include "mesh/fault.h"
+#include "mesh/base/alloc.h"
+#include "mesh/wire/fault.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"

@@ -1,4 +1,4 @@
-// Folds and classifies text for searches, as the server does in mesh/text_fold.c.
+// Folds and classifies text for searches, as the server does in mesh/text/text_fold.c.
 import 'tables.g.dart';
 import 'unicode.g.dart';
 

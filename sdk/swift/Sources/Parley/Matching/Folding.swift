@@ -1,4 +1,4 @@
-// Folds and classifies text for searches, as the server does in mesh/text_fold.c.
+// Folds and classifies text for searches, as the server does in mesh/text/text_fold.c.
 import Foundation
 
 private let arabicDigits: [UInt32] = [0x660, 0x669, 0x6f0, 0x6f9]

@@ -1,5 +1,5 @@
 /* Tests that a subscriber with unread posts has an unread badge, even if posts were deleted or have expired. */
-#include "mesh/num.h"
+#include "mesh/base/num.h"
 #include "tests/fixtures/store/audience.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"

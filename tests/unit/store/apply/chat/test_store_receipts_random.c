@@ -1,7 +1,7 @@
 /* Compares receipts with a model under random reads, acks, messages, joins and leaves in one group. An author must see
  * a receipt exactly when all other members have the message. Random restarts check that the store's cached state agrees
  * with its rows. */
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "tests/fixtures/store/state.h"
 
 #define PEOPLE 6

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/rand.h"
-#include "mesh/text_fold.h"
+#include "mesh/base/rand.h"
+#include "mesh/text/text_fold.h"
 #include "store/apply/read/search_filter.h"
 #include "tests/fixtures/test.h"
 

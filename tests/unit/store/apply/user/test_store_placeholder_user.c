@@ -4,7 +4,7 @@
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 #include "mesh/version.h"
 
 /* Creates a store in which only ann has connected. */

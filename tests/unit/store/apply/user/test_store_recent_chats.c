@@ -3,7 +3,7 @@
 #include "store/apply/model/recent_chats.h"
 #include "tests/fixtures/store/store.h"
 
-#include "mesh/rand.h"
+#include "mesh/base/rand.h"
 
 static Mesh__UserChatPage *page_of(harness *r, const char *user, uint64_t before, uint32_t limit)
 {

@@ -1,7 +1,7 @@
 /* Tests that the chat list and a connected client compute the same unread counts and mentions as a model of the rules
  * in docs/reference/derived-state.md. */
-#include "mesh/num.h"
-#include "mesh/rand.h"
+#include "mesh/base/num.h"
+#include "mesh/base/rand.h"
 #include "store/apply/user/unread.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/copies.h"
