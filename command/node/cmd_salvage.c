@@ -228,7 +228,7 @@ int cmd_salvage_run(int argc, char **argv)
     const cmd_args args = {
         "parley store salvage FROM TO [--acks FILE] [--unproven keep|cut] [--before INDEX] [--drop-row HEXKEY]",
         "Copies the directory FROM of a stopped store to TO, truncates an incomplete last record in the copy, and\n"
-        "reports acknowledged messages that are missing. FROM is not modified. Use it when all replicas of a shard "
+        "reports acknowledged messages that are missing. FROM is not modified. Use it when most replicas of a shard "
         "are\n"
         "lost: the copy becomes a single-member group, which the other stores join with empty directories.\n"
         "A single damaged replica does not need salvage, because the other replicas rebuild it.",
