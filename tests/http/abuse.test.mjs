@@ -153,7 +153,7 @@ describe('a block', { concurrency: true }, () => {
     });
     assert.equal(await rang(chat), false);
     await call(ann, 'send', { chat, body: 'second' });
-    await server.until('the phone rings', () => rang(chat), 30_000);
+    await server.until('the phone rings', () => rang(chat));
   });
 
   test('silences an announcement in a muted channel, also when another post follows it', async () => {
@@ -163,7 +163,19 @@ describe('a block', { concurrency: true }, () => {
     await awaitSummary(kim, chat, ({ unread }) => unread === 1);
     await call(lou, 'send', { chat, body: 'all of you', mention_all: true });
     await call(ann, 'send', { chat, body: 'later' });
-    await server.until('the posts have arrived', async () => (await summary(kim, chat)).unread === 3, 30_000);
+    await server.until('the notice has arrived', async () => (await summary(kim, chat)).mentions === 1);
+    assert.equal(await rang(chat), false);
+  });
+
+  test("silences a post although its author's next one is deleted", async () => {
+    const { kim, lou, chat, rang } = await sharedChannel();
+    const unread = async () => (await call(kim, 'unread', {})).unread;
+    await call(lou, 'send', { chat, body: 'starts a pass, so that the next one follows the deletion' });
+    await server.until('the first notice has arrived', unread);
+    await call(lou, 'send', { chat, body: 'stays' });
+    const { seq } = await call(lou, 'send', { chat, body: 'goes' });
+    await call(lou, 'message.delete', { chat, seq });
+    await server.until('the second notice has arrived', async () => (await unread()) > 1);
     assert.equal(await rang(chat), false);
   });
 

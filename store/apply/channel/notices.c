@@ -31,8 +31,6 @@
  * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define NOTICES_PER_RECOUNT 4
 
-static char nobody[] = "";
-
 typedef struct channel {
     store_fsm *fsm;
     const store_chat *chat;
@@ -294,7 +292,6 @@ void store_notices_converting(store_fsm *fsm, const store_chat *chat)
     channel c = open_channel(fsm, chat);
     if (c.queue->announcements.len > 0) {
         c.queue->announcements.len = 0;
-        c.queue->announcement_by = nobody;
         store_notice_queue_save(fsm, chat, c.queue);
     }
 }
@@ -489,10 +486,6 @@ void store_notices_removed(store_fsm *fsm, const store_chat *chat, uint64_t coun
 static void withdraw_announcement(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
 {
     channel c = open_channel(fsm, chat);
-    const size_t n = store_announcement_list_length(c.queue->announcements);
-    if (n > 0 && store_announcement_list_at(c.queue->announcements, n - 1).seq == post->seq) {
-        c.queue->announcement_by = nobody;
-    }
     if (store_announcements_remove(fsm->arena, &c.queue->announcements, post->seq)) {
         c.queue->announced_seq = chat->head_seq + 1; /* the change has not been appended yet */
         request_update(&c);
@@ -500,13 +493,19 @@ static void withdraw_announcement(store_fsm *fsm, const store_chat *chat, const 
     }
 }
 
-/* The author of a deleted post may be being erased. */
-static void forget_author(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *post)
+void store_notices_erase_author(store_fsm *fsm, const store_chat *chat, const char *user)
 {
+    static char nobody[] = "";
+    if (fsm->level < STORE_GROUP_LEVEL_V1_5) {
+        return;
+    }
     Store__NoticeQueueRow *queue = store_notice_queue_get(fsm, fsm->arena, chat->slot, chat->id);
-    if (queue->post_seq == post->seq && queue->post_by[0] != '\0') {
-        queue->post_by = nobody;
-        store_notice_queue_save(fsm, chat, queue);
+    char **authors[] = { &queue->post_by, &queue->announcement_by };
+    for (size_t i = 0; i < sizeof authors / sizeof *authors; i++) {
+        if (strcmp(*authors[i], user) == 0) {
+            *authors[i] = nobody;
+            store_notice_queue_save(fsm, chat, queue);
+        }
     }
 }
 
@@ -531,7 +530,6 @@ void store_notices_changing(store_fsm *fsm, const store_chat *chat, const Mesh__
         withdraw(fsm, chat, post, quoted);
     }
     if (change->kind == MESH__ENTRY_KIND__ENTRY_DELETED) {
-        forget_author(fsm, chat, post);
         store_notices_removed(fsm, chat, change->ref_count);
     }
 }

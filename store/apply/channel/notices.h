@@ -113,6 +113,9 @@ void store_notices_read(store_fsm *fsm, const store_chat *chat, const Mesh__Read
 /* Updates a subscriber's row with a change that the user's shard reports: a new display name, or the read position of a
  * `read_all` request. Does nothing unless marks->user subscribes to the channel marks->to. */
 void store_notices_from_user(store_fsm *fsm, const Mesh__Marks *marks);
+/* Removes an erased user's ID from the row of a current or former channel. A mere deletion must keep the ID, or a
+ * blocked user could make a notice anonymous by deleting the last of two posts. */
+void store_notices_erase_author(store_fsm *fsm, const store_chat *chat, const char *user);
 /* Applies Marks.wants_notice. The subscriber's last notice was silent, so the next post must cause another one. */
 void store_notices_resume(store_fsm *fsm, const Mesh__Marks *marks);
 

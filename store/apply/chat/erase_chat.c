@@ -8,6 +8,7 @@
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/channel/notice_queue.h"
+#include "store/apply/channel/notices.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/cold_jobs.h"
@@ -572,6 +573,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         return;
     }
     if (at.from == 0 && left->texts > 0) {
+        store_notices_erase_author(fsm, chat, marks->user);
         unlist(fsm, chat, marks->user, marks->user, left);
     }
     if (at.from == 0 && left->texts > 0 && leave(fsm, chat, marks)) {
