@@ -202,16 +202,17 @@ test('Backend: restart replaces a finished reply that is empty, if the key may r
   await until('one reply is unread', () => bob.chat(chat).unread === 1);
 });
 
-test('Backend: restart keeps a reply with only metadata, a file or edited text, and a stopped one', async () => {
+test('Backend: restart keeps a reply with only metadata, a file or edited text, and a stopped or hidden one', async () => {
   const { chat } = await setUp();
-  for (const kind of ['metadata', 'file', 'edited', 'stopped']) {
+  for (const kind of ['metadata', 'file', 'edited', 'hidden', 'stopped']) {
     const attachments = kind === 'file' ? [{ ref: 'app:1', contentType: 'image/png', size: 1 }] : undefined;
     const message = { chat, clientMsgId: kind, as: 'ann', attachments };
     const { seq } = await reader.call('send', { ...message, stream: true });
     const place = { chat, seq, as: 'ann' };
     if (kind === 'stopped') await reader.call('stream.stop', place);
     await reader.call('stream.finish', { ...place, ...(kind === 'metadata' && { metadataPatch: { tool: 'search' } }) });
-    if (kind === 'edited') await reader.call('message.edit', { ...place, body: 'later' });
+    if (kind === 'edited' || kind === 'hidden') await reader.call('message.edit', { ...place, body: 'later' });
+    if (kind === 'hidden') await reader.call('message.delete', { ...place, forMe: true });
     assert.equal((await reader.stream(message, assert.fail, { restart: true })).seq, seq, kind);
   }
 });

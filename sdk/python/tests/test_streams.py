@@ -128,6 +128,13 @@ def test_a_restart_replaces_a_finished_reply_that_is_empty(connect, chat, stored
     assert summary(stored(sent["seq"])) == ("new", "finished")
 
 
+def test_a_restart_keeps_a_reply_that_only_its_sender_has_deleted(connect, chat):
+    client, message = connect(), {"chat": chat, "client_msg_id": "re", "as_": "ann"}
+    client.stream(["old"], **message)
+    client.message_delete(chat=chat, seq=2, for_me=True, as_="ann")
+    assert client.stream(["new"], restart=True, **message)["seq"] == 2
+
+
 @pytest.mark.parametrize("kind", ["metadata", "file", "edited", "stopped", "unreadable"])
 def test_a_restart_keeps_other_replies_without_pieces(connect, server, backend, chat, stored, kind):
     message = {"chat": chat, "client_msg_id": "re"}

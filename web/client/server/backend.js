@@ -217,7 +217,7 @@ export class Backend {
           throw error;
         });
         const reply = messages?.find((/** @type {Fields} */ entry) => entry.seq === seq);
-        return Boolean(reply && !reply.body && !reply.metadata && !reply.attachments);
+        return Boolean(reply && !reply.deleted && !reply.body && !reply.metadata && !reply.attachments);
       },
       // After an abort, the last requests must still mark the message as interrupted.
       ask: (type, fields) => call(type, fields, options.signal?.aborted ? {} : options),

@@ -114,7 +114,8 @@ class Writer:
                 return False
             raise
         reply = next((entry for entry in page.get("messages", []) if entry["seq"] == seq), None)
-        return reply is not None and not any(reply.get(field) for field in ("body", "metadata", "attachments"))
+        signs_of_content = ("body", "metadata", "attachments", "deleted")  # a reply may be deleted only for its sender
+        return reply is not None and not any(reply.get(field) for field in signs_of_content)
 
     async def _append_all(self, buffer: Buffer, idle_s: float) -> str | None:
         """Returns the stream's state if it has ended before the buffer."""
