@@ -8,6 +8,6 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 git() { command git -c core.quotePath=false "$@"; }
 other_line='^([^#]|#[^i]|#i[^n])'
-{ git log -n "${1:-100}" -G "$other_line" --name-only --format= && git diff --name-only HEAD; } |
-    sed -n 'p; s/\.h$/.c/p' | sort -u |
+committed() { git rev-list -n "$1" HEAD | git log --stdin --no-walk -G "$other_line" --name-only --format=; }
+{ committed "${1:-100}" && git diff --name-only HEAD; } | sed -n 'p; s/\.h$/.c/p' | sort -u |
     comm -12 - <(git ls-files | sort) | comm -23 - <(git ls-files --deleted | sort)

@@ -112,6 +112,13 @@ test('recently changed files are linted', () => {
   assert.equal(lint.lines[0], '--dry-run --Werror edited.c header.c header.h');
 });
 
+test('a commit that changes only the includes of a file does not make it recent', () => {
+  const repository = new Repository('moved.c', 'edited.c');
+  for (const file of ['moved.c', 'edited.c']) repository.append(file, '#include "new/path.h"\n');
+  repository.commit('edited.c');
+  assert.deepEqual(repository.run('scripts/recent-files.sh', '1').lines, ['edited.c']);
+});
+
 test('the slow files of areas with changed source come first, in another order for each commit', () => {
   const names = ['sdk/dart', ...[...'abcdefghijkl'].flatMap((name) => [`live/${name}`, `web/${name}`])];
   const repository = new Repository(...names.map((name) => `tests/${name}.test.mjs`));
