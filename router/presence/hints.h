@@ -22,8 +22,7 @@
 #define ROUTER_HINTS_IDLE_MS 5000  /* heartbeat interval for an edge that watches presence but has no open chats */
 #define ROUTER_HINTS_FRAMES 8      /* maximum frames per edge and tick; they are sent together */
 #define ROUTER_HINTS_CHATS 4000    /* maximum chats processed per tick */
-#define ROUTER_HINTS_ELEMENTS 7000 /* maximum submessages and array elements per frame; mesh/wire/wire.h allows 8,192  \
-                                    */
+#define ROUTER_HINTS_ELEMENTS 7000 /* maximum submessages and array elements per frame; the codec allows 8,192 */
 /* A string counts toward ROUTER_HINTS_ELEMENTS as one extra element for every ROUTER_HINTS_ELEMENT_BYTES of its length.
  * The element limit therefore also keeps a frame's size below MESH_MSG_MAX. */
 #define ROUTER_HINTS_ELEMENT_BYTES 100
