@@ -1068,11 +1068,12 @@ export interface ChatState {
   unreadSeq?: number;
   /** the user has cleared the entries up to this seq with chat.clear, so discard them */
   clearedSeq?: number;
-  /**
-   * In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
-   * changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`.
-   */
+  /** in a channel: how often the user has added or removed a vote in a poll */
   votes?: number;
+  /**
+   * The polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again to
+   * learn which options are `mine`.
+   */
   votedSeqs?: number[];
 }
 

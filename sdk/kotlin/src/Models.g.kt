@@ -3043,12 +3043,12 @@ class ChatState(json: Json) : Model(json) {
     val unreadSeq: Long get() = json.long("unread_seq")
     /** the user has cleared the entries up to this seq with chat.clear, so discard them */
     val clearedSeq: Long get() = json.long("cleared_seq")
-    /**
-     * In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
-     * changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are
-     * `mine`.
-     */
+    /** in a channel: how often the user has added or removed a vote in a poll */
     val votes: Long get() = json.long("votes")
+    /**
+     * The polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again
+     * to learn which options are `mine`.
+     */
     val votedSeqs: List<Long> get() = json.list("voted_seqs")
 }
 

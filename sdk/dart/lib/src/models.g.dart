@@ -1852,9 +1852,10 @@ final class ChatState extends Model {
   int get unreadSeq => json['unread_seq'] as int? ?? 0;
   /// the user has cleared the entries up to this seq with chat.clear, so discard them
   int get clearedSeq => json['cleared_seq'] as int? ?? 0;
-  /// In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
-  /// changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`.
+  /// in a channel: how often the user has added or removed a vote in a poll
   int get votes => json['votes'] as int? ?? 0;
+  /// The polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again to
+  /// learn which options are `mine`.
   List<int> get votedSeqs => readList(json['voted_seqs']);
 }
 

@@ -3220,8 +3220,9 @@ class ChatState(TypedDict, total=False):
     cleared_seq: int
     """The user has cleared the entries up to this seq with chat.clear, so discard them."""
     votes: int
-    """In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`."""
+    """In a channel: how often the user has added or removed a vote in a poll."""
     voted_seqs: list[int]
+    """The polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`."""
 
 
 class Settings(TypedDict, total=False):

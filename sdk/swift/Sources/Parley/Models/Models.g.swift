@@ -2994,9 +2994,10 @@ public struct ChatState: ParleyModel {
   public var unreadSeq: Int { json.get("unread_seq", or: 0) }
   /// the user has cleared the entries up to this seq with chat.clear, so discard them
   public var clearedSeq: Int { json.get("cleared_seq", or: 0) }
-  /// In a channel: how often the user has added or removed a vote in a poll, and the polls of the last 10 such
-  /// changes, oldest first. When `votes` rises by n, fetch the last n polls again to learn which options are `mine`.
+  /// in a channel: how often the user has added or removed a vote in a poll
   public var votes: Int { json.get("votes", or: 0) }
+  /// The polls of the last 10 such changes, oldest first. When `votes` rises by n, fetch the last n polls again to
+  /// learn which options are `mine`.
   public var votedSeqs: [Int] { json.get("voted_seqs", or: []) }
 }
 
