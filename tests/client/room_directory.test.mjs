@@ -48,8 +48,8 @@ test("a user finds and joins only the tenant's listed rooms, and sees no private
   await site(t, 'org-find2').create('foreign', LISTED);
   const bob = await enter('bob');
   assert.deepEqual((await findRooms(bob)).rooms, [
-    { chat: 'news', kind: 'group', channel: true, name: 'news', memberCount: 3 },
     { chat: 'cafe', kind: 'group', name: 'Le Café', memberCount: 1 },
+    { chat: 'news', kind: 'group', channel: true, name: 'news', memberCount: 3 },
   ]);
   assert.deepEqual(await found(bob, 'CAFE'), ['cafe']);
   for (const words of ['afe', 'open', '\u0301']) assert.deepEqual(await found(bob, words), []);
