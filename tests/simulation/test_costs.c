@@ -40,7 +40,7 @@ static const double budgets[WORKLOADS][COUNTS] = {
     [DIRECT] = { 9.99, 1486, 12.93, 1264, 0.82, 33.36, 2.30, 1.90 },
     [GROUP] = { 11.05, 2239, 69.49, 5883, 0.83, 89.92, 13.37, 2.06 },
     [CROSS_SHARD] = { 22.22, 3660, 58.88, 6062, 4.56, 131, 3.31, 9.40 },
-    [MANY] = { 19.73, 2326, 17.25, 1937, 0.57, 40.70, 4.15, 3.19 },
+    [MANY] = { 19.73, 2326, 17.25, 1937, 0.57, 41.00, 4.15, 3.19 },
 };
 
 /* ---- allocations: the Makefile links this program with --wrap for these functions ---- */

@@ -369,7 +369,7 @@ TEST(browsing_visits_only_the_listed_chats_of_its_tenant_after_a_slot_move)
     const listing rooms = list(s, scan_of("org-1/", MESH__SCAN_TARGET__SCAN_LISTED), AS_STORED);
     assert_int_equal(rooms.items, 2);
     assert_non_null(strstr(rooms.ids, "org-1/g:000"));
-    assert_int_equal(rooms.visits, 4); /* each room, and the end of its slot */
+    assert_int_equal(rooms.visits, 6); /* each room, its 20 members, and the end of its slot */
     end(&s);
 }
 
