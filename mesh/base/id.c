@@ -190,12 +190,6 @@ bool mesh_id_is_direct(const char *qid)
     return bare[0] == 'd' && bare[1] == ':';
 }
 
-bool mesh_id_looks_like_chat(const char *qid)
-{
-    const char *bare = after_tenant(qid);
-    return bare != NULL && (bare[0] == 'd' || bare[0] == 'g') && bare[1] == ':' && strlen(bare + 2) == DIGEST32;
-}
-
 void mesh_id_group(const char *creator, const char *client_msg_id, mesh_qid *out)
 {
     derive(creator, tenant_size_of(creator), 'g', creator, client_msg_id, out);

@@ -61,8 +61,6 @@ bool mesh_id_is_direct(const char *qid);
 /* Derives the ID of a new group from the request that creates it, so that a retry of the request gets the same ID. The
  * ID is "tenant/g:" + base32 of BLAKE2b-160(tenant 0x00 creator 0x00 client_msg_id). */
 void mesh_id_group(const char *creator, const char *client_msg_id, mesh_qid *out);
-/* Returns true if the ID has the form of a derived chat ID. A user could choose such an ID too. */
-bool mesh_id_looks_like_chat(const char *qid);
 
 /* Derives a fixed-length ID for a push token, which can have any length: "tenant/k:" + base32 of BLAKE2b-160(tenant
  * 0x00 app 0x00 token). `user` only supplies the tenant. */

@@ -37,25 +37,30 @@ void store_dry_run_preload(store_fsm *fsm, const Mesh__Msg *msg)
     if (msg->key[0] == '\0' || msg->body_case == MESH__MSG__BODY_APPEND) {
         return;
     }
-    const mesh_err err = mesh_id_looks_like_chat(msg->key) ? preload_chat(fsm, msg) : preload_user(fsm, msg);
+    /* A chat and a user can have the same ID. */
+    const bool is_user = strcmp(mesh_msg_body_text(msg, "user"), msg->key) == 0;
+    mesh_err err = is_user ? preload_user(fsm, msg) : MESH_OK;
+    if (err == MESH_OK && (!is_user || strcmp(mesh_msg_body_text(msg, "chat"), msg->key) == 0)) {
+        err = preload_chat(fsm, msg);
+    }
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
 }
 
-/* Returns true if one ID is a user's, and the other is a chat in that user's list. */
-static bool are_related(store_fsm *fsm, const char *a, const char *b)
+static bool is_in_chat(store_fsm *fsm, const char *user, const char *chat)
 {
-    const bool a_is_chat = mesh_id_looks_like_chat(a);
-    if (a_is_chat == mesh_id_looks_like_chat(b)) {
-        return false;
-    }
-    const char *user = a_is_chat ? b : a, *chat = a_is_chat ? a : b;
     const store_chat *cached = store_chats_cached(fsm->chats, chat);
     store_key key;
     store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, chat);
     return (cached != NULL && store_chat_member(cached, user) != NULL) ||
            store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch) != MESH_NOT_FOUND;
+}
+
+/* Returns true if one ID is a user's, and the other is a chat in that user's list. */
+static bool are_related(store_fsm *fsm, const char *a, const char *b)
+{
+    return is_in_chat(fsm, a, b) || is_in_chat(fsm, b, a);
 }
 
 static bool names(mesh_slice packed, const mesh_qid *id)

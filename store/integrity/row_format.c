@@ -162,17 +162,27 @@ bool store_row_format_owner(mesh_slice key, mesh_qid *owner)
     return mesh_qid_valid(owner->s);
 }
 
-void store_row_format_describe(mesh_slice key, mesh_buf *out)
+static void describe_owner(mesh_slice key, mesh_buf *out)
 {
     mesh_qid owner;
+    if (!store_row_format_owner(key, &owner)) {
+        return;
+    }
+    const bool of_chats = store_tables_contain(STORE_TABLES_OF_CHATS, key.data[0]);
+    const bool of_users = store_tables_contain(STORE_TABLES_OF_USERS, key.data[0]);
+    if (of_chats || of_users) {
+        mesh_buf_printf(out, ", %s %s", !of_users ? "chat" : !of_chats ? "user" : "chat or user", owner.s);
+    }
+}
+
+void store_row_format_describe(mesh_slice key, mesh_buf *out)
+{
     const char *name = key.size > 0 && names[key.data[0]] != NULL ? names[key.data[0]] : "UNKNOWN";
     mesh_buf_puts(out, "table ");
     for (; *name != '\0'; name++) {
         mesh_buf_printf(out, "%c", tolower(*name));
     }
-    if (store_row_format_owner(key, &owner)) {
-        mesh_buf_printf(out, ", %s %s", mesh_id_looks_like_chat(owner.s) ? "chat" : "user", owner.s);
-    }
+    describe_owner(key, out);
     if (after_id(key).size == NUMBER_SIZE && key.data[0] == STORE_TABLE_ENTRY) {
         mesh_buf_printf(out, ", seq %" PRIu64, store_key_number(key));
     }

@@ -6,10 +6,11 @@ typedef struct table {
     enum { NO_TEXT, TEXT, COPIED } text;
     uint8_t chat;
     bool filtered;
+    enum { NOBODY, CHAT, USER, EITHER } owner;
 } table;
 
 /* The compiler rejects a letter that is declared twice, and a missing column. */
-#define COLUMNS(name, letter, slot, text, chat, filtered) [letter] = { slot, text, chat, filtered },
+#define COLUMNS(name, letter, slot, text, chat, filtered, owner) [letter] = { slot, text, chat, filtered, owner },
 static const table tables[UINT8_MAX + 1] = { STORE_TABLES(COLUMNS) };
 
 bool store_tables_contain(store_tables_set set, uint8_t letter)
@@ -30,6 +31,10 @@ bool store_tables_contain(store_tables_set set, uint8_t letter)
         return t->chat > 0;
     case STORE_TABLES_FILTERED:
         return t->filtered;
+    case STORE_TABLES_OF_CHATS:
+        return t->owner == CHAT || t->owner == EITHER;
+    case STORE_TABLES_OF_USERS:
+        return t->owner == USER || t->owner == EITHER;
     }
     return false;
 }

@@ -14,6 +14,8 @@
  *           must start with a chat ID and a zero byte. 0 if the deletion does not scan the table.
  * filtered  Whether the lookup filter (store/kv/kv_filter.h) covers the table. That pays off if every new message looks
  *           up an absent key in it.
+ * owner     Whose ID a key starts with: CHAT, USER, EITHER or NOBODY. The ID itself cannot tell, because applications
+ *           choose both kinds.
  *
  * Keep the letters in ascending order. JOURNAL must sort after every table that moves. Danger: the letters are stored
  * on disk, and the columns `slot` and `chat` affect how log entries are applied. To change them, follow rule 6 in
@@ -25,72 +27,72 @@
 #include <stdint.h>
 
 /* clang-format off */
-#define STORE_TABLES(X)                                         \
-    /* name           letter slot     text     chat filtered */ \
-    X(FOLLOWERS,      '1',   MOVES,   NO_TEXT, 16,  false)      \
-    X(THREAD_MEMBER,  '2',   MOVES,   NO_TEXT, 1,   false)      \
-    X(FOLLOWED,       '3',   MOVES,   NO_TEXT, 0,   false)      \
-    X(THREAD_FLOOR,   '4',   MOVES,   NO_TEXT, 0,   false)      \
-    X(THREAD_COUNT,   '5',   MOVES,   NO_TEXT, 0,   false)      \
-    X(ACTIVE_THREADS, '6',   MOVES,   NO_TEXT, 17,  false)      \
-    X(LISTED,         '7',   MOVES,   NO_TEXT, 0,   false)      \
-    X(CHAIN_STEP,     '8',   MOVES,   TEXT,    0,   false)      \
-    X(CHAIN_START,    '9',   MOVES,   NO_TEXT, 18,  false)      \
-    X(TENANT_INDEX,   '@',   STAYS,   NO_TEXT, 0,   false)      \
-    X(DUE,            'A',   MOVES,   NO_TEXT, 0,   false)      \
-    X(BAN,            'B',   MOVES,   NO_TEXT, 10,  false)      \
-    X(COLD_BLOCK,     'C',   MOVES,   TEXT,    13,  false)      \
-    X(COLD_IDS,       'D',   MOVES,   NO_TEXT, 14,  false)      \
-    X(ERASE_NAME,     'E',   STAYS,   NO_TEXT, 0,   false)      \
-    X(COLD_JOB,       'F',   MOVES,   NO_TEXT, 0,   false)      \
-    X(WEBHOOKS,       'G',   STAYS,   NO_TEXT, 0,   false)      \
-    X(WEBHOOK_QUEUE,  'H',   MOVES,   TEXT,    0,   false)      \
-    X(INVITES,        'I',   MOVES,   NO_TEXT, 0,   false)      \
-    X(USER_BAN,       'J',   MOVES,   TEXT,    0,   false)      \
-    X(PEERS,          'K',   MOVES,   NO_TEXT, 0,   false)      \
-    X(KEYRING,        'L',   MOVES,   TEXT,    0,   false)      \
-    X(LARGE_AVATAR,   'M',   MOVES,   TEXT,    0,   false)      \
-    X(PASS,           'N',   MOVES,   NO_TEXT, 0,   false)      \
-    X(OWNER,          'O',   STAYS,   NO_TEXT, 0,   false)      \
-    X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 11,  false)      \
-    X(COLD_DAMAGE,    'Q',   MOVES,   NO_TEXT, 0,   false)      \
-    X(REMOVAL,        'R',   MOVES,   NO_TEXT, 9,   false)      \
-    X(SUBSCRIBER,     'S',   MOVES,   TEXT,    2,   false)      \
-    X(TOTALS,         'T',   MOVES,   NO_TEXT, 0,   false)      \
-    X(DELETED,        'U',   MOVES,   NO_TEXT, 12,  false)      \
-    X(SWEEP,          'V',   STAYS,   NO_TEXT, 0,   false)      \
-    X(WAITING,        'W',   MOVES,   NO_TEXT, 8,   false)      \
-    X(COPY,           'X',   STAYS,   COPIED,  0,   true)       \
-    X(COPY_LONG,      'Y',   STAYS,   COPIED,  0,   false)      \
-    X(COLD_SWEEP,     'Z',   MOVES,   NO_TEXT, 0,   false)      \
-    X(SEARCH_FILTER,  '_',   MOVES,   TEXT,    15,  false)      \
-    X(TOKEN,          'a',   MOVES,   NO_TEXT, 0,   false)      \
-    X(BLOCKER,        'b',   MOVES,   NO_TEXT, 0,   false)      \
-    X(CHAT,           'c',   MOVES,   TEXT,    0,   false)      \
-    X(DEDUPE,         'd',   MOVES,   NO_TEXT, 4,   true)       \
-    X(SHARD,          'e',   STAYS,   NO_TEXT, 0,   false)      \
-    X(FENCE,          'f',   STAYS,   NO_TEXT, 0,   false)      \
-    X(RING,           'g',   STAYS,   NO_TEXT, 0,   false)      \
-    X(USER,           'h',   MOVES,   TEXT,    0,   false)      \
-    X(INBOX,          'i',   MOVES,   TEXT,    0,   false)      \
-    X(PUSH_RESULT,    'j',   MOVES,   NO_TEXT, 0,   false)      \
-    X(STATE,          'k',   MOVES,   TEXT,    0,   false)      \
-    X(CHANGE,         'l',   MOVES,   NO_TEXT, 0,   false)      \
-    X(ENTRY,          'm',   MOVES,   TEXT,    3,   false)      \
-    X(NOTE,           'n',   MOVES,   TEXT,    5,   false)      \
-    X(OUTBOX,         'o',   STAYS,   TEXT,    0,   false)      \
-    X(MEMBER,         'p',   MOVES,   TEXT,    0,   false)      \
-    X(REPORT,         'q',   MOVES,   TEXT,    0,   false)      \
-    X(OWN_NOTE,       'r',   MOVES,   TEXT,    6,   false)      \
-    X(SLOT,           's',   STAYS,   NO_TEXT, 0,   false)      \
-    X(REPLY,          't',   MOVES,   NO_TEXT, 7,   false)      \
-    X(USER_CHAT,      'u',   MOVES,   NO_TEXT, 0,   false)      \
-    X(DEVICE,         'v',   MOVES,   NO_TEXT, 0,   false)      \
-    X(MOVED_DELIVERY, 'w',   MOVES,   NO_TEXT, 0,   false)      \
-    X(LEGACY_COPY,    'x',   STAYS,   TEXT,    0,   false)      \
-    X(TARGET,         'y',   MOVES,   NO_TEXT, 0,   false)      \
-    X(PERSON,         'z',   MOVES,   TEXT,    0,   false)      \
-    X(JOURNAL,        '~',   DROPPED, NO_TEXT, 0,   false)
+#define STORE_TABLES(X)                                                 \
+    /* name           letter slot     text     chat filtered owner */  \
+    X(FOLLOWERS,      '1',   MOVES,   NO_TEXT, 16,  false,   CHAT)      \
+    X(THREAD_MEMBER,  '2',   MOVES,   NO_TEXT, 1,   false,   CHAT)      \
+    X(FOLLOWED,       '3',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(THREAD_FLOOR,   '4',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(THREAD_COUNT,   '5',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(ACTIVE_THREADS, '6',   MOVES,   NO_TEXT, 17,  false,   CHAT)      \
+    X(LISTED,         '7',   MOVES,   NO_TEXT, 0,   false,   CHAT)      \
+    X(CHAIN_STEP,     '8',   MOVES,   TEXT,    0,   false,   EITHER)    \
+    X(CHAIN_START,    '9',   MOVES,   NO_TEXT, 18,  false,   EITHER)    \
+    X(TENANT_INDEX,   '@',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(DUE,            'A',   MOVES,   NO_TEXT, 0,   false,   CHAT)      \
+    X(BAN,            'B',   MOVES,   NO_TEXT, 10,  false,   CHAT)      \
+    X(COLD_BLOCK,     'C',   MOVES,   TEXT,    13,  false,   CHAT)      \
+    X(COLD_IDS,       'D',   MOVES,   NO_TEXT, 14,  false,   CHAT)      \
+    X(ERASE_NAME,     'E',   STAYS,   NO_TEXT, 0,   false,   CHAT)      \
+    X(COLD_JOB,       'F',   MOVES,   NO_TEXT, 0,   false,   CHAT)      \
+    X(WEBHOOKS,       'G',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(WEBHOOK_QUEUE,  'H',   MOVES,   TEXT,    0,   false,   CHAT)      \
+    X(INVITES,        'I',   MOVES,   NO_TEXT, 0,   false,   CHAT)      \
+    X(USER_BAN,       'J',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(PEERS,          'K',   MOVES,   NO_TEXT, 0,   false,   EITHER)    \
+    X(KEYRING,        'L',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(LARGE_AVATAR,   'M',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(PASS,           'N',   MOVES,   NO_TEXT, 0,   false,   CHAT)      \
+    X(OWNER,          'O',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(COOLDOWN,       'P',   MOVES,   NO_TEXT, 11,  false,   CHAT)      \
+    X(COLD_DAMAGE,    'Q',   MOVES,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(REMOVAL,        'R',   MOVES,   NO_TEXT, 9,   false,   CHAT)      \
+    X(SUBSCRIBER,     'S',   MOVES,   TEXT,    2,   false,   CHAT)      \
+    X(TOTALS,         'T',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(DELETED,        'U',   MOVES,   NO_TEXT, 12,  false,   CHAT)      \
+    X(SWEEP,          'V',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(WAITING,        'W',   MOVES,   NO_TEXT, 8,   false,   CHAT)      \
+    X(COPY,           'X',   STAYS,   COPIED,  0,   true,    CHAT)      \
+    X(COPY_LONG,      'Y',   STAYS,   COPIED,  0,   false,   CHAT)      \
+    X(COLD_SWEEP,     'Z',   MOVES,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(SEARCH_FILTER,  '_',   MOVES,   TEXT,    15,  false,   CHAT)      \
+    X(TOKEN,          'a',   MOVES,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(BLOCKER,        'b',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(CHAT,           'c',   MOVES,   TEXT,    0,   false,   CHAT)      \
+    X(DEDUPE,         'd',   MOVES,   NO_TEXT, 4,   true,    CHAT)      \
+    X(SHARD,          'e',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(FENCE,          'f',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(RING,           'g',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(USER,           'h',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(INBOX,          'i',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(PUSH_RESULT,    'j',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(STATE,          'k',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(CHANGE,         'l',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(ENTRY,          'm',   MOVES,   TEXT,    3,   false,   CHAT)      \
+    X(NOTE,           'n',   MOVES,   TEXT,    5,   false,   CHAT)      \
+    X(OUTBOX,         'o',   STAYS,   TEXT,    0,   false,   NOBODY)    \
+    X(MEMBER,         'p',   MOVES,   TEXT,    0,   false,   CHAT)      \
+    X(REPORT,         'q',   MOVES,   TEXT,    0,   false,   CHAT)      \
+    X(OWN_NOTE,       'r',   MOVES,   TEXT,    6,   false,   CHAT)      \
+    X(SLOT,           's',   STAYS,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(REPLY,          't',   MOVES,   NO_TEXT, 7,   false,   CHAT)      \
+    X(USER_CHAT,      'u',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(DEVICE,         'v',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(MOVED_DELIVERY, 'w',   MOVES,   NO_TEXT, 0,   false,   NOBODY)    \
+    X(LEGACY_COPY,    'x',   STAYS,   TEXT,    0,   false,   CHAT)      \
+    X(TARGET,         'y',   MOVES,   NO_TEXT, 0,   false,   USER)      \
+    X(PERSON,         'z',   MOVES,   TEXT,    0,   false,   USER)      \
+    X(JOURNAL,        '~',   DROPPED, NO_TEXT, 0,   false,   NOBODY)
 
 #define STORE_TABLES_NAME(name, letter, ...) STORE_TABLE_##name = (letter),
 enum { STORE_TABLES(STORE_TABLES_NAME) };
@@ -103,7 +105,9 @@ typedef enum store_tables_set {
     STORE_TABLES_TEXT,         /* purged */
     STORE_TABLES_COPIED,       /* purged in every slot */
     STORE_TABLES_CHAT_DELETED, /* deleted with a chat */
-    STORE_TABLES_FILTERED
+    STORE_TABLES_FILTERED,
+    STORE_TABLES_OF_CHATS,
+    STORE_TABLES_OF_USERS
 } store_tables_set;
 
 typedef struct store_tables {

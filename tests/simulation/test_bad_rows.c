@@ -6,6 +6,7 @@
 #include "store/integrity/range.h"
 #include "store/kv/scan.h"
 #include "tests/simulator/cold.h"
+#include "tests/simulator/impl.h"
 #include "tests/simulator/integrity.h"
 
 #define REPLICAS 3
@@ -114,6 +115,51 @@ TEST(bad_row_of_a_user_names_the_user)
     assert_true(is_refused(sim_profile(w.bob, "Bob")));
     assert_true(leader_reports(&w, "bad_row.0=table user, user default/bob,"));
     end(&w);
+}
+
+/* Replaces the group with one whose ID an application has chosen. Only an API key may, so this writes to the log. */
+static void use_own_chat_id(world *w)
+{
+    Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
+    MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
+    w->chat = "team";
+    snprintf(w->qid, sizeof w->qid, "default/%s", w->chat);
+    w->slot = (mesh_slot)sim_slot(w->s, w->qid);
+    msg.key = create.chat = w->qid;
+    create.kind = MESH__CHAT_KIND__CHAT_GROUP;
+    create.client_msg_id = (char *)"create";
+    create.user = (char *)"default/ann";
+    create.members = (char *[]){ (char *)"default/bob" };
+    create.n_members = 1;
+    store_leader_log(sim_store(w->s), &msg);
+    sim_node_wake(sim_node_find(w->s, sim_leader(w->s, 0)), w->s->now);
+    sim_run(w->s, 500);
+    post(w, MESSAGES);
+}
+
+TEST(chat_with_an_applications_id_is_loaded_before_its_write_is_logged)
+{
+    world w = start((sim_conf){ .seed = 16 });
+    use_own_chat_id(&w);
+    spoil_message(&w, LAST_SEQ);
+    assert_true(is_refused(sim_read(w.bob, w.chat, LAST_SEQ)));
+    assert_true(leader_reports(&w, "bad_row.0=table entry, chat default/team, seq 6,"));
+    scenario_acked(w.s, sim_send(w.ann, "bob", "still served"), 1000);
+    sim_destroy(&w.s);
+}
+
+TEST(known_bad_row_of_a_member_does_not_halt_a_chat_with_an_applications_id)
+{
+    store_key key;
+    world w = start((sim_conf){ .seed = 17 });
+    sim_client *cy = scenario_connect(w.s, "cy", "phone", "edge1");
+    use_own_chat_id(&w);
+    store_key_user_chat(&key, (mesh_slot)sim_slot(w.s, "default/bob"), "default/bob", w.qid);
+    plant_everywhere(&w, &key);
+    assert_true(sim_integrity_run(w.s));
+    answered(sim_post(w.ann, w.chat, "for bob"));
+    scenario_acked(w.s, sim_send(cy, "ann", "still served"), 1000);
+    sim_destroy(&w.s);
 }
 
 TEST(bad_ban_denies_the_post)
