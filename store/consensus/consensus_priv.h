@@ -71,6 +71,7 @@ struct store_consensus {
     mesh_ms now, last_timeout, heartbeat_ms;
     unsigned election_ms; /* the timeout of a first election */
     unsigned failed_elections;
+    uint64_t yielded_term; /* the last term in which this replica has stood against a preferable candidate */
     uint64_t offered_term; /* the term in which a leader has last asked this replica to take over */
     /* The longest times for applying an entry, in the period that ends at apply_period_end and in the one before. */
     mesh_ms slowest_apply, earlier_slowest_apply, apply_period_end;

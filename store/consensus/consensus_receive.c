@@ -298,6 +298,16 @@ static mesh_err on_appended(store_consensus *cons, const Mesh__Raft *msg, mesh_t
     return feed(cons, msg, &m, now);
 }
 
+/* Orders two candidates by their logs, and then by their IDs, so that exactly one of them yields. */
+static bool is_preferable(const store_consensus *cons, const Mesh__Raft *rival)
+{
+    const uint64_t last_term = consensus_term_of(cons, cons->log.last);
+    if (rival->index_term != last_term) {
+        return rival->index_term > last_term;
+    }
+    return rival->index != cons->log.last ? rival->index > cons->log.last : rival->from > cons->raft.id;
+}
+
 static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time now)
 {
     struct raft_message m = { .type = RAFT_REQUEST_VOTE };
@@ -309,6 +319,11 @@ static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time 
     v->last_log_term = msg->index_term;
     v->disrupt_leader = msg->disrupt;
     v->pre_vote = msg->pre_vote;
+    const bool is_rival =
+        !msg->pre_vote && msg->term == raft_current_term(&cons->raft) && cons->raft.voted_for == cons->raft.id;
+    if (is_rival && is_preferable(cons, msg)) {
+        cons->yielded_term = msg->term;
+    }
     /* Treat this replica as a voter while it handles the vote request. A newly promoted voter may not have received the
      * configuration that promotes it. libraft would then refuse to vote and would follow a silent leader indefinitely,
      * which could leave the group without a majority. Voting is safe: the candidate knows who the voters are, and it

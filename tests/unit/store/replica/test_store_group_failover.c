@@ -247,6 +247,26 @@ TEST(failed_snapshot_is_requested_again)
     group_destroy(g);
 }
 
+TEST(split_vote_does_not_repeat)
+{
+    unsigned splits = 0;
+    for (uint64_t seed = 1; seed <= 100; seed++) {
+        group *g = group_new(3, seed);
+        (void)elect(g, 3000);
+        put(g, 10);
+        run(g, 200);
+        g->delay = 100;
+        const uint64_t term = raft_current_term(&leader(g)->cons->raft);
+        replica_crash(leader(g));
+        (void)elect(g, 10000);
+        const uint64_t elections = raft_current_term(&leader(g)->cons->raft) - term;
+        assert_in_range(elections, 1, 2);
+        splits += elections > 1;
+        group_destroy(g);
+    }
+    assert_true(splits >= 10);
+}
+
 /* A replica can have a higher term but a shorter log than the others, if it started an election for a leadership
  * transfer and its messages were lost. Only a replica with a longer log can win, and it must first learn the higher
  * term. The Raft library omits that term when it responds to a pre-vote of an earlier term, so parley adds it. */
