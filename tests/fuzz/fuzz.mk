@@ -25,10 +25,12 @@ FUZZ_LINK = $(call show,LD) $(CC) $(LINK_FLAGS) -o $@ $(filter %.o,$^) $(B)/libs
 
 FUZZ_CLUSTER := $(foreach t,edge http socket,$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t))
 $(FUZZ_CLUSTER): $(B)/tests/fuzz/cluster.o
-$(FUZZ_CLUSTER) $(B)/tests/fuzz/fuzz_shard $(B)/tests/fuzz/replay_shard: private LDLIBS += -Wl,--wrap=mesh_log_audit
+$(FUZZ_CLUSTER) $(foreach t,shard replicas,$(B)/tests/fuzz/fuzz_$(t) $(B)/tests/fuzz/replay_$(t)): private LDLIBS += \
+    -Wl,--wrap=mesh_log_audit
 $(B)/tests/fuzz/fuzz_edge $(B)/tests/fuzz/replay_edge: $(B)/tests/fuzz/alter.o
 $(B)/tests/fuzz/fuzz_operator $(B)/tests/fuzz/replay_operator: private LDLIBS += \
-    -Wl,--wrap=cmd_user_request,--wrap=cmd_sessions,--wrap=cmd_cluster_poll,--wrap=cmd_operator_sleep
+    -Wl,--wrap=cmd_user_request,--wrap=cmd_sessions,--wrap=cmd_cluster_poll,--wrap=cmd_operator_sleep \
+    -Wl,--wrap=cmd_reports_list
 
 # These targets link code that uses LevelDB's files. The others keep their rows in memory.
 FUZZ_KV_MEM := $(B)/tests/simulator/kv_mem.o

@@ -5,6 +5,7 @@
 
 #include "command/node/conf_text.h"
 #include "command/restore/restore_settings.h"
+#include "mesh/conf/regions.h"
 #include "mesh/os/text_file.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -84,6 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)mesh_conf_check(conf, fuzz_print_problem, NULL);
         mesh_conf_check_downgrade(conf, fuzz_print_problem, NULL);
         mesh_conf_check_streams(conf, fuzz_print_problem, NULL);
+        mesh_regions_warn(conf, fuzz_print_problem, NULL);
         if (earlier.size > 0) {
             restore_earlier(conf, read_text(newest, arena), read_text(earlier, arena));
         }

@@ -1,8 +1,12 @@
 /* Fuzzes the operator's commands with their arguments and the nodes' responses. The first chunk of the input (see
- * fuzz_chunk) is a command's letter and its arguments, which are separated by "|". The second is the metrics of every
- * node. Each further chunk is the response to the next request. */
+ * fuzz_chunk) is a command's letter and its arguments, which are separated by "|". The second is the metrics and the
+ * facts of every node. Each further chunk is the response to the next request. */
 #include "command/operator/directory.h"
+#include "command/operator/doctor/diagnosis.h"
 #include "command/operator/message_why.h"
+#include "command/operator/moderation.h"
+#include "command/operator/report_page.h"
+#include "command/operator/reports.h"
 #include "command/operator/tenant_row.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -50,6 +54,26 @@ void sessions(cmd_operator *op, const cmd_view *view, const char *user, mesh_buf
     }
 }
 
+cmd_reports_result list_reports(cmd_operator *op, const cmd_view *view, uint32_t shard, cmd_reports_visitor *visit,
+                                void *arg) __asm__("__wrap_cmd_reports_list");
+cmd_reports_result list_reports(cmd_operator *op, const cmd_view *view, uint32_t shard, cmd_reports_visitor *visit,
+                                void *arg)
+{
+    (void)op;
+    (void)view;
+    (void)shard;
+    mesh_arena *arena = mesh_arena_new();
+    ProtobufCMessage *item;
+    for (mesh_slice packed; fuzz_chunk(&responses, &packed) &&
+                            mesh_wire_unpack(&mesh__report_item__descriptor, packed, arena, &item) == MESH_OK;) {
+        if (((const Mesh__ReportItem *)item)->entry != NULL) {
+            (void)visit(arg, (const Mesh__ReportItem *)item);
+        }
+    }
+    mesh_arena_destroy(&arena);
+    return CMD_REPORTS_OK;
+}
+
 void skip_poll(cmd_cluster *cluster) __asm__("__wrap_cmd_cluster_poll");
 void skip_poll(cmd_cluster *cluster)
 {
@@ -92,7 +116,30 @@ static void print_tenant(cmd_user *u)
     stderr = errors;
 }
 
-static void run_command(cmd_user *u, mesh_slice line, mesh_arena *arena)
+static void diagnose(const char *const texts[FUZZ_NODES])
+{
+    cmd_operator_facts facts[FUZZ_NODES] = { 0 };
+    for (size_t i = 0; i < FUZZ_NODES; i++) {
+        facts[i].text = (char *)(uintptr_t)texts[i];
+    }
+    const cmd_diagnosis_input in = { .conf = fuzz_conf_nodes(), .metrics = texts, .facts = facts, .own_facts = "" };
+    mesh_buf text = { 0 };
+    (void)cmd_diagnosis_run(&in, false, &text);
+    mesh_buf_fini(&text);
+}
+
+static void moderate(cmd_user *u, const char *const args[ARGUMENTS])
+{
+    json_t *ban;
+    (void)cmd_moderation_read_ban(u, "default/bob", &ban);
+    json_decref(ban);
+    (void)cmd_moderation_close_reports(
+        u, &(cmd_report_closing){ .user = "default/bob", .latest_ms = UINT64_MAX, .pause_at = MESH_NEVER });
+    const cmd_report_filter filter = { "", "", args[0], args[1], .groups = args[2][0] != '\0' };
+    json_decref(cmd_report_page_read(u, &filter));
+}
+
+static void run_command(cmd_user *u, mesh_slice line, const char *const texts[FUZZ_NODES], mesh_arena *arena)
 {
     const char *command = fuzz_string(fuzz_split(&line, '|'), arena);
     const char *args[ARGUMENTS];
@@ -112,6 +159,12 @@ static void run_command(cmd_user *u, mesh_slice line, mesh_arena *arena)
         break;
     case 'u':
         print_tenant(u);
+        break;
+    case 'd':
+        diagnose(texts);
+        break;
+    case 'm':
+        moderate(u, args);
         break;
     default:
         print_status(u->cluster.view);
@@ -133,7 +186,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     cmd_user u = { .cluster.conf = fuzz_conf_nodes(), .timeout_ms = CMD_USER_TIMEOUT_MS };
     u.cluster.view = cmd_view_new(u.cluster.conf, texts);
-    run_command(&u, line, arena);
+    run_command(&u, line, texts, arena);
     cmd_view_destroy(&u.cluster.view);
     mesh_arena_destroy(&arena);
     return 0;

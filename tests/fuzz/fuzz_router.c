@@ -56,6 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)router_core_hints(core, now, out);
         (void)fuzz_drain_to(out, arena, note_request, &latest);
     }
+    (void)router_core_stats(core);
     router_core_down(core, FUZZ_EDGE, now, out);
     router_core_down(core, FUZZ_STORE, now, out);
     router_core_destroy(&core);

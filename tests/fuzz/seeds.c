@@ -478,6 +478,24 @@ static void put_family_hooks(const mesh_samples *m, mesh_buf *out)
     seeds_put_buf(out);
 }
 
+/* A router outside the home region is in no ring. */
+static void put_standby(const mesh_samples *m, mesh_buf *out)
+{
+    Mesh__RingNode home = MESH__RING_NODE__INIT;
+    home.name = "router2";
+    home.boot = 8;
+    Mesh__Ring ring = *m->ring.ring;
+    ring.routers = (Mesh__RingNode *[]){ &home };
+    ring.n_routers = 1;
+    ring.standby = true;
+    Mesh__Msg msg = m->ring;
+    msg.ring = &ring;
+    msg.distance_ms = 70;
+    seeds_chunk_msg(out, "\1", &msg);
+    seeds_chunk_msg(out, "\0", &m->send);
+    seeds_put_buf(out);
+}
+
 static void put_mesh(const char *dir, mesh_buf *out)
 {
     mesh_samples m;
@@ -543,6 +561,7 @@ static void put_mesh(const char *dir, mesh_buf *out)
         seeds_chunk_msg(out, from_store ? "\5" : "\0", dialog[i]);
     }
     seeds_put_buf(out);
+    put_standby(&m, out);
 
     seeds_begin(dir, "edge");
     seeds_chunk_msg(out, "\0", &m.ring);
@@ -607,6 +626,7 @@ int main(int argc, char **argv)
     seeds_states(argv[1], &out);
     seeds_sockets(argv[1], &out);
     seeds_shards(argv[1], &out);
+    seeds_row_checks(argv[1], &out);
     seeds_restores(argv[1], &out);
     seeds_operators(argv[1], &out);
     put_round_trip(argv[1], &out);

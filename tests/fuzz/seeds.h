@@ -39,6 +39,7 @@ void seeds_replicas(mesh_buf *out); /* this function and those below it write co
 void seeds_followers(mesh_buf *out);
 void seeds_entries(mesh_buf *out);
 void seeds_shards(const char *dir, mesh_buf *out);
+void seeds_row_checks(const char *dir, mesh_buf *out);
 void seeds_restores(const char *dir, mesh_buf *out);
 void seeds_operators(const char *dir, mesh_buf *out);
 void seeds_requests(const char *dir, mesh_buf *out);

@@ -2,6 +2,7 @@
  * that a leader adds, and notices from other shards. They extend the group of seeds_log_group. */
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
+#include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/seeds.h"
 
 #define ANN "default/ann"
@@ -24,11 +25,20 @@ static void append(void *arg, const Mesh__Msg *msg)
     mesh_buf_fini(&entry);
 }
 
+/* Adds the policy `blocks_everywhere`, as a leader does. */
+static void append_with_policy(void *log, const Mesh__Msg *msg)
+{
+    Mesh__Msg form = *msg;
+    form.blocks_everywhere = (char *[]){ "default" };
+    form.n_blocks_everywhere = 1;
+    append(log, &form);
+}
+
 static void append_keyed(seed_log *log, Mesh__Msg *msg, char *key)
 {
     msg->epoch = 1;
     msg->key = key;
-    append(log, msg);
+    append_with_policy(log, msg);
 }
 
 static void append_to_inbox(seed_log *log, Mesh__Entry *entry, char *to)
@@ -189,6 +199,93 @@ static void put_internal_entries(mesh_buf *out)
     seeds_put_buf(out);
 }
 
+/* ---- blocks and bans ---- */
+
+static void append_block(seed_log *log)
+{
+    Mesh__StateSet block = MESH__STATE_SET__INIT;
+    block.user = ANN;
+    block.op = MESH__STATE_OP__STATE_BLOCK;
+    block.person = BOB;
+    block.number = 1;
+    MESH_MSG(msg, STATE_SET, state_set, &block);
+    append_keyed(log, &msg, ANN);
+}
+
+static void append_cleanup(seed_log *log)
+{
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    ban.delete_messages = ban.unlist = true;
+    ban.by = ANN;
+    Mesh__Revoke revoke = MESH__REVOKE__INIT;
+    revoke.user = BOB;
+    revoke.ban = &ban;
+    MESH_MSG(msg, REVOKE, revoke, &revoke);
+    append_keyed(log, &msg, BOB);
+
+    Mesh__BanCleanup lane = MESH__BAN_CLEANUP__INIT;
+    lane.until_ms = START_MS + DAY_MS;
+    lane.by = ANN;
+    lane.unlist = true;
+    lane.after = CHAT;
+    lane.step_id = 1;
+    Mesh__Erasing deletion = MESH__ERASING__INIT;
+    deletion.number = 1;
+    deletion.by = ANN;
+    Mesh__Marks to_chat = MESH__MARKS__INIT, to_user = MESH__MARKS__INIT;
+    to_chat.to = CHAT;
+    to_chat.user = to_user.to = BOB;
+    to_chat.erasing = &deletion;
+    to_chat.cleanup = to_user.cleanup = &lane;
+    append_notice(log, &to_chat);
+    append_notice(log, &to_user);
+}
+
+static void put_abuse(mesh_buf *out)
+{
+    seed_log log = begin(out);
+    append_block(&log);
+    seeds_log_thread(append_with_policy, &log);
+    Mesh__Entry mention = MESH__ENTRY__INIT;
+    mention.chat = "default/g:2";
+    mention.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
+    mention.sender = BOB;
+    mention.seq = mention.count = mention.id = 1;
+    mention.mentions = (char *[]){ ANN };
+    mention.n_mentions = 1;
+    append_to_inbox(&log, &mention, ANN);
+    Mesh__Marks to_chat = MESH__MARKS__INIT;
+    to_chat.to = CHAT;
+    to_chat.user = ANN;
+    to_chat.author = BOB;
+    to_chat.wants_notice = true;
+    append_notice(&log, &to_chat);
+    append_cleanup(&log);
+    seeds_put_buf(out);
+}
+
+/* ---- repairs ---- */
+
+static void append_repair(seed_log *log, store_key *key, char *owner)
+{
+    Mesh__RowRepair repair = MESH__ROW_REPAIR__INIT;
+    repair.key = (ProtobufCBinaryData){ key->size, key->data };
+    MESH_MSG(msg, ROW_REPAIR, row_repair, &repair);
+    append_keyed(log, &msg, owner);
+}
+
+static void put_repairs(mesh_buf *out)
+{
+    const mesh_hash_key *hash_key = mesh_conf_hash_key(fuzz_conf_nodes());
+    seed_log log = begin(out);
+    store_key key;
+    store_key_totals(&key, mesh_id_slot(hash_key, ANN), ANN);
+    append_repair(&log, &key, ANN);
+    store_key_search_filter(&key, mesh_id_slot(hash_key, CHAT), CHAT, 1);
+    append_repair(&log, &key, CHAT);
+    seeds_put_buf(out);
+}
+
 /* ---- moving slots ---- */
 
 /* The source changes its era during the move, so the shard deletes the rows that it has received. */
@@ -218,4 +315,6 @@ void seeds_entries(mesh_buf *out)
     put_clock_jumps(out);
     put_internal_entries(out);
     put_discarded_slot(out);
+    put_abuse(out);
+    put_repairs(out);
 }

@@ -121,6 +121,47 @@ static void put_scans(mesh_buf *out)
     seeds_put_buf(out);
 }
 
+/* ---- moderation and the doctor ---- */
+
+static void put_moderation(mesh_buf *out)
+{
+    Mesh__UserBan ban = MESH__USER_BAN__INIT;
+    Mesh__Entry entry = MESH__ENTRY__INIT;
+    Mesh__Complaint complaint = MESH__COMPLAINT__INIT;
+    Mesh__ReportItem item = MESH__REPORT_ITEM__INIT;
+    Mesh__TenantPage page = MESH__TENANT_PAGE__INIT;
+    MESH_MSG(msg, TENANT_PAGE, tenant_page, &page);
+    ban.user = entry.sender = "default/bob";
+    entry.chat = "default/g";
+    complaint.reason = "Spam";
+    item.entry = &entry;
+    item.complaints = (Mesh__Complaint *[]){ &complaint };
+    page.bans = (Mesh__UserBan *[]){ &ban };
+    page.reports = (Mesh__ReportItem *[]){ &item };
+    item.n_complaints = page.n_bans = page.n_reports = 1;
+    page.slot = MESH_SLOTS;
+    begin(out, "m||spam|groups", "");
+    for (int i = 0; i < 3; i++) { /* for the ban, for the reports, and for closing the report */
+        seeds_chunk_msg(out, NULL, &msg);
+    }
+    mesh_buf packed = { 0 };
+    mesh_wire_pack(&item, &packed);
+    seeds_chunk(out, NULL, packed.data, packed.size);
+    seeds_chunk(out, NULL, packed.data, packed.size);
+    mesh_buf_fini(&packed);
+    seeds_put_buf(out);
+}
+
+static void put_diagnosis(mesh_buf *out)
+{
+    begin(
+        out, "d",
+        "parley_store_recent_crashes{} 3\nparley_store_recent_elections{} 3\ncheck_drives=1\ncheck_skipped=1\n"
+        "clock_ms=1\ndamage=000005.ldb\napplied=4\nreach_term=1\nreach_index=4\ndifference.0=table member\nbad_rows=2\n"
+        "bad_row.0=table entry\nhalted_index=5\nhalted_row=table entry\n");
+    seeds_put_buf(out);
+}
+
 void seeds_operators(const char *dir, mesh_buf *out)
 {
     seeds_begin(dir, "operator");
@@ -136,4 +177,6 @@ void seeds_operators(const char *dir, mesh_buf *out)
     /* The operator's config lacks this shard. */
     begin(out, "w|||bob|org-1/g|2", "parley_store_map{first=\"0\",last=\"4095\",shard=\"2\"} 1\n");
     seeds_put_buf(out);
+    put_moderation(out);
+    put_diagnosis(out);
 }

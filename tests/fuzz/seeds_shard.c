@@ -196,6 +196,10 @@ static void put_journal(mesh_buf *out)
     chunk_packed(out, FUZZ_SHARD_SEARCH_JOURNAL, &row);
     chunk_packed(out, FUZZ_SHARD_SEARCH_CHECKPOINT, &checkpoint);
     chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice(".............."));
+    row.is_partial = true;
+    chunk_packed(out, FUZZ_SHARD_SEARCH_JOURNAL, &row);
+    chunk_packed(out, FUZZ_SHARD_SEARCH_CHECKPOINT, &checkpoint);
+    chunk_step(out, FUZZ_SHARD_WAIT, fuzz_slice(".."));
     chunk_restart(out); /* from the store's own checkpoint */
     seeds_put_buf(out);
 }

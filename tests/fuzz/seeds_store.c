@@ -70,7 +70,9 @@ void seeds_replicas(mesh_buf *out)
     of[1].raft_id = 2;
     of[1].index = 6;
     chunk_replica(out, "\101", &word);
-    word.low_space = word.disk_stalled = 1;
+    word.low_space = word.disk_stalled = word.slow_reads = 1;
+    word.applied = 2;
+    word.apply_lag_ms = 9000;
     chunk_replica(out, "\101", &word);
     chunk_hold(out, "\1", 0);
     word.last_index = 4;
@@ -160,6 +162,7 @@ static void put_asks(mesh_buf *out)
         Mesh__StateAsk ask = MESH__STATE_ASK__INIT;
         ask.cluster = i < 4 ? "parley" : "elsewhere";
         ask.wanted = 5;
+        ask.window = i;
         ask.session = i == 2 ? 2 : 0;
         ask.chunk = i < 3 ? 1 : i;
         MESH_MSG(msg, STATE_ASK, state_ask, &ask);
@@ -201,6 +204,7 @@ void seeds_states(const char *dir, mesh_buf *out)
         body.session = 9;
         body.chunk = i;
         body.index = 7;
+        body.window = 4;
         body.rows = (ProtobufCBinaryData){ rows.size, rows.data };
         body.last = i == 2;
         MESH_MSG(msg, STATE_CHUNK, state_chunk, &body);

@@ -13,6 +13,13 @@
 #include <sys/stat.h>
 
 #define HASH "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+#define REGIONS "cluster\n    hash_key = 00112233445566778899aabbccddeeff\n"
+#define NODE(name, role, port, region, key)                                                                            \
+    "    " name "\n        role = " role "\n        endpoint = tcp://127.0.0.1:" port "\n        region = " region     \
+    "\n        public_key = " key "q:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7\n"
+#define REGION_NODES                                                                                                   \
+    "node\n" NODE("router1", "router", "7001", "east", "a") NODE("store1", "store", "7101", "east", "b")               \
+        NODE("store2", "store", "7102", "west", "c")
 
 static void text(const char *s)
 {
@@ -56,6 +63,12 @@ void seeds_texts(const char *dir)
          "plan\n    free\n    pro\n        rate = 9\n        encrypted_members = 300\n        list_chats = backend\n"
          "\fcluster\n    hash_key = 00112233445566778899aabbccddeeff\n"
          "plan\n    free\n        guests_inherit_last = on\n    old\n");
+    text(REGIONS "    home_regions = \"east west\"\n" REGION_NODES "store\n    check_days = 1\n");
+    text(REGIONS REGION_NODES "tenant\n    default\n        blocks_everywhere = on\n");
+
+    seeds_begin(dir, "crashes");
+    text("1699990000\n1699999000\n1699999900\n");
+    text("1699999900\nstopped\n");
 
     seeds_begin(dir, "token");
     text("1{\"alg\":\"HS256\",\"typ\":\"JWT\"}\n{\"sub\":\"ann\",\"exp\":1700003600,\"name\":\"Ann\",\"tenant\":"
@@ -198,6 +211,9 @@ void seeds_wals(const char *dir)
     static const char torn[] = "\1\0\0\0\0\3\0\1abc\0\0\0\0\377\0\1gh";
     static const char wrong[] = "\0\1\2\3\4\3\0\1abc";
     static const char edit[] = "\3\0\0\0\0\41\0\1\1\32leveldb.BytewiseComparator\2\7\3\11\4\52\11\0";
+    /* Adds the table files 5 and 6, and deletes file 7. A key is a letter and LevelDB's 8 bytes. */
+    static const char tables[] = "\3\0\0\0\0\63\0\1"
+                                 "\7\1\5\100\11a12345678\11b12345678\7\1\6\100\11b12345678\11c12345678\6\1\7";
     seeds_begin(dir, "wal");
     seeds_put(full, sizeof full - 1);
     seeds_put(pieces, sizeof pieces - 1);
@@ -206,6 +222,7 @@ void seeds_wals(const char *dir)
     seeds_put(wrong, sizeof wrong - 1);
     seeds_put(edit, sizeof edit - 1);
     seeds_put("\1\0\0\0\0\0\0\0\0\0\0\0\0", 13);
+    seeds_put(tables, sizeof tables - 1);
 }
 
 void seeds_tables(const char *dir)
