@@ -172,6 +172,9 @@ TEST(a_stack_overflow_is_logged)
 
 TEST(the_index_is_logged_even_if_the_request_is_overwritten)
 {
+#ifdef __SANITIZE_THREAD__
+    skip(); /* TSan ignores SA_NODEFER, so the second fault would end the process before the line */
+#endif
     assert_int_equal(crash(apply_send, overwrite_request), -SIGSEGV);
     expect_one_line(" index=1234 during=request next=");
 }
