@@ -560,7 +560,7 @@ void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, voi
 {
     if (!mesh_conf_is_explicit(conf, "store.blocks_everywhere")) {
         warn(arg, "store.blocks_everywhere is not set, so a blocked user can still notify the blocker through a group. "
-                  "Set it to on once no node runs release 1.4, or to off if that is intended.");
+                  "Set it to on once the cluster is finalized, or to off if that is intended.");
     }
     if (!mesh_conf_is_explicit(conf, "cluster.list_subscribers")) {
         warn(arg, "cluster.list_subscribers is not set, so by default any subscriber of a channel can list all others. "
@@ -571,6 +571,6 @@ void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, voi
     if (has_files && mesh_conf_moderation_hook(conf) != NULL && !mesh_conf_is_explicit(conf, "media.moderation_urls")) {
         warn(arg,
              "media.moderation_urls is not set, so the moderation webhook cannot read files before delivery. Set it "
-             "to on once no node runs release 1.4, or to off if that is intended.");
+             "to on once the cluster is finalized, or to off if that is intended.");
     }
 }
