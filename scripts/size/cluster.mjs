@@ -10,6 +10,7 @@ export const ROLES = ['edge', 'router', 'leader', 'follower'];
 export const SETTINGS = { EDGE_ADDRESS_HELLOS: 0, LOG_LEVEL: 'error' };
 const WARM_UP_MS = 1500;
 const IDLE_MS = 2000;
+const TICKS_PER_SECOND = 100; // of the times in /proc
 const LOGINS_PER_S = { plain: 1000, tls: 300 }; // what a slow host achieves
 
 /** The host did not sustain the load of a trial. */
@@ -54,10 +55,21 @@ export function transport(tls) {
   return { settings: { EDGE_TLS_CERT: join(dir, 'cert.pem'), EDGE_TLS_KEY: join(dir, 'key.pem') }, scheme: 'wss', env };
 }
 
-/** @type {(pid: number) => number} */
+/** @type {(pid: number, task: string) => number} */
+function threadSeconds(pid, task) {
+  try {
+    return Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e9;
+  } catch (error) {
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return 0; // the thread has just ended
+    throw error;
+  }
+}
+
+/** @type {(pid: number) => number} The threads' counters are exact, but only the process's include ended threads. */
 export function cpuSeconds(pid) {
-  const nanoseconds = (task) => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10);
-  return sum(readdirSync(`/proc/${pid}/task`).map(nanoseconds)) / 1e9;
+  const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1).split(' ').slice(11, 13);
+  const ofThreads = sum(readdirSync(`/proc/${pid}/task`).map((task) => threadSeconds(pid, task)));
+  return Math.max(ofThreads, (Number(user) + Number(system)) / TICKS_PER_SECOND);
 }
 
 /** @type {(pid: number) => number} Excludes the program's code and the page cache, which nodes share. */
