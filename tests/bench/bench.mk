@@ -72,6 +72,12 @@ bench-stream: $(B)/parley
 	scripts/npm-install.sh tests/http
 	PARLEY=$(B)/parley node tests/bench/stream.mjs
 
+# Measures the latency between three simulated regions, and the loss of the home. Needs root.
+bench-regions: $(B)/parley
+	scripts/npm-install.sh tests/http
+	PARLEY=$(B)/parley node tests/bench/regions.mjs
+.PHONY: bench-regions
+
 # Prints the cost of a thread-only reply, next to that of an ordinary message.
 bench-threads: $(B)/parley
 	PARLEY=$(B)/parley node tests/bench/threads.mjs 200 1

@@ -34,12 +34,14 @@ export class Regions extends Cluster {
   #cleanups = [];
   /** @type {import('node:stream').Writable | undefined} */
   #wan;
+  /** The key names two regions, in alphabetical order. */
+  #roundTripsMs = ROUND_TRIPS_MS;
 
   /**
    * Creates a cluster with one host for each replica, without starting it.
-   * @param {{ replicas: number, shards: number, env: object }} options
+   * @param {{ replicas: number, shards: number, env: object, roundTripsMs?: Record<string, number> }} options
    */
-  static async create({ replicas, shards, env }) {
+  static async create({ replicas, shards, env, roundTripsMs = ROUND_TRIPS_MS }) {
     const places = [...Array.from({ length: replicas }, (_, i) => REGIONS[i % REGIONS.length]), CLIENTS];
     const hosts = places.map((region, i) => ({ region, address: `10.78.0.${i + 1}` }));
     const list = hosts.slice(0, -1).map(({ region, address }) => `${address}@${region}`);
@@ -47,6 +49,7 @@ export class Regions extends Cluster {
     /** @type {Regions} */
     const c = await Regions.make({ edges: replicas, routers: replicas, shards, replicas, env, init });
     c.hosts = hosts;
+    c.#roundTripsMs = roundTripsMs;
     await c.#createNetwork();
     for (const name of c.names()) c.wrap[name] = ['ip', 'netns', 'exec', c.hostOf(name).address];
     for (const region of REGIONS) await c.#openFront(region);
@@ -88,7 +91,7 @@ export class Regions extends Cluster {
     for (const [i, from] of this.hosts.entries()) {
       for (const [j, to] of this.hosts.entries()) {
         const key = keyOf([from.region, to.region]);
-        const delayUs = pairs.map(keyOf).includes(key) ? -1 : 500 * (ROUND_TRIPS_MS[key] ?? 0);
+        const delayUs = pairs.map(keyOf).includes(key) ? -1 : 500 * (this.#roundTripsMs[key] ?? 0);
         this.#wan?.write(`${i} ${j} ${delayUs}\n`);
       }
     }
