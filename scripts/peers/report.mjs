@@ -8,6 +8,7 @@ import { median, RATIO_ROUNDS, withRange } from '../bench/figures.mjs';
 import { barChart, formatNumber, svg } from '../lib/svg_plot.mjs';
 
 const PRODUCTS = ['parley', 'ejabberd'];
+const MESSAGE_WORKLOADS = ['many', 'throughput', 'latency', 'group'];
 const PLOT = 'docs/images/comparison.svg';
 const BLOCK = /(<!-- bench-peers: start -->\n).*?(<!-- bench-peers: end -->)/s;
 
@@ -67,11 +68,13 @@ function publish(results) {
   const distinct = (/** @type {(entry: any) => string} */ get) => [...new Set(Object.values(results).map(get))];
   const setups = distinct(({ versions, machine }) => `${versions.parley} and ${versions.ejabberd}, on ${machine}`);
   if (setups.length > 1) throw new Error(`the results come from different setups: ${setups.join('; ')}`);
-  const [rounds, seconds] = ['rounds', 'seconds'].map((name) => distinct(({ options }) => options[name]).join(' or '));
+  const rounds = distinct(({ options }) => options.rounds).join(' or ');
+  const seconds = [...new Set(MESSAGE_WORKLOADS.map((name) => results[name].options.seconds))].join(' or ');
   const introduction =
     `\`make bench-peers\` measured ${setups[0]}. Both servers write each message to disk before they deliver it. ` +
     `Rounds: ${rounds}, with ${seconds} s per message workload. Each cell has their median and range. ` +
-    'A ratio above 1 favors parley. ' +
+    "A ratio above 1 favors parley. **The load generator limits parley's rates, and so their ratios,** because it " +
+    'shares the cores and has one thread. ' +
     '[Benchmarks](../internals/benchmarks.md#comparison-with-ejabberd) has the method and both configurations.';
   const table = [
     '| Measurement | parley | ejabberd | Ratio | Generator CPU, of one core (parley; ejabberd) |',
@@ -83,7 +86,7 @@ function publish(results) {
   const headline =
     `On the same machine and with fsync on, parley delivers **${rows[0].ratio} times** as many 1:1 messages per second ` +
     `as ejabberd with PostgreSQL, among ${formatNumber(results.many.options.users)} users without receipts ` +
-    '([results](docs/operations/performance.md#comparison-with-ejabberd)).';
+    '([results](docs/operations/performance.md#comparison-with-ejabberd)). The load generator limits that ratio.';
   writeFileSync(PLOT, svg(rows.filter((_, i) => ROWS[i].field !== 'server_us').map(({ chart }) => chart)));
   replaceBlock('docs/operations/performance.md', section);
   replaceBlock('README.md', wrap(headline));
