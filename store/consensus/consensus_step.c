@@ -91,10 +91,11 @@ static void update_election_timeout(store_consensus *cons)
     const mesh_ms slowest = mesh_later(cons->slowest_apply, cons->earlier_slowest_apply);
     /* Whole multiples change rarely. That matters, because each change draws a new random timeout. */
     const uint64_t for_applying = 1 + (uint64_t)slowest * STORE_APPLY_MARGIN / cons->election_ms;
-    /* After a split vote, the rival's whole range of timeouts ends before this replica's begins. */
+    const uint64_t for_syncing = 1u << mesh_min(cons->failed_elections, STORE_ELECTION_DOUBLINGS);
+    const uint64_t factor = mesh_max(mesh_min(for_applying, STORE_APPLY_TIMEOUTS), for_syncing);
+    /* Rivals usually have the same factor. If one doubles it after a split vote, their ranges do not overlap. */
     const bool yields = cons->yielded_term == raft_current_term(&cons->raft) && cons->yielded_term > cons->won_term;
-    const uint64_t for_syncing = 1u << mesh_min(cons->failed_elections + (yields ? 1 : 0), STORE_ELECTION_DOUBLINGS);
-    const uint64_t ms = cons->election_ms * mesh_max(mesh_min(for_applying, STORE_APPLY_TIMEOUTS), for_syncing);
+    const uint64_t ms = cons->election_ms * mesh_min(yields ? 2 * factor : factor, 1u << STORE_ELECTION_DOUBLINGS);
     if (ms != cons->raft.election_timeout && !cons->needs_snapshot) {
         raft_set_election_timeout(&cons->raft, (unsigned)ms);
     }
