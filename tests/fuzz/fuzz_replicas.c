@@ -217,7 +217,7 @@ static void receive_bad_rows(replica *r, mesh_slice data)
 {
     MESH_MSG(msg, BAD_ROWS, bad_rows, store_row_unpack(data, &mesh__bad_rows__descriptor, shard.input));
     if (msg.bad_rows != NULL) {
-        store_core_message(r->core, (r->conf.self + 1) % STORES, &msg, data, shard.now, r->out);
+        store_core_message(r->core, (mesh_peer)((r->conf.self + 1) % STORES), &msg, data, shard.now, r->out);
     }
 }
 

@@ -178,6 +178,23 @@ static void append_overdue(seed_log *log)
     append_keyed(log, &msg, CHAT);
 }
 
+/* The leader has found that the user has hidden the message, and has called no webhook. */
+static void append_withdrawn(seed_log *log)
+{
+    Mesh__HookNews news = MESH__HOOK_NEWS__INIT;
+    news.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
+    news.user = ANN;
+    news.seq = 9;
+    news.withdrawn = true;
+    Mesh__HookDone done = MESH__HOOK_DONE__INIT;
+    done.chat = CHAT;
+    done.hook = "late";
+    done.news = (Mesh__HookNews *[]){ &news };
+    done.n_news = 1;
+    MESH_MSG(msg, HOOK_DONE, hook_done, &done);
+    append_keyed(log, &msg, CHAT);
+}
+
 static void put_internal_entries(mesh_buf *out)
 {
     seed_log log = begin(out);
@@ -193,6 +210,7 @@ static void put_internal_entries(mesh_buf *out)
     append(&log, &msg);
     append_notices(&log);
     append_overdue(&log);
+    append_withdrawn(&log);
     append_edit(&log, MESH__EDIT_OP__EDIT_ADD, "default/cyd");
     append_edit(&log, MESH__EDIT_OP__EDIT_LEAVE, NULL);
     append_progress(&log);
