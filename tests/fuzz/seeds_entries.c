@@ -183,7 +183,7 @@ static void append_withdrawn(seed_log *log)
 {
     Mesh__HookNews news = MESH__HOOK_NEWS__INIT;
     news.kind = MESH__HOOK_KIND__HOOK_UNDELIVERED;
-    news.user = ANN;
+    news.user = BOB;
     news.seq = 9;
     news.withdrawn = true;
     Mesh__HookDone done = MESH__HOOK_DONE__INIT;
