@@ -138,6 +138,15 @@ static void put_other_objects(mesh_buf *out, store_archive_run_id newest)
     put_object(out, CMD_CATALOG_OWNER, &owner, (mesh_slice){ 0 });
 }
 
+static void suspend_tenant(shard *s)
+{
+    Mesh__TenantSet set = MESH__TENANT_SET__INIT;
+    set.name = "default";
+    set.suspended = MESH__SWITCH__SWITCH_ON;
+    MESH_MSG(msg, TENANT_SET, tenant_set, &set);
+    apply(s, &msg);
+}
+
 /* Returns the second run. */
 static store_archive_run_id put_runs(shard *s)
 {
@@ -149,6 +158,7 @@ static store_archive_run_id put_runs(shard *s)
     seeds_log_thread(apply, s);
     s->now_ms = FUZZ_ARCHIVE_CUT_MS;
     seeds_log_removals(apply, s);
+    suspend_tenant(s);
     put_log(s, second);
     return second;
 }
