@@ -174,7 +174,7 @@ static mesh_err check_remaining(const walk *w, const cmd_catalog_run *run)
             (void)report(
                 w, cmd_storage_fail(storage, MESH_NOT_FOUND, "%s%08" PRIu64 "-* is missing", dir.s, previous + 1));
         }
-        if (number == previous) {
+        if (i > 0 && number == previous) {
             (void)report(w, cmd_storage_get(storage, listing.objects[i - 1].name, &plain));
         }
         if (number == previous || w->is_cut_short) {
