@@ -58,12 +58,20 @@ function expected(error) {
   return { seq: error.name };
 }
 
+// An erased user has no keys, so an encrypted direct message to that user waits until it is cancelled.
+function cancelMessagesWithoutKeys(client) {
+  return client.on('pending', (pending) => {
+    for (const { id, delay } of pending) if (delay?.name === 'no_keys') client.cancel(id);
+  });
+}
+
 export class Workload {
   log = []; // one line per operation, for the failure message
   #converted = new Set(); // the IDs of the chats that have changed between group and channel
   #deleted = new Map(); // chat ID -> the users whose devices must agree on it
   #chats = []; // { id, owner, messages: [{ seq, sender, thread, isPoll }] }
   #operations; // each name is repeated by its weight
+  #hasErased = false;
   #random;
   #clients;
   #backend;
@@ -93,12 +101,14 @@ export class Workload {
 
   // Queues operations on a device that is offline, and then calls `reconnect`. Resolves when all have a result.
   async queue(device, reconnect) {
+    const stopCancelling = this.#hasErased ? cancelMessagesWithoutKeys(device) : undefined;
     const chat = this.#pick(this.#chats);
     const { results } = await this.#forwardAndRemove(device, chat);
     const names = this.#operations.filter((name) => !NOT_QUEUED.test(name));
     const queued = Array.from({ length: QUEUED }, () => this.#perform(this.#pick(names), device));
     reconnect();
     await Promise.all([results, ...queued]);
+    stopCancelling?.();
   }
 
   async #perform(name, device) {
@@ -279,12 +289,8 @@ export class Workload {
     await this.#create(this.#clients.get(user), 'all'); // devices learn of an erasure only through a shared chat
     await this.#clients.get(user).close();
     this.#clients.delete(user);
-    // The erased user has no keys, so an encrypted direct message to that user waits until it is cancelled.
-    for (const client of this.#clients.values()) {
-      client.on('pending', (pending) => {
-        for (const { id, delay } of pending) if (delay?.name === 'no_keys') client.cancel(id);
-      });
-    }
+    this.#hasErased = true;
+    for (const client of this.#clients.values()) cancelMessagesWithoutKeys(client);
     await this.#backend('user.erase', { user });
     await until('the erasure is done', async () => (await this.#backend('user.erased', { user })).done);
     this.log.push(`${user} erased`);
