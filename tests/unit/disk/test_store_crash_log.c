@@ -140,6 +140,10 @@ static int crash(void (*work)(store_fsm *), void (*bug)(Mesh__Msg *))
     mesh_buf_put(&text, "", 1);
     memcpy(logged, text.data, text.size);
     mesh_buf_fini(&text);
+    char *from_emulator = strstr(logged, "qemu: uncaught target signal"); /* follows the child's own output */
+    if (from_emulator != NULL) {
+        *from_emulator = '\0';
+    }
     return WIFSIGNALED(status) ? -WTERMSIG(status) : WEXITSTATUS(status);
 }
 
