@@ -110,7 +110,7 @@ async function compare(user, options, devices, workload = undefined, screen = un
     for (const [name, client] of Object.entries(devices))
       found.push(...differences(await viewOf(client, isCompared), expected, `${user}, ${name}: `));
     if (found.length === 0) return;
-    if (performance.now() > end) assert.fail(`${log.join('\n')}\n\n${found.join('\n')}`);
+    if (performance.now() > end) assert.fail(`${found.join('\n')}\n\n${log.join('\n')}`);
   }
 }
 
@@ -210,6 +210,18 @@ for (const kind of CLIENTS) {
     await block(false);
     await until('the chat list shows the edit', () => connected.chat(chat).last.body === 'edited');
     await whileConnected(offline, () => agree({ connected, offline }));
+  });
+
+  test(`${kind.name} client: a device learns that its user was removed from a group that was then deleted`, async (t) => {
+    const owner = await enter(`jo-${kind.name}`, {});
+    t.after(() => owner.close());
+    const offline = deviceWithStorage(`kim-${kind.name}`, {}, kind);
+    await whileConnected(offline);
+    const { chat } = await owner.createGroup('group', [offline.user]);
+    await whileConnected(offline, () => until('the chat arrives', () => offline.chat(chat)?.role === 'member'));
+    await owner.removeMembers(chat, [offline.user]);
+    await owner.deleteChat(chat);
+    await whileConnected(offline, () => until('the membership ends', () => offline.chat(chat).role === 'none'));
   });
 
   test(`${kind.name} client: after rejoining a direct chat, devices agree on the messages that they read as a former member`, async (t) => {

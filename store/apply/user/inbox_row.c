@@ -2,6 +2,8 @@
  * row references. */
 #include "store/apply/user/inbox_row.h"
 
+#include <string.h>
+
 #include "mesh/base/num.h"
 #include "mesh/version.h"
 #include "store/apply/common/copy.h"
@@ -220,7 +222,7 @@ bool store_inbox_row_is_offloaded(store_fsm *fsm, const store_user *user, uint64
     return row != NULL && row->offloaded;
 }
 
-mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
+static mesh_err read_for_user(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
                               Mesh__Entry **entry_p)
 {
     mesh_err err = store_inbox_row_expand(fsm, arena, on_cold, entry_p);
@@ -242,4 +244,37 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
         store_retention_rules_tombstone(entry);
     }
     return MESH_OK;
+}
+
+/* `tombstone` has replaced an entry of this `kind`, because the chat was deleted or the entry has expired. If that
+ * entry ended the user's membership, turns the tombstone back into an event that lists only this user. No later entry
+ * would tell the user's devices that the membership has ended. */
+static mesh_err restore_departure(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__EntryKind kind,
+                                  Mesh__Entry *tombstone)
+{
+    Store__UserChatRow position;
+    store_key key;
+    store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, tombstone->chat);
+    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &position);
+    if (err == MESH_OK && position.standing == STORE_STANDING_LEFT && position.last_seq == tombstone->seq) {
+        tombstone->kind = kind;
+        tombstone->deleted = false;
+        tombstone->users = mesh_arena_alloc(arena, sizeof *tombstone->users);
+        tombstone->users[0] = mesh_arena_strdup(arena, user);
+        tombstone->n_users = 1;
+    }
+    return err;
+}
+
+mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
+                              Mesh__Entry **entry_p)
+{
+    const Mesh__EntryKind kind = (*entry_p)->kind;
+    const bool may_be_departure = kind == MESH__ENTRY_KIND__ENTRY_REMOVED ||
+                                  (kind == MESH__ENTRY_KIND__ENTRY_LEFT && strcmp((*entry_p)->sender, user) == 0);
+    mesh_err err = read_for_user(fsm, arena, user, on_cold, entry_p);
+    if (err == MESH_OK && may_be_departure && (*entry_p)->kind != kind) {
+        err = restore_departure(fsm, arena, user, kind, *entry_p);
+    }
+    return err;
 }

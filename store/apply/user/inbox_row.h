@@ -49,7 +49,8 @@ MESH_MUST mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, sto
                                           Mesh__Entry **entry_p);
 
 /* Like store_inbox_row_expand, but returns the entry as `user` may see it. Text from an edit that has not reached the
- * user's inbox is withheld. A missing entry is returned without content. Errors: MESH_CORRUPT. */
+ * user's inbox is withheld. A missing entry is returned without content. The entry that ended the user's membership
+ * keeps its kind, even in a deleted chat. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *user, store_on_cold on_cold,
                                         Mesh__Entry **entry_p);
 

@@ -131,6 +131,51 @@ TEST(text_leaves_every_shard_even_if_only_a_former_member_is_there)
     }
 }
 
+static void assert_departure(const cast *c, const char *user, uint64_t inbox_seq, Mesh__EntryKind kind)
+{
+    const Mesh__Entry *entry = cast_inbox(c, user, inbox_seq);
+    assert_int_equal(entry->kind, kind);
+    assert_false(entry->deleted);
+    assert_string_equal(entry->name, "");
+    assert_int_equal(entry->n_users, 1);
+    assert_string_equal(entry->users[0], fixture_qualify(c->home, user));
+}
+
+TEST(former_member_of_a_deleted_chat_still_reads_only_their_own_departure)
+{
+    for (unsigned shard = 0; shard < 2; shard++) {
+        cast c = cast_new(3, shard);
+        cast_remove(&c, c.members[0]);
+        cast_done(&c, fixture_edit(c.home, c.members[1], c.group, fixture_id(c.home), MESH__EDIT_OP__EDIT_LEAVE, ""));
+        cast_remove(&c, c.members[2]);
+        ASSERT_KIND(delete_chat(c.home, c.ann, c.group), SENT);
+        if (shard == 0) { /* the chat's own shard hides the entries before it deletes them */
+            assert_departure(&c, c.members[0], 2, MESH__ENTRY_KIND__ENTRY_REMOVED);
+        }
+        pair_settle(c.p);
+        assert_departure(&c, c.members[0], 2, MESH__ENTRY_KIND__ENTRY_REMOVED);
+        assert_departure(&c, c.members[1], 3, MESH__ENTRY_KIND__ENTRY_LEFT);
+        assert_departure(&c, c.members[2], 4, MESH__ENTRY_KIND__ENTRY_REMOVED);
+        assert_true(cast_inbox(&c, c.members[2], 2)->deleted);
+        assert_true(cast_inbox(&c, c.members[2], 3)->deleted);
+        pair_destroy(c.p);
+    }
+}
+
+TEST(departure_stays_in_the_inbox_when_its_entry_expires)
+{
+    cast c = cast_new(2, 0);
+    Mesh__Rules rules = MESH__RULES__INIT;
+    rules.keep_days = 1;
+    cast_done(&c, change_rules(c.home, c.ann, c.group, rules));
+    cast_remove(&c, c.members[0]);
+    cast_post(&c, "last");
+    fixture_pass_days(c.home, 10);
+    pair_settle(c.p);
+    assert_departure(&c, c.members[0], 3, MESH__ENTRY_KIND__ENTRY_REMOVED);
+    pair_destroy(c.p);
+}
+
 TEST(text_is_unreadable_before_its_rows_are_deleted)
 {
     cast c = cast_new(1, 0);
