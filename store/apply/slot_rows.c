@@ -260,7 +260,9 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
     }
     /* Fill in the referenced entry if this is an inbox row. Only inbox rows have `chat` set; a chat's own entry rows
      * have the chat ID in their key. */
-    if (entry->chat[0] != '\0' && expand_inbox_row(fsm, arena, id, &entry) != MESH_OK) {
+    const Mesh__EntryKind kind = entry->kind;
+    if (entry->chat[0] != '\0' && (expand_inbox_row(fsm, arena, id, &entry) != MESH_OK ||
+                                   store_inbox_row_restore_departure(fsm, arena, id, kind, entry) != MESH_OK)) {
         return MESH_CORRUPT;
     }
     mesh_content_repair(entry, arena);

@@ -246,22 +246,25 @@ static mesh_err read_for_user(store_fsm *fsm, mesh_arena *arena, const char *use
     return MESH_OK;
 }
 
-/* `tombstone` has replaced an entry of this `kind`, because the chat was deleted or the entry has expired. If that
- * entry ended the user's membership, turns the tombstone back into an event that lists only this user. No later entry
- * would tell the user's devices that the membership has ended. */
-static mesh_err restore_departure(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__EntryKind kind,
-                                  Mesh__Entry *tombstone)
+mesh_err store_inbox_row_restore_departure(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__EntryKind kind,
+                                           Mesh__Entry *entry)
 {
+    const bool may_be_departure = kind == MESH__ENTRY_KIND__ENTRY_REMOVED ||
+                                  (kind == MESH__ENTRY_KIND__ENTRY_LEFT && strcmp(entry->sender, user) == 0);
+    if (!may_be_departure || entry->kind == kind || entry->offloaded) {
+        return MESH_OK;
+    }
     Store__UserChatRow position;
     store_key key;
-    store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, tombstone->chat);
+    store_key_user_chat(&key, mesh_id_slot(fsm->hash_key, user), user, entry->chat);
     mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &position);
-    if (err == MESH_OK && position.standing == STORE_STANDING_LEFT && position.last_seq == tombstone->seq) {
-        tombstone->kind = kind;
-        tombstone->deleted = false;
-        tombstone->users = mesh_arena_alloc(arena, sizeof *tombstone->users);
-        tombstone->users[0] = mesh_arena_strdup(arena, user);
-        tombstone->n_users = 1;
+    if (err == MESH_OK && position.standing == STORE_STANDING_LEFT && position.last_seq == entry->seq) {
+        entry->kind = kind;
+        entry->deleted = false;
+        entry->users = mesh_arena_alloc(arena, sizeof *entry->users);
+        entry->users[0] = mesh_arena_strdup(arena, user);
+        entry->n_users = 1;
+        entry->n_apps = 0;
     }
     return err;
 }
@@ -270,11 +273,6 @@ mesh_err store_inbox_row_read(store_fsm *fsm, mesh_arena *arena, const char *use
                               Mesh__Entry **entry_p)
 {
     const Mesh__EntryKind kind = (*entry_p)->kind;
-    const bool may_be_departure = kind == MESH__ENTRY_KIND__ENTRY_REMOVED ||
-                                  (kind == MESH__ENTRY_KIND__ENTRY_LEFT && strcmp((*entry_p)->sender, user) == 0);
     mesh_err err = read_for_user(fsm, arena, user, on_cold, entry_p);
-    if (err == MESH_OK && may_be_departure && (*entry_p)->kind != kind) {
-        err = restore_departure(fsm, arena, user, kind, *entry_p);
-    }
-    return err;
+    return err == MESH_OK ? store_inbox_row_restore_departure(fsm, arena, user, kind, *entry_p) : err;
 }

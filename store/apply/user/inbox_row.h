@@ -48,6 +48,12 @@ bool store_inbox_row_is_blank(const Mesh__Entry *row);
 MESH_MUST mesh_err store_inbox_row_expand(store_fsm *fsm, mesh_arena *arena, store_on_cold on_cold,
                                           Mesh__Entry **entry_p);
 
+/* `entry` was expanded from a row of this `kind`. It is a tombstone if the chat was deleted or the entry has expired.
+ * If it ended the user's membership, turns it back into an event that lists only this user, because no later entry
+ * would tell the user's devices. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_inbox_row_restore_departure(store_fsm *fsm, mesh_arena *arena, const char *user,
+                                                     Mesh__EntryKind kind, Mesh__Entry *entry);
+
 /* Like store_inbox_row_expand, but returns the entry as `user` may see it. Text from an edit that has not reached the
  * user's inbox is withheld. A missing entry is returned without content. The entry that ended the user's membership
  * keeps its kind, even in a deleted chat. Errors: MESH_CORRUPT. */

@@ -1,6 +1,8 @@
 /* Tests chat_delete and the removal of message metadata, both on the chat's shard and in another shard's copies of the
  * messages. */
 #include "store/apply/chat/delete_chat.h"
+#include "store/apply/common/retention_rules.h"
+#include "store/apply/user/inbox_row.h"
 #include "store/core/core_state.h"
 #include "store/recovery/restore_copies.h"
 #include "tests/fixtures/store/cold_blocks.h"
@@ -158,6 +160,9 @@ TEST(former_member_of_a_deleted_chat_still_reads_only_their_own_departure)
         assert_departure(&c, c.members[2], 4, MESH__ENTRY_KIND__ENTRY_REMOVED);
         assert_true(cast_inbox(&c, c.members[2], 2)->deleted);
         assert_true(cast_inbox(&c, c.members[2], 3)->deleted);
+        pair_move(c.p, fixture_qualify(c.home, c.members[0]), 1 - shard);
+        pair_settle(c.p);
+        assert_departure(&c, c.members[0], 2, MESH__ENTRY_KIND__ENTRY_REMOVED);
         pair_destroy(c.p);
     }
 }
@@ -173,6 +178,20 @@ TEST(departure_stays_in_the_inbox_when_its_entry_expires)
     fixture_pass_days(c.home, 10);
     pair_settle(c.p);
     assert_departure(&c, c.members[0], 3, MESH__ENTRY_KIND__ENTRY_REMOVED);
+    pair_destroy(c.p);
+}
+
+TEST(removal_of_another_user_stays_a_tombstone_while_it_is_the_last_row)
+{
+    cast c = cast_new(2, 0);
+    cast_remove(&c, c.members[0]);
+    Mesh__Entry entry = *cast_inbox(&c, c.members[1], 2);
+    store_retention_rules_tombstone(&entry);
+    assert_int_equal(store_inbox_row_restore_departure(c.home->core->fsm, c.home->arena,
+                                                       fixture_qualify(c.home, c.members[1]),
+                                                       MESH__ENTRY_KIND__ENTRY_REMOVED, &entry),
+                     MESH_OK);
+    assert_true(entry.deleted);
     pair_destroy(c.p);
 }
 
