@@ -547,7 +547,7 @@ export class Engine {
     this.#emitChanged(changed.filter(isNew));
     this.#streams.delivered(entries);
     for (const chat of gaps) this.#emit('gap', { chat });
-    this.#refetchStale(stale);
+    this.#refetchStale([...stale, ...entries.filter((entry) => this.#channels.lacksVote(entry))]);
   }
 
   /**

@@ -185,6 +185,9 @@ internal class ChatRecord(
         return next.votedSeqs.takeLast(added.toInt()).distinct().filter { it == lastSeq || timeline[it] != null }
     }
 
+    /** Whether the user's vote from another device has overtaken this poll, which must then be fetched again. */
+    fun lacksVote(entry: Message) = entry.seq in state?.votedSeqs.orEmpty() && entry.reactions.none { it.mine }
+
     fun applyState(next: ChatState) {
         if (next.left != (state?.left ?: false)) outdate()
         if (next.restriction != state?.restriction) applyRestriction(next.restriction)

@@ -206,6 +206,7 @@ internal class Engine(val context: Context, rows: Json, options: Options) : Gate
         if (chat.applyEntry(entry) && isShown) context.act(Action.Emit(chat.redact(entry)))
         if (entry.kind == EntryKind.RULES || entry.kind == EntryKind.ROLE) session.requests.endSlowMode(chat.id)
         if (entry.erased) cache.erase(entry.sender)
+        if (chat.lacksVote(entry)) history.reload(chat.id, entry.seq) {}
         outbox.arrived(entry)
     }
 

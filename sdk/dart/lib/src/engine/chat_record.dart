@@ -224,6 +224,10 @@ final class ChatRecord {
     return next.votedSeqs.reversed.take(added).where((seq) => seq == last?.seq || timeline[seq] != null).toSet();
   }
 
+  /// Whether the user's vote from another device has overtaken this poll, which must then be fetched again.
+  bool lacksVote(Message entry) =>
+      (state?.votedSeqs.contains(entry.seq) ?? false) && !entry.reactions.any((one) => one.mine);
+
   void applyState(ChatState next) {
     if (next.left != (state?.left ?? false)) outdate();
     if ('${next.restriction}' != '${state?.restriction}') applyRestriction(next.restriction);

@@ -260,6 +260,7 @@ final class Engine implements Gate {
     if (chat.applyEntry(entry) && isShown) context.act(Emit(chat.redact(entry)));
     if (entry.kind == EntryKind.rules || entry.kind == EntryKind.role) session.requests.endSlowMode(chat.id);
     if (entry.erased) cache.erase(entry.sender);
+    if (chat.lacksVote(entry)) history.reload(chat.id, entry.seq, () {});
     outbox.arrived(entry);
   }
 

@@ -193,6 +193,11 @@ final class ChatRecord: Unique {
     return Set(next.votedSeqs.suffix(next.votes - known)).sorted().filter { $0 == lastSeq || timeline[$0] != nil }
   }
 
+  /// Whether the user's vote from another device has overtaken this poll, which must then be fetched again.
+  func lacksVote(_ entry: Message) -> Bool {
+    state?.votedSeqs.contains(entry.seq) == true && !entry.reactions.contains { $0.mine }
+  }
+
   func apply(state next: ChatState) {
     if next.left != state?.left ?? false { outdate() }
     if next.restriction != state?.restriction { apply(restriction: next.restriction) }

@@ -263,6 +263,7 @@ final class Engine: SessionDelegate {
     if chat.apply(entry: entry), isShown { context.act(.emitMessage(chat.redact(entry))) }
     if entry.kind == .rules || entry.kind == .role { session.requests.endSlowMode(chat.id) }
     if entry.erased { cache.erase(entry.sender) }
+    if chat.lacksVote(entry) { history.reload(chat.id, entry.seq) {} }
     outbox.arrived(entry)
   }
 
