@@ -188,6 +188,11 @@ for (const kind of CLIENTS) {
     await ann.remove(chat, seq, { forMe: true });
     await bob.send({ chat, body: 'after', replyTo: seq });
     await whileConnected(offline, () => compare(user, options, { connected: ann, offline }));
+    // The device handles the first entry alone, and then the edit and the reply in one batch, without the deletion.
+    await bob.send({ chat, body: 'first' });
+    await bob.edit(chat, seq, 'edited');
+    await bob.send({ chat, body: 'after the edit', replyTo: seq });
+    await whileConnected(offline, () => compare(user, options, { connected: ann, offline }));
   });
 
   test(`${kind.name} client: devices agree on a conversion to encryption during a block`, async (t) => {

@@ -39,12 +39,19 @@ pub async fn rebuild(keyring: &Rc<Keyring>, batch: Vec<Value>) -> Vec<Value> {
     let absent =
         batch.iter().filter_map(|entry| quoted_place(entry).filter(|place| newest(&batch, entry, place).is_none()));
     let found = Box::pin(find(keyring, absent.collect())).await;
+    // An edit has its text even if the user has deleted the message for themselves, so check the stored message.
+    let is_edit = |one: &Value| one["kind"] == "edited";
+    let edited = batch
+        .iter()
+        .filter_map(|entry| quoted_place(entry).filter(|place| newest(&batch, entry, place).is_some_and(is_edit)));
+    let originals = stored(&keyring.context.host, &edited.collect()).await;
     let rebuild = |entry: &Value| {
         let Some(place) = quoted_place(entry) else { return entry.clone() };
         let quoted = newest(&batch, entry, &place).or(found.get(&place)).unwrap_or(&Value::Null);
         let deletes = |one: &Value| one["kind"] == "deleted" && one["chat"] == place.0 && one["ref_seq"] == place.1;
         // The message may have been deleted for this user only.
-        if quoted["deleted"] == true || batch.iter().any(deletes) {
+        let is_deleted = |one: &Value| one["deleted"] == true;
+        if is_deleted(quoted) || originals.get(&place).is_some_and(is_deleted) || batch.iter().any(deletes) {
             return with_quote(entry.clone(), json!({ "body": "", "deleted": true }));
         }
         let body = text(&quoted["body"]);
