@@ -70,8 +70,8 @@ class NativeDevice {
   }
 }
 
-/** Like encryption() of the SDK. */
-export function encryption(options) {
+/** Like encryption() of the SDK. `rows` is the client's storage, of which `context.rows` is only a wrapper. */
+export function encryption(options, rows = {}) {
   let provider = javascriptEncryption(options);
   if (DEVICES === 'javascript') return provider;
   return {
@@ -80,7 +80,7 @@ export function encryption(options) {
     async attach(context, login) {
       const isNative = () => DEVICES === 'native' || turn++ % 2 === 0;
       if (!installations.has(login)) installations.set(login, isNative() ? new NativeDevice() : undefined);
-      provider = (await installations.get(login)?.start(context.rows, options)) ?? javascriptEncryption(options);
+      provider = (await installations.get(login)?.start(rows, options)) ?? javascriptEncryption(options);
       return provider.attach(context, login);
     },
   };

@@ -61,7 +61,7 @@ export class Site {
         url: this.url,
         user,
         token: () => this.server.token(user),
-        encryption: isPlain ? undefined : encryption({ recoveryKey: recoveryKeyOf(user), ...options }),
+        encryption: isPlain ? undefined : encryption({ recoveryKey: recoveryKeyOf(user), ...options }, rows),
       },
       { newId: randomUUID, put, rows: async () => rows, open: (url, events) => this.#open(client, url, events) },
     );
