@@ -1,6 +1,6 @@
 // Pure functions that apply inbox entries, chat summaries and the user's own changes to cached chats and messages.
 // They implement the rules in docs/reference/derived-state.md.
-import { applyChannelSummary } from './channels/records.js';
+import { applyChannelSummary, applyDetails } from './channels/records.js';
 import { raiseCleared } from './cleared.js';
 import { applyRestriction, isSameRestriction } from './restrictions.js';
 import { endIfCutOff } from './streams/reader.js';
@@ -326,8 +326,7 @@ function applyMembership(chat, entry, me) {
   // chat as outdated to have them fetched.
   if (addsUser(entry, me)) Object.assign(chat, { role: 'member', outdated: true });
   if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me)) {
-    Object.assign(chat, { role: 'none', memberCount: 0, pinnedMessages: [], rules: undefined, picture: undefined });
-    chat.metadata = undefined;
+    applyDetails(chat, { name: chat.name });
     chat.seen = Math.max(chat.seen, entry.count ?? 0);
   }
   if (entry.kind === 'rules' || entry.kind === 'created') chat.rules = entry.rules;
@@ -372,13 +371,7 @@ export function applySummary(chat, summary, me, isBehind = false) {
   if (wasChannel) endChannel(chat);
   if (chat.outdated) return;
   chat.importedMs = summary.importedMs;
-  chat.name = summary.name ?? '';
-  chat.role = summary.role ?? 'none';
-  chat.memberCount = summary.memberCount ?? 0;
-  chat.pinnedMessages = summary.pinned ?? [];
-  chat.rules = summary.rules;
-  chat.picture = summary.picture;
-  chat.metadata = summary.metadata;
+  applyDetails(chat, summary);
   // If the summary's last message is already cached, keep the cached version, whose reactions the inbox entries keep
   // current. The summary's version may already include a reaction whose entry has not arrived yet, and that reaction
   // would be counted twice.

@@ -547,7 +547,9 @@ export class Engine {
     this.#emitChanged(changed.filter(isNew));
     this.#streams.delivered(entries);
     for (const chat of gaps) this.#emit('gap', { chat });
-    this.#refetchStale([...stale, ...entries.filter((entry) => this.#channels.lacksVote(entry))]);
+    // The user's vote from another device can overtake a channel's poll, which then arrives without `mine`.
+    const voted = entries.filter(({ chat, seq }) => this.#cache.get(chat)?.own.votedSeqs?.includes(seq));
+    this.#refetchStale([...stale, ...voted]);
   }
 
   /**

@@ -193,14 +193,6 @@ export class Channels {
     }
   }
 
-  /**
-   * Returns true if the user's vote from another device has overtaken this poll, which must then be fetched again.
-   * @param {Message} entry
-   */
-  lacksVote({ chat, seq, reactions }) {
-    return this.#context.cache.get(chat)?.own.votedSeqs?.includes(seq) && !reactions?.some(({ mine }) => mine);
-  }
-
   /** @param {import('../protocol.js').Posts} posts */
   applyPosts(posts) {
     const { cache } = this.#context;

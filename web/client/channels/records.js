@@ -16,12 +16,27 @@ export const readsLog = (chat) => Boolean(chat?.channel) && chat?.role !== 'owne
 export const isRemoved = (chat) => chat?.role === 'none' && chat.memberCount === 0 && chat.head === 0;
 
 /**
+ * Copies the details that the summaries of all chats have. It resets those that the summary lacks.
+ * @param {ChatRecord} chat Modified in place.
+ * @param {Partial<import('../protocol.js').Summary>} summary
+ */
+export function applyDetails(chat, summary) {
+  chat.name = summary.name ?? '';
+  chat.role = summary.role ?? 'none';
+  chat.memberCount = summary.memberCount ?? 0;
+  chat.pinnedMessages = summary.pinned ?? [];
+  chat.rules = summary.rules;
+  chat.picture = summary.picture;
+  chat.metadata = summary.metadata;
+}
+
+/**
  * Removes everything that only subscribers may see.
  * @param {ChatRecord} chat Modified in place.
  */
 export function applyRemoval(chat) {
-  Object.assign(chat, { role: 'none', memberCount: 0, last: null, pinnedMessages: [], unavailable: false });
-  chat.rules = chat.picture = chat.metadata = chat.notify = undefined;
+  applyDetails(chat, { name: chat.name });
+  Object.assign(chat, { last: null, unavailable: false, notify: undefined });
 }
 
 /**
@@ -66,17 +81,9 @@ export function applyChannelSummary(chat, summary, isBehind) {
   // views a channel without joining has none.
   chat.order ||= 1;
   if (isNewer) Object.assign(chat, { last, count });
-  Object.assign(chat, {
-    channel: true,
-    outdated: false,
-    name: summary.name ?? '',
-    role: summary.role ?? 'none',
-    memberCount: summary.memberCount ?? 0,
-    pinnedMessages: summary.pinned ?? [],
-    request: summary.request ?? false,
-    rules: summary.rules,
-    picture: summary.picture,
-    metadata: summary.metadata,
-    notify: summary.notify,
-  });
+  applyDetails(chat, summary);
+  chat.channel = true;
+  chat.outdated = false;
+  chat.request = summary.request ?? false;
+  chat.notify = summary.notify;
 }
