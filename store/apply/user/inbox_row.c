@@ -264,7 +264,7 @@ mesh_err store_inbox_row_restore_departure(store_fsm *fsm, mesh_arena *arena, co
         entry->users = mesh_arena_alloc(arena, sizeof *entry->users);
         entry->users[0] = mesh_arena_strdup(arena, user);
         entry->n_users = 1;
-        entry->n_apps = 0;
+        entry->n_apps = entry->n_erased_users = 0;
     }
     return err;
 }

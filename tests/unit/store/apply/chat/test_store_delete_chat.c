@@ -195,6 +195,24 @@ TEST(removal_of_another_user_stays_a_tombstone_while_it_is_the_last_row)
     pair_destroy(c.p);
 }
 
+/* Otherwise the shard that receives it in a slot move would share it with the other removed users. */
+TEST(restored_departure_is_a_blank_row_even_after_an_erasure)
+{
+    cast c = cast_new(1, 0);
+    cast_remove(&c, c.members[0]);
+    char *user = fixture_qualify(c.home, c.members[0]);
+    Mesh__Entry entry = *cast_inbox(&c, c.members[0], 2);
+    entry.erased_users = &user;
+    entry.n_erased_users = 1;
+    store_retention_rules_tombstone(&entry);
+    assert_int_equal(store_inbox_row_restore_departure(c.home->core->fsm, c.home->arena, user,
+                                                       MESH__ENTRY_KIND__ENTRY_REMOVED, &entry),
+                     MESH_OK);
+    assert_false(entry.deleted);
+    assert_true(store_inbox_row_is_blank(&entry));
+    pair_destroy(c.p);
+}
+
 TEST(text_is_unreadable_before_its_rows_are_deleted)
 {
     cast c = cast_new(1, 0);
