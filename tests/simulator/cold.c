@@ -72,7 +72,8 @@ static void transfer(sim *s, const store_cold_job *job, mesh_buf *to, const uint
 {
     mesh_buf_put(to, bytes, size);
     if (size > 0 && !is_owner_job(job) && sim_random(s, 100) < s->conf.bucket->faults.corrupting) {
-        to->data[sim_random(s, size)] ^= 1;
+        /* Reads flip another bit than writes. Otherwise a read could undo the damage of the write that it verifies. */
+        to->data[sim_random(s, size)] ^= job->op == STORE_COLD_PUT ? 1 : 2;
     }
 }
 
