@@ -116,7 +116,7 @@ export async function continueFeatures(site, features) {
 
 export const writeFeatures = async (site, tag) => continueFeatures(site, await beginFeatures(site, tag));
 
-async function assertKeys({ writer, reader }, { tag, secret }, texts) {
+async function assertKeys({ writer, reader }, { tag, secret }, texts, restored) {
   const { chat } = secret;
   const { members } = await writer('keys.query', { chat });
   const { identity, devices } = members.find(({ user }) => user === `reader-${tag}`);
@@ -127,14 +127,16 @@ async function assertKeys({ writer, reader }, { tag, secret }, texts) {
     mailbox.messages.map((mail) => [mail.sender, mail.chat, mail.body]),
     [[`writer-${tag}`, chat, texts.mail]],
   );
-  assert.equal(mailbox.count, 1, 'one of the two one-time keys is claimed');
+  if (restored) assert.equal(mailbox.count ?? 0, 0, 'a restore discards the one-time keys');
+  else assert.equal(mailbox.count, 1, 'one of the two one-time keys is claimed');
   assert.equal((await reader('keys.restore', { sessions: ['session'] })).keys[0].data, texts.backup);
   const { content_type, body } = await fetchMessage(reader, secret);
   assert.deepEqual([content_type, body], [ENCRYPTED, texts.ciphertext]);
 }
 
 // With `overdue`, the record is older than a day, so the server must end its open stream and delete its timed messages.
-export async function assertFeatures(site, features, { overdue = false } = {}) {
+// With `restored`, it comes from a backup.
+export async function assertFeatures(site, features, { overdue = false, restored = false } = {}) {
   const callers = users(site, features.tag);
   const texts = laterTexts(features);
   const read = (target, isSettled = () => true) =>
@@ -142,7 +144,7 @@ export async function assertFeatures(site, features, { overdue = false } = {}) {
       const message = await fetchMessage(callers.reader, target);
       return (!overdue || isSettled(message)) && message;
     });
-  await assertKeys(callers, features, texts);
+  await assertKeys(callers, features, texts, restored);
 
   const finished = await read(features.finished);
   assert.deepEqual([finished.stream, finished.body], ['finished', 'First']);

@@ -171,7 +171,7 @@ const questionOf = (body) => String(body).split('\n')[0];
 // ---- through the API ----
 
 /** Waits for a state that follows a write after a delay. @param {string} what @param {() => Promise<any>} read */
-async function untilEqual(what, read, expected) {
+export async function untilEqual(what, read, expected) {
   let actual;
   const isEqual = async () => isDeepStrictEqual((actual = await read()), expected);
   await until(`${what} is ${JSON.stringify(expected)}`, isEqual, undefined, () => JSON.stringify(actual));
@@ -193,17 +193,17 @@ function outcomeForBob(site, tenant, type, fields = {}) {
 }
 
 /** Returns all pages of a list. @param {Function} call @param {string} type */
-async function pagesOf(call, type) {
+export async function pagesOf(call, type) {
   const pages = [await call(type)];
   while (pages.at(-1).next) pages.push(await call(type, { after: pages.at(-1).next }));
   return pages;
 }
 
 /** Returns the messages that a user sees. A page of cold history can be short. @param {Function} call */
-async function readMessages(call) {
+export async function readMessages(call, chat = CHAT) {
   const all = [];
   for (let page = { has_more: true }; page.has_more; all.unshift(...(page.messages ?? [])))
-    page = await call('history', { chat: CHAT, before: all[0]?.seq });
+    page = await call('history', { chat, before: all[0]?.seq });
   return all.filter(({ body }) => body);
 }
 

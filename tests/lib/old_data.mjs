@@ -3,7 +3,7 @@
 // Also unpacks and inspects the data sets.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from './cluster.mjs';
@@ -14,10 +14,23 @@ import * as v11 from './level11.mjs';
 import * as v12 from './level12.mjs';
 import * as v13 from './level13.mjs';
 import * as v14 from './level14.mjs';
-import { decode } from './protobuf.mjs';
+import * as v15 from './level15.mjs';
+import { decode, repeated } from './protobuf.mjs';
 import { appliedIndex, readRows, storeMetric } from './rows.mjs';
 import { numbers } from './versions.mjs';
 
+// The level of the data that each commit wrote. The first two commits precede release 0.1.0.
+export const LEVELS = {
+  '0f31460': 2,
+  d5a4e597: 5,
+  '35c4deb3': 9,
+  ffee437c: 10,
+  '42396cbe': 11,
+  '5a4a4759': 12,
+  '3441083f': 13,
+  '5ab93400': 14,
+  '0395aaea': 15,
+};
 export const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];
 export const ACCOUNT = { user: 'fay', password: 'a throwaway test password' };
 
@@ -93,25 +106,69 @@ export async function readUser(server, user, state) {
   return view;
 }
 
-// Unpacks a data set into the directory `data`, and returns the content of its JSON file.
-export function unpack(set, data) {
-  const path = fileURLToPath(new URL(`../data/formats/${set}`, import.meta.url));
-  execFileSync('tar', ['--no-same-owner', '-xmzf', `${path}.tar.gz`, '-C', data]);
-  return JSON.parse(readFileSync(`${path}.json`, 'utf8'));
+const pathOf = (set) => fileURLToPath(new URL(`../data/formats/${set}`, import.meta.url));
+
+// Returns the content of a data set's JSON file.
+export const readRecords = (set) => JSON.parse(readFileSync(`${pathOf(set)}.json`, 'utf8'));
+
+export function unpackFiles(set, directory) {
+  execFileSync('tar', ['--no-same-owner', '-xmzf', `${pathOf(set)}.tar.gz`, '-C', directory]);
 }
 
-// Waits until the shard's leader reports at least `expected`, and asserts that it reports exactly that level for the
+// Unpacks a data set into the directory `data`, and returns the content of its JSON file.
+export function unpack(set, data) {
+  unpackFiles(set, data);
+  return readRecords(set);
+}
+
+// Like unpack(), but replaces the files of a new cluster, and moves the old config to that cluster's ports.
+export function unpackCluster(name, cluster) {
+  for (const file of readdirSync(cluster.data))
+    if (file !== 'log') rmSync(join(cluster.data, file), { recursive: true });
+  const set = unpack(name, cluster.data);
+  const path = join(cluster.data, 'cluster.conf');
+  const config = readFileSync(path, 'utf8')
+    .replace(/(?<=127\.0\.0\.1:| port = )\d+/g, (port) => Number(port) - set.port + cluster.port)
+    .replace('token_key_file = "', `$&${cluster.data}/`);
+  writeFileSync(path, config);
+  return set;
+}
+
+// A `site` is a Server or a Cluster.
+const storesOf = (site) => site.names?.('store') ?? ['store1'];
+const shardsOf = (site) => [...new Set(storesOf(site).map((store) => site.nodes?.[store].shard ?? 0))];
+
+// Waits until each shard's leader reports at least `expected`, and asserts that it reports exactly that level for the
 // shard and for the cluster.
-async function assertLevel(site, expected) {
+export async function assertLevel(site, expected) {
   let levels;
   const hasRisen = async () => {
     const text = await command(site, 'status', '--metrics');
-    const leader = /^parley_store_leader\{node="(\w+)"[^}]*\} 1$/m.exec(text)?.[1];
-    levels = ['level', 'cluster_level'].map((name) => storeMetric(text, leader, name));
-    return levels.every((level) => level >= expected);
+    const leaders = storesOf(site).filter((store) => storeMetric(text, store, 'leader') === 1);
+    levels = leaders.flatMap((leader) => ['level', 'cluster_level'].map((name) => storeMetric(text, leader, name)));
+    return leaders.length === shardsOf(site).length && levels.every((level) => level >= expected);
   };
   await until(`the store level and the cluster level are ${expected}`, hasRisen, undefined, () => `levels: ${levels}`);
-  assert.deepEqual(levels, [expected, expected]);
+  assert.deepEqual([...new Set(levels)], [expected]);
+}
+
+// Asserts that each shard has warned once that its data rose from this level to the minimum, or that none has if the
+// data was not below the minimum. A Server's log begins at its last start.
+export async function assertUpgradeLogged(site, from) {
+  const to = numbers().level_min;
+  const expected = from < to ? shardsOf(site).map((shard) => `warn shard=${shard} from=${from} to=${to}`) : [];
+  const read = () => {
+    const log = site.nodes ? storesOf(site).map((store) => site.log(store)) : [site.log];
+    const lines = log.join('').match(/.*event=data_upgraded .*/g) ?? [];
+    return lines.map((line) => line.replace(/.*level=(\w+) .*event=\w+ (shard=\S+ from=\S+ to=\S+).*/, '$1 $2')).sort();
+  };
+  await until(
+    'the upgrade is logged',
+    () => read().length >= expected.length,
+    undefined,
+    () => site.tails(),
+  );
+  assert.deepEqual(read(), expected);
 }
 
 async function checkLevel11(t, site, { key, features }, when) {
@@ -163,21 +220,31 @@ async function checkLevel14(t, site, { key, features }, when) {
   });
 }
 
-// The releases that can open data of each level.
-const DOWNGRADES = {
-  9: '0.1.0, 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0',
-  10: '1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0',
-  11: '1.1.0, 1.2.0, 1.3.0 or 1.4.0',
-  12: '1.2.0, 1.3.0 or 1.4.0',
-  13: '1.3.0 or 1.4.0',
-  14: '1.4.0',
-};
+// The set has one unfinished record for each call. Its bad row is repaired first, so that no other check meets it.
+async function checkLevel15(t, site, { key, features, badMessage }, when) {
+  if (when === 'before') {
+    await t.test('the finding of the row check is still reported, and its message can be replaced', async () => {
+      await v15.assertFinding(site, badMessage, storesOf(site));
+      await v15.replaceBadMessage(site, badMessage);
+    });
+  }
+  await t.test(`clean-ups after bans, channel votes and blocks are intact ${when} finalize`, async () => {
+    for (const written of features) await v15.assertFeatures(site, written);
+  });
+  await t.test(`the features of level 15 accept writes ${when} finalize`, async () => {
+    const unfinished = features.find(({ tag }) => tag === when);
+    await v15.assertFeatures(site, await v15.continueFeatures(site, unfinished));
+    await v15.assertFeatures(site, await v15.writeFeatures(site, key, `new${when}`));
+  });
+}
 
-// Checks a set's level, and its records of level10.mjs to level14.mjs if it has any, before and after finalize. Data
-// from before level 9 rises to that level when it is opened.
-export async function checkFinalize(t, site, { level10, level11, level12, level13, level14 }) {
-  const level = 9 + [level10, level11, level12, level13, level14].filter(Boolean).length;
+// Checks that a set is at the minimum level until finalize. Checks its records of level10.mjs to level15.mjs, if it has
+// any, before and after finalize. With `restored`, the site was restored from a backup of the set.
+export async function checkFinalize(t, site, set, { restored = false } = {}) {
+  const { level10, level11, level12, level13, level14, level15 } = set;
+  const { level, level_min } = numbers();
   async function checkFeatures(when) {
+    if (level15) await checkLevel15(t, site, level15, when);
     if (level14) await checkLevel14(t, site, level14, when);
     if (level13) await checkLevel13(t, site, level13, when);
     if (level12) await checkLevel12(t, site, level12, when);
@@ -185,10 +252,9 @@ export async function checkFinalize(t, site, { level10, level11, level12, level1
     await t.test(`cold history, streams, timers and keys are intact ${when} finalize`, async () => {
       assert.ok((await figure(site, 'entries')) > 0);
       await command(site, 'cold', 'check');
-      const owner = when === 'before' && !level11 ? /owner +unknown/ : /owner +this cluster/;
-      assert.match(await command(site, 'cold', 'status'), owner);
+      assert.match(await command(site, 'cold', 'status'), /owner +this cluster/);
       for (const history of level10.histories) await assertHistory(site, history);
-      for (const features of level10.features) await assertFeatures(site, features, { overdue: true });
+      for (const features of level10.features) await assertFeatures(site, features, { overdue: true, restored });
     });
     await t.test(`these features accept writes ${when} finalize`, async () => {
       const old = level10.histories.find(({ tag }) => tag === when);
@@ -203,11 +269,11 @@ export async function checkFinalize(t, site, { level10, level11, level12, level1
     });
   }
   if (level10) await checkFeatures('before');
-  await t.test(`the store level and the cluster level are ${level} until finalize`, async () => {
-    await assertLevel(site, level);
+  await t.test(`the store level and the cluster level are ${level_min} until finalize`, async () => {
+    await assertLevel(site, level_min);
     const output = await command(site, 'cluster', 'finalize');
-    assert.ok(output.includes(`go back to ${DOWNGRADES[level]}.`), output);
-    await assertLevel(site, numbers().level);
+    assert.ok(output.includes('go back to 1.5.0.'), output);
+    await assertLevel(site, level);
   });
   if (level10) await checkFeatures('after');
   await t.test('the row check finds no bad row and no difference', async () => {
@@ -243,8 +309,8 @@ export function filterFormat(directory, chat) {
   return row && decode(row)[2];
 }
 
-// Asserts that the last writes to each feature of levels 10 to 14 are unapplied, if the set has these features.
-export function assertFeaturesUnapplied(data, { level10, level11, level12, level13, level14 }) {
+// Asserts that the last writes to each feature of levels 10 to 15 are unapplied, if the set has these features.
+export function assertFeaturesUnapplied(data, { level10, level11, level12, level13, level14, level15 }) {
   for (const features of level10?.features ?? []) {
     const recalled = level10.histories.find(({ tag }) => tag === `cold${features.tag}`).messages;
     const texts = [...Object.values(laterTexts(features)), recalled[1].body];
@@ -272,6 +338,17 @@ export function assertFeaturesUnapplied(data, { level10, level11, level12, level
     assertUnapplied(directory, v14.laterContents(features));
     v14.assertRows(readRows(directory), features, false);
   }
+  for (const features of level15?.features.filter(({ killed }) => killed) ?? []) {
+    const directory = join(data, features.killed);
+    assertUnapplied(directory, v15.laterTexts(features));
+    v15.assertNotContinued(readRows(directory), features);
+  }
+}
+
+// Returns true if one of the keys is that of the entry in this table.
+function hasEntryRow(keys, table, { chat, seq }) {
+  const end = `${chat}\0${Buffer.from(seq.toString(16).padStart(16, '0'), 'hex').toString('latin1')}`;
+  return keys.some((key) => key[0] === table && key.endsWith(end));
 }
 
 // Returns a stopped store's applied index, and how many of `messages` have a row or are only in its Raft log.
@@ -279,10 +356,7 @@ function position(directory, messages) {
   const rows = readRows(directory);
   const keys = [...rows.keys()];
   const log = readLog(directory, rows);
-  const hasRow = ({ chat, seq }) => {
-    const end = `${chat}\0${Buffer.from(seq.toString(16).padStart(16, '0'), 'hex').toString('latin1')}`;
-    return keys.some((key) => key[0] === 'm' && key.endsWith(end));
-  };
+  const hasRow = (message) => hasEntryRow(keys, 'm', message);
   return {
     index: appliedIndex(rows),
     applied: messages.filter(hasRow).length,
@@ -300,4 +374,17 @@ export function assertCrashed(data, stores, acknowledged) {
   assert.ok(count('unapplied') > stores.length / 2, `too few stores have unapplied messages: ${details}`);
   assert.equal(new Set(positions.map(({ index }) => index)).size, stores.length, `equal indexes: ${details}`);
   return positions;
+}
+
+// Asserts that each message is in the outbox of the killed store `from`, and that the store `to` has no copy of it.
+export function assertUndelivered(data, messages) {
+  for (const { chat, seq, from, to } of messages) {
+    const outbox = [...readRows(join(data, from))].filter(([key]) => key[0] === 'o');
+    const items = outbox.flatMap(([, row]) => repeated(row, 1)).map((item) => decode(item));
+    assert.ok(
+      items.some((item) => String(item[1]) === `default/${chat}` && item[2] === seq),
+      `the outbox of ${from} lacks ${chat} ${seq}`,
+    );
+    assert.ok(!hasEntryRow([...readRows(join(data, to)).keys()], 'X', { chat, seq }), `${to} has ${chat} ${seq}`);
+  }
 }

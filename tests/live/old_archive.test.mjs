@@ -11,9 +11,11 @@ import * as v11 from '../lib/level11.mjs';
 import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
 import * as v14 from '../lib/level14.mjs';
-import { unpack } from '../lib/old_data.mjs';
+import * as v15 from '../lib/level15.mjs';
+import { assertLevel, assertUpgradeLogged, LEVELS, unpack } from '../lib/old_data.mjs';
+import { numbers } from '../lib/versions.mjs';
 
-const LEVELS = { '5a4a4759': 12, '3441083f': 13, '5ab93400': 14 };
+const ARCHIVES = Object.entries(LEVELS).filter(([, level]) => level >= 12); // release 1.2.0 added the archive
 const TEXTS = ['in the base', 'in the log', 'last'];
 
 /** Unpacks a set, and returns it with its server, which is not running. @param {string} commit */
@@ -28,7 +30,7 @@ async function open(t, commit) {
   return { set, site, backup: join(folder, 'backup') };
 }
 
-/** Starts a restored server, and checks its level and its data. @param {Site} site @param {number} level */
+/** Starts a restored server, and checks its data, which had this level. @param {Site} site @param {number} level */
 async function assertRestored(site, set, level) {
   await site.start();
   assert.deepEqual(await site.texts(), TEXTS);
@@ -41,7 +43,10 @@ async function assertRestored(site, set, level) {
     await v13.assertDeduplicated(site, history);
   }
   for (const features of set.level14?.features ?? []) await v14.assertFeatures(site, features);
-  assert.equal(JSON.parse(await command(site, 'cluster', 'status', '--json')).level, level);
+  for (const features of set.level15?.features ?? []) await v15.assertFeatures(site, features);
+  if (set.level15) await v15.assertReplaced(site, set.level15.badMessage);
+  await assertLevel(site, numbers().level_min);
+  await assertUpgradeLogged(site, level);
 }
 
 /** Asserts that `archive check` accepts the archive, and that a restore has these texts. @param {Site} site */
@@ -53,7 +58,7 @@ async function assertArchived(t, site, texts) {
   assert.deepEqual(await site.restoredTexts(t), texts);
 }
 
-for (const [commit, level] of Object.entries(LEVELS)) {
+for (const [commit, level] of ARCHIVES) {
   test(`the archive of ${commit} is restored to an earlier time`, async (t) => {
     const { set, site } = await open(t, commit);
     assert.deepEqual(await site.restoredTexts(t, '--at', `${set.earlierMs}`), TEXTS.slice(0, -1));
@@ -74,6 +79,7 @@ for (const [commit, level] of Object.entries(LEVELS)) {
     const { site } = await open(t, commit);
     await site.start();
     await site.say('upgraded');
+    await assertUpgradeLogged(site, level);
     await site.archived();
     await command(site, 'cluster', 'finalize');
     await site.say('finalized');

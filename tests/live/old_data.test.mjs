@@ -1,7 +1,7 @@
-// Starts the current server on data directories that earlier versions wrote. tests/data/formats/README.md describes the
-// data sets and explains why these tests do not depend on the date.
+// Starts the current server on data directories that earlier versions wrote, and on backups of them.
+// tests/data/formats/README.md describes the data sets and explains why these tests do not depend on the date.
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, renameSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
@@ -9,24 +9,33 @@ import { Api, attempt, command } from '../lib/cold.mjs';
 import * as v12 from '../lib/level12.mjs';
 import * as v13 from '../lib/level13.mjs';
 import * as v14 from '../lib/level14.mjs';
-import { ACCOUNT, checkFinalize, filterFormat, post, readUser, Session, unpack, USERS } from '../lib/old_data.mjs';
+import { assertHealthy, doctorSays } from '../lib/media_site.mjs';
+import {
+  ACCOUNT,
+  assertLevel,
+  assertUpgradeLogged,
+  checkFinalize,
+  filterFormat,
+  LEVELS,
+  post,
+  readRecords,
+  readUser,
+  Session,
+  unpack,
+  unpackFiles,
+  USERS,
+} from '../lib/old_data.mjs';
 import { readRows, storeMetric } from '../lib/rows.mjs';
 import { startServer } from '../lib/server.mjs';
+import { numbers } from '../lib/versions.mjs';
 
 const WITHOUT_CLAIMS = 'format-3-ffee437c'; // has cold segments, but no owner objects
+const WITHOUT_CHECKSUMS = 'format-3-42396cbe'; // has an attachment
 const WITH_INDEX = 'format-3-5a4a4759';
 const WITH_PACKS = 'format-3-3441083f';
 const WITH_TABLE_FORMAT_2 = 'format-3-5ab93400';
-const SETS = [
-  'format-2',
-  'format-3',
-  'format-3-35c4deb3',
-  WITHOUT_CLAIMS,
-  'format-3-42396cbe',
-  WITH_INDEX,
-  WITH_PACKS,
-  WITH_TABLE_FORMAT_2,
-];
+const UNNAMED = { '0f31460': 'format-2', d5a4e597: 'format-3' }; // the first set of a format has no commit in its name
+const BACKUPS = ['35c4deb3', 'ffee437c']; // old_archive.test.mjs restores those of later releases
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -53,29 +62,39 @@ function assertRecorded(actual, recorded) {
   );
 }
 
-for (const set of SETS) {
+// Asserts that each user reads what the old version has recorded.
+async function assertUsers(server, { extended, users }) {
+  // The old servers counted unread messages in chats that the user had left. The correct count is 0.
+  for (const chat of Object.values(users).flatMap((user) => user.chats)) {
+    if ((chat.role ?? 'none') === 'none') chat.unread = 0;
+  }
+  const actual = {};
+  for (const user of USERS) actual[user] = await readUser(server, user, extended);
+  assertRecorded(actual, users);
+}
+
+for (const [commit, level] of Object.entries(LEVELS)) {
+  const set = UNNAMED[commit] ?? `format-3-${commit}`;
   test(`the server opens the data set ${set}`, async (t) => {
     const data = tempDir('old-data');
     const { extended, settings, chats, sent, offline, users, ...features } = unpack(set, data);
-    // The old servers counted unread messages in chats that the user had left. The correct count is 0.
-    for (const chat of Object.values(users).flatMap((user) => user.chats)) {
-      if ((chat.role ?? 'none') === 'none') chat.unread = 0;
-    }
     const server = await startServer({ data, settings, ready: ({ output }) => output.includes('parley is up') });
     t.after(() => server.stop());
 
     const resume = () => Session.open(server, offline.user, offline.device, { cursor: offline.cursor });
-    const assertUsersRecorded = async () => {
-      const actual = {};
-      for (const user of USERS) actual[user] = await readUser(server, user, extended);
-      assertRecorded(actual, users);
-    };
+    const assertUsersRecorded = () => assertUsers(server, { extended, users });
 
     await t.test('chat lists, histories, members and state are as recorded', assertUsersRecorded);
 
-    await t.test('they are the same after a restart', async () => {
+    await t.test('the first start raises data below the minimum level, and logs that', async () => {
+      await assertLevel(server, numbers().level_min);
+      await assertUpgradeLogged(server, level);
+    });
+
+    await t.test('a restart changes no response, and logs no upgrade', async () => {
       await server.restart();
       await assertUsersRecorded();
+      assert.doesNotMatch(server.log, /data_upgraded/);
     });
 
     await t.test('an offline device resumes from its cursor without a resync', async () => {
@@ -128,48 +147,67 @@ for (const set of SETS) {
     const bob = new Api(server, server.token('bob'));
     const readHistories = () => Promise.all(Object.values(chats).map((chat) => bob.history(chat)));
     const histories = await readHistories();
-    const hasFormat2 = existsSync(join(data, 'store1/FORMAT'));
-    assert.equal(hasFormat2, Boolean(features.level14), 'the table format has changed before finalize');
-    await checkFinalize(t, server, features);
-    await t.test('no table file has format 1 after finalize', async () => {
+    await t.test('the table files are rewritten in format 2 without finalize', async () => {
       const oldBytes = async () =>
         storeMetric(await command(server, 'status', '--metrics'), 'store1', 'table_old_format_bytes');
       await server.until('no old file is left', async () => (await oldBytes()) === 0);
+      assert.ok(existsSync(join(data, 'store1/FORMAT')));
     });
+    await checkFinalize(t, server, features);
     await t.test('finalize changes no history', async () => assert.deepEqual(await readHistories(), histories));
 
     assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
   });
 }
 
-test('searches use the stored filters, which are rebuilt only for another format', async (t) => {
+for (const commit of BACKUPS) {
+  test(`the backup of ${commit} is restored`, async (t) => {
+    const folder = tempDir('old-backup');
+    const [backup, data] = [join(folder, 'backup'), join(folder, 'data')];
+    unpackFiles(`backup-${commit}`, folder);
+    const { settings, ...set } = readRecords(`format-3-${commit}`);
+    assert.match(await command({ data }, 'restore', backup), /^restore done/m);
+    const server = await startServer({ data, settings, ready: ({ output }) => output.includes('parley is up') });
+    t.after(() => server.stop());
+    for (const { state } of Object.values(set.users)) delete state.era; // a restore starts a new one
+    await assertUsers(server, set);
+    await assertUpgradeLogged(server, LEVELS[commit]);
+    await checkFinalize(t, server, set, { restored: true });
+  });
+}
+
+test('the search filters of level 12, which lack times, are rebuilt only on the first start', async (t) => {
   const data = tempDir('old-data');
   const { settings, level12 } = unpack(WITH_INDEX, data);
   const [features] = level12.features;
   const chats = Object.values(features.search);
-  const formats = () => chats.map((chat) => filterFormat(join(data, 'store1'), chat));
-  const stored = formats();
-  assert.ok(stored.every(Boolean), 'the set has no search filters');
+  for (const chat of chats) assert.ok(filterFormat(join(data, 'store1'), chat), 'the set has no search filters');
   const server = await startServer({ data, settings });
   t.after(() => server.stop());
-  for (const chat of chats) await v12.assertIndexed(server, features, chat);
-  await server.until('the index is current', async () => (await v12.searchMetric(server, 'index_backlog')) === 0);
-  const rebuilt = await v12.searchMetric(server, 'blocks_indexed_total');
-  await server.stop();
-  // The format includes the host's Unicode version.
-  assert.equal(rebuilt, formats().filter((format, i) => format !== stored[i]).length);
+  const rebuilt = () => v12.searchMetric(server, 'blocks_indexed_total');
+  async function assertRebuilt(expected) {
+    await server.until(`${expected} filters are rebuilt`, async () => (await rebuilt()) >= expected);
+    for (const chat of chats) await v12.assertIndexed(server, features, chat);
+    await server.until('the index is current', async () => (await v12.searchMetric(server, 'index_backlog')) === 0);
+    assert.equal(await rebuilt(), expected);
+  }
+  await assertRebuilt(chats.length);
+  await server.restart();
+  await assertRebuilt(0);
 });
 
-test('searches use the stored filter packs, which are dropped only for another format', async (t) => {
+test('searches use the stored filters and packs, which are replaced only for another format', async (t) => {
   const data = tempDir('old-data');
   const { settings, level12, level13 } = unpack(WITH_PACKS, data);
   const store = join(data, 'store1');
-  const localFormat = () => filterFormat(store, level12.features[0].search.indexed);
+  const [features] = level12.features;
+  const localFormat = () => filterFormat(store, features.search.indexed); // includes the host's Unicode version
   const stored = localFormat();
   v13.assertOffloaded(store, level13.histories);
   const server = await startServer({ data, settings });
   t.after(() => server.stop());
   for (const history of level13.histories) await v13.assertHistory(server, history);
+  for (const chat of Object.values(features.search)) await v12.assertIndexed(server, features, chat);
   await server.until('the index is current', async () => (await v12.searchMetric(server, 'index_backlog')) === 0);
   const rebuilt = await v12.searchMetric(server, 'blocks_indexed_total');
   await server.stop();
@@ -190,6 +228,18 @@ test('the server reads the rows of level 14 from table files of format 2, and ke
   v14.assertTableFormat(store);
 });
 
+test('the doctor notices the loss of an attachment that has no checksum', async (t) => {
+  const data = tempDir('old-data');
+  const { settings } = unpack(WITHOUT_CHECKSUMS, data);
+  const server = await startServer({ data, settings });
+  t.after(() => server.stop());
+  await assertHealthy(server);
+  const files = readdirSync(join(data, 'media'), { recursive: true }).filter((name) => /^\w\w\/\w+$/.test(name));
+  assert.equal(files.length, 1);
+  rmSync(join(data, 'media', files[0]));
+  await doctorSays(server, /1 attachment is missing or damaged/);
+});
+
 test('an upgraded server claims its cold store only after it has found its segments there', async (t) => {
   const data = tempDir('old-data');
   const { settings } = unpack(WITHOUT_CLAIMS, data);
@@ -199,21 +249,18 @@ test('an upgraded server claims its cold store only after it has found its segme
   t.after(() => server.stop());
   const offload = async () => (await attempt(server, 'cold', 'offload', '--older-than', 0)).text;
   assert.match(await offload(), /None of this cluster's objects/);
-  await command(server, 'cluster', 'finalize');
-  assert.match(await offload(), /None of this cluster's objects/);
   assert.deepEqual(readdirSync(cold), []);
   renameSync(`${cold}.away`, cold);
   assert.match(await command(server, 'cold', 'status'), /owner +this cluster/);
 });
 
-test('a clone that is finalized first cannot keep the stores of an original that is not', async (t) => {
+test('a clone that is upgraded first cannot keep the stores of its original', async (t) => {
   const [data, copy] = [tempDir('old-data'), tempDir('old-data')];
   const { settings } = unpack(WITHOUT_CLAIMS, data);
   unpack(WITHOUT_CLAIMS, copy);
   const shared = { ...settings, COLD_DIR: join(data, 'cold'), MEDIA_DIR: join(data, 'media') };
   const clone = await startServer({ data: copy, settings: shared });
   t.after(() => clone.stop());
-  await command(clone, 'cluster', 'finalize');
   const count = (pattern) =>
     [shared.COLD_DIR, shared.MEDIA_DIR].flatMap((dir) => readdirSync(dir)).filter((name) => pattern.test(name)).length;
   await clone.until('both stores are claimed', () => count(/^parley\.owner(\.\w+\.0)?$/) === 2);
@@ -221,7 +268,7 @@ test('a clone that is finalized first cannot keep the stores of an original that
   const original = await startServer({ data, settings: shared });
   t.after(() => original.stop());
   await original.until('both stores are disputed', () => count(/\.dispute$/) === 2);
-  assert.match((await attempt(original, 'cold', 'adopt')).text, /finalize` first/);
+  assert.match((await attempt(original, 'cold', 'adopt')).text, /another cluster is active/);
   await clone.restart();
   for (const store of ['cold', 'file']) await clone.logged(new RegExp(`deletion_stopped.*${store} store`));
 });

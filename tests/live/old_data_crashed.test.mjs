@@ -1,28 +1,21 @@
 // Starts the current version on clusters of earlier versions whose stores were killed with unapplied log entries.
 // tests/data/formats/README.md describes the data sets.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../lib/cluster.mjs';
 import * as v14 from '../lib/level14.mjs';
-import { assertCrashed, assertFeaturesUnapplied, checkFinalize, Session, unpack } from '../lib/old_data.mjs';
-import { assertSameRows, stopAndCompareReplicas, storeMetric } from '../lib/rows.mjs';
-
-const COMMITS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe', '5a4a4759', '3441083f', '5ab93400'];
-
-// Replaces the files of a new cluster with those of the data set, and moves the old config to the new cluster's ports.
-function install(cluster, name) {
-  for (const file of readdirSync(cluster.data))
-    if (file !== 'log') rmSync(join(cluster.data, file), { recursive: true });
-  const set = unpack(name, cluster.data);
-  const path = join(cluster.data, 'cluster.conf');
-  const config = readFileSync(path, 'utf8')
-    .replace(/(?<=127\.0\.0\.1:| port = )\d+/g, (port) => Number(port) - set.port + cluster.port)
-    .replace('token_key_file = "', `$&${cluster.data}/`);
-  writeFileSync(path, config);
-  return set;
-}
+import * as v15 from '../lib/level15.mjs';
+import {
+  assertCrashed,
+  assertFeaturesUnapplied,
+  assertUpgradeLogged,
+  checkFinalize,
+  LEVELS,
+  Session,
+  unpackCluster,
+} from '../lib/old_data.mjs';
+import { assertSameRows, readRows, stopAndCompareReplicas, storeMetric } from '../lib/rows.mjs';
 
 // Returns the texts among a chat's entries. The send that the old leader could not commit may or may not survive.
 const texts = (entries, chat) =>
@@ -37,7 +30,7 @@ async function checkSet(t, commit, replicas) {
     for (const session of sessions) session.close();
     return cluster.stop({ quiet: true });
   });
-  const set = install(cluster, `crashed-${commit}-${replicas}`);
+  const set = unpackCluster(`crashed-${commit}-${replicas}`, cluster);
   const { positions, cursor, bobsChats, acknowledged } = set;
   const stores = cluster.names('store');
   const chats = new Set(acknowledged.map(({ chat }) => chat));
@@ -51,6 +44,13 @@ async function checkSet(t, commit, replicas) {
   if (set.level14) {
     await t.test('each store has rows of level 14 in table files of format 2', () => {
       for (const store of stores) v14.assertInTables(join(cluster.data, store), set.level14.features[0]);
+    });
+  }
+
+  if (set.level15 && replicas > 1) {
+    await t.test("the old leader was killed during a ban's clean-up", () => {
+      const rows = stores.map((store) => readRows(join(cluster.data, store)));
+      assert.ok(rows.some((ofStore) => v15.hasUnfinishedCleanUp(ofStore, set.level15.features.at(-1))));
     });
   }
 
@@ -90,6 +90,9 @@ async function checkSet(t, commit, replicas) {
 
   for (const session of sessions) session.close();
   await checkFinalize(t, cluster, set);
+  await t.test('the rise to the minimum level is logged once, if the data was below it', () =>
+    assertUpgradeLogged(cluster, LEVELS[commit]),
+  );
 
   if (replicas > 1) {
     await t.test('the replicas derive identical rows from the log', async () => {
@@ -104,7 +107,7 @@ async function checkSet(t, commit, replicas) {
   await cluster.stop();
 }
 
-for (const commit of COMMITS) {
+for (const commit of Object.keys(LEVELS)) {
   test(`a killed store of ${commit} opens`, (t) => checkSet(t, commit, 1));
   test(`three killed replicas of ${commit} open`, (t) => checkSet(t, commit, 3));
 }

@@ -8,11 +8,9 @@ import { parley, sleep, tempDir } from '../../lib/cluster.mjs';
 
 // Release 1.0.0 added the features of level10.mjs, 1.1.0 those of level11.mjs, and so on.
 const version = execFileSync(parley, ['version'], { encoding: 'utf8' });
-export const hasLevel10 = !version.startsWith('parley 0.');
-export const hasLevel11 = hasLevel10 && !version.startsWith('parley 1.0.');
-export const hasLevel12 = hasLevel11 && !version.startsWith('parley 1.1.');
-export const hasLevel13 = hasLevel12 && !version.startsWith('parley 1.2.');
-export const hasLevel14 = hasLevel13 && !version.startsWith('parley 1.3.');
+const [major, minor] = /(\d+)\.(\d+)/.exec(version).slice(1).map(Number);
+/** Returns true if the old version has the features of levelN.mjs. @param {number} level */
+export const hasLevel = (level) => major > 1 || (major === 1 && 10 + minor >= level);
 
 // The search indexer logs a checkpoint 10 s after its progress, and a store keeps the row in memory for up to a second.
 export const checkpointWritten = () => sleep(13000);

@@ -12,16 +12,17 @@ import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
 import * as v14 from '../../lib/level14.mjs';
+import * as v15 from '../../lib/level15.mjs';
 import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
 import { readRows } from '../../lib/rows.mjs';
 import { startServer } from '../../lib/server.mjs';
-import { archive, checkpointWritten, hasLevel10, hasLevel11, hasLevel12, hasLevel13, hasLevel14 } from './archive.mjs';
+import { archive, checkpointWritten, hasLevel } from './archive.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
 const extended = format >= 3; // format 3 adds edits, reactions, per-user state, accounts and revocation
 const output = fileURLToPath(new URL(['format', ...process.argv.slice(2)].join('-'), import.meta.url));
-const settings = { ...(extended && { CLUSTER_ACCOUNTS: 'on' }), ...(hasLevel11 && { MEDIA_FREE_MIN_MIB: 1 }) };
+const settings = { ...(extended && { CLUSTER_ACCOUNTS: 'on' }), ...(hasLevel(11) && { MEDIA_FREE_MIN_MIB: 1 }) };
 
 // A relative data path keeps the temporary directory's name out of the files.
 const cwd = tempDir('old-data');
@@ -106,14 +107,15 @@ async function writeAccount() {
   assert.equal((await post(server, 'account.logout', { device: 'lost' }, token)).type, 'done');
 }
 
-const level13 = hasLevel13 ? { key: v13.addFamily(server.data), histories: [], features: [] } : undefined;
-const level14 = hasLevel14 ? { key: v14.addPlan(server.data), features: [] } : undefined;
+const level13 = hasLevel(13) ? { key: v13.addFamily(server.data), histories: [], features: [] } : undefined;
+const level14 = hasLevel(14) ? { key: v14.addPlan(server.data), features: [] } : undefined;
+const level15 = hasLevel(15) ? { key: level14.key, features: [] } : undefined;
 if (level13) {
   await server.restart();
   for (const tag of ['before', 'after']) level13.histories.push(await v13.writeHistory(server, level13.key, tag));
 }
 // Offload first, because a device that has not received an offloaded message resyncs.
-const level10 = hasLevel10 ? { histories: [], features: [] } : undefined;
+const level10 = hasLevel(10) ? { histories: [], features: [] } : undefined;
 if (level10) {
   for (const tag of ['before', 'after']) level10.histories.push(await writeHistory(server, tag));
   assert.ok((await offload(server)) > 0);
@@ -121,7 +123,15 @@ if (level10) {
 await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
-const level11 = hasLevel11 ? { key: v11.makeKey(server.data), features: [] } : undefined;
+const level11 = hasLevel(11) ? { key: v11.makeKey(server.data), features: [] } : undefined;
+if (level15) {
+  level15.features = await v15.writeForDataSet(server, level15.key);
+  level15.badMessage = await v15.writeBadMessage(server, 'old');
+  await server.kill('SIGTERM');
+  v15.spoil(join(server.data, 'store1'), level15.badMessage);
+  await server.start();
+  await v15.findBadMessage(server, level15.badMessage);
+}
 if (level14) {
   level14.features = await v14.writeForDataSet(server, level14.key);
   await checkpointWritten();
@@ -147,7 +157,7 @@ if (level11) {
   await v11.assertFeatures(server, level11.features[0]);
   await v11.assertOwnsStores(server);
 }
-const level12 = hasLevel12 ? { key: level11.key, features: [] } : undefined;
+const level12 = hasLevel(12) ? { key: level11.key, features: [] } : undefined;
 if (level12) {
   level12.features.push(await v12.writeFeatures(server, level12.key, 'old'));
   await v12.assertFeatures(server, level12.features[0]);
@@ -165,6 +175,7 @@ if (level14) {
   for (const features of level14.features) v14.assertInTables(store, features);
   assert.ok(v14.hasSearchJournal(readRows(store)), 'a checkpoint has emptied the search journal; run this again');
 }
+if (level15) v15.assertFindingStored(join(server.data, 'store1'), level15.badMessage);
 archive(server.data, `${output}.tar.gz`);
 
 // Record the responses after archiving, so that the old and the current version both start from the archived files.
@@ -180,6 +191,7 @@ for (const history of level13?.histories ?? []) {
   await v13.assertDeduplicated(server, history);
 }
 for (const features of level14?.features ?? []) await v14.assertFeatures(server, features);
+for (const features of level15?.features ?? []) await v15.assertFeatures(server, features);
 await server.stop();
-const set = { extended, settings, chats, sent, offline, users, level10, level11, level12, level13, level14 };
+const set = { extended, settings, chats, sent, offline, users, level10, level11, level12, level13, level14, level15 };
 writeFileSync(`${output}.json`, `${JSON.stringify(set, null, 1)}\n`);

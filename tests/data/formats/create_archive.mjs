@@ -15,7 +15,8 @@ import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
 import * as v14 from '../../lib/level14.mjs';
-import { archive, checkpointWritten, hasLevel13, hasLevel14, removeHostPaths } from './archive.mjs';
+import * as v15 from '../../lib/level15.mjs';
+import { archive, checkpointWritten, hasLevel, removeHostPaths } from './archive.mjs';
 
 assert.ok(process.argv[2], 'usage: PARLEY=OLD_BINARY node tests/data/formats/create_archive.mjs COMMIT');
 const output = fileURLToPath(new URL(`archive-${process.argv[2]}`, import.meta.url));
@@ -28,15 +29,16 @@ const site = new Site({ cwd, data: 'data', settings, port: await freePort(0) });
 Object.assign(site, { where: ['--archive', join(cwd, 'archive')], key: join(cwd, 'backup.key') });
 await site.start();
 const key = v11.makeKey(site.data);
-const level13 = hasLevel13 ? { key: v13.addFamily(site.data), histories: [], features: [] } : undefined;
-const level14 = hasLevel14 ? { key: v14.addPlan(site.data), features: [] } : undefined;
+const level13 = hasLevel(13) ? { key: v13.addFamily(site.data), histories: [], features: [] } : undefined;
+const level14 = hasLevel(14) ? { key: v14.addPlan(site.data), features: [] } : undefined;
+const level15 = hasLevel(15) ? { key: level14.key, features: [] } : undefined;
 await site.kill('SIGTERM');
 const config = join(site.data, 'cluster.conf');
 appendFileSync(config, 'backup\n    interval_s = 1\n');
 removeHostPaths(site.data);
 await site.start();
 
-const set = { histories: [], level11: [], level12: [], level13, level14 };
+const set = { histories: [], level11: [], level12: [], level13, level14, level15 };
 async function write(tag) {
   set.histories.push(await writeHistory(site, tag));
   level13?.histories.push(await v13.writeHistory(site, level13.key, tag));
@@ -49,9 +51,20 @@ async function write(tag) {
     level14.features.push(await v14.writeFeatures(site, level14.key, tag));
     await v14.assertFeatures(site, level14.features.at(-1));
   }
+  if (level15) {
+    level15.features.push(await v15.writeFeatures(site, level15.key, tag));
+    await v15.assertFeatures(site, level15.features.at(-1));
+  }
 }
 
 await write('base');
+if (level15) {
+  level15.badMessage = await v15.writeBadMessage(site, 'base');
+  await site.kill('SIGTERM');
+  v15.spoil(join(site.data, 'store1'), level15.badMessage);
+  await site.start();
+  await v15.findBadMessage(site, level15.badMessage);
+}
 await site.say('in the base');
 if (level14) await checkpointWritten();
 await site.kill('SIGTERM');
@@ -61,6 +74,8 @@ copyFileSync(join(site.data, 'backup.key'), site.key);
 await site.start();
 await site.archived();
 
+// The base has the bad row, and the log has its repair.
+if (level15) await v15.replaceBadMessage(site, level15.badMessage);
 set.earlierMs = await site.say('in the log');
 await write('log');
 await site.say('last');

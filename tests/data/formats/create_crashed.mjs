@@ -13,20 +13,22 @@ import * as v11 from '../../lib/level11.mjs';
 import * as v12 from '../../lib/level12.mjs';
 import * as v13 from '../../lib/level13.mjs';
 import * as v14 from '../../lib/level14.mjs';
+import * as v15 from '../../lib/level15.mjs';
 import { assertCrashed, assertFeaturesUnapplied, hasLoggedFilter, Session } from '../../lib/old_data.mjs';
-import { archive, checkpointWritten, hasLevel10, hasLevel11, hasLevel12, hasLevel13, hasLevel14 } from './archive.mjs';
+import { archive, checkpointWritten, hasLevel } from './archive.mjs';
 
 const [format, commit, replicas] = [Number(process.argv[2]), process.argv[3], Number(process.argv[4])];
 assert.ok(format >= 2 && [1, 3].includes(replicas), 'usage: PARLEY=OLD_BINARY node create_crashed.mjs FORMAT COMMIT 1|3');
 const output = fileURLToPath(new URL(`crashed-${commit}-${replicas}`, import.meta.url));
 
 const cluster = await Cluster.make({ edges: 1, routers: 1, replicas });
-if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
-if (hasLevel11) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
-const level11 = hasLevel11 ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
-const level12 = hasLevel12 ? { key: level11.key, features: [] } : undefined;
-const level13 = hasLevel13 ? { key: v13.addFamily(cluster.data), histories: [], features: [] } : undefined;
-const level14 = hasLevel14 ? { key: v14.addPlan(cluster.data), features: [] } : undefined;
+if (hasLevel(10)) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
+if (hasLevel(11)) appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
+const level11 = hasLevel(11) ? { key: v11.makeKey(cluster.data), features: [] } : undefined;
+const level12 = hasLevel(12) ? { key: level11.key, features: [] } : undefined;
+const level13 = hasLevel(13) ? { key: v13.addFamily(cluster.data), histories: [], features: [] } : undefined;
+const level14 = hasLevel(14) ? { key: v14.addPlan(cluster.data), features: [] } : undefined;
+const level15 = hasLevel(15) ? { key: level14.key, features: [] } : undefined;
 for (const name of cluster.names()) cluster.start(name);
 await cluster.wait();
 const stores = cluster.names('store');
@@ -50,7 +52,7 @@ async function send(target, body) {
 async function slowDown(store) {
   const directory = join(cluster.data, store);
   const log = join(directory, readdirSync(directory).findLast((name) => name.endsWith('.log')));
-  const inject = ['-e', 'trace=write', '-e', `inject=write:delay_enter=${hasLevel10 ? 5000 : 200}ms`, '-P', log];
+  const inject = ['-e', 'trace=write', '-e', `inject=write:delay_enter=${hasLevel(10) ? 5000 : 200}ms`, '-P', log];
   // Trace only the worker threads. On a busy machine, a traced event loop misses its heartbeats.
   const tasks = `/proc/${cluster.nodes[store].child.pid}/task`;
   const workers = readdirSync(tasks).filter((id) => readFileSync(join(tasks, id, 'wchan'), 'utf8').includes('futex'));
@@ -61,12 +63,22 @@ async function slowDown(store) {
 }
 
 // Offload first, because a device that has not received an offloaded message resyncs.
-const level10 = hasLevel10 ? { histories: [], features: [] } : undefined;
+const level10 = hasLevel(10) ? { histories: [], features: [] } : undefined;
 if (level10) {
   for (const tag of ['before', 'after', 'colddan', 'coldeve']) level10.histories.push(await writeHistory(cluster, tag));
   for (const tag of ['before', 'after', 'dan', ...(replicas > 1 ? ['eve'] : [])])
     level13?.histories.push(await v13.writeHistory(cluster, level13.key, tag));
   assert.ok((await offload(cluster)) > 0);
+}
+if (level15) {
+  level15.features = await v15.writeForDataSet(cluster, level15.key);
+  level15.badMessage = await v15.writeBadMessage(cluster, 'old');
+  await rowsWritten();
+  await Promise.all(stores.map((store) => cluster.term(store)));
+  for (const store of stores) v15.spoil(join(cluster.data, store), level15.badMessage);
+  for (const store of stores) cluster.start(store);
+  await cluster.green();
+  await v15.findBadMessage(cluster, level15.badMessage, stores);
 }
 if (level14) {
   level14.features = await v14.writeForDataSet(cluster, level14.key);
@@ -115,6 +127,10 @@ async function writeAndKill(store, newcomer) {
     level14.features.push({ ...(await v14.beginFeatures(cluster, level14.key, newcomer)), killed: store });
     await v14.assertFeatures(cluster, level14.features.at(-1));
   }
+  if (level15) {
+    level15.features.push({ ...(await v15.beginFeatures(cluster, level15.key, newcomer)), killed: store });
+    await v15.assertFeatures(cluster, level15.features.at(-1));
+  }
   level10?.features.push({ ...(await beginFeatures(cluster, newcomer)), killed: store });
   level11?.features.push({ ...(await v11.beginFeatures(cluster, level11.key, newcomer)), killed: store });
   const typo = await send({ chat }, 'A tpyo');
@@ -145,6 +161,7 @@ async function writeAndKill(store, newcomer) {
   burst.push(send({ to: newcomer }, 'A new chat'), send({ to: 'bob' }, 'A long text. '.repeat(100)));
   for (const body of ['One', 'Two', 'Grüße, 你好, 👋']) burst.push(send({ chat }, body));
   await Promise.all(burst);
+  if (level15) await v15.continueFeatures(cluster, level15.features.at(-1)); // last, to interrupt the ban's clean-up
   await cluster.kill(store);
 }
 
@@ -167,9 +184,10 @@ await cluster.stop({ quiet: true, keep: true });
 ann.close();
 
 const positions = assertCrashed(cluster.data, stores, acknowledged);
-const levels = { level10, level11, level12, level13, level14 };
+const levels = { level10, level11, level12, level13, level14, level15 };
 assertFeaturesUnapplied(cluster.data, levels);
 if (level14) for (const store of stores) v14.assertInTables(join(cluster.data, store), level14.features[0]);
+if (level15) for (const store of stores) v15.assertFindingStored(join(cluster.data, store), level15.badMessage);
 archive(cluster.data, `${output}.tar.gz`);
 const set = { port: cluster.port, positions, cursor: { era, inbox_seq }, bobsChats: [first.chat, chat], acknowledged };
 writeFileSync(`${output}.json`, `${JSON.stringify({ ...set, ...levels }, null, 1)}\n`);
