@@ -1,6 +1,5 @@
 # The parts of `make check-long`. Each is a target of its own. Split one that takes more than 30 minutes on two cores,
 # unless it is an area. scripts/tiers.mjs has the Node files of each part, under the part's name.
-LONG_UPGRADES := $(addprefix long-upgrade-,3441083f 5a4a4759 42396cbe ffee437c 35c4deb3)
 LONG_AGREEMENT := $(addprefix long-agreement-,1 26 51 76)
 LONG_AREAS := $(addprefix long-area-,server web phone encryption dart kotlin swift python)
 
@@ -9,7 +8,7 @@ LONG_FEATURE := long-helm long-recovery long-sick long-regions $(LONG_AGREEMENT)
 LONG_RELEASE := $(LONG_FEATURE) $(LONG_AREAS) long-mixed-versions long-releases long-disasters long-dist long-tsan \
     long-fuzz long-arm64 long-image long-image-tests long-debian12 long-debian13 long-debian-testing
 LONG_OTHER := long-clang long-analyzer long-valgrind long-bench long-docs long-tests-server long-tests-clients \
-    long-live long-client long-engines $(LONG_UPGRADES) long-sdk long-mutants \
+    long-live long-client long-engines long-sdk long-mutants \
     long-crypto long-crypto-native long-crypto-mixed long-crypto-groups long-phone long-flutter long-openapi \
     long-debian12-server long-debian12-clients long-debian13-server long-debian13-clients
 LONG_PARTS := $(LONG_RELEASE) $(LONG_OTHER)
@@ -69,7 +68,7 @@ ARM64_DIR := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/parley/arm64
 ARM64_UNIT := $(call sources,tests/unit/disk tests/unit/store/kv tests/unit/store/apply/cold,test_*.c) \
     tests/unit/store/test_store_command.c tests/unit/store/apply/read/test_store_search_filter.c \
     $(patsubst %,tests/unit/mesh/test_mesh_%.c,base ring utf8 wire)
-ARM64_NODE := $(patsubst %,tests/live/%.test.mjs,old_data old_data_crashed old_archive)
+ARM64_NODE := $(patsubst %,tests/live/%.test.mjs,old_data old_data_crashed old_data_shards old_archive)
 ARM64_PROGRAMS := parley $(ARM64_UNIT:.c=)
 
 long-arm64:
@@ -140,11 +139,6 @@ $(LONG_NODE):
 	+$(TEST_MAKE) build-live
 	NODE_JOBS=1 $(RUN) $(TEST_B) $@
 
-# The upgrades from 1.3.0, 1.2.0, 1.1.0, 1.0.0 and 0.1.0. long-mixed-versions covers the previous release.
-long-upgrade: $(LONG_UPGRADES)
-$(LONG_UPGRADES): long-upgrade-%:
-	PREVIOUS=$* $(MAKE) upgrade
-
 # Without sanitizers, because the tests limit the length of pauses, or the number of elections.
 long-sick long-regions:
 	$(MAKE) -s -j$(JOBS) MODE=plain build/plain/parley
@@ -202,4 +196,4 @@ long-debian12-server long-debian13-server: long-debian%-server:
 long-debian12-clients long-debian13-clients: long-debian%-clients:
 	scripts/debian.sh $* scripts/check.sh web
 
-.PHONY: $(LONG_LISTS) $(LONG_PARTS) long-agreement long-tests long-upgrade build-valgrind
+.PHONY: $(LONG_LISTS) $(LONG_PARTS) long-agreement long-tests build-valgrind

@@ -10,10 +10,10 @@ import { Server } from './server.mjs';
 export const DAY_S = 86460;
 let ids = 0;
 
-export async function newSite(t, binary) {
+export async function newSite(t) {
   const { wrap, setOffset } = fakeTime();
   const settings = { MEDIA_FREE_MIN_MIB: 1, EDGE_DELETE_S: 0 };
-  const site = new Server({ wrap, binary, port: await freePort(0), settings });
+  const site = new Server({ wrap, port: await freePort(0), settings });
   t.after(() => site.stop());
   site.startOn = async (day) => {
     setOffset(day * DAY_S);

@@ -40,9 +40,8 @@ test('the version numbers are compatible with the previous version', { skip }, (
     now.level >= then.level && now.format >= then.format && now.link >= then.link,
     'a version number decreased',
   );
-  // PREVIOUS may name an earlier release.
-  if (!process.env.PREVIOUS) assert.ok(now.level <= then.level + 1, 'a release adds at most one level');
-  assert.ok(now.level_min <= then.level, 'STORE_GROUP_LEVEL_MIN is above the level of the previous version');
+  assert.ok(now.level <= then.level + 1, 'a release adds at most one level');
+  assert.equal(now.level_min, then.level, 'STORE_GROUP_LEVEL_MIN must be the level of the previous version');
   assert.ok(
     now.link_min <= then.link,
     `LINK_VERSION_MIN is ${now.link_min}, but the previous version supports at most ${then.link}`,

@@ -4,7 +4,7 @@
 // Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
 // Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
 // other. Messages are also replied to, edited and deleted in each phase, while their readers are offline. Each phase
-// also uses the features of level10.mjs to level14.mjs, if the previous version has them.
+// also uses the features of level10.mjs to level15.mjs.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,16 +19,12 @@ import * as level11 from '../../lib/level11.mjs';
 import * as level12 from '../../lib/level12.mjs';
 import * as level13 from '../../lib/level13.mjs';
 import * as level14 from '../../lib/level14.mjs';
+import * as level15 from '../../lib/level15.mjs';
 import { Load } from '../../lib/load.mjs';
 import { MessageChanges } from '../../lib/message_changes.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
-const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
-const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
-const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
-const hasLevel13 = !skip && numbers(previousCommit()).level >= 13;
-const hasLevel14 = !skip && numbers(previousCommit()).level >= 14;
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
 const SPEED = 12; // chat log lines replayed per second; at this speed, one replay lasts for half of the test's steps
@@ -41,6 +37,7 @@ const features12 = [];
 const histories13 = []; // like `histories`, with timed IDs and filter packs
 const features13 = [];
 const features14 = [];
+const features15 = [];
 const begin = now();
 let cluster,
   key,
@@ -206,6 +203,11 @@ async function compareReplicas(what) {
   log(`${what}: the replicas of each shard hold the same rows`);
 }
 
+// Runs the row check, in which the replicas compare their rows with each other.
+async function checkRows(binary) {
+  assert.match((await command(binary, 'doctor', '--check-rows')).out, /^ok +rows +all rows were read and compared /m);
+}
+
 function play(file) {
   const child = run(
     parley,
@@ -252,42 +254,41 @@ async function assertFeaturesIntact() {
   for (const history of histories13) await level13.assertHistory(cluster, history);
   for (const written of features13) await level13.assertFeatures(cluster, written);
   for (const written of features14) await level14.assertFeatures(cluster, written);
-  if (hasLevel11) await level11.assertOwnsStores(cluster);
+  for (const written of features15) await level15.assertFeatures(cluster, written);
+  await level11.assertOwnsStores(cluster);
 }
 
 // Uses all features, and checks what the earlier phases have stored.
 async function useFeatures(phase) {
   await tourFeatures(cluster, phase);
-  if (!hasLevel10) return;
   await level10.editHistory(cluster, histories[PHASES.indexOf(phase)]);
   features.push(await level10.writeFeatures(cluster, phase));
-  if (hasLevel11) features11.push(await level11.writeFeatures(cluster, key, phase));
-  if (hasLevel12) {
-    for (const written of features12) await level12.finishUpload(cluster, written);
-    features12.push(await level12.writeFeatures(cluster, key, phase));
-  }
-  if (hasLevel13) {
-    await level13.assertDeduplicated(cluster, histories13[PHASES.indexOf(phase)]);
-    features13.push(await level13.writeFeatures(cluster, familyKey, phase));
-  }
-  if (hasLevel14) {
-    // The next phase continues this phase's record.
-    for (const begun of features14.filter(({ isContinued }) => !isContinued))
-      await level14.continueFeatures(cluster, begun);
-    features14.push(await level14.beginFeatures(cluster, planKey, phase));
+  features11.push(await level11.writeFeatures(cluster, key, phase));
+  for (const written of features12) await level12.finishUpload(cluster, written);
+  features12.push(await level12.writeFeatures(cluster, key, phase));
+  await level13.assertDeduplicated(cluster, histories13[PHASES.indexOf(phase)]);
+  features13.push(await level13.writeFeatures(cluster, familyKey, phase));
+  // The next phase continues this phase's records.
+  for (const [level, records] of [
+    [level14, features14],
+    [level15, features15],
+  ]) {
+    for (const begun of records.filter(({ isContinued }) => !isContinued)) await level.continueFeatures(cluster, begun);
+    records.push(await level.beginFeatures(cluster, planKey, phase));
   }
   await assertFeaturesIntact();
 }
 
-// Writes to the features of levels 11 to 14 again and again while action() runs. Returns the result of action().
+// Writes to the features of levels 11 to 15 again and again while action() runs. Returns the result of action().
 async function writeDuring(tag, action) {
   let running = true;
   async function write() {
     for (let round = 0; running; round++) {
       features11.push(await level11.writeFeatures(cluster, key, `${tag}${round}`));
-      if (hasLevel12) features12.push(await level12.writeFeatures(cluster, key, `${tag}${round}`));
-      if (hasLevel13) features13.push(await level13.writeFeatures(cluster, familyKey, `${tag}${round}`));
-      if (hasLevel14) features14.push(await level14.writeFeatures(cluster, planKey, `${tag}${round}`));
+      features12.push(await level12.writeFeatures(cluster, key, `${tag}${round}`));
+      features13.push(await level13.writeFeatures(cluster, familyKey, `${tag}${round}`));
+      features14.push(await level14.writeFeatures(cluster, planKey, `${tag}${round}`));
+      features15.push(await level15.writeFeatures(cluster, planKey, `${tag}${round}`));
       await sleep(2000);
     }
   }
@@ -295,12 +296,11 @@ async function writeDuring(tag, action) {
   return result;
 }
 
-// Restarts all nodes on `binary`, while the features that both versions support are in use.
+// Restarts all nodes on `binary`, while all features are in use.
 function roll(binary, tag) {
   install(binary);
   const restart = () => done(binary, 'cluster', 'roll');
-  const action = hasLevel11 ? () => writeDuring(tag, restart) : restart;
-  return hasLevel10 ? level10.streamDuring(cluster, tag, action) : action();
+  return level10.streamDuring(cluster, tag, () => writeDuring(tag, restart));
 }
 
 // ---- steps ----
@@ -326,26 +326,24 @@ before(async () => {
     binary: previous,
     env: { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 2000 } },
   });
-  if (hasLevel10) appendFileSync(join(cluster.data, 'cluster.conf'), 'cold\n    dir = cold\n');
-  if (hasLevel11) {
-    appendFileSync(join(cluster.data, 'cluster.conf'), 'media\n    dir = media\n    free_min_mib = 1\n');
-    key = level11.makeKey(cluster.data, previous);
-  }
-  if (hasLevel13) familyKey = level13.addFamily(cluster.data, previous);
-  if (hasLevel14) planKey = level14.addPlan(cluster.data, previous);
+  appendFileSync(
+    join(cluster.data, 'cluster.conf'),
+    'cold\n    dir = cold\nmedia\n    dir = media\n    free_min_mib = 1\n',
+  );
+  key = level11.makeKey(cluster.data, previous);
+  familyKey = level13.addFamily(cluster.data, previous);
+  planKey = level14.addPlan(cluster.data, previous);
   for (const name of cluster.names()) {
     cluster.start(name);
     supervise(name);
   }
   await cluster.wait();
-  if (hasLevel10) {
-    // Offload before the load starts, because a device that has not received an offloaded message resyncs.
-    for (const tag of [...PHASES, 'never']) {
-      histories.push(await level10.writeHistory(cluster, `cold-${tag}`));
-      if (hasLevel13) histories13.push(await level13.writeHistory(cluster, familyKey, tag));
-    }
-    assert.match(await done(previous, 'cold', 'offload', '--older-than', '0'), /^offloaded [1-9]/);
+  // Offload before the load starts, because a device that has not received an offloaded message resyncs.
+  for (const tag of [...PHASES, 'never']) {
+    histories.push(await level10.writeHistory(cluster, `cold-${tag}`));
+    histories13.push(await level13.writeHistory(cluster, familyKey, tag));
   }
+  assert.match(await done(previous, 'cold', 'offload', '--older-than', '0'), /^offloaded [1-9]/);
   load = await Load.start(cluster, { users: 6, devices: [2, 2], seed: 17, pause: 100, patient: true });
   load.talk();
   play(talks[0]);
@@ -436,6 +434,7 @@ step('finalize names the nodes that run the previous version', async () => {
 step('replicas of both versions hold the same rows', async () => {
   await verifyMessages('mixed');
   await compareReplicas('mixed');
+  for (const binary of [previous, parley]) await checkRows(binary);
   load.talk();
   play(talks[1]);
   // The new replay's logins can briefly overload a busy machine. Wait until the cluster status is green again, because
@@ -452,10 +451,10 @@ step('parley cluster roll upgrades all nodes and keeps the level', async () => {
   await mixed('all new', () => parley);
   await useFeatures('all-new');
   assert.match(await done(parley, 'cluster', 'status'), pending);
-  const { out: diagnosis } = await command(parley, 'doctor', '--check-rows');
-  assert.match(diagnosis, pending);
-  assert.match(diagnosis, /^ok +rows +all rows were read by /m);
+  assert.match((await command(parley, 'doctor')).out, pending);
+  await checkRows(parley);
   await atLevel(numbers(previousCommit()).level);
+  for (const store of cluster.names('store')) assert.doesNotMatch(cluster.log(store), /data_upgraded/);
 });
 
 step('the cluster rolls back to the previous version with all data', async () => {
@@ -486,9 +485,7 @@ step('finalize survives the loss of the leader, and can be repeated', async () =
   await useFeatures('finalized');
 });
 
-step('the row check finds no difference between the replicas', async () => {
-  assert.match((await command(parley, 'doctor', '--check-rows')).out, /^ok +rows +all rows were read and compared /m);
-});
+step('the row check finds no difference between the replicas', () => checkRows(parley));
 
 step('devices that were offline during the upgrade receive only current text', async () => {
   await changes.round('after');
@@ -545,11 +542,9 @@ step('the cluster restarts on this version after a full stop', async () => {
   await load.settle(120000);
   await load.check();
   await changes.checkCatchUp('after-restart');
-  if (hasLevel10) {
-    await assertFeaturesIntact();
-    assert.ok((await figure(cluster, 'entries')) > 0);
-    await done(parley, 'cold', 'check');
-  }
+  await assertFeaturesIntact();
+  assert.ok((await figure(cluster, 'entries')) > 0);
+  await done(parley, 'cold', 'check');
   await compareReplicas('at the end');
   over = true;
   load.stop();

@@ -6,11 +6,9 @@ import { test } from 'node:test';
 import { Cluster, parley, until } from '../../lib/cluster.mjs';
 import { Api, command, figure, offload, UNLIMITED } from '../../lib/cold.mjs';
 import { newUlid } from '../../lib/ulid.mjs';
-import { numbers, previousCommit, version } from '../../lib/versions.mjs';
+import { version } from '../../lib/versions.mjs';
 
-const { binary: previous, skip: unavailable } = version('previous');
-const previousLevel = unavailable ? 0 : numbers(previousCommit()).level;
-const skip = unavailable ?? (previousLevel < 10 && 'the previous version has no cold storage');
+const { binary: previous, skip } = version('previous');
 const MESSAGES = 300; // per phase, which fills more than two blocks
 const RARE = 150;
 
@@ -23,7 +21,6 @@ test('cold messages are found, deduplicated and erased across versions', { skip 
   const [ann, bob, eve] = ['ann', 'bob', 'eve'].map((user) => new Api(cluster, cluster.token(user)));
   const { chat } = await ann.call('chat.create', { client_msg_id: 'g', name: 'group', members: ['bob', 'eve'] });
   const rare = [];
-  let buildsIndex = previousLevel >= 12;
 
   async function talkAndOffload(word) {
     for (let i = 0; i < MESSAGES; i++) {
@@ -33,7 +30,7 @@ test('cold messages are found, deduplicated and erased across versions', { skip 
     }
     await until('the index is current', async () => {
       const backlogs = (await command(cluster, 'status', '--metrics')).match(/^parley_store_search_index_backlog.*/gm);
-      return !buildsIndex || backlogs.every((line) => line.endsWith(' 0'));
+      return backlogs.every((line) => line.endsWith(' 0'));
     });
     assert.ok((await offload(cluster)) >= MESSAGES - 1);
   }
@@ -71,7 +68,6 @@ test('cold messages are found, deduplicated and erased across versions', { skip 
   await talkAndOffload('numbat');
   await rollTo(parley);
   await command(cluster, 'cluster', 'finalize');
-  buildsIndex = true;
   await talkAndOffload('dingo');
   await assertWhole();
   await offload(cluster);

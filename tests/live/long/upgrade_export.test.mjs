@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { Cluster, parley } from '../../lib/cluster.mjs';
 import { UNLIMITED } from '../../lib/cold.mjs';
 import { Backend, exportedUsers, readExport } from '../../lib/user_export.mjs';
-import { numbers, previousCommit, version } from '../../lib/versions.mjs';
+import { version } from '../../lib/versions.mjs';
 
 const { binary, skip } = version('previous');
 
@@ -18,9 +18,8 @@ test('the command and the edges export the same data from any mix of versions', 
     const texts = await create(backend, user);
     users.push({ user, texts, data: await backend.assertExports(user, texts) });
   }
-  // The previous version's command writes the same frames. Before 1.2.0, it omits the chats of an imported author.
-  const hasImported = numbers(previousCommit()).level >= 12;
-  for (const { user, data } of users.filter(({ user }) => hasImported || !user.startsWith('imported'))) {
+  // The previous version's command writes the same frames.
+  for (const { user, data } of users) {
     const { file, args } = backend.exportCommand(user);
     execFileSync(binary, [...args, '--data', cluster.data]);
     assert.deepEqual(readExport(file), data);

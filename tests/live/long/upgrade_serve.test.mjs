@@ -9,23 +9,19 @@ import { test } from 'node:test';
 import { Site } from '../../lib/archive_site.mjs';
 import { Client } from '../../lib/client.mjs';
 import { parley, tempDir } from '../../lib/cluster.mjs';
-import { attempt, offload, segments } from '../../lib/cold.mjs';
+import { offload } from '../../lib/cold.mjs';
 import { tourFeatures } from '../../lib/feature_tour.mjs';
 import * as level10 from '../../lib/level10.mjs';
 import * as level11 from '../../lib/level11.mjs';
 import * as level12 from '../../lib/level12.mjs';
 import * as level13 from '../../lib/level13.mjs';
 import * as level14 from '../../lib/level14.mjs';
+import * as level15 from '../../lib/level15.mjs';
 import { Load } from '../../lib/load.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { numbers, previousCommit, version } from '../../lib/versions.mjs';
 
 const { binary: previous, skip } = version('previous');
-const hasLevel10 = !skip && numbers(previousCommit()).level >= 10;
-const hasLevel11 = !skip && numbers(previousCommit()).level >= 11;
-const hasLevel12 = !skip && numbers(previousCommit()).level >= 12;
-const hasLevel13 = !skip && numbers(previousCommit()).level >= 13;
-const hasLevel14 = !skip && numbers(previousCommit()).level >= 14;
 const options = { ready: (server) => server.output.includes('parley is up') };
 const exec = (binary, ...args) => execFileSync(binary, args, { encoding: 'utf8', stdio: 'pipe' });
 const level = (server) => JSON.parse(exec(parley, 'cluster', 'status', '--json', '--data', server.data)).level;
@@ -35,6 +31,12 @@ async function switchTo(server, binary, signal = 'SIGTERM') {
   server.binary = binary;
   await server.start();
 }
+
+// Returns functions that upgrade a server of the previous version, go back, upgrade it again, and finalize it.
+const changesOf = (server) => [
+  ...[parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL')),
+  () => server.command('cluster', 'finalize'),
+];
 
 test('parley serve goes back to the previous version until it is finalized', { skip }, async (t) => {
   const settings = (data) => ({ COLD_DIR: join(data, 'cold') });
@@ -53,19 +55,12 @@ test('parley serve goes back to the previous version until it is finalized', { s
   for (const [i, binary] of [parley, previous, parley].entries()) {
     await switchTo(server, binary, i < 2 ? 'SIGKILL' : 'SIGTERM');
     assert.equal(server.output.includes('upgraded, not finalized'), binary === parley);
-    assert.equal(/Waiting for .*cold storage/.test(server.output), binary === parley && !hasLevel10);
+    assert.doesNotMatch(server.log, /data_upgraded/);
     await tourFeatures(server, `start${i}`);
     await load.acked(30);
     assert.equal(level(server), numbers(previousCommit()).level);
   }
   assert.equal(conf(), original);
-  if (!hasLevel10) {
-    assert.match(
-      (await attempt(server, 'cold', 'offload', '--older-than', 0)).text,
-      /waits for `parley cluster finalize`/,
-    );
-    assert.deepEqual(segments(server), []);
-  }
 
   assert.match(server.command('cluster', 'finalize'), /cannot be undone/);
   assert.equal(level(server), numbers().level);
@@ -78,14 +73,11 @@ test('parley serve goes back to the previous version until it is finalized', { s
   assert.ok((await offload(server)) > 0);
 });
 
-const needsLevel10 = { skip: skip ?? (!hasLevel10 && 'the previous version lacks these features') };
-
-test('each version continues the cold history, streams, timers and keys of the other', needsLevel10, async (t) => {
+test('each version continues the cold history, streams, timers and keys of the other', { skip }, async (t) => {
   const server = await startServer({ ...options, binary: previous });
   t.after(() => server.stop());
   const [histories, features] = [[], []];
-  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
-  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+  for (const [i, change] of changesOf(server).entries()) {
     histories.push(await level10.writeHistory(server, `cold${i}`));
     features.push(await level10.beginFeatures(server, `round${i}`));
     assert.ok((await offload(server)) > 0);
@@ -97,8 +89,6 @@ test('each version continues the cold history, streams, timers and keys of the o
   }
 });
 
-const needsLevel11 = { skip: skip ?? (!hasLevel11 && 'the previous version lacks these features') };
-
 // Starts the previous version, and returns it with an API key for level11.mjs and level12.mjs.
 async function startWithKey(t) {
   const server = await startServer({ ...options, binary: previous, settings: { MEDIA_FREE_MIN_MIB: 1 } });
@@ -108,11 +98,10 @@ async function startWithKey(t) {
   return { server, key };
 }
 
-test('each version continues the patches, imports and claims of the other', needsLevel11, async (t) => {
+test('each version continues the patches, imports and claims of the other', { skip }, async (t) => {
   const { server, key } = await startWithKey(t);
   const features = [];
-  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
-  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+  for (const [i, change] of changesOf(server).entries()) {
     features.push(await level11.beginFeatures(server, key, `round${i}`));
     await change();
     await level11.continueFeatures(server, features[i]);
@@ -121,13 +110,10 @@ test('each version continues the patches, imports and claims of the other', need
   }
 });
 
-const needsLevel12 = { skip: skip ?? (!hasLevel12 && 'the previous version lacks these features') };
-
-test('each version continues the threads, search index and uploads of the other', needsLevel12, async (t) => {
+test('each version continues the threads, search index and uploads of the other', { skip }, async (t) => {
   const { server, key } = await startWithKey(t);
   const features = [];
-  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
-  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+  for (const [i, change] of changesOf(server).entries()) {
     features.push(await level12.beginFeatures(server, key, `round${i}`));
     await level12.assertIndexed(server, features[i], features[i].search.indexed);
     await change();
@@ -137,16 +123,13 @@ test('each version continues the threads, search index and uploads of the other'
   }
 });
 
-const needsLevel13 = { skip: skip ?? (!hasLevel13 && 'the previous version lacks these features') };
-
-test('each version continues the tenants, timed IDs and filter packs of the other', needsLevel13, async (t) => {
+test('each version continues the tenants, timed IDs and filter packs of the other', { skip }, async (t) => {
   const server = await startServer({ ...options, binary: previous });
   t.after(() => server.stop());
   const key = level13.addFamily(server.data, previous);
   await server.restart();
   const [histories, features] = [[], []];
-  const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
-  for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
+  for (const [i, change] of changesOf(server).entries()) {
     histories.push(await level13.writeHistory(server, key, `round${i}`));
     features.push(await level13.beginFeatures(server, key, `round${i}`));
     assert.ok((await offload(server)) > 0);
@@ -159,9 +142,7 @@ test('each version continues the tenants, timed IDs and filter packs of the othe
   }
 });
 
-const needsLevel14 = { skip: skip ?? (!hasLevel14 && 'the previous version lacks these features') };
-
-// Starts the previous version, and returns it with an API key for level14.mjs.
+// Starts the previous version, and returns it with an API key for level14.mjs and level15.mjs.
 async function startWithPlan(t) {
   const server = await startServer({ ...options, binary: previous });
   t.after(() => server.stop());
@@ -171,51 +152,69 @@ async function startWithPlan(t) {
   return { server, key };
 }
 
-test(
-  'each version continues the polls, cleared chats, tenant rows and table files of the other',
-  needsLevel14,
-  async (t) => {
-    const { server, key } = await startWithPlan(t);
-    const features = [];
-    const switches = [parley, previous, parley].map((binary) => () => switchTo(server, binary, 'SIGKILL'));
-    for (const [i, change] of [...switches, () => server.command('cluster', 'finalize')].entries()) {
-      features.push(await level14.beginFeatures(server, key, `round${i}`));
-      await change();
-      await level14.assertFeatures(server, features[i]);
-      await level14.continueFeatures(server, features[i]);
-      await server.restart(); // moves the rows to a table file, for the next version to read
-      for (const written of features) await level14.assertFeatures(server, written);
-      await server.kill('SIGTERM');
-      level14.assertTableFormat(join(server.data, 'store1'));
-      await server.start();
-    }
-  },
-);
+test('each version continues the polls, cleared chats, tenant rows and table files of the other', {
+  skip,
+}, async (t) => {
+  const { server, key } = await startWithPlan(t);
+  const features = [];
+  for (const [i, change] of changesOf(server).entries()) {
+    features.push(await level14.beginFeatures(server, key, `round${i}`));
+    await change();
+    await level14.assertFeatures(server, features[i]);
+    await level14.continueFeatures(server, features[i]);
+    await server.restart(); // moves the rows to a table file, for the next version to read
+    for (const written of features) await level14.assertFeatures(server, written);
+    await server.kill('SIGTERM');
+    level14.assertTableFormat(join(server.data, 'store1'));
+    await server.start();
+  }
+});
 
-test(
-  'each version restores the polls, cleared chats and tenant rows in a backup of the other',
-  needsLevel14,
-  async (t) => {
-    const { server, key } = await startWithPlan(t);
-    const features = [];
-    for (const [writer, reader] of [
-      [previous, parley],
-      [parley, previous],
-    ]) {
-      await switchTo(server, writer);
-      features.push(await level14.writeFeatures(server, key, `round${features.length}`));
-      const [backup, data] = [join(tempDir('backup'), 'backup'), join(tempDir('restored'), 'data')];
-      server.command('backup', '--to', backup);
-      exec(reader, 'restore', backup, '--data', data);
-      const restored = await startServer({ ...options, data, binary: reader });
-      t.after(() => restored.stop());
-      for (const written of features) await level14.assertFeatures(restored, written);
-      await restored.stop();
-    }
-  },
-);
+test('each version continues the clean-ups, channel votes and findings of the other', { skip }, async (t) => {
+  const { server, key } = await startWithPlan(t);
+  const features = [];
+  for (const [i, change] of changesOf(server).entries()) {
+    const badMessage = await level15.writeBadMessage(server, `round${i}`);
+    await server.kill('SIGTERM');
+    level15.spoil(join(server.data, 'store1'), badMessage);
+    await server.start();
+    await level15.findBadMessage(server, badMessage);
+    await server.restart(); // a kill could lose the finding, which the store writes with its next rows
+    const begun = await level15.beginFeatures(server, key, `begun${i}`);
+    features.push(begun, await level15.writeFeatures(server, key, `round${i}`));
+    await change(); // may interrupt the last clean-up
+    await level15.assertFinding(server, badMessage);
+    await level15.replaceBadMessage(server, badMessage);
+    await level15.continueFeatures(server, begun);
+    for (const written of features) await level15.assertFeatures(server, written);
+  }
+});
 
-test('each version continues the archive of the other, and the previous one restores it', needsLevel12, async (t) => {
+test('each version restores the polls, tenant rows, bans and channel votes in a backup of the other', {
+  skip,
+}, async (t) => {
+  const { server, key } = await startWithPlan(t);
+  const [features14, features15] = [[], []];
+  for (const [writer, reader] of [
+    [previous, parley],
+    [parley, previous],
+  ]) {
+    await switchTo(server, writer);
+    const tag = `round${features14.length}`;
+    features14.push(await level14.writeFeatures(server, key, tag));
+    features15.push(await level15.writeFeatures(server, key, tag));
+    const [backup, data] = [join(tempDir('backup'), 'backup'), join(tempDir('restored'), 'data')];
+    server.command('backup', '--to', backup);
+    exec(reader, 'restore', backup, '--data', data);
+    const restored = await startServer({ ...options, data, binary: reader });
+    t.after(() => restored.stop());
+    for (const written of features14) await level14.assertFeatures(restored, written);
+    for (const written of features15) await level15.assertFeatures(restored, written);
+    await restored.stop();
+  }
+});
+
+test('each version continues the archive of the other, and the previous one restores it', { skip }, async (t) => {
   const site = await Site.archiving(t, { binary: previous });
   const texts = [];
   for (const [i, binary] of [parley, previous, parley].entries()) {
@@ -233,7 +232,7 @@ test('each version continues the archive of the other, and the previous one rest
   assert.deepEqual(await restored.texts(), texts);
 });
 
-test('this version restores a backup of the previous one, and finalizes it', needsLevel11, async (t) => {
+test('this version restores a backup of the previous one, and finalizes it', { skip }, async (t) => {
   const { server, key } = await startWithKey(t);
   const history = await level10.writeHistory(server, 'cold');
   assert.ok((await offload(server)) > 0);
@@ -265,7 +264,7 @@ test('a backup from before finalize keeps its level, and both versions restore i
   const { chat, seq } = await ann.send({ to: 'bob' }, 'kept');
   await ann.send({ chat }, 'nor is the last');
   ann.stop();
-  if (hasLevel10) assert.ok((await offload(server)) > 0);
+  assert.ok((await offload(server)) > 0);
 
   for (const flags of [[], ['--no-secrets']]) {
     const backup = join(tempDir('backup'), 'backup');
@@ -296,13 +295,8 @@ test('config check names exactly the settings that the previous version lacks', 
   const data = tempDir('config');
   const file = join(data, 'cluster.conf');
   exec(parley, 'init', '--data', data);
-  assert.match(exec(parley, 'config', 'check', file), /^note: remove store\.max_open_files below 64 .* to 1\.2\.0,/m);
-  const shown = exec(parley, 'config', 'show', file); // sets every setting explicitly
-  writeFileSync(file, shown.replace(/(max_open_files|cache_chats|cache_users) = .*/g, '$1 = 4000')); // only 0 is new
-  const release = /[\d.]+/.exec(exec(previous, 'version'))[0];
-  const named = [...exec(parley, 'config', 'check', file).matchAll(/^note: remove (\S+) .* to (\S+),/gm)]
-    .filter(([, , unknownTo]) => unknownTo.localeCompare(release, 'en', { numeric: true }) >= 0)
-    .map(([, name]) => name);
+  writeFileSync(file, exec(parley, 'config', 'show', file)); // sets every setting explicitly
+  const named = exec(parley, 'config', 'check', file).match(/(?<=^note: remove )\S+(?= .*downgrade)/gm) ?? [];
   const known = settings(previous);
   assert.ok(known.length > 50);
   assert.deepEqual(

@@ -1,4 +1,4 @@
-// Tests that release 1.3.0, which signs with libjwt, and this version accept each other's tokens and login codes.
+// Tests that tokens and login codes stay valid through an upgrade and a downgrade.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -7,9 +7,11 @@ import { parley } from '../../lib/cluster.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { version } from '../../lib/versions.mjs';
 
-const { binary: old = '', skip } = version('3441083f');
+const previous = version('previous');
+const withLibjwt = version('5a4a4759'); // 1.2.0; releases up to 1.3.0 sign with libjwt
 
-test('tokens from the command and the server of each version work with both versions', { skip }, async (t) => {
+/** Starts a server of `old`, and restarts it with each of `later`. @param {string} old @param {string[]} later */
+async function checkTokens(t, old, later, appOptions) {
   const server = await startServer({ binary: old });
   t.after(() => server.stop());
 
@@ -24,7 +26,7 @@ test('tokens from the command and the server of each version work with both vers
     return frame;
   };
 
-  const tokens = [old, parley].flatMap((binary) => [sign(binary, '--name', 'Zoë'), sign(binary, '--app', '--guest')]);
+  const tokens = [old, parley].flatMap((binary) => [sign(binary, '--name', 'Zoë'), sign(binary, ...appOptions)]);
   const addAndUseTokens = async () => {
     for (const binary of [old, parley]) {
       const login = await call(null, 'account.code', { code: sign(binary, '--once'), client_msg_id: randomUUID() });
@@ -34,9 +36,17 @@ test('tokens from the command and the server of each version work with both vers
   };
 
   await addAndUseTokens();
-  for (const binary of [parley, old]) {
+  for (const binary of later) {
     server.binary = binary;
     await server.restart();
     await addAndUseTokens();
   }
-});
+}
+
+test('tokens from the command and the server of each version work with both versions', { skip: previous.skip }, (t) =>
+  checkTokens(t, previous.binary, [parley, previous.binary], ['--app', '--guest']),
+);
+
+test('tokens that libjwt has signed stay valid after an upgrade', { skip: withLibjwt.skip }, (t) =>
+  checkTokens(t, withLibjwt.binary, [parley], ['--app']),
+);
