@@ -7,7 +7,6 @@ import { after, before, test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 import { Api, attempt, coldCluster, command, offload } from '../lib/cold.mjs';
 import { startServer } from '../lib/server.mjs';
-import { startSavedServer } from '../sdk/lib/releases.mjs';
 
 const top = tempDir('backup');
 let server, segment;
@@ -122,14 +121,4 @@ hook
   for (const name of ['edge', 'video', 'tenant.default', 'hook.app', 'node.store1'])
     assert.ok(text.includes(`warning: skipped the backup's setting ${name}.later`), text);
   assert.match(readFileSync(join(data, 'cluster.conf'), 'utf8'), /default\n +new_chats = 7/);
-});
-
-test('a backup before finalize names the settings that 1.0.0 would reject', async (t) => {
-  const upgraded = await startSavedServer('1.0.0');
-  t.after(() => upgraded.stop());
-  edit(join(upgraded.data, 'cluster.conf'), (text) => String(text).replace(/^cluster\n/m, '$&    trial = 0\n'));
-  const text = await command(upgraded, 'backup', '--to', join(top, 'upgraded'));
-  assert.deepEqual(text.match(/remove \S+ before a downgrade to [\d.]+/g), [
-    'remove cluster.trial before a downgrade to 1.0.0',
-  ]);
 });

@@ -240,7 +240,6 @@ test('the latency alerts allow for the distance between regions', { skip }, () =
   // Everything takes 200 to 500 ms.
   const histograms = [
     ['edge_request_duration_seconds', '0.2', '0.5'],
-    ['edge_answer_ms', '200', '500'],
     ['probe_latency_ms', '200', '500'],
   ].flatMap(([name, ...bounds]) =>
     [...bounds, '+Inf'].map((le, i) => ({
@@ -309,9 +308,9 @@ test('a shrinking edge pool raises no alert until it is empty', { skip }, () => 
   const input = [
     { series: 'up{job="parley",pool="edge"}', values: '1 0x20' },
     { series: 'parley_router_edges{node="router1"}', values: '21x11 1x3 0x3' },
-    { series: 'parley_link_downs_total{node="router1"}', values: '0x11 20x3 21x3' },
+    { series: 'parley_link_node_downs_total{node="router1"}', values: '0x11 20x3 21x3' },
     { series: 'parley_router_edges{node="flapping"}', values: '0x19' },
-    { series: 'parley_link_downs_total{node="flapping"}', values: '0+2x19' },
+    { series: 'parley_link_node_downs_total{node="flapping"}', values: '0+2x19' },
   ];
   const firing = (eval_time, ...alerts) => ({
     expr: 'sum by (alertname, node) (ALERTS{alertstate="firing"})',

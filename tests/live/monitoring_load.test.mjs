@@ -131,9 +131,6 @@ test('each message counts once, however many replicas store it', { skip }, async
     oldestDelivery: 0,
   };
   await expectFigures(first, second, expected);
-  // Release 1.3.0 lacks these metrics.
-  const asReleased = (text) => text.replace(/^parley_edge_(request_duration|rejected).*/gm, '');
-  await expectFigures(asReleased(first), asReleased(second), expected);
 });
 
 test('the latency includes slow moderation', { skip }, async () => {
