@@ -2,7 +2,6 @@
 
 import pytest
 from importer.exports import say, stream_channel, ts, workspace
-from live_server import ROOT
 
 from parley_server import Backend, ParleyError
 
@@ -20,17 +19,18 @@ def timeline(site, chat="slack:C1"):
 
 
 @pytest.fixture
-def without_threads(monkeypatch):
-    """Makes the server look like release 1.1.0, until the test calls the result."""
-    request = Backend.request
+def without_threads(monkeypatch, request):
+    """Makes the server look like release 1.1.0, until the test calls the result. A parameter replaces its error."""
+    error = getattr(request, "param", "unknown_type")
+    send = Backend.request
 
     def reject(self, type, /, **fields):
         if type == "threads":
-            raise ParleyError("unknown_type", "unknown request type")
-        return request(self, type, **fields)
+            raise ParleyError(error, "the request is rejected")
+        return send(self, type, **fields)
 
     monkeypatch.setattr(Backend, "request", reject)
-    return lambda: monkeypatch.setattr(Backend, "request", request)
+    return lambda: monkeypatch.setattr(Backend, "request", send)
 
 
 def test_slack_replies_stay_in_their_threads_and_nothing_is_unread(site, run):
@@ -72,8 +72,8 @@ def test_a_reply_that_becomes_a_broadcast_is_reported(site, run):
     assert "cannot change the visibility in the timeline" in report
 
 
-def test_a_server_that_is_not_finalized_gets_replies_in_the_timeline(start_site, run):
-    site = start_site(archive=ROOT / "tests/data/sdk/1.1.0/import.tar.gz")
+@pytest.mark.parametrize("without_threads", ["unknown_type", "unsupported"], indirect=True)
+def test_a_server_without_threads_gets_replies_in_the_timeline(site, run, without_threads):
     export = workspace([*MESSAGES[:2], LATER], id="NEW")
     assert "cannot keep replies in their threads" in run("slack", export, "--dry-run").out
     assert "because the server has no threads" in run("slack", export).report
