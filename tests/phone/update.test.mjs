@@ -1,11 +1,13 @@
 // The reference app continues from the data of each release. See tests/data/phone/README.md.
 import assert from 'node:assert/strict';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { Client } from '../../web/client/node.js';
 import { logIn, logOut, tapSettled } from './lib/app.mjs';
-import { message } from './lib/conversations.mjs';
+import { button, message } from './lib/conversations.mjs';
 import { filesWith, storedFiles } from './lib/media.mjs';
-import { ACME, RELEASES, SINCE_1_4, seeOldChat, startUpdated } from './lib/releases.mjs';
+import { ACME, largeFile, RELEASES, SINCE_1_4, SINCE_1_5, seeOldChat, startUpdated } from './lib/releases.mjs';
 
 async function assertDelivered(t, { server, phone, chat }) {
   await phone.see(message('Missed'));
@@ -92,5 +94,32 @@ for (const release of SINCE_1_4) {
     await tapSettled(phone, { testID: 'chat-cat' });
     await phone.see(message('Later'));
     assert.equal(phone.find(message('Cleared')), undefined);
+  });
+}
+
+for (const release of SINCE_1_5) {
+  test(`the app keeps the channel vote of ${release}, and follows its change on another device`, async (t) => {
+    const { phone, chat } = await startUpdated(t, release, 'channel');
+    const option = (label, checked) => ({ role: 'checkbox', label, where: ({ state }) => state.checked === checked });
+    await tapSettled(phone, { testID: `chat-${chat}` });
+    await phone.see(option(/^Soup, 1 vote/, true));
+    await phone.setOnline(true);
+    await phone.see(option(/^Pizza, 1 vote/, true));
+    await phone.see(option(/^Soup/, false));
+  });
+
+  test(`the app continues the large download of ${release}`, async (t) => {
+    const { phone } = await startUpdated(t, release, 'channel', { isOnline: true });
+    const storedBytes = statSync(join(phone.folder, storedFiles(phone, 'cache')[0])).size;
+    assert.ok(storedBytes > 0);
+    await tapSettled(phone, { testID: 'chat-gus' });
+    await tapSettled(phone, button(/^plan\.pdf/));
+    const { bytes } = await phone.until('it opens', () => phone.viewedFiles[0]);
+    assert.ok(bytes.equals(largeFile()), 'the file differs');
+    const downloads = phone.requests.filter(({ method }) => method === 'GET');
+    assert.equal(
+      downloads.reduce((sum, { received }) => sum + received, 0),
+      bytes.length - storedBytes,
+    );
   });
 }

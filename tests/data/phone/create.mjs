@@ -1,9 +1,11 @@
 // Writes the data of one release's phone app, on that release's bench. README.md has the command.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { startServer } from '../../lib/server.mjs';
+import { largeFile } from '../../phone/lib/releases.mjs';
 import { archive } from '../formats/archive.mjs';
 
 const [release, tree] = process.argv.slice(2);
@@ -14,7 +16,9 @@ mkdirSync(folder); // fails if the set exists
 const load = (path) => import(pathToFileURL(resolve(tree, 'tests', path)).href);
 const { field, logIn, say, tapSettled } = await load('phone/lib/app.mjs');
 const { button, INPUT, message } = await load('phone/lib/conversations.mjs');
+const { sendFile } = await load('phone/lib/media.mjs');
 const { startPhone } = await load('phone/lib/phone.mjs');
+const { Client } = await load('../web/client/node.js');
 
 // The library's process runs without libfaketime. It follows Date.now() if this module has seen the real clock.
 const AGE_MS = 1000 * 24 * 3600 * 1000;
@@ -83,15 +87,49 @@ async function createPlain() {
   const { chat } = (await send('Cached')).frame;
   await tapSettled(phone, { testID: 'chat-bob' });
   await phone.see(message('Cached'));
-  let pollChat;
-  if (release !== '1.3.0') {
-    await phone.pressBack();
-    pollChat = await clearAndVote(phone);
-    await tapSettled(phone, { testID: 'chat-bob' });
-  }
+  await phone.pressBack();
+  const pollChat = await clearAndVote(phone);
+  await tapSettled(phone, { testID: 'chat-bob' });
   await writeOffline(phone);
   save(phone, 'plain', { chat, pollChat });
   await send('Missed');
+}
+
+/** Learns of a vote in a channel from the user's other device. The app is then killed during a large download. */
+async function createChannel() {
+  const phone = await startApp('fay');
+  const gus = new Client({ url: server.url, user: 'gus', token: () => tokenOf('gus'), file: null });
+  await gus.connect();
+  const { chat } = await gus.createChannel('News', ['fay']);
+  const { seq } = await gus.send({ chat, body: 'Lunch?\n1️⃣ Pizza\n2️⃣ Soup', poll: { options: 2 } });
+  const react = async (fields) => {
+    const { frame } = await server.call(tokenOf('fay'), 'message.react', {
+      chat,
+      seq,
+      client_msg_id: randomUUID(),
+      ...fields,
+    });
+    assert.notEqual(frame.type, 'error', frame.message);
+  };
+  await tapSettled(phone, { testID: `chat-${chat}` });
+  await phone.see({ role: 'checkbox', label: /^Soup/ });
+  await react({ reaction: '2️⃣' });
+  await phone.see({ role: 'checkbox', label: /^Soup/, where: ({ state }) => state.checked });
+  await phone.pressBack();
+
+  await sendFile(gus, 'fay', largeFile(), { name: 'plan.pdf', contentType: 'application/pdf' });
+  await gus.close();
+  await tapSettled(phone, { testID: 'chat-gus' });
+  const { request } = phone.network;
+  let ranges = 0;
+  phone.network.request = (...args) => (++ranges > 1 ? new Promise(() => {}) : request(...args));
+  await tapSettled(phone, button(/^plan\.pdf/));
+  await phone.until('the first range has arrived', () => ranges > 1);
+  await phone.advance(1000);
+  await phone.settle();
+  save(phone, 'channel', { chat });
+  await react({ reaction: '2️⃣', off: true });
+  await react({ reaction: '1️⃣' });
 }
 
 async function createEncrypted() {
@@ -121,6 +159,7 @@ async function createEncrypted() {
 }
 
 await createPlain();
+await createChannel();
 await createEncrypted();
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);
