@@ -196,3 +196,42 @@ for (const [release] of releasesWith('polls')) {
     });
   }
 }
+
+for (const [release] of releasesWith('votes')) {
+  for (const [sdk, build] of Object.entries(DRIVERS)) {
+    test(`the ${sdk} SDK keeps the channel vote, and the forward, leave and clear of ${release}`, async (t) => {
+      const command = await build();
+      const { file, channel, left, source, target } = unpackApp(release, `${sdk}-votes`);
+      const server = await startSavedServer(release);
+      const app = new LiveDriver(command, server, `${sdk}-votes`, file);
+      t.after(() => Promise.all([app.kill(), server.stop()]));
+      const vote = (reaction) => ({ reactions: [{ reaction, count: 1, mine: true }] });
+      const showsChat = (id, fields) =>
+        app.shows(({ chats }) => {
+          assert.ok(chats.some(({ chat }) => chat === id));
+          return { chats: chats.map(({ chat }) => (chat === id ? fields : {})) };
+        });
+
+      // While the server is down, only the file can supply the state.
+      await server.kill('SIGTERM');
+      app.start();
+      await app.call('open', { chat: channel });
+      await app.shows({
+        messages: [{ kind: 'created' }, vote('1️⃣'), { reactions: [] }],
+        pending: [{}],
+        changes: [{ type: 'chat.leave' }, { type: 'chat.clear' }],
+      });
+      await showsChat(left, { role: 'none' });
+
+      await server.start();
+      await app.call('network_changed', {});
+      await app.shows({ messages: [{ kind: 'created' }, vote('1️⃣'), vote('2️⃣')], pending: [], changes: [] });
+      const ann = caller(server, server.token('ann'));
+      assert.equal((await ann('history', { chat: target })).messages.at(-1).body, 'forwarded');
+      // Only the era in its row lets the clear cover the entry of the leave.
+      const { kind, seq } = (await ann('history', { chat: source })).messages.at(-1);
+      assert.equal(kind, 'left');
+      await showsChat(source, { cleared_seq: seq, cleared: true, last: null });
+    });
+  }
+}

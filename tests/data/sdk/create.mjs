@@ -1,4 +1,4 @@
-// Writes the storage files of one release with that release's SDKs. README.md has the command.
+// Writes the storage files of the last release with that release's SDKs. README.md has the command.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -23,25 +23,21 @@ import { PHONE_SDKS, Phone } from '../../sdk/lib/encrypted_members.mjs';
 import { exchange, withDevice } from '../../sdk/lib/exchange.mjs';
 import { LiveDriver } from '../../sdk/lib/live_driver.mjs';
 import {
-  hasSdk,
   inTenant,
   oldBackends,
   oldClient,
   oldDriver,
   oldEncryptionDriver,
-  RELEASES,
+  PREVIOUS,
   UPLOAD_TEXT,
 } from '../../sdk/lib/releases.mjs';
 import { BOT, botDevices, runBot } from '../../sdk/lib/saved_bot.mjs';
 import { archive } from '../formats/archive.mjs';
 
-const release = process.argv[2];
-const commit = RELEASES[release];
-assert.ok(commit, `usage: node create.mjs ${Object.keys(RELEASES).join('|')}`);
+const { release, commit } = PREVIOUS;
 const folder = `tests/data/sdk/${release}`;
 mkdirSync(folder); // fails if the set exists
 const server = await startServer({ settings: { ...SETTINGS, MEDIA_FREE_MIN_MIB: 1 } });
-const hasDrafts = hasSdk(release, 'drafts');
 const NOTE = { name: 'note.txt', content_type: 'text/plain', text: 'unsent file' };
 
 /** @param {string} sdk */
@@ -178,13 +174,57 @@ async function createPollFile(sdk, key) {
   await backend('send', { chat: cleared, body: 'missed' });
 }
 
+/**
+ * Learns of a vote in a channel from the user's other device, and leaves a group. Then queues a forward from a second
+ * group, and behind it the leave and the clear of that group.
+ * @param {string} sdk
+ */
+async function createVoteFile(sdk) {
+  const user = `${sdk}-votes`;
+  const [ann, tablet] = ['ann', user].map((id) => caller(server, server.token(id)));
+  const create = async (name, fields) => (await ann('chat.create', { name, members: [user], ...fields })).chat;
+  const app = new LiveDriver(await oldDriver(commit, sdk), server, user);
+  app.start();
+  await app.shows({ live: true });
+  const [left, source, target] = [await create('Left'), await create('Source'), await create('Target')];
+  const { seq } = await ann('send', { chat: source, body: 'forwarded' });
+  const channel = await create('News', { channel: true });
+  await app.shows({ chats: [{}, {}, {}, {}] });
+  await app.call('leave', { chat: left });
+  await app.call('open', { chat: source });
+  await app.shows({ messages: [{ kind: 'created' }, { body: 'forwarded' }] });
+  await app.call('open', { chat: channel });
+  await app.shows({ messages: [{ kind: 'created' }] });
+  const polls = [];
+  for (const question of ['Lunch?', 'Dinner?']) {
+    const body = `${question}\n1️⃣ Pizza\n2️⃣ Sushi`;
+    polls.push((await ann('send', { chat: channel, body, poll: { options: 2 } })).seq);
+  }
+  await app.shows({ messages: [{ kind: 'created' }, { reactions: [] }, { reactions: [] }] });
+  await tablet('message.react', { chat: channel, seq: polls[0], reaction: '1️⃣' });
+  await app.shows({ messages: [{}, { reactions: [{ reaction: '1️⃣', mine: true }] }, {}] });
+
+  await server.kill('SIGTERM');
+  app.begin('forward', { chat: target, from: source, seq });
+  await app.shows({ pending: [{}] });
+  app.begin('leave', { chat: source });
+  await app.shows({ changes: [{}] });
+  app.begin('clear_chat', { chat: source });
+  await app.shows({ changes: [{ type: 'chat.leave' }, { type: 'chat.clear' }] });
+  await app.call('cancel', { client_msg_id: 'none' }); // its result waits for the earlier writes
+  await app.kill();
+  saveApp(app, `${sdk}-votes`, { channel, left, source, target });
+  await server.start();
+  await tablet('message.react', { chat: channel, seq: polls[1], reaction: '2️⃣' });
+}
+
 async function createTenantFiles() {
   const key = addFamily(server.data);
   const gateway = await Gateway.open(() => ({}));
   const push = Object.entries(environment(apns(gateway))).filter(([name]) => name.startsWith('PARLEY_PUSH_'));
   for (const sdk of Object.keys(DRIVERS)) await createTenantFile(sdk, key, Object.fromEntries(push));
   gateway.close();
-  if (hasSdk(release, 'polls')) for (const sdk of Object.keys(DRIVERS)) await createPollFile(sdk, key);
+  for (const sdk of Object.keys(DRIVERS)) await createPollFile(sdk, key);
 }
 
 /** @param {string} sdk @param {Awaited<ReturnType<typeof indexedClient>>} peer */
@@ -201,11 +241,9 @@ async function createKeyFile(sdk, peer) {
   assert.deepEqual(await phone.texts(chat), ['from the peer', 'from the phone']);
   const device = (await phone.encryption('devices')).devices.find(({ current }) => current).id;
   await server.kill('SIGTERM');
-  if (hasDrafts) {
-    phone.begin('send', { chat, body: 'unsent', files: [NOTE] });
-    await phone.shows({ pending: [{ body: 'unsent' }] });
-    await phone.call('draft', { chat, body: 'draft' });
-  }
+  phone.begin('send', { chat, body: 'unsent', files: [NOTE] });
+  await phone.shows({ pending: [{ body: 'unsent' }] });
+  await phone.call('draft', { chat, body: 'draft' });
   await phone.close(); // a kill would leave a write-ahead log of several times the file's size
   await server.start();
   peer.networkChanged();
@@ -232,7 +270,7 @@ async function createIndexedDb() {
   const devices = { eve: await deviceOf(eve), max: await deviceOf(max) };
   const chat = await createGroup(eve, max);
   for (const sender of [eve, max]) await deliver(sender, chat, `from ${sender.user}`, eve, max);
-  if (hasDrafts) await max.saveDraft(chat, 'draft');
+  await max.saveDraft(chat, 'draft');
   await server.kill('SIGTERM');
   eve.send({ chat, body: 'unsent' }).catch(() => {}); // close() rejects it
   await eve.once('pending');
@@ -265,11 +303,9 @@ async function createOfflineFile() {
     client.send({ chat, body: 'unsent', files: [photo] }),
   ]);
   await until('the changes are queued', () => client.pending.length === 4);
-  if (hasDrafts) {
-    const { Drafts } = await import(pathToFileURL(`${oldClient(commit)}/react/drafts.js`).href);
-    new Drafts(client).write({ chat, thread: first.seq }, { text: 'thread draft' });
-    await until('the draft is stored', async () => (await client.localDrafts.load()).length === 1);
-  }
+  const { Drafts } = await import(pathToFileURL(`${oldClient(commit)}/react/drafts.js`).href);
+  new Drafts(client).write({ chat, thread: first.seq }, { text: 'thread draft' });
+  await until('the draft is stored', async () => (await client.localDrafts.load()).length === 1);
   await client.close();
   writeFileSync(`${folder}/offline.gz`, gzipSync(readFileSync(file)));
   await server.start();
@@ -289,19 +325,18 @@ async function createInterruptedImport() {
   archive(target.data, `${folder}/import.tar.gz`);
 }
 
-if (hasSdk(release, 'importer')) await createInterruptedImport();
-if (hasSdk(release, 'offline')) await createOfflineFile();
-for (const sdk of Object.keys(DRIVERS)) if (hasSdk(release, sdk)) await createFile(sdk);
+await createInterruptedImport();
+await createOfflineFile();
+for (const sdk of Object.keys(DRIVERS)) await createFile(sdk);
 await createIndexedDb(); // before the peer below adds its databases
-if (hasSdk(release, 'threads')) for (const sdk of Object.keys(DRIVERS)) await createThreadsAndUpload(sdk);
-if (hasSdk(release, 'keys')) {
-  const peer = await indexedClient(oldClient(commit), server, 'peer');
-  await peer.encryption.loaded();
-  for (const sdk of PHONE_SDKS) await createKeyFile(sdk, peer);
-  if (hasSdk(release, 'bot')) await createBotFolder(peer);
-  await peer.close();
-}
-if (hasSdk(release, 'tenants')) await createTenantFiles();
+for (const sdk of Object.keys(DRIVERS)) await createThreadsAndUpload(sdk);
+const peer = await indexedClient(oldClient(commit), server, 'peer');
+await peer.encryption.loaded();
+for (const sdk of PHONE_SDKS) await createKeyFile(sdk, peer);
+await createBotFolder(peer);
+await peer.close();
+for (const sdk of Object.keys(DRIVERS)) await createVoteFile(sdk);
+await createTenantFiles();
 await server.kill('SIGTERM');
 archive(server.data, `${folder}/server.tar.gz`);
 process.exit();

@@ -7,29 +7,33 @@ import { missingHistory } from '../../lib/history.mjs';
 import { startServer } from '../../lib/server.mjs';
 import { DRIVERS } from './drivers.mjs';
 
-/** The releases that have a conformance driver and a folder in tests/data/sdk. */
+/** The releases that have a folder in tests/data/sdk. The stored data of each must open. */
 export const RELEASES = {
   '1.0.0': 'ffee437c5757a84a4a1311ab1c529b8927bc262f',
   '1.1.0': '42396cbea75ff532e03a79ffe12427dbbd644f12',
   '1.2.0': '5a4a47592eb0c432040aeed3dfdb4fb866687f5a',
   '1.3.0': '3441083fcb7022c6699a64b2bdd55d21b07fcdb9',
   '1.4.0': '5ab93400911bd73f79bd83f0908e764eb46b51e8',
+  '1.5.0': '0395aaea8a7ed5c34457633ce698151b7d9af3ca',
 };
 
-// `backend` stands for the tests of backends.mjs, which need the Python SDK and the requests of 1.1.0. `threads` also
-// stands for resumable uploads, and `keys` for encryption in the phone SDKs. `drafts` and `bot` give the first release
-// whose folder has drafts and the Python bot's keys. `polls` also stands for cleared chats and the stored tenant.
+/** The last release. Only its programs must work with this one. */
+export const PREVIOUS = { release: Object.keys(RELEASES).at(-1), commit: Object.values(RELEASES).at(-1) };
+
+// The first release whose folder has each kind of data. `threads` also stands for resumable uploads, and `keys` for
+// encryption in the phone SDKs. `polls` also stands for cleared chats and the stored tenant, and `votes` for a clear
+// that waits behind a leave.
 const ADDED_IN = {
   swift: '1.1.0',
   offline: '1.1.0',
   backend: '1.1.0',
-  importer: '1.1.0',
   threads: '1.2.0',
   keys: '1.2.0',
   tenants: '1.3.0',
   drafts: '1.3.0',
   bot: '1.3.0',
   polls: '1.4.0',
+  votes: '1.5.0',
 };
 
 /** @param {string} release @param {string} sdk */
