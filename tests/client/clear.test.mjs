@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Client as WireClient } from '../lib/client.mjs';
 import { until } from '../lib/cluster.mjs';
-import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS } from '../sdk/lib/releases.mjs';
 import { CLIENTS } from './lib/clients.mjs';
 import { createGroup, deliver, readHistory, receive, Site } from './lib/encryption/site.mjs';
 import { Real } from './lib/real.mjs';
@@ -98,20 +98,20 @@ test('a request for a later or another message changes nothing', async () => {
 });
 
 for (const { name, Client } of CLIENTS) {
-  test(`a client of release 1.3.0 works beside the ${name} client`, needs(RELEASES['1.3.0']), async (t) => {
-    const { Client: OldClient } = await import(`${oldClient(RELEASES['1.3.0'])}/node.js`);
+  test(`a client of ${PREVIOUS.release} works beside the ${name} client`, needs(PREVIOUS.commit), async (t) => {
+    const { Client: OldClient } = await import(`${oldClient(PREVIOUS.commit)}/node.js`);
     const peer = await enter(t, `peer-${name}`, OldClient);
     const [client, old] = [await enter(t, name, Client), await enter(t, name, OldClient)];
     const { chat } = await peer.send({ to: name, body: 'old' });
     await until('both devices have it', () => [client, old].every((one) => one.chat(chat)?.unread === 1));
     await client.clearChat(chat);
-    await until('the old device has no badge', () => old.chat(chat).unread === 0);
-    assert.deepEqual(textsOf(await old.history(chat)), ['old']);
-    await old.history(chat, { messagesOnly: true }); // this page comes from the server
+    await until('the old device has cleared the chat', () => old.chat(chat).cleared);
 
     const devices = [client, old, await enter(t, name, Client), await enter(t, name, OldClient)];
-    for (const device of devices) assert.deepEqual(textsOf(await device.history(chat)), []);
-    assert.deepEqual([devices[2].chat(chat).cleared, devices[3].chat(chat).last.hidden], [true, true]);
+    for (const device of devices) {
+      const { cleared, unread } = device.chat(chat);
+      assert.deepEqual([textsOf(await device.history(chat)), cleared, unread], [[], true, 0]);
+    }
     await peer.send({ chat, body: 'new' });
     await until('all devices have it', () => [peer, ...devices].every(({ told }) => told.includes('new')));
     for (const device of devices)

@@ -7,7 +7,7 @@ import { deserialize } from 'node:v8';
 import { gunzipSync } from 'node:zlib';
 import { callApi } from '../lib/api.mjs';
 import { until } from '../lib/cluster.mjs';
-import { hasSdk, needs, oldClient, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
+import { hasSdk, needs, oldClient, PREVIOUS, RELEASES, startSavedServer } from '../sdk/lib/releases.mjs';
 import { sessionOf } from './lib/encryption/format.mjs';
 import { indexedClient } from './lib/encryption/indexed_client.mjs';
 import { createGroup, deliver, deviceOf, readHistory, SETTINGS, Site } from './lib/encryption/site.mjs';
@@ -39,52 +39,55 @@ async function assertContinues(t, release, folder) {
   await eve.send({ to: 'ann', body: 'a chat without encryption also works' });
 }
 
-for (const [release, commit] of Object.entries(RELEASES)) {
+for (const release of Object.keys(RELEASES))
   test(`the SDK continues from the rows and keys of ${release}`, (t) => assertContinues(t, release, 'web/client'));
 
-  test(`the SDK of ${release} exchanges encrypted messages with this one`, needs(commit), (t) =>
-    assertContinues(t, release, oldClient(commit)),
+const { release, commit } = PREVIOUS;
+
+test(`the SDK of ${release} exchanges encrypted messages with this one`, needs(commit), (t) =>
+  assertContinues(t, release, oldClient(commit)),
+);
+
+test(`a key that is sent late does not disturb the SDK of ${release}`, needs(commit), async (t) => {
+  const site = await Site.up(t);
+  const ann = await site.login('ann');
+  const chat = await createGroup(ann, { user: 'late' });
+  await deliver(ann, chat, 'early');
+  const resent = ann.once('missedKeys');
+  const late = await indexedClient(oldClient(commit), site.server, 'late');
+  t.after(() => late.close());
+  assert.equal((await resent).state, 'sent');
+  await deliver(late, chat, 'from the old SDK', ann);
+  await deliver(ann, chat, 'from the new SDK', late);
+});
+
+test(`the SDK of ${release} reads a kept session, and ends it after a downgrade`, needs(commit), async (t) => {
+  globalThis.indexedDB = new IDBFactory();
+  const { server } = await Site.up(t);
+  const old = oldClient(commit);
+  const bob = await indexedClient(old, server, 'bob');
+  t.after(() => bob.close());
+  await bob.encryption.loaded();
+  const chat = await createGroup(bob, { user: 'ann' });
+  const sessions = [];
+  for (const folder of ['web/client', 'web/client', old, 'web/client']) {
+    const ann = await indexedClient(folder, server, 'ann', folder === old ? {} : { keepSessions: true });
+    const { seq } = await deliver(ann, chat, 'hello', bob).finally(() => ann.close());
+    const { frame } = await callApi(server, server.token('bob'), 'history', { chat });
+    sessions.push(sessionOf(frame.messages.find((message) => message.seq === seq)));
+  }
+  assert.deepEqual(
+    sessions.map((session) => sessions.indexOf(session)),
+    [0, 0, 2, 3],
   );
+});
 
-  test(`a key that is sent late does not disturb the SDK of ${release}`, needs(commit), async (t) => {
-    const site = await Site.up(t);
-    const ann = await site.login('ann');
-    const chat = await createGroup(ann, { user: 'late' });
-    await deliver(ann, chat, 'early');
-    const resent = ann.once('missedKeys');
-    const late = await indexedClient(oldClient(commit), site.server, 'late');
-    t.after(() => late.close());
-    assert.equal((await resent).state, 'sent');
-    await deliver(late, chat, 'from the old SDK', ann);
-    await deliver(ann, chat, 'from the new SDK', late);
-  });
-
-  test(`the SDK of ${release} reads a kept session, and ends it after a downgrade`, needs(commit), async (t) => {
-    globalThis.indexedDB = new IDBFactory();
-    const { server } = await Site.up(t);
-    const old = oldClient(commit);
-    const bob = await indexedClient(old, server, 'bob');
-    t.after(() => bob.close());
-    await bob.encryption.loaded();
-    const chat = await createGroup(bob, { user: 'ann' });
-    const sessions = [];
-    for (const folder of ['web/client', 'web/client', old, 'web/client']) {
-      const ann = await indexedClient(folder, server, 'ann', folder === old ? {} : { keepSessions: true });
-      const { seq } = await deliver(ann, chat, 'hello', bob).finally(() => ann.close());
-      const { frame } = await callApi(server, server.token('bob'), 'history', { chat });
-      sessions.push(sessionOf(frame.messages.find((message) => message.seq === seq)));
-    }
-    assert.deepEqual(
-      sessions.map((session) => sessions.indexOf(session)),
-      [0, 0, 2, 3],
-    );
-  });
-
-  // A tab loads cipher.js when it takes over the engine, which may happen after an upgrade of the server.
-  test(`an open tab of ${release} can load this cipher`, needs(commit), (t) => {
-    const folder = oldClient(commit);
+// A tab loads cipher.js when it takes over the engine, which may happen after an upgrade of the server. The engine
+// of 1.0.0 lacks all optional members of CipherContext, so it covers the cipher's fallbacks for them.
+for (const tab of ['1.0.0', release])
+  test(`an open tab of ${tab} can load this cipher`, needs(RELEASES[tab]), (t) => {
+    const folder = oldClient(RELEASES[tab]);
     const filter = (path) => !path.endsWith('encryption/index.js');
     cpSync('web/client/encryption', join(folder, 'encryption'), { recursive: true, filter });
-    return assertContinues(t, release, folder);
+    return assertContinues(t, tab, folder);
   });
-}

@@ -17,7 +17,7 @@ import {
   toggleVote,
 } from '../../web/client/view/polls.js';
 import { until } from '../lib/cluster.mjs';
-import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS } from '../sdk/lib/releases.mjs';
 import { encryption } from './lib/encryption/devices.mjs';
 import { Real } from './lib/real.mjs';
 
@@ -269,8 +269,8 @@ test("only the voter's devices learn of a vote in a channel, whose state lists t
   assert.equal((await stateIn(annRows)).votes, undefined);
 });
 
-test('a client of release 1.3.0 shows the text and votes', needs(RELEASES['1.3.0']), async () => {
-  const { Client } = await import(pathToFileURL(`${oldClient(RELEASES['1.3.0'])}/node.js`).href);
+test(`a client of ${PREVIOUS.release} shows the text and votes`, needs(PREVIOUS.commit), async () => {
+  const { Client } = await import(pathToFileURL(`${oldClient(PREVIOUS.commit)}/node.js`).href);
   const { ann, bob, chat, seq } = await pollInGroup({}, Client);
   await until('bob has the text', () => bob.told.includes(composePoll(LUNCH).body));
   await bob.react(chat, seq, '3️⃣');

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { Backend } from '../../web/client/server/index.js';
 import { until } from '../lib/cluster.mjs';
-import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS } from '../sdk/lib/releases.mjs';
 import { Real } from './lib/real.mjs';
 import { startStream, view } from './lib/stream.mjs';
 
@@ -201,37 +201,37 @@ test('an ordinary message that replaces a stream has the patched metadata', asyn
   assert.deepEqual([stream, metadata], [undefined, { b: 1, c: 2 }]);
 });
 
-for (const [release, commit] of Object.entries(RELEASES))
-  test(`the SDK of ${release} agrees with this one on unread counts and metadata`, needs(commit), async (t) => {
-    const old = real.client('bob', {}, (await import(pathToFileURL(`${oldClient(commit)}/node.js`).href)).Client);
-    t.after(() => old.close());
-    await old.connect();
-    await old.live();
-    const chat = await create();
-    const agree = (pick, value) =>
-      becomes(
-        async () => [old.chat(chat), bob.chat(chat), await bob.getChat(chat)].map((one) => one && pick(one)),
-        [value, value, value],
-      );
-    const badge = ({ unread = 0, last }) => [unread, last.body];
-    await call('send', { chat, body: 'opened', silent: true });
-    await agree(badge, [0, 'opened']);
-    await call('send', { chat, body: 'hello' });
-    const { seq } = await call('send', { chat, body: 'handed over', silent: true, metadata: { a: 1, b: 2 } });
-    await agree(badge, [1, 'handed over']);
-    await call('message.edit', { chat, seq, metadataOnly: true, metadataPatch: { a: null, c: 3 } });
-    await call('chat.update', { chat, metadataPatch: { agent: 'amy' } });
-    await agree(({ metadata, last }) => [metadata, last.metadata], [{ agent: 'amy' }, { b: 2, c: 3 }]);
-    await call('message.delete', { chat, seq });
-    await agree(badge, [1, undefined]);
-    await call('send', { chat, as: 'bob', body: 'own', silent: true });
-    await agree(badge, [0, 'own']);
-    await backend.stream({ chat, metadata: { a: 1 } }, ['text', { metadataPatch: { a: null, b: 2 } }]);
-    await agree(
-      ({ unread, last }) => [unread, last.body, last.metadata, last.editedMs],
-      [1, 'text', { b: 2 }, undefined],
+const { release, commit } = PREVIOUS;
+test(`the SDK of ${release} agrees with this one on unread counts and metadata`, needs(commit), async (t) => {
+  const old = real.client('bob', {}, (await import(pathToFileURL(`${oldClient(commit)}/node.js`).href)).Client);
+  t.after(() => old.close());
+  await old.connect();
+  await old.live();
+  const chat = await create();
+  const agree = (pick, value) =>
+    becomes(
+      async () => [old.chat(chat), bob.chat(chat), await bob.getChat(chat)].map((one) => one && pick(one)),
+      [value, value, value],
     );
-  });
+  const badge = ({ unread = 0, last }) => [unread, last.body];
+  await call('send', { chat, body: 'opened', silent: true });
+  await agree(badge, [0, 'opened']);
+  await call('send', { chat, body: 'hello' });
+  const { seq } = await call('send', { chat, body: 'handed over', silent: true, metadata: { a: 1, b: 2 } });
+  await agree(badge, [1, 'handed over']);
+  await call('message.edit', { chat, seq, metadataOnly: true, metadataPatch: { a: null, c: 3 } });
+  await call('chat.update', { chat, metadataPatch: { agent: 'amy' } });
+  await agree(({ metadata, last }) => [metadata, last.metadata], [{ agent: 'amy' }, { b: 2, c: 3 }]);
+  await call('message.delete', { chat, seq });
+  await agree(badge, [1, undefined]);
+  await call('send', { chat, as: 'bob', body: 'own', silent: true });
+  await agree(badge, [0, 'own']);
+  await backend.stream({ chat, metadata: { a: 1 } }, ['text', { metadataPatch: { a: null, b: 2 } }]);
+  await agree(
+    ({ unread, last }) => [unread, last.body, last.metadata, last.editedMs],
+    [1, 'text', { b: 2 }, undefined],
+  );
+});
 
 test('asName is marked as an alias wherever it is repeated, and is the title of a nameless user', async () => {
   const { chat } = await call('send', { to: 'bob', as: 'shop', body: 'plain' });

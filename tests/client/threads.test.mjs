@@ -10,7 +10,7 @@ import { rootStore } from '../../web/client/react/subscriptions.js';
 import { MemoryRows } from '../../web/client/storage/memory.js';
 import { threads } from '../../web/client/threads/index.js';
 import { tempDir, until } from '../lib/cluster.mjs';
-import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS, RELEASES } from '../sdk/lib/releases.mjs';
 import { CLIENTS, OFFLINE, PLAIN } from './lib/clients.mjs';
 import { encryption } from './lib/encryption/devices.mjs';
 import { Real } from './lib/real.mjs';
@@ -371,9 +371,28 @@ test('a restore during a session without the option leaves no read position behi
   await eventually(() => again.threadUnread.threads === 1);
 });
 
-const commit = RELEASES['1.1.0'];
-test('one storage file serves release 1.1.0 and the option in turns', needs(commit), async () => {
-  const { Client: Old } = await import(pathToFileURL(join(oldClient(commit), 'node.js')));
+const oldSdk = async (commit) => (await import(pathToFileURL(join(oldClient(commit), 'node.js')))).Client;
+
+test('the option hides the thread-only replies that 1.1.0 has stored', needs(RELEASES['1.1.0']), async () => {
+  const [file, user] = [join(tempDir('threads'), 'storage'), 'upgraded'];
+  const old = await real.enter(user, { file }, await oldSdk(RELEASES['1.1.0']));
+  clients.push(old);
+  const bob = await connect();
+  const { chat, thread } = await threadOf(bob, { user });
+  await bob.send({ chat, body: 'room' });
+  await bob.replyInThread({ chat, thread, body: 'one', mentions: [user] });
+  await eventually(() => old.told.includes('one'));
+  assert.deepEqual(bodiesOf(await old.history(chat)), ['root', 'room', 'one']);
+  await old.close();
+
+  const upgraded = await connect({ file }, undefined, user);
+  await eventually(() => upgraded.thread(chat, thread)?.unread === 1 && upgraded.chat(chat).last?.body === 'room');
+  assert.deepEqual(bodiesOf(await upgraded.history(chat)), ['root', 'room']);
+});
+
+const { release, commit } = PREVIOUS;
+test(`one storage file serves the option and ${release} without it in turns`, needs(commit), async () => {
+  const Old = await oldSdk(commit);
   const [file, user] = [join(tempDir('threads'), 'storage'), 'turns'];
   const bob = await connect();
   const { chat, thread } = await threadOf(bob, { user });

@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { Backend } from '../../web/client/server/index.js';
 import { Connection } from '../lib/connection.mjs';
 import { startServer } from '../lib/server.mjs';
-import { needs, oldClient, RELEASES } from '../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS } from '../sdk/lib/releases.mjs';
 
 const PASSWORD = 'correct horse';
 const SECTIONS = `
@@ -251,7 +251,7 @@ async function proxyWithoutWebSockets(t) {
   return `http://127.0.0.1:${proxy.address().port}`;
 }
 
-for (const [release, commit] of [['this release'], ['1.3.0', RELEASES['1.3.0']]]) {
+for (const { release, commit } of [{ release: 'this release' }, PREVIOUS]) {
   for (const transport of ['websocket', 'poll']) {
     test(
       `a client of ${release} sends its messages after a suspension, by ${transport}`,

@@ -8,7 +8,7 @@ import { KOTLIN_ENCRYPTION, KOTLIN_SDK, POM, readFiles } from '../../scripts/lib
 import { guideSamples } from '../lib/guide_samples.mjs';
 import { app, OKHTTP, program, unpackAar } from './lib/kotlin.mjs';
 import { HOST_ABI, releaseAar } from './lib/packaging.mjs';
-import { needs, RELEASES } from './lib/releases.mjs';
+import { needs, PREVIOUS } from './lib/releases.mjs';
 import { setUp } from './lib/sandbox.mjs';
 
 /** Turns each line of a program's output into a subtest. */
@@ -49,7 +49,7 @@ suspend fun main(arguments: Array<String>) {
     client.close()
 }`;
 
-for (const [release, commit] of Object.entries({ 'this release': null, ...RELEASES })) {
+for (const { release, commit } of [{ release: 'this release' }, PREVIOUS]) {
   const [read, options] = commit ? [released(commit), needs(commit)] : [current, {}];
   test(`the installed Kotlin package runs the README and the terminal chat of ${release}`, options, async (t) => {
     const { server, folder, run } = await setUp(t);

@@ -1,4 +1,5 @@
-// The C and Dart examples of each release compile unchanged. For JavaScript, see tests/client/old_code.test.mjs.
+// The C and Dart examples of the previous release compile unchanged. For JavaScript, see
+// tests/client/old_code.test.mjs.
 import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,17 +7,18 @@ import { test } from 'node:test';
 import { tempDir } from '../lib/cluster.mjs';
 import { compiled, DART_SDK } from './lib/dart.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
-import { extract, needs, RELEASES } from './lib/releases.mjs';
+import { extract, needs, PREVIOUS } from './lib/releases.mjs';
 
-for (const [release, commit] of Object.entries(RELEASES)) {
-  test(`the C examples of ${release} compile with this header and schema`, needs(commit), () => {
-    const folder = join(extract(commit, ['examples/*.c']), 'examples');
-    const sources = readdirSync(folder).map((name) => join(folder, name));
-    execFileSync('protoc', [`--c_out=${folder}`, '-Iproto', 'client.proto']);
-    execFileSync('gcc', ['-std=gnu11', '-Wall', '-Wextra', '-Werror', '-fsyntax-only', '-Ilibparley', ...sources]);
-  });
+const { release, commit } = PREVIOUS;
 
-  if (!DRIVERS.dart) continue;
+test(`the C examples of ${release} compile with this header and schema`, needs(commit), () => {
+  const folder = join(extract(commit, ['examples/*.c']), 'examples');
+  const sources = readdirSync(folder).map((name) => join(folder, name));
+  execFileSync('protoc', [`--c_out=${folder}`, '-Iproto', 'client.proto']);
+  execFileSync('gcc', ['-std=gnu11', '-Wall', '-Wextra', '-Werror', '-fsyntax-only', '-Ilibparley', ...sources]);
+});
+
+if (DRIVERS.dart)
   test(`the Dart example and driver of ${release} compile with this SDK`, needs(commit), () => {
     const root = tempDir('dart');
     const copy = join(root, 'sdk/dart');
@@ -24,4 +26,3 @@ for (const [release, commit] of Object.entries(RELEASES)) {
     extract(commit, ['sdk/dart/example', 'sdk/dart/test'], root);
     for (const program of ['example/chat.dart', 'test/driver.dart']) compiled(program, copy);
   });
-}

@@ -1,13 +1,13 @@
-// Threads against a real server: each SDK with the option, and each SDK of release 1.1.0 beside it.
+// Threads against a real server: each SDK with the option, and each SDK of the previous release without it.
 import { after, before, test } from 'node:test';
 import { Client } from '../../web/client/node.js';
 import { threads } from '../../web/client/threads/index.js';
 import { startServer } from '../lib/server.mjs';
 import { DRIVERS } from './lib/drivers.mjs';
 import { LiveDriver } from './lib/live_driver.mjs';
-import { needs, oldDriver, RELEASES } from './lib/releases.mjs';
+import { needs, oldDriver, PREVIOUS } from './lib/releases.mjs';
 
-process.env.PARLEY_THREADS = '1'; // for the drivers
+const { release, commit } = PREVIOUS;
 
 let server;
 let ann;
@@ -22,8 +22,9 @@ const bodies = (...texts) => texts.map((body) => ({ body }));
 const CREATED = { kind: 'created' };
 
 /** Starts a driver whose user has written a root in a new group, in which one later message is unread. */
-async function setUp(t, command, user) {
+async function setUp(t, command, user, hasThreads = true) {
   const app = new LiveDriver(command, server, user);
+  app.threads = hasThreads;
   t.after(() => app.kill());
   app.start();
   const { chat } = await ann.createGroup('Team', [user]);
@@ -68,6 +69,7 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     await app.shows({ ...state, chats: room(0, 'both') });
 
     const fresh = new LiveDriver(await build(), server, sdk);
+    fresh.threads = true;
     t.after(() => fresh.kill());
     fresh.start();
     await fresh.call('open', { chat });
@@ -76,10 +78,9 @@ for (const [sdk, build] of Object.entries(DRIVERS)) {
     for (const device of [app, fresh]) await device.shows({ threads: [] });
   });
 
-  const commit = RELEASES['1.1.0'];
-  test(`the ${sdk} SDK of 1.1.0 shows thread-only replies in the timeline`, needs(commit), async (t) => {
+  test(`without the option, the ${sdk} SDK of ${release} shows thread-only replies`, needs(commit), async (t) => {
     const user = `old-${sdk}`;
-    const { app, chat, thread } = await setUp(t, await oldDriver(commit, sdk), user);
+    const { app, chat, thread } = await setUp(t, await oldDriver(commit, sdk), user, false);
     await app.call('open', { chat });
     await ann.replyInThread({ chat, thread, body: 'one', mentions: [user] });
     const other = new Client({ url: server.wsUrl, user, token: () => server.token(user), threads });

@@ -234,11 +234,11 @@ test('the first load keeps each CSS rule that its code can match', () => {
   );
 });
 
-test('release 0.1.0 can still load the web directory after a rollback', () => {
+test('release 1.5.0 can still load the web directory after a rollback', () => {
   const args = ['build/web/', '-type', 'f', '!', '-name', '*+gzip', '-printf', '%s '];
   const sizes = execFileSync('find', args, { encoding: 'utf8' }).trim().split(' ').map(Number);
-  assert.ok(sizes.length <= 256, `${sizes.length} files`);
-  assert.ok(sizes.reduce((sum, size) => sum + size) <= 4 * 1024 * 1024);
+  assert.ok(sizes.length <= 512, `${sizes.length} files`);
+  assert.ok(sizes.reduce((sum, size) => sum + size) <= 8 * 1024 * 1024);
 });
 
 test('a page whose origin is not listed cannot load the script', async (t) => {

@@ -6,9 +6,8 @@ import { copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'nod
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { LONG_MS, tempDir } from '../lib/cluster.mjs';
-import { extract, needs } from '../sdk/lib/releases.mjs';
+import { extract, needs, PREVIOUS, RELEASES } from '../sdk/lib/releases.mjs';
 
-const RELEASE_1_3 = '3441083fcb7022c6699a64b2bdd55d21b07fcdb9';
 const ISSUER = 'https://id.example.com/';
 const provider = generateKeyPairSync('ed25519');
 const jwks = join(tempDir('provider'), 'jwks.json');
@@ -111,32 +110,39 @@ test('after a login has expired, a second tenant neither gets nor erases the uns
   await findUnsent(page, 'ann');
 });
 
-test('a profile of release 1.3.0 keeps its keys and content for the stored login', needs(RELEASE_1_3), async (t) => {
-  const root = extract(RELEASE_1_3, ['web', 'scripts', 'mesh/version.h']);
-  mkdirSync(join(root, 'build'));
-  for (const path of ['build/page', 'web/node_modules']) symlinkSync(resolve(path), join(root, path));
-  copyFileSync('web/app/package-lock.json', join(root, 'web/app/package-lock.json'));
-  rmSync(join(root, 'web/package-lock.json')); // the script must not install into the linked folders
-  execFileSync(join(root, 'scripts/web/page.sh')); // with today's libraries
-  await restart({ EDGE_WEB_DIR: join(root, 'build/web') });
-  const page = await setUp(t, 'bob');
-  await enter(page, tokenIn('acme', 'bob'), 'acme');
-  await lib.startChat(page, 'bob');
-  await chooseForChat(page, 'Turn on encryption…');
-  await confirm(page);
-  const recoveryKey = async () => {
-    await page.getByRole('button', { name: 'Show key' }).waitFor();
-    return page.evaluate(async () => (await import('/app/model.js')).model.client.encryption.recoveryKey());
-  };
-  const key = await recoveryKey();
-  await openChat(page, 'boss');
-  await leaveUnsent(page, 'bob');
-  const before = await databases(page);
-  await useSecondTenant(page, 'bob');
-  await findUnsent(page, 'bob');
-  assert.equal(await recoveryKey(), key);
-  assert.deepEqual(await databases(page), before);
-});
+// Release 1.3.0 was the last whose storage does not name its tenant.
+for (const release of ['1.3.0', PREVIOUS.release])
+  test(
+    `a profile of ${release} keeps its keys and content for the stored login`,
+    needs(RELEASES[release]),
+    async (t) => {
+      const root = extract(RELEASES[release], ['web', 'scripts', 'mesh/version.h']);
+      mkdirSync(join(root, 'build'));
+      for (const path of ['build/page', 'web/node_modules']) symlinkSync(resolve(path), join(root, path));
+      copyFileSync('web/app/package-lock.json', join(root, 'web/app/package-lock.json'));
+      rmSync(join(root, 'web/package-lock.json')); // the script must not install into the linked folders
+      execFileSync(join(root, 'scripts/web/page.sh')); // with today's libraries
+      await restart({ EDGE_WEB_DIR: join(root, 'build/web') });
+      const user = `bob-${release}`;
+      const page = await setUp(t, user);
+      await enter(page, tokenIn('acme', user), 'acme');
+      await lib.startChat(page, user);
+      await chooseForChat(page, 'Turn on encryption…');
+      await confirm(page);
+      const recoveryKey = async () => {
+        await page.getByRole('button', { name: 'Show key' }).waitFor();
+        return page.evaluate(async () => (await import('/app/model.js')).model.client.encryption.recoveryKey());
+      };
+      const key = await recoveryKey();
+      await openChat(page, 'boss');
+      await leaveUnsent(page, user);
+      const before = await databases(page);
+      await useSecondTenant(page, user);
+      await findUnsent(page, user);
+      assert.equal(await recoveryKey(), key);
+      assert.deepEqual(await databases(page), before);
+    },
+  );
 
 test('two tenants work side by side, and the second keeps its storage when the first logs out', async (t) => {
   const first = await setUp(t, 'cat');

@@ -1,4 +1,4 @@
-"""A small backend that works with every release from 1.1.0 on. tests/sdk/lib/backends.mjs runs it and checks it."""
+"""A small backend for this and the previous release. tests/sdk/lib/backends.mjs runs it and checks it."""
 
 import json
 import sys

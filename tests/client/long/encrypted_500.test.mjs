@@ -3,11 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startServer } from '../../lib/server.mjs';
-import { needs, oldClient, RELEASES } from '../../sdk/lib/releases.mjs';
+import { needs, oldClient, PREVIOUS } from '../../sdk/lib/releases.mjs';
 import { indexedClient } from '../lib/encryption/indexed_client.mjs';
 import { OlmPeer } from '../lib/encryption/olm_peer.mjs';
 import { deliver, Site } from '../lib/encryption/site.mjs';
 
+const { release, commit } = PREVIOUS;
 const MEMBERS = 500;
 const DEVICES_EACH = 3;
 const kilobytes = (frames) => Math.round(JSON.stringify(frames).length / 1000);
@@ -19,13 +20,13 @@ async function addMember(site, user) {
   for (const wire of wires) wire.stop();
 }
 
-test('the 500th member decrypts what this version and 1.3.0 send', needs(RELEASES['1.3.0']), async (t) => {
+test(`the 500th member decrypts what this version and ${release} send`, needs(commit), async (t) => {
   const server = await startServer({ settings: { EDGE_ENCRYPT_CHATS: 'anyone', STORE_ENCRYPTED_MEMBERS: MEMBERS } });
   const site = new Site(t, server);
   const others = Array.from({ length: MEMBERS - 3 }, (_, i) => `member${i}`);
   for (const user of others) await addMember(site, user);
   const [ann, zoe] = await site.logins(['ann', 'zoe']); // the server lists members by ID
-  const old = await indexedClient(oldClient(RELEASES['1.3.0']), server, 'bob');
+  const old = await indexedClient(oldClient(commit), server, 'bob');
   t.after(() => old.close());
   await old.encryption.loaded();
   const { chat } = await ann.createGroup('All', [...others, 'bob', 'zoe'], { encrypted: true });
@@ -44,8 +45,8 @@ test('the 500th member decrypts what this version and 1.3.0 send', needs(RELEASE
     assert.equal(new Set(keys.map(({ device }) => device)).size, others.length * DEVICES_EACH);
   }
   await measure('first session', ann);
-  await measure('first session of 1.3.0', old);
+  await measure(`first session of ${release}`, old);
   await ann.removeMembers(chat, [others.pop()]);
   await measure('later session', ann);
-  await measure('later session of 1.3.0', old);
+  await measure(`later session of ${release}`, old);
 });

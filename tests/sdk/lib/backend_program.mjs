@@ -1,4 +1,4 @@
-// A small backend that works with every release from 1.1.0 on. backends.mjs runs it and checks it.
+// A small backend that works with this and the previous release. backends.mjs runs it and checks it.
 import { pathToFileURL } from 'node:url';
 
 const { Backend, signToken, verifyWebhook } = await import(pathToFileURL(process.argv[2]).href);

@@ -1,4 +1,4 @@
-// Tests a server SDK of any release against a server of any release. The same small backend exists in both languages.
+// Tests a server SDK against a server, each of this or the previous release. Both languages have the same backend.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';

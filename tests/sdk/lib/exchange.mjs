@@ -1,4 +1,4 @@
-// A short conversation between a live driver and ann, who uses no SDK. It needs only the features of release 1.0.0.
+// A short conversation between a live driver and ann, who uses no SDK. It must work with the previous release.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { expectedChats, expectedMessages } from '../../../sdk/conformance/runner/expected.mjs';

@@ -14,7 +14,7 @@ import {
   readFiles,
 } from '../../../scripts/lib/kotlin_build.mjs';
 
-/** The Maven options that select each tested version of OkHttp. The POM declares 4.12, and 1.0.0 declared 3.13. */
+/** The Maven options that select each tested version of OkHttp. The POM declares 4.12. */
 export const OKHTTP = {
   3: ['-Dparley.okhttp.version=3.13.1'],
   4: [],
@@ -49,19 +49,13 @@ const classPathOf = (folder, okhttp = []) => [
   ...dependencies(folder, `classpath${okhttp.join('')}`, [...okhttp, '-DexcludeArtifactIds=android']),
 ];
 
-// Release 1.0.0 has no POM that builds it, and compiles only against OkHttp 3.
-const POM_FOR_1_0_0 = POM.replace(/(?<=<parley.okhttp.version>)[^<]+/, '3.13.1');
-
-/** Builds the SDK of any release, and returns its project. @param {string} root */
-export function built(root) {
-  const pom = join(root, 'pom.xml');
-  return build(root, existsSync(pom) ? readFileSync(pom, 'utf8') : POM_FOR_1_0_0);
-}
+/** Builds an SDK with its own POM, and returns its project. @param {string} root */
+export const built = (root) => build(root, readFileSync(join(root, 'pom.xml'), 'utf8'));
 
 /**
  * Returns the command that runs a file of the `test` folder.
  * @param {string} name
- * @param {string} [root] The SDK's folder, a copy of it, or that of release 1.0.0.
+ * @param {string} [root] The SDK's folder, a copy of it, or that of the previous release.
  * @param {string[]} [okhttp] A value of `OKHTTP`. It changes the class path, and not the compilation.
  */
 export const program = (name, root = KOTLIN_SDK, okhttp = []) =>

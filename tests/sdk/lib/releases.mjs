@@ -26,7 +26,6 @@ export const PREVIOUS = { release: Object.keys(RELEASES).at(-1), commit: Object.
 const ADDED_IN = {
   swift: '1.1.0',
   offline: '1.1.0',
-  backend: '1.1.0',
   threads: '1.2.0',
   keys: '1.2.0',
   tenants: '1.3.0',
