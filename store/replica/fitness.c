@@ -120,7 +120,9 @@ uint64_t store_fitness_successor(const store_group *group, const store_consensus
 {
     size_t best = SIZE_MAX;
     for (size_t i = 0; i < group->n; i++) {
-        if (group->peers[i] != group->self && fitness_at(group, cons, i) <= worst &&
+        /* A new leader may not have noticed yet that its predecessor is gone. */
+        const bool has_responded = store_consensus_match(cons, id_at(group, cons, i)) > 0;
+        if (group->peers[i] != group->self && has_responded && fitness_at(group, cons, i) <= worst &&
             (best == SIZE_MAX || is_better(group, cons, i, best))) {
             best = i;
         }
