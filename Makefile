@@ -210,6 +210,10 @@ ROW_CHECKED := $(filter $(B)/tests/unit/store/% $(B)/tests/unit/disk/%,$(UNIT)) 
 $(ROW_CHECKED): $(ROW_CHECK_O)
 $(ROW_CHECKED): private LDLIBS += -Wl,--wrap=store_fsm_apply,--wrap=mesh_wire_pack,--wrap=mesh_wire_pack_to
 
+# Lets a test write the data of an earlier release (tests/simulator/old_leader.h).
+$(ROW_CHECKED): $(B)/tests/simulator/old_leader.o
+$(ROW_CHECKED) $(B)/tests/capacity/capacity: private LDLIBS += -Wl,--wrap=store_batch_put
+
 # This test counts allocations.
 $(B)/tests/simulation/test_costs: private LDLIBS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 

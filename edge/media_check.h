@@ -27,8 +27,6 @@ void edge_media_check_destroy(edge_media_check **check_p); /* waits for the job 
 /* Call this once per event loop iteration. Returns the next deadline. */
 mesh_ms edge_media_check_turn(edge_media_check *check, mesh_ms now);
 
-/* Returns true if the cluster's feature level allows checks of this file store. */
-bool edge_media_check_is_on(const edge_media_check *check);
 /* Reports that a message has attached a file. In a bucket, the job then stores the file's size. */
 void edge_media_check_attached(edge_media_check *check, const char *id);
 void edge_media_check_recount(edge_media_check *check); /* call this after a download has changed a record */

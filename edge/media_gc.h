@@ -25,9 +25,8 @@
 
 #define EDGE_MEDIA_SWEEP_MS 60000
 #define EDGE_MEDIA_QUERY_MS 10000
-#define EDGE_MEDIA_MARKS 64        /* Maximum number of message-to-file references that one job starts or reports. */
-#define EDGE_MEDIA_CHECKS 4096     /* maximum number of messages whose existence one sweep checks */
-#define EDGE_MEDIA_SLOW_CHECKS 256 /* the same below feature level 13, where a cycle has only one sweep */
+#define EDGE_MEDIA_MARKS 64    /* Maximum number of message-to-file references that one job starts or reports. */
+#define EDGE_MEDIA_CHECKS 4096 /* maximum number of messages whose existence one sweep checks */
 /* The edge sends this many queries at once. The next ones follow the last response, or after EDGE_MEDIA_QUERIES_MS. The
  * last ones of a sweep have EDGE_MEDIA_QUERY_MS. */
 #define EDGE_MEDIA_QUERIES 64

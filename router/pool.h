@@ -12,12 +12,11 @@
 typedef struct router_pool {
     const mesh_conf *conf; /* borrowed; all other fields start as zero */
     mesh_pool_members members;
-    /* By peer: the edge is connected, and its release sends EdgeState.drained and reads PoolMember. */
-    bool takes_part[MESH_NODES_MAX];
+    bool is_up[MESH_NODES_MAX]; /* by peer; only for edges */
 } router_pool;
 
-/* Each function ignores a peer that is not an edge. `level` and `started_ms` come from the peer's hello. */
-void router_pool_up(router_pool *pool, mesh_peer peer, uint32_t level, uint64_t started_ms, mesh_ms now, mesh_out *out);
+/* Each function ignores a peer that is not an edge. `started_ms` comes from the peer's hello. */
+void router_pool_up(router_pool *pool, mesh_peer peer, uint64_t started_ms, mesh_ms now, mesh_out *out);
 void router_pool_drained(router_pool *pool, mesh_peer peer, mesh_ms now, mesh_out *out);
 void router_pool_down(router_pool *pool, mesh_peer peer, mesh_ms now, mesh_out *out);
 

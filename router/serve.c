@@ -86,8 +86,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     router_command_up(s->commands, peer);
     router_core_peer_level(s->core, peer, mesh_link_level(s->link, peer), mesh_link_cluster_level(s->link, peer));
     router_core_up(s->core, peer, boot, now, s->out);
-    router_pool_up(&s->pool, peer, mesh_link_level(s->link, peer), mesh_link_started_ms(s->link, peer), now.mono,
-                   s->out);
+    router_pool_up(&s->pool, peer, mesh_link_started_ms(s->link, peer), now.mono, s->out);
 }
 
 static void on_down(void *arg, mesh_peer peer, mesh_time now)

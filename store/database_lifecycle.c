@@ -66,7 +66,7 @@ static void check_space(store_database *d, mesh_time now)
     d->released_bytes = low ? d->released_bytes : 0;
     store_core_set_space(d->core, !low);
     store_core_set_spare(d->core, spare_bytes(d, free_bytes));
-    store_kv_format_tick(d->kv, store_core_cluster_level(d->core), low ? 0 : free_bytes - free_min_bytes(d), now.mono);
+    store_kv_format_tick(d->kv, low ? 0 : free_bytes - free_min_bytes(d), now.mono);
     if (low != d->space_low) {
         d->space_low = low;
         mesh_log(low ? MESH_ERROR : MESH_INFO, low ? "space_low" : "space_back",

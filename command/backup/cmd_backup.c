@@ -23,7 +23,6 @@
 #include "command/node/mount_point.h"
 #include "mesh/os/log.h"
 #include "mesh/os/permission.h"
-#include "mesh/version.h"
 #include "store/recovery/restore.h"
 
 #define WHY_SIZE 5000
@@ -218,17 +217,6 @@ static void on_signal(int number)
     _exit(1);
 }
 
-/* Passes on a note of mesh_conf_check_downgrade if the release that it names could restore the backup's data. */
-static void warn_new_setting(void *shard, const char *note)
-{
-    const uint32_t too_new = strstr(note, " 0.1.0") != NULL ? STORE_GROUP_LEVEL_V1 : STORE_GROUP_LEVEL_V1_1;
-    const store_backup_shard *s = shard;
-    if (s->present && s->level < too_new) {
-        fprintf(stderr, "parley: warning: %s, also in this backup; see Downgrading in docs/operations/upgrading.md\n",
-                note);
-    }
-}
-
 /* Deletes an unfinished backup that has run out of space, because a store needs that space. Returns the exit status. */
 static int give_up(const backup_job *c)
 {
@@ -277,7 +265,6 @@ static int make(backup_job *c)
         return give_up(c);
     }
     print_shards(c->backup);
-    mesh_conf_check_downgrade(c->conf, warn_new_setting, &c->backup->shards[0]);
     cmd_account_limit_reads(NULL);
     if (!finish(c)) {
         return give_up(c);

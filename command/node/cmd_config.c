@@ -177,7 +177,7 @@ static int check(const mesh_conf *conf, const char *path)
     mesh_conf_check_privacy(conf, print_warning, (void *)(uintptr_t)path);
     mesh_family_limits_check(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_streams(conf, print_warning, (void *)(uintptr_t)path);
-    mesh_conf_check_downgrade(conf, print_note, NULL);
+    mesh_conf_check_downgrade(conf, mesh_conf_new_settings, print_note, NULL);
     if (n > 0) {
         return 1;
     }

@@ -446,7 +446,7 @@ char *cmd_data_app_token(const char *dir, const char *user, const char *tenant, 
     return make(dir, user, tenant, name, CMD_TOKEN_TTL_S, EDGE_JWT_AS_APP);
 }
 
-/* Prefers a listed tenant, because a family needs a finalized cluster. */
+/* Prefers a listed tenant, so that the probe adds no tenant to a family. */
 static void choose_probe_tenant(const char *names, char tenant[MESH_TENANT_MAX + 1])
 {
     for (const char *at = names + strspn(names, " "); *at != '\0'; at += strspn(at, " ")) {

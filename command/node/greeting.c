@@ -67,7 +67,7 @@ void cmd_greeting_print(const char *dir, const mesh_conf *conf)
     print_commands(parley, data, cmd_data_edge(conf).port, has_users);
     const uint32_t level = store_serve_cluster_level();
     if (level > 0 && level < STORE_GROUP_LEVEL) {
-        printf("\n%s\n  %s cluster finalize --data %s\n", cmd_upgrade_pending(level), parley, data);
+        printf("\n%s\n  %s cluster finalize --data %s\n", CMD_UPGRADE_PENDING, parley, data);
     }
     fflush(stdout);
     free(parley);

@@ -2,11 +2,14 @@
 #ifndef CMD_UPGRADE_H
 #define CMD_UPGRADE_H
 
-#include <stdint.h>
+#include "mesh/version.h"
 
-/* Returns the releases that a cluster at `level` can go back to until it is finalized, as a phrase. */
-const char *cmd_upgrade_releases(uint64_t level);
-/* Returns sentences that name those releases, and what waits for `finalize`. */
-const char *cmd_upgrade_pending(uint64_t level);
+#define CMD_UPGRADE_PENDING                                                                                            \
+    "upgraded, not finalized: a downgrade to " MESH_PREVIOUS_VERSION " is still possible. "                            \
+    "Waiting for `parley cluster finalize`: the new features and fixes that change stored data (see the changelog)."
+
+/* For nodes of the previous release whose cluster is below STORE_GROUP_LEVEL_MIN. */
+#define CMD_UPGRADE_UNFINISHED                                                                                         \
+    "the upgrade to " MESH_PREVIOUS_VERSION " is not finalized; run `parley cluster finalize` before the next upgrade"
 
 #endif

@@ -1,5 +1,5 @@
 /* The `parley cluster` operations on a single node or shard: status, drain, transfer-leader, remove-store,
- * add-store, rebuild-store and finalize.
+ * add-store and rebuild-store.
  *
  * A node's response only says whether it accepted a command. Each command is therefore retried until the metrics show
  * that it took effect, or until it times out. If a leader fails in the meantime, a retry soon reaches the new
@@ -10,10 +10,7 @@
 #include <stdio.h>
 
 #include "command/node/args.h"
-#include "command/node/upgrade.h"
-#include "mesh/commit.h"
 #include "mesh/os/loop.h"
-#include "mesh/version.h"
 #include "mesh/wire/fault.h"
 
 #define RETRY_MS 200
@@ -165,9 +162,7 @@ static mesh_peer leader_of(const cmd_cluster *c, uint32_t shard)
     return cmd_view_shard(c->view, shard)->leader;
 }
 
-/* Sends a command to the shard's current leader, once. After a failure, the caller uses is_final to decide whether
- * to retry. */
-static cmd_operator_response send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
+cmd_operator_response cmd_cluster_send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
 {
     mesh_peer leader = leader_of(c, shard);
     if (leader == MESH_NO_PEER) {
@@ -198,7 +193,7 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
     }
     for (bool accepted = false; !timed_out(begin + CMD_CLUSTER_TRANSFER_MS); cmd_operator_sleep(c->op, RETRY_MS / 4)) {
         if (!accepted) {
-            answer = send_to_leader(c, shard, MESH__OPERATE_OP__OPERATE_TRANSFER, to);
+            answer = cmd_cluster_send_to_leader(c, shard, MESH__OPERATE_OP__OPERATE_TRANSFER, to);
             accepted = answer.done;
         }
         if (is_final(&answer)) {
@@ -224,9 +219,9 @@ static cmd_operator_response request_removal(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
     if (leader_of(c, node->shard) != store) {
-        return send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_REMOVE, node->name);
+        return cmd_cluster_send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_REMOVE, node->name);
     }
-    cmd_operator_response answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
+    cmd_operator_response answer = cmd_cluster_send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
     if (is_final(&answer)) {
         snprintf(answer.detail, sizeof answer.detail, "the store is the leader and the last voter");
     }
@@ -285,7 +280,7 @@ int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
             (void)fflush(stdout);
         }
         if (known && n->role == CMD_REMOVED_MEMBER) {
-            answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_ADD, node->name);
+            answer = cmd_cluster_send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_ADD, node->name);
         }
         if (known && n->role != CMD_REMOVED_MEMBER && !n->up) {
             return fail("add-store", node->name,
@@ -320,77 +315,4 @@ int cmd_cluster_rebuild_store(cmd_cluster *c, mesh_peer store)
     }
     printf("%s has moved its old data to a quarantine directory\n", node->name);
     return cmd_cluster_add_store(c, store);
-}
-
-/* ---- finalize ---- */
-
-/* Returns true if every node is known to run this release. Otherwise prints the other nodes. */
-static bool all_upgraded(const cmd_cluster *c)
-{
-    bool all = true;
-    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
-        char build[CMD_VIEW_BUILD_SIZE];
-        const cmd_node_view *n = cmd_view_node(c->view, (mesh_peer)i);
-        if (n->node->role == MESH_OPERATOR || n->absent ||
-            (n->supported_level == STORE_GROUP_LEVEL && !n->config_differs)) {
-            continue;
-        }
-        all = false;
-        if (n->config_differs) {
-            cmd_args_fail("finalize: %s has a different node list; run `parley cluster roll`", n->node->name);
-        } else if (n->up) {
-            cmd_args_fail("finalize: %s runs %s, not " MESH_VERSION "%s%s", n->node->name, cmd_view_build(n, build),
-                          mesh_commit()[0] != '\0' ? "+" : "", mesh_commit());
-        } else {
-            cmd_args_fail("finalize: %s is down; start it, or remove it from the config", n->node->name);
-        }
-    }
-    return all;
-}
-
-/* Returns true if each shard has a leader, and all leaders, running routers and edges use this release's level. */
-static bool is_finalized(const cmd_cluster *c)
-{
-    bool all = true;
-    for (uint32_t shard = 0; shard < cmd_view_shards(c->view); shard++) {
-        all = all && leader_of(c, shard) != MESH_NO_PEER;
-    }
-    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
-        const cmd_node_view *n = cmd_view_node(c->view, (mesh_peer)i);
-        bool serves = n->up && (n->leader || n->node->role == MESH_ROUTER || n->node->role == MESH_EDGE);
-        all = all && (!serves || n->level >= STORE_GROUP_LEVEL);
-    }
-    return all;
-}
-
-int cmd_cluster_finalize(cmd_cluster *c)
-{
-    cmd_cluster_poll(c);
-    bool raised = cmd_view_level(c->view) >= STORE_GROUP_LEVEL && !cmd_view_awaits_finalize(c->view);
-    if (raised && is_finalized(c)) {
-        printf("already finalized: the cluster is at level %" PRIu64 "\n", cmd_view_level(c->view));
-        return 0;
-    }
-    if (!raised && !all_upgraded(c)) {
-        cmd_args_fail("finalize: nothing was changed, because not every node is known to run this release");
-        return 1;
-    }
-    printf("finalizing the upgrade. This cannot be undone: no node can go back to %s.\n",
-           cmd_upgrade_releases(cmd_view_level(c->view)));
-    (void)fflush(stdout);
-    cmd_operator_response answer = { 0 };
-    for (mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_FINALIZE_MS; !timed_out(end);) {
-        if (cmd_view_level(c->view) < STORE_GROUP_LEVEL) {
-            answer = send_to_leader(c, 0, MESH__OPERATE_OP__OPERATE_FINALIZE, "");
-        }
-        cmd_operator_sleep(c->op, RETRY_MS);
-        cmd_cluster_poll(c);
-        if (is_finalized(c)) {
-            printf("finalized: the cluster is at level %d\n", STORE_GROUP_LEVEL);
-            return 0;
-        }
-    }
-    cmd_args_fail("finalize: not confirmed: %s; see `parley cluster status`, then run this command again",
-                  answer.detail[0] != '\0' ? answer.detail : "not every shard has taken the new level");
-    return 1;
 }

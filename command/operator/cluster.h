@@ -29,6 +29,8 @@ void cmd_cluster_close(cmd_cluster *c);
 void cmd_cluster_poll(cmd_cluster *c);
 /* Returns the node with this name and role, or MESH_NO_PEER. The role MESH_ROLES matches any role except operator. */
 mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role role);
+/* Sends a command to the shard's leader in the last poll, once. */
+cmd_operator_response cmd_cluster_send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node);
 
 /* The operations below return an exit status: 0 on success, 1 on failure. */
 int cmd_cluster_status(cmd_cluster *c, bool json);
@@ -48,8 +50,14 @@ int cmd_cluster_rebuild_from(cmd_cluster *c, mesh_peer store, mesh_peer source);
 /* Replaces a message that cannot be decoded with a deleted one. */
 int cmd_cluster_replace_message(cmd_cluster *c, const char *chat, uint64_t seq);
 
-/* Raises the cluster to the level of this release, if every node runs it. Waits until the nodes use that level. */
+/* Raises the cluster to the level of this release, if every node runs it. Waits until the nodes use that level. A
+ * cluster that is below the minimum level rises only to that, which its nodes of the previous release support. */
 int cmd_cluster_finalize(cmd_cluster *c);
+/* Succeeds if nodes can be restarted with this release one at a time, and can go back afterwards. Returns 3 if the
+ * cluster's level is unknown. */
+int cmd_cluster_check_upgrade(cmd_cluster *c);
+/* Returns why the cluster of the last poll is too old for that, or NULL. */
+const char *cmd_cluster_upgrade_obstacle(const cmd_cluster *c);
 
 /* Selects the slots to move to a shard. If `count` is 0, the slots from `first` to `last` are moved. Otherwise `count`
  * slots are moved one by one, each from whichever other shard has the most slots at that moment. With `fills`,

@@ -145,13 +145,29 @@ static mesh_peer next_of(const cmd_cluster *c, mesh_role role, const bool *done)
     return leader;
 }
 
+/* Returns false after printing an error. */
+static bool may_begin(const roll *r)
+{
+    const bool is_healthy = wait_until_healthy(r, BEGIN_MS, false, MESH_NO_PEER);
+    const char *obstacle = cmd_cluster_upgrade_obstacle(r->c);
+    if (obstacle != NULL) {
+        cmd_args_fail("roll: no node was restarted: %s", obstacle);
+    } else if (!is_healthy) {
+        abort_roll(r->c, "before the first restart");
+    }
+    return is_healthy && obstacle == NULL;
+}
+
 static int roll_all(const roll *r)
 {
     cmd_cluster *c = r->c;
+    if (!may_begin(r)) {
+        return 1;
+    }
     static const mesh_role order[] = { MESH_PUSH, MESH_ROUTER, MESH_STORE, MESH_EDGE };
     bool *done = mesh_alloc(mesh_conf_nodes(c->conf) * sizeof *done + 1);
     size_t n = 0;
-    int code = wait_until_healthy(r, BEGIN_MS, false, MESH_NO_PEER) ? 0 : abort_roll(c, "before the first restart");
+    int code = 0;
     for (size_t i = 0; i < sizeof order / sizeof *order && code == 0; i++) {
         mesh_peer peer;
         while (code == 0 && (peer = next_of(c, order[i], done)) != MESH_NO_PEER) {

@@ -101,6 +101,12 @@ static int reload(cmd_cluster *c, const cluster_args *g)
     return cmd_cluster_reload(c);
 }
 
+static int check_upgrade(cmd_cluster *c, const cluster_args *g)
+{
+    (void)g;
+    return cmd_cluster_check_upgrade(c);
+}
+
 static int finalize(cmd_cluster *c, const cluster_args *g)
 {
     (void)g;
@@ -236,17 +242,22 @@ static const struct {
     { "move-slots", 0, 0, move_slots },
     { "roll", 0, 0, roll },
     { "rotate-keys", 0, 0, NULL },
+    { "check-upgrade", 0, 0, check_upgrade },
     { "finalize", 0, 0, finalize },
 };
 #define COMMANDS (sizeof commands / sizeof *commands)
 
-/* Checks that commands[i] can run on the cluster in dir. Only `status`, `finalize` and `replace-message` work with the
- * single-process `parley serve`. Returns false after printing an error. */
+static bool works_with_serve(size_t i)
+{
+    return commands[i].run == status || commands[i].run == check_upgrade || commands[i].run == finalize ||
+           commands[i].run == replace_message;
+}
+
+/* Checks that commands[i] can run on the cluster in dir. Returns false after printing an error. */
 static bool fits(size_t i, const char *dir)
 {
     mesh_conf *conf = cmd_data_conf_of(dir);
-    bool fits = conf != NULL && (commands[i].run == status || commands[i].run == finalize ||
-                                 commands[i].run == replace_message || !mesh_conf_one_process(conf));
+    bool fits = conf != NULL && (works_with_serve(i) || !mesh_conf_one_process(conf));
     if (conf != NULL && !fits) {
         cmd_args_fail(
             "%s belongs to a single-process `parley serve`; `parley cluster %s` requires a multi-process cluster", dir,
@@ -308,7 +319,7 @@ int cmd_cluster_run(int argc, char **argv)
     const cmd_args args = {
         "parley cluster status | drain NODE | transfer-leader SHARD [NODE] | remove-store NODE | add-store NODE | "
         "rebuild-store NODE | replace-message CHAT SEQ | add-router NODE | add-edge NODE | add-push NODE | reload | "
-        "move-slots | roll | rotate-keys | finalize [options]",
+        "move-slots | roll | rotate-keys | check-upgrade | finalize [options]",
         "Inspects and administers a running cluster.\n"
         "status: show all nodes, shards and problems; exits with status 1 if there is a problem\n"
         "drain: make a node hand over its work and exit, as on SIGTERM\n"
@@ -322,6 +333,7 @@ int cmd_cluster_run(int argc, char **argv)
         "move-slots: move users and chats to another shard, one slot at a time, without downtime\n"
         "roll: restart all nodes one at a time, waiting for the cluster to become healthy after each\n"
         "rotate-keys: replace all node and operator keys in three rolling restarts, or resume doing so\n"
+        "check-upgrade: exit with 1 if the running nodes are too old to roll to this release, or with 3 if unknown\n"
         "finalize: complete an upgrade once every node runs this release; this cannot be undone",
         options,
         g.words,

@@ -5,17 +5,12 @@
 
 #include "command/operator/json.h"
 #include "command/operator/user.h"
-#include "mesh/version.h"
-
-/* A store of a lower level drops an operator's requests for a tenant's bans and reports. */
-#define CMD_MODERATION_LEVEL STORE_GROUP_LEVEL_V1_3
 
 /* Sets *ban_p to NULL if the user is not banned. Otherwise the caller owns an object with `ts_ms`, `until_ms` and
  * `reason`. */
 mesh_fault cmd_moderation_read_ban(cmd_user *u, const char *user, json_t **ban_p);
 /* Bans the user permanently, and keeps the reason of an existing ban. The stores then delete the user's messages and
- * reactions in the background, and unlist the rooms that only this user runs.
- * Returns FAULT_UNSUPPORTED if the cluster's level is too low. */
+ * reactions in the background, and unlist the rooms that only this user runs. */
 mesh_fault cmd_moderation_ban_and_clean(cmd_user *u, const char *user);
 mesh_fault cmd_moderation_lift_ban(cmd_user *u, const char *user);
 

@@ -257,6 +257,16 @@ const char *const *cmd_operator_poll(cmd_operator *op)
     return (const char *const *)op->texts;
 }
 
+bool cmd_operator_has_outdated_node(const cmd_operator *op)
+{
+    for (size_t i = 0; i < mesh_conf_nodes(op->conf); i++) {
+        if (mesh_link_is_outdated(op->link, (mesh_peer)i)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const bool *cmd_operator_blocked(const cmd_operator *op)
 {
     return op->blocked;

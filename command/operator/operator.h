@@ -35,6 +35,8 @@ const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
 const char *const *cmd_operator_poll(cmd_operator *op);
 /* Returns an array indexed by node, which each poll updates: the node accepted a connection, but did not respond. */
 const bool *cmd_operator_blocked(const cmd_operator *op);
+/* Returns true if a node was rejected because its release is older than the previous one. */
+bool cmd_operator_has_outdated_node(const cmd_operator *op);
 typedef struct cmd_operator_facts {
     /* See mesh/conf/facts.h. NULL if the node did not respond. Empty if the node's release is too old to report
      * facts. */

@@ -6,11 +6,8 @@
 #include "command/operator/user.h"
 #include "mesh/base/buf.h"
 #include "mesh/base/id.h"
-#include "mesh/version.h"
 
 #define CMD_REPORT_CONTEXT 5 /* messages on each side of the reported one */
-/* A store of a lower level drops an operator's requests for names and deletions. */
-#define CMD_REPORT_LEVEL STORE_GROUP_LEVEL_V1_2
 
 /* The ID tells the message from another that has the same seq after a restore. */
 typedef struct cmd_report_ref {
@@ -23,7 +20,6 @@ typedef enum cmd_review_result {
     CMD_REVIEW_NO_REPORT,
     CMD_REVIEW_UNAVAILABLE,
     CMD_REVIEW_NO_PHOTO,
-    CMD_REVIEW_OLD_STORE,
     CMD_REVIEW_NOT_BANNED,
     CMD_REVIEW_NOT_DELETED,
     CMD_REVIEW_NOT_CLOSED

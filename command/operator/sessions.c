@@ -24,7 +24,6 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
         return;
     }
     q->open--;
-    /* A router of an older release cannot list sessions. It responds with an error, which is skipped. */
     if (msg->body_case == MESH__MSG__BODY_STATS_TEXT) {
         mesh_buf_printf(q->out, "%s%s", q->out->data[q->out->size - 1] == '[' ? "" : ",", msg->stats_text->text);
     }

@@ -22,8 +22,7 @@ typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
  * Calls `take` once with that response, and returns its error code or FAULT_NONE. On a timeout, prints an error and
  * returns FAULT_UNAVAILABLE. An empty key selects shard 0. */
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg);
-/* Returns the level that the leader of a user's or chat's shard supports, or 0 if there is no leader. */
-uint64_t cmd_user_leader_level(const cmd_user *u, const char *id);
+bool cmd_user_has_leader(const cmd_user *u, const char *id); /* of a user's or chat's shard, in the last poll */
 
 /* Starts to erase a user, or with `look`, only reads the progress. */
 mesh_fault cmd_user_erase(cmd_user *u, char *user, bool look, Mesh__EraseTold *progress);

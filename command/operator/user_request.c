@@ -4,6 +4,7 @@
 
 #include "command/node/args.h"
 #include "command/operator/user.h"
+#include "mesh/msg/level.h"
 #include "mesh/os/loop.h"
 #include "mesh/wire/fault.h"
 #include "mesh/wire/wire.h"
@@ -61,10 +62,19 @@ static mesh_peer leader_of(const cmd_user *u, const char *id)
     return shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
 }
 
-uint64_t cmd_user_leader_level(const cmd_user *u, const char *id)
+bool cmd_user_has_leader(const cmd_user *u, const char *id)
 {
-    mesh_peer leader = leader_of(u, id);
-    return leader != MESH_NO_PEER ? cmd_view_node(u->cluster.view, leader)->supported_level : 0;
+    return leader_of(u, id) != MESH_NO_PEER;
+}
+
+/* Returns false after printing an error if the cluster's level is too low for msg. */
+static bool check_level(const cmd_user *u, const Mesh__Msg *msg)
+{
+    const mesh_level_rule *rule = mesh_level_unmet(msg, (uint32_t)cmd_view_level(u->cluster.view));
+    if (rule != NULL) {
+        cmd_args_fail(MESH_LEVEL_ERROR, rule->feature);
+    }
+    return rule == NULL;
 }
 
 mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg)
@@ -75,6 +85,9 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take
         const cmd_operator_task task = { on_message, turn, &q };
         msg->corr = ++u->corr;
         if (q.to != MESH_NO_PEER) {
+            if (!check_level(u, msg)) {
+                return FAULT_UNSUPPORTED;
+            }
             cmd_operator_run(u->cluster.op, &task);
         }
         if (q.answered && is_final(q.fault)) {

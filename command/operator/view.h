@@ -30,7 +30,7 @@ typedef struct cmd_node_view {
     char version[32];
     char commit_id[16]; /* the source commit of its build; empty if unknown */
     uint64_t uptime_s, started_ms;
-    uint64_t supported_level; /* 0 if the release is too old to report it */
+    uint64_t supported_level; /* 0 if the node is down */
     uint64_t level;           /* cluster level in the node's ring; 0 for a push node, or if the node has no ring */
     uint64_t epoch;           /* epoch of the node's ring */
     bool in_ring;             /* routers only: the router is in the hash ring that the leader of shard 0 maintains */
@@ -45,7 +45,7 @@ typedef struct cmd_node_view {
     bool outdated;       /* serves nothing, because its history has been replaced */
     bool halted;         /* cannot apply a log entry (store/core/bad_rows.h) */
     bool replaced;       /* a later copy of the cluster has adopted the cold store or the file store */
-    uint64_t generation; /* of its data; 0 if it has none, or if its release reports none */
+    uint64_t generation; /* of its data; 0 if it has none */
     unsigned voters;     /* in its own Raft configuration */
     bool votes;          /* it is one of these voters, and has current data */
     bool copies;         /* it is receiving a snapshot */

@@ -54,6 +54,10 @@ const char *cmd_view_upgrade(const cmd_view *view, char out[CMD_VIEW_UPGRADE_SIZ
     if (!cmd_view_awaits_finalize(view)) {
         return NULL;
     }
+    if (cmd_view_level(view) < STORE_GROUP_LEVEL_MIN) {
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "%s", CMD_UPGRADE_UNFINISHED);
+        return out;
+    }
     for (size_t i = 0; i < cmd_view_nodes(view); i++) {
         uint64_t level = cmd_view_node(view, (mesh_peer)i)->supported_level;
         newest = level > newest ? level : newest;
@@ -62,11 +66,10 @@ const char *cmd_view_upgrade(const cmd_view *view, char out[CMD_VIEW_UPGRADE_SIZ
         const cmd_node_view *n = cmd_view_node(view, (mesh_peer)i);
         old += n->up && n->supported_level < newest;
     }
-    const char *pending = cmd_upgrade_pending(cmd_view_level(view));
     if (old > 0) {
-        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "partly %s Nodes on the previous release: %zu.", pending, old);
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "partly %s Nodes on the previous release: %zu.", CMD_UPGRADE_PENDING, old);
     } else {
-        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "%s", pending);
+        snprintf(out, CMD_VIEW_UPGRADE_SIZE, "%s", CMD_UPGRADE_PENDING);
     }
     return out;
 }

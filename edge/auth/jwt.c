@@ -59,9 +59,6 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
     [EDGE_JWT_APP] = { FAULT_UNAUTHORIZED, "app",
                        "token: this user ID is reserved for the app; it requires a token that is signed with the "
                        "server's token key and has the claim app = true" },
-    [EDGE_JWT_GUEST] = { FAULT_UNAUTHORIZED, "guest",
-                         "token: the right " EDGE_JWT_GUEST_RIGHT " is available once the operator completes the "
-                         "upgrade with `parley cluster finalize`" },
     [EDGE_JWT_OTHER_USER] = { FAULT_UNAUTHORIZED, "other_user",
                               "token: issued for a different user than the session's" },
 };

@@ -87,8 +87,6 @@ typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in e
                                /* Set by the caller: the token's user ID is reserved for an API key, and this token may
                                 * not act as that user. */
                                EDGE_JWT_APP,
-                               /* Set by the caller: the token is a guest's, and the cluster is not finalized. */
-                               EDGE_JWT_GUEST,
                                /* set when the store that holds the user's data reports that the token is revoked */
                                EDGE_JWT_REVOKED,
                                EDGE_JWT_REASONS

@@ -25,6 +25,7 @@
 #include "edge/upstream/pending.h"
 #include "mesh/base/num.h"
 #include "mesh/os/log.h"
+#include "mesh/version.h"
 
 static void follow_ring(const mesh_turn *turn, edge_core *core)
 {
@@ -42,10 +43,25 @@ static void follow_ring(const mesh_turn *turn, edge_core *core)
     edge_watch_update_routers(core);
 }
 
+/* Below the minimum level, stores give requests another meaning: they treat a guest as any other user, for example. The
+ * edge ignores such a ring, and so has no router to send to, until a leader of this release raises the level. */
+static void log_old_ring(edge_core *core, const Mesh__Ring *ring)
+{
+    if (ring->epoch > core->old_ring_epoch && mesh_ring_epoch(core->ring) == 0) {
+        core->old_ring_epoch = ring->epoch;
+        mesh_log(MESH_WARN, "level_too_low", "cluster_level=%" PRIu32 " needed=%d next=%s", ring->level,
+                 STORE_GROUP_LEVEL_MIN, "if stores of " MESH_PREVIOUS_VERSION " run, use parley cluster finalize");
+    }
+}
+
 static void take_ring(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Ring *ring)
 {
     if (mesh_ring_is_epoch_jump(core->ring, ring->epoch)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
+        return;
+    }
+    if (ring->level < STORE_GROUP_LEVEL_MIN) {
+        log_old_ring(core, ring);
         return;
     }
     if (!edge_tenant_sync_on_ring(turn, core, from, ring)) {

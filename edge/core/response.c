@@ -279,8 +279,6 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_SHARE, "You have reached your limit of open reports in this chat: 10, or 1 if the chat has 50. "
                               "Try again after a moderator has reviewed them." },
         { FAULT_DETAIL_REASONS, "20 users have already reported this message, which is the limit." },
-        { FAULT_DETAIL_VIEWER, "report: is available to non-members once the operator completes the upgrade with "
-                               "`parley cluster finalize`" },
         { FAULT_DETAIL_COLD, "Older messages are in cold storage, which cannot be read now. Retry the same request." },
         { FAULT_DETAIL_FETCHING, "Older messages are being fetched from cold storage. Retry the same request." },
         { FAULT_DETAIL_BAD_ROW,

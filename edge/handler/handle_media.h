@@ -64,14 +64,11 @@ uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_
 void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg);
 /* Returns true if msg is a fault in response to one of the latest queries, and makes it that query's result. */
 bool edge_handle_media_on_use_fault(edge_core *core, const Mesh__Msg *msg);
-/* Returns true if the cluster's feature level ensures that an overloaded store rejects these queries. */
-bool edge_handle_media_has_shedding(const edge_core *core);
 /* Gets the next result of a file usage query. Returns false if there is none. */
 bool edge_handle_media_next_use_result(edge_core *core, edge_media_use_result *told);
 
-/* Returns true if the cluster's feature level has ownership checks (mesh/msg/owner.h). */
-bool edge_handle_media_has_ownership(const edge_core *core);
-/* These three send such a check to shard 0 and report its verdict, in the same way as for a file usage query. */
+/* These three send an ownership check (mesh/msg/owner.h) to shard 0 and report its verdict, in the same way as for a
+ * file usage query. */
 uint64_t edge_handle_media_check_owner(edge_core *core, Mesh__OwnerCheck *check, mesh_out *out);
 void edge_handle_media_on_verdict(edge_core *core, const Mesh__Msg *msg);
 bool edge_handle_media_next_verdict(edge_core *core, edge_media_verdict *verdict);

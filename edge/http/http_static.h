@@ -11,7 +11,7 @@
  * import the files (CORS).
  *
  * A file named NAME+gzip is already compressed, which saves time and memory at startup. It is served as NAME, always
- * with gzip. The suffix is not ".gz" because release 0.1.0 must skip such a file, or it would exceed its size limit. */
+ * with gzip. */
 #ifndef EDGE_HTTP_STATIC_H
 #define EDGE_HTTP_STATIC_H
 

@@ -16,10 +16,8 @@
 
 /* The characters of a user ID that are percent-encoded in the name of an S3 object. */
 typedef enum edge_media_escaping {
-    EDGE_MEDIA_ESCAPE_UNSAFE, /* all except A-Z a-z 0-9 _ . : - */
-    /* The separators and the backslash; written until an upgrade is finalized. Release 0.1.0 decodes every escape, but
-     * resumes a listing from its own encoding of a name, so the names should differ as rarely as possible. */
-    EDGE_MEDIA_ESCAPE_BACKSLASH,
+    EDGE_MEDIA_ESCAPE_UNSAFE,    /* all except A-Z a-z 0-9 _ . : -; for all new objects */
+    EDGE_MEDIA_ESCAPE_BACKSLASH, /* the separators and the backslash; written by later releases at feature level 9 */
     EDGE_MEDIA_ESCAPE_SEPARATORS /* "/", "~" and "%"; written by release 0.1.0 */
 } edge_media_escaping;
 

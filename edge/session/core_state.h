@@ -55,6 +55,7 @@ struct edge_core {
 
     mesh_rand rand;
     mesh_ring *ring;
+    uint64_t old_ring_epoch;                /* of the latest ring that was ignored for its level */
     struct mesh_tenant_table *tenant_table; /* plans and suspensions: mesh/msg/tenant_table.h */
     struct edge_tenant_sync *tenant_sync;   /* edge/core/tenant_sync.h */
     mesh_ms registry_age_due;               /* when to next update the metric EDGE_METRIC_REGISTRY_AGE */

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "edge/common/metrics.h"
@@ -18,7 +19,9 @@
 #include "mesh/base/num.h"
 #include "mesh/fairness/suspects.h"
 #include "mesh/msg/forward_source.h"
+#include "mesh/msg/level.h"
 #include "mesh/os/log.h"
+#include "mesh/version.h"
 
 bool edge_pending_is_read(Mesh__Msg__BodyCase answer)
 {
@@ -103,10 +106,33 @@ static Mesh__ApiKey *api_key_of(const mesh_turn *turn, const edge_session *s, co
     return key;
 }
 
-static void stamp_for(const mesh_turn *turn, edge_core *core, const edge_session *s, Mesh__Msg *msg, const char *key)
+static void put_credential(const mesh_turn *turn, const edge_session *s, Mesh__Msg *msg)
 {
     msg->api_key = api_key_of(turn, s, msg);
     msg->guest = s->guest;
+}
+
+const char *edge_pending_level_error(const mesh_turn *turn, const edge_core *core, const edge_session *s,
+                                     const Mesh__Msg *msg)
+{
+    const uint32_t level = mesh_ring_level(core->ring);
+    if (level >= STORE_GROUP_LEVEL || mesh_ring_epoch(core->ring) == 0) {
+        return NULL;
+    }
+    Mesh__Msg whole = *msg;
+    put_credential(turn, s, &whole);
+    const mesh_level_rule *rule = mesh_level_unmet(&whole, level);
+    if (rule == NULL) {
+        return NULL;
+    }
+    char error[200];
+    (void)snprintf(error, sizeof error, MESH_LEVEL_ERROR, rule->feature);
+    return mesh_arena_strdup(turn->arena, error);
+}
+
+static void stamp_for(const mesh_turn *turn, edge_core *core, const edge_session *s, Mesh__Msg *msg, const char *key)
+{
+    put_credential(turn, s, msg);
     edge_pending_stamp(core, msg, key);
     msg->payer = edge_rate_user_payer(turn, core, s, msg);
 }
@@ -115,7 +141,7 @@ void edge_pending_prefetch(const mesh_turn *turn, edge_core *core, const edge_se
                            const char *key)
 {
     const mesh_peer peer = edge_pending_router(core, key);
-    if (peer != MESH_NO_PEER) {
+    if (peer != MESH_NO_PEER && edge_pending_level_error(turn, core, s, msg) == NULL) {
         msg->ttl_ms = (uint32_t)core->ttl_ms;
         stamp_for(turn, core, s, msg, key);
         mesh_out_put(turn->out, peer, msg);
@@ -241,6 +267,10 @@ static bool admit(const mesh_turn *turn, edge_core *core, edge_request *r, Mesh_
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p)
 {
+    if (edge_pending_level_error(turn, core, s, msg) != NULL) {
+        *refused_p = FAULT_UNSUPPORTED;
+        return NULL;
+    }
     mesh_peer peer = edge_pending_router(core, key);
     bool is_read = edge_pending_is_read(answer);
     bool waits = is_read && edge_pending_must_wait(s);

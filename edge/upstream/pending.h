@@ -52,6 +52,7 @@ struct edge_request {
  * Returns NULL if the request is rejected, and sets *refused_p to the reason:
  * - FAULT_UNAVAILABLE: the router is down, msg is a write and the edge has just stalled (edge/session/stall.h), or too
  *   many attachments wait to be marked as in use (edge/media/media_marks.h).
+ * - FAULT_UNSUPPORTED: msg needs a higher feature level than the cluster has (edge_pending_level_error).
  * - FAULT_BUSY: the shard is overloaded (edge/limit/load_shed.h). A running session's attach is exempt. Logins have
  *   a reserved share (edge/limit/login_share.h).
  *
@@ -59,6 +60,10 @@ struct edge_request {
  * until they are marked as in use (edge/handler/handle_media.h), and the session's later writes wait behind it. */
 edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t client_id,
                                 Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer, mesh_fault *refused_p);
+/* Returns an error message if the session's msg needs a higher level than the ring has (mesh/msg/level.h). Otherwise,
+ * or before the first ring, returns NULL. The text is in the turn's arena. */
+const char *edge_pending_level_error(const mesh_turn *turn, const edge_core *core, const edge_session *s,
+                                     const Mesh__Msg *msg);
 /* Sends a read for its effect on the store's caches. The user pays for it, but it gets no response and may be lost. */
 void edge_pending_prefetch(const mesh_turn *turn, edge_core *core, const edge_session *s, Mesh__Msg *msg,
                            const char *key);

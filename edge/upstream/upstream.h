@@ -23,12 +23,6 @@ edge_request *edge_upstream(const edge_ctx *ctx, Mesh__Msg *msg, const char *key
  * the two steps, for example for the moderation webhook. On failure, each function responds with an error. */
 bool edge_upstream_charge(const edge_ctx *ctx, const Mesh__Msg *msg);
 edge_request *edge_upstream_send(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
-/* Returns true if the cluster uses feature level `level` (mesh/version.h). Otherwise responds with an error that says
- * how to enable `feature`, which names the request or field. */
-bool edge_upstream_require_level(const edge_ctx *ctx, uint32_t level, const char *feature);
-/* The same for the tenant that a verified credential names. A tenant that exists only through its family needs level
- * 13, because its data would be out of reach after a downgrade. */
-bool edge_upstream_require_tenant(const edge_ctx *ctx, const char *tenant);
 void edge_upstream_busy(const edge_ctx *ctx);
 void edge_upstream_invalid(const edge_ctx *ctx, const char *detail);
 

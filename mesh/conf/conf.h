@@ -223,8 +223,10 @@ const char *mesh_conf_section_str(const mesh_conf *conf, const char *section, co
 /* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
  */
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
-/* Reports a note for each explicit setting that an earlier release rejects as unknown. */
-void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
+extern const char *const mesh_conf_new_settings[]; /* those that the previous release lacks; ends with NULL */
+/* Reports a note for each use of one of `new_settings`, which the previous release rejects as unknown. */
+void mesh_conf_check_downgrade(const mesh_conf *conf, const char *const *new_settings, mesh_conf_problem *problem,
+                               void *arg);
 /* Warns about each default that exposes users or their data, and is kept only for existing installations. */
 void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Warns about each tenant whose users can stream a text that its message webhook never receives. */

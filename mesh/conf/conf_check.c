@@ -10,6 +10,7 @@
 #include "mesh/conf/s3_source.h"
 #include "mesh/net/host.h"
 #include "mesh/text/utf8.h"
+#include "mesh/version.h"
 
 typedef struct check {
     const mesh_conf *conf;
@@ -481,7 +482,7 @@ uint32_t mesh_conf_checksum(const mesh_conf *conf)
         sum = add_text(add_text(sum, node->name), mesh_role_name(node->role));
         sum = add_text(add_text(add_text(sum, node->endpoint), node->public_key), shard);
         sum = mesh_conf_second_key(node)[0] != '\0' ? add_text(sum, mesh_conf_second_key(node)) : sum;
-        if (node->role != MESH_EDGE && node->region[0] != '\0') { /* earlier releases leave out an edge's region */
+        if (node->role != MESH_EDGE && node->region[0] != '\0') {
             sum = add_text(sum, node->region);
         }
     }
@@ -503,7 +504,6 @@ uint32_t mesh_conf_names_checksum(const mesh_conf *conf)
 /* ---- notes and warnings ---- */
 
 typedef struct downgrade {
-    const char *release;
     mesh_conf_problem *problem;
     void *arg;
 } downgrade;
@@ -512,47 +512,20 @@ static void report_new_setting(void *arg, const char *name)
 {
     const downgrade *to = arg;
     char note[256];
-    (void)snprintf(note, sizeof note, "remove %s before a downgrade to %s, which rejects it", name, to->release);
+    (void)snprintf(note, sizeof note, "remove %s before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it",
+                   name);
     to->problem(to->arg, note);
 }
 
-void mesh_conf_check_downgrade(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
+void mesh_conf_check_downgrade(const mesh_conf *conf, const char *const *new_settings, mesh_conf_problem *problem,
+                               void *arg)
 {
-    for (const mesh_new_setting *setting = mesh_conf_new_settings; setting->name != NULL; setting++) {
-        downgrade to = { setting->unknown_to, problem, arg };
-        if (mesh_conf_is_explicit(conf, setting->name)) {
-            report_new_setting(&to, setting->name);
+    downgrade to = { problem, arg };
+    for (const char *const *name = new_settings; *name != NULL; name++) {
+        if (mesh_conf_is_explicit(conf, *name)) {
+            report_new_setting(&to, *name);
         }
-        mesh_conf_tenants_overriding(conf, setting->name, report_new_setting, &to);
-    }
-    if (strchr(mesh_conf_str(conf, "cluster.tenants"), '*') != NULL) {
-        report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "every family of tenants");
-    }
-    if (conf->n_plans > 0) {
-        report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "the section plan");
-    }
-    if (mesh_conf_int(conf, "store.max_open_files") < 64) {
-        report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "store.max_open_files below 64");
-    }
-    if (mesh_conf_int(conf, "store.cache_chats") < 100) {
-        report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "store.cache_chats below 100");
-    }
-    if (mesh_conf_int(conf, "store.cache_users") < 100) {
-        report_new_setting(&(downgrade){ "1.3.0", problem, arg }, "store.cache_users below 100");
-    }
-    for (size_t i = 0; i < conf->n_nodes; i++) {
-        if (conf->nodes[i].role != MESH_EDGE && conf->nodes[i].region[0] != '\0') {
-            report_new_setting(&(downgrade){ "1.4.0", problem, arg }, "the region of every node that is not an edge");
-            break;
-        }
-    }
-    for (size_t i = 0; i < conf->n_hooks; i++) {
-        if ((conf->hooks[i].events & MESH_HOOK_STREAM) != 0) {
-            report_new_setting(&(downgrade){ "1.0.0", problem, arg }, "the webhook event `stream`");
-        }
-        if (conf->hooks[i].undelivered_threads != 0) {
-            report_new_setting(&(downgrade){ "1.2.0", problem, arg }, "the webhook setting undelivered_threads");
-        }
+        mesh_conf_tenants_overriding(conf, *name, report_new_setting, &to);
     }
 }
 
@@ -560,7 +533,7 @@ void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, voi
 {
     if (!mesh_conf_is_explicit(conf, "store.blocks_everywhere")) {
         warn(arg, "store.blocks_everywhere is not set, so a blocked user can still notify the blocker through a group. "
-                  "Set it to on once the cluster is finalized, or to off if that is intended.");
+                  "Set it to on, or to off if that is intended.");
     }
     if (!mesh_conf_is_explicit(conf, "cluster.list_subscribers")) {
         warn(arg, "cluster.list_subscribers is not set, so by default any subscriber of a channel can list all others. "
@@ -571,6 +544,6 @@ void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, voi
     if (has_files && mesh_conf_moderation_hook(conf) != NULL && !mesh_conf_is_explicit(conf, "media.moderation_urls")) {
         warn(arg,
              "media.moderation_urls is not set, so the moderation webhook cannot read files before delivery. Set it "
-             "to on once the cluster is finalized, or to off if that is intended.");
+             "to on, or to off if that is intended.");
     }
 }

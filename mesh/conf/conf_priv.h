@@ -43,12 +43,6 @@ void mesh_conf_tenants_init(mesh_conf *conf);
 extern const mesh_setting mesh_conf_settings[]; /* defined in conf_settings.c */
 extern const size_t mesh_conf_settings_count;
 
-typedef struct mesh_new_setting {
-    const char *name;
-    const char *unknown_to; /* the last release that lacks the setting */
-} mesh_new_setting;
-extern const mesh_new_setting mesh_conf_new_settings[]; /* ends with a NULL name */
-
 bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
 /* Some setting types allow exactly two words, such as "off" (false) and "on" (true). Returns the type's word for

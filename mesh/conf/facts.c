@@ -95,7 +95,7 @@ static void print_tenants(const mesh_conf *conf, mesh_buf *out)
             if (limit > MESH_TENANT_FOLLOW_ADDRESSEES && conf->tenants[i].limits[limit] != MESH_TENANT_UNSET) {
                 mesh_buf_printf(&all, " %zu:", limit); /* distinguishes the limits that can be omitted */
             }
-            /* Release 1.2.0 lacks the later limits, and its nodes must report the same for the same config. */
+            /* Nodes of the previous release must report the same for the same config. */
             if (limit < MESH_TENANT_FOLLOW_ADDRESSEES || conf->tenants[i].limits[limit] != MESH_TENANT_UNSET) {
                 mesh_buf_printf(&all, " %" PRId64 ",", conf->tenants[i].limits[limit]);
             }

@@ -81,6 +81,8 @@ bool mesh_link_reload(mesh_link *link);
 bool mesh_link_was_closed(const mesh_link *link, mesh_peer peer);
 /* Returns true if a dialed peer has accepted the connection. That takes a running process, but not its event loop. */
 bool mesh_link_is_connected(const mesh_link *link, mesh_peer peer);
+/* Returns true if the last hello of a peer that this node dials came from a release before the previous one. */
+bool mesh_link_is_outdated(const mesh_link *link, mesh_peer peer);
 /* Returns the feature level (mesh/version.h) that a peer stated in its last hello. */
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer);
 /* Returns the Unix time at which a peer's process started, from its last hello. */

@@ -8,11 +8,10 @@ static void count(mesh_link *link, size_t before, size_t after)
     mesh_stats_set(link->stats, LINK_STAT_BACKLOG, link->backlog);
 }
 
-void mesh_link_backlog_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_control control)
+void mesh_link_backlog_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame)
 {
     size_t before = peer->in.bytes;
-    peer->mixed += control == MESH_CONTROL_SOME;
-    mesh_link_list_put(&peer->in, frame, control, false);
+    mesh_link_list_put(&peer->in, frame, false);
     peer->in.last->received_at = peer->received_at;
     count(link, before, peer->in.bytes);
 }
@@ -30,7 +29,7 @@ mesh_link_peer *mesh_link_backlog_next(mesh_link *link)
 void mesh_link_backlog_take(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame)
 {
     size_t before = peer->in.bytes;
-    peer->mixed -= mesh_link_list_take(&peer->in, frame) == MESH_CONTROL_SOME;
+    mesh_link_list_take(&peer->in, frame);
     count(link, before, peer->in.bytes);
 }
 
@@ -38,6 +37,5 @@ void mesh_link_backlog_clear(mesh_link *link, mesh_link_peer *peer)
 {
     size_t before = peer->in.bytes;
     mesh_link_list_clear(&peer->in);
-    peer->mixed = 0;
     count(link, before, 0);
 }

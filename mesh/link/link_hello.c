@@ -69,6 +69,11 @@ bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello)
     return hello->min_version <= LINK_VERSION && hello->max_version >= LINK_VERSION_MIN;
 }
 
+bool mesh_link_hello_is_outdated(const Mesh__NodeHello *hello)
+{
+    return hello->level < STORE_GROUP_LEVEL_MIN;
+}
+
 static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHello *hello)
 {
     if (!mesh_link_hello_is_compatible(hello)) {
@@ -80,11 +85,16 @@ static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHell
         refuse(link, LINK_STAT_REFUSED_VERSION, hello->node, user, reason);
         return false;
     }
-    uint32_t level = link->min_level > STORE_GROUP_LEVEL_MIN ? link->min_level : STORE_GROUP_LEVEL_MIN;
-    if (hello->level < level && strcmp(hello->role, mesh_role_name(MESH_OPERATOR)) != 0) {
+    const bool is_node = strcmp(hello->role, mesh_role_name(MESH_OPERATOR)) != 0;
+    if (is_node && mesh_link_hello_is_outdated(hello)) {
+        refuse(link, LINK_STAT_REFUSED_VERSION, hello->node, user,
+               "the peer's release is older than " MESH_PREVIOUS_VERSION "; stop all nodes before you upgrade them");
+        return false;
+    }
+    if (is_node && hello->level < link->min_level) {
         char reason[128];
         snprintf(reason, sizeof reason, "the cluster is at feature level %" PRIu32 " and the peer is not; upgrade it",
-                 level);
+                 link->min_level);
         refuse(link, LINK_STAT_REFUSED_VERSION, hello->node, user, reason);
         return false;
     }

@@ -5,16 +5,16 @@
 #include "mesh/base/alloc.h"
 #include "mesh/link/link_priv.h"
 
-void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before)
+void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, bool is_control)
 {
     mesh_link_queued_frame *wait = mesh_alloc(sizeof *wait);
     zmq_msg_init(&wait->frame);
     zmq_msg_move(&wait->frame, frame);
     wait->size = sizeof *wait + zmq_msg_size(&wait->frame);
-    wait->control = control;
+    wait->is_control = is_control;
     mesh_link_queued_frame **at = list->last != NULL ? &list->last->next : &list->first;
-    if (before) {
-        for (at = &list->first; *at != NULL && (*at)->control == MESH_CONTROL_ONLY;) {
+    if (is_control) {
+        for (at = &list->first; *at != NULL && (*at)->is_control;) {
             at = &(*at)->next;
         }
     }
@@ -24,11 +24,10 @@ void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control con
     list->bytes += wait->size;
 }
 
-mesh_control mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame)
+void mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame)
 {
     mesh_link_queued_frame *wait = list->first;
     assert(wait != NULL);
-    mesh_control control = wait->control;
     list->first = wait->next;
     list->last = list->first == NULL ? NULL : list->last;
     list->bytes -= wait->size;
@@ -36,14 +35,13 @@ mesh_control mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame)
     zmq_msg_move(frame, &wait->frame);
     zmq_msg_close(&wait->frame);
     free(wait);
-    return control;
 }
 
 void mesh_link_list_clear(mesh_link_list *list)
 {
     while (list->first != NULL) {
         zmq_msg_t frame;
-        (void)mesh_link_list_take(list, &frame);
+        mesh_link_list_take(list, &frame);
         zmq_msg_close(&frame);
     }
 }

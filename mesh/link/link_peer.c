@@ -308,6 +308,7 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
                                             const Mesh__NodeHello *hello, mesh_time now)
 {
     if (dialed != NULL) {
+        dialed->is_outdated = mesh_link_hello_is_outdated(hello);
         /* Ignore the hello if the peer is marked broken, because the connection on which it arrived has since been
          * lost. The next connection starts a new handshake. */
         if (dialed->broken || !mesh_link_hello_answer(link, dialed, hello)) {
@@ -340,6 +341,11 @@ bool mesh_link_was_closed(const mesh_link *link, mesh_peer peer)
 bool mesh_link_is_connected(const mesh_link *link, mesh_peer peer)
 {
     return link->peers[peer].connected && !link->peers[peer].broken;
+}
+
+bool mesh_link_is_outdated(const mesh_link *link, mesh_peer peer)
+{
+    return link->peers[peer].is_outdated;
 }
 
 uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer)

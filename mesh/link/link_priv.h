@@ -31,7 +31,7 @@ typedef struct mesh_link_queued_frame { /* a queued frame, outgoing or incoming 
     struct mesh_link_queued_frame *next;
     zmq_msg_t frame;
     size_t size; /* bytes, including this struct */
-    mesh_control control;
+    bool is_control;
     mesh_ms received_at; /* of an incoming frame */
 } mesh_link_queued_frame;
 
@@ -59,6 +59,7 @@ typedef struct mesh_link_peer {
     bool closed;                   /* see mesh_link_was_closed */
     uint64_t boot;                 /* boot ID from the peer's last hello */
     uint32_t level, cluster_level; /* from the peer's last hello */
+    bool is_outdated;              /* see mesh_link_is_outdated */
     /* Last part of the routing ID `rid`. The node that dials increments this number for each new socket. */
     uint64_t socket_n;
     uint64_t attempt;           /* selects the address and key of the next dial */
@@ -87,9 +88,6 @@ typedef struct mesh_link_peer {
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */
-    /* Number of frames in `in` that mix control messages with other messages. Control frames normally bypass `in`.
-     * While this count is above 0, they are queued instead, so that they cannot overtake an earlier control message. */
-    unsigned mixed;
     mesh_link_audit_entry audit;
 } mesh_link_peer;
 
@@ -183,6 +181,7 @@ mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const 
                                         const Mesh__NodeHello *hello, uint64_t *number_p);
 /* Returns true if this node and the sender of hello support a common node protocol version. */
 bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello);
+bool mesh_link_hello_is_outdated(const Mesh__NodeHello *hello); /* its release is older than the previous one */
 /* Validates the hello with which a dialed peer responds. If the hello is rejected, counts and logs it and returns
  * false. */
 bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const Mesh__NodeHello *hello);
@@ -195,16 +194,16 @@ void mesh_link_ping_print_stats(const mesh_link *link, const char *node, mesh_bu
 
 /* ---- link_list.c: frame lists ---- */
 
-/* Takes ownership of `frame` and appends it to the list. If `before` is set, the frame is instead inserted ahead of
- * the ordinary frames, but behind the control frames at the head of the list. */
-void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, mesh_control control, bool before);
+/* Takes ownership of `frame` and appends it to the list. A control frame is instead inserted ahead of the ordinary
+ * frames, but behind the other control frames. */
+void mesh_link_list_put(mesh_link_list *list, zmq_msg_t *frame, bool is_control);
 /* Removes the first frame, which the caller must close. The list must not be empty. */
-mesh_control mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame);
+void mesh_link_list_take(mesh_link_list *list, zmq_msg_t *frame);
 void mesh_link_list_clear(mesh_link_list *list);
 
 /* ---- link_backlog.c: received frames waiting to be handled ---- */
 
-void mesh_link_backlog_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_control control);
+void mesh_link_backlog_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame);
 mesh_link_peer *mesh_link_backlog_next(mesh_link *link); /* next peer with a frame, round-robin; NULL if none */
 /* Removes the peer's next frame, which the caller must close. The peer must have one. */
 void mesh_link_backlog_take(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame);

@@ -39,7 +39,7 @@ static void count_out(mesh_link *link, zmq_msg_t *frame)
     mesh_stats_add(link->stats, LINK_STAT_MSGS_OUT, count_msgs(zmq_msg_data(frame), zmq_msg_size(frame)));
 }
 
-static mesh_control control_of(zmq_msg_t *frame)
+static bool is_control(zmq_msg_t *frame)
 {
     return mesh_control_frame((mesh_slice){ zmq_msg_data(frame), zmq_msg_size(frame) });
 }
@@ -48,17 +48,16 @@ void mesh_link_queue_put(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame
 {
     mesh_link_sent sent = MESH_LINK_WAIT;
     size_t size = zmq_msg_size(frame);
-    bool before = peer->out.first != NULL && control_of(frame) == MESH_CONTROL_ONLY;
     if (peer->broken) {
         sent = MESH_LINK_GONE;
     } else {
         count_out(link, frame);
-        if (peer->out.first == NULL || (before && peer->out.first->control != MESH_CONTROL_ONLY)) {
+        if (peer->out.first == NULL || (!peer->out.first->is_control && is_control(frame))) {
             sent = try_send(link, peer, frame);
         }
     }
     if (sent == MESH_LINK_WAIT && peer->out.bytes + size <= LINK_QUEUE_MAX) {
-        mesh_link_list_put(&peer->out, frame, control_of(frame), before);
+        mesh_link_list_put(&peer->out, frame, is_control(frame));
         mesh_stats_add(link->stats, LINK_STAT_WAITED, 1);
     } else if (sent != MESH_LINK_SENT) {
         if (sent == MESH_LINK_WAIT) {
@@ -82,7 +81,7 @@ void mesh_link_queue_flush(mesh_link *link, mesh_link_peer *peer)
             return;
         }
         zmq_msg_t taken;
-        (void)mesh_link_list_take(&peer->out, &taken);
+        mesh_link_list_take(&peer->out, &taken);
         zmq_msg_close(&taken);
     }
 }

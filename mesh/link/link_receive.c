@@ -250,15 +250,14 @@ static void handle_peer_frame(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *
 }
 
 /* Records that a known peer is alive, and handles or queues its frame. While the peer is up, its frames go into its
- * backlog. A frame with only control messages skips the backlog, unless it would overtake a control message there. */
+ * backlog. A control frame skips the backlog. */
 static void arrived(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
 {
-    mesh_control control = mesh_control_frame(slice_of(frame));
     peer->received_at = now.mono;
-    if (peer->state != LINK_UP || (control == MESH_CONTROL_ONLY && peer->mixed == 0)) {
+    if (peer->state != LINK_UP || mesh_control_frame(slice_of(frame))) {
         handle_peer_frame(link, peer, frame, now);
     } else {
-        mesh_link_backlog_put(link, peer, frame, control);
+        mesh_link_backlog_put(link, peer, frame);
     }
 }
 

@@ -18,17 +18,10 @@ bool mesh_control_is(unsigned kind)
     }
 }
 
-mesh_control mesh_control_frame(mesh_slice frame)
+bool mesh_control_frame(mesh_slice frame)
 {
     mesh_frame_reader reader;
     unsigned kind;
-    bool control = false, other = false;
-    if (mesh_frame_open(&reader, frame) != MESH_OK) {
-        return MESH_CONTROL_NONE;
-    }
-    while (!(control && other) && mesh_frame_next_kind(&reader, &kind) == MESH_OK) {
-        control = control || mesh_control_is(kind);
-        other = other || !mesh_control_is(kind);
-    }
-    return !control ? MESH_CONTROL_NONE : other ? MESH_CONTROL_SOME : MESH_CONTROL_ONLY;
+    return mesh_frame_open(&reader, frame) == MESH_OK && mesh_frame_next_kind(&reader, &kind) == MESH_OK &&
+           mesh_control_is(kind);
 }

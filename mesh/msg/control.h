@@ -16,15 +16,8 @@
 
 #include "mesh/wire/wire.h"
 
-typedef enum mesh_control {
-    MESH_CONTROL_NONE,
-    /* The frame contains both control and other messages. Only earlier releases send such frames. Later frames must
-     * not overtake it, or control messages would be reordered. */
-    MESH_CONTROL_SOME,
-    MESH_CONTROL_ONLY
-} mesh_control;
-
 bool mesh_control_is(unsigned kind); /* kind is the field number of a Msg.body member */
-mesh_control mesh_control_frame(mesh_slice frame);
+/* Returns true for a frame of control messages. A sender never mixes them with others, so the first one decides. */
+bool mesh_control_frame(mesh_slice frame);
 
 #endif

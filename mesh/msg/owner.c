@@ -107,18 +107,6 @@ uint32_t mesh_owner_cluster(const mesh_hash_key *key)
     return (uint32_t)mesh_id_hash(key, MESH_OWNER_NAME);
 }
 
-bool mesh_owner_dispute_unlogged(char texts[MESH_OWNER_OBJECTS][MESH_OWNER_TEXT_SIZE], uint64_t value, uint64_t now_ms)
-{
-    mesh_owner_record old;
-    if (!mesh_owner_parse(texts[MESH_OWNER_CLAIM], &old)) {
-        return false;
-    }
-    mesh_owner_parse(texts[MESH_OWNER_DISPUTE], &old);
-    mesh_owner_format((mesh_owner_record){ value, now_ms, old.value == 0 || old.lapses }, texts[MESH_OWNER_DISPUTE]);
-    texts[MESH_OWNER_CLAIM][0] = '\0';
-    return true;
-}
-
 #define CHECK_LOCATION "Fix the mount or the URL, and restart. If it was right, run `parley cold adopt --force`."
 
 const mesh_owner_status *mesh_owner_status_of(Mesh__OwnerState state)

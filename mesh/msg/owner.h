@@ -33,7 +33,7 @@ typedef struct mesh_owner_record {
 void mesh_owner_format(mesh_owner_record record, char text[MESH_OWNER_TEXT_SIZE]);
 /* Returns false unless `text` is exactly what mesh_owner_format writes. *record is then all zeros. */
 bool mesh_owner_parse(const char *text, mesh_owner_record *record);
-/* Appends the second line of a claim to the text of mesh_owner_format. Release 1.1.0 rejects such an object. */
+/* Appends the second line of a claim to the text of mesh_owner_format. */
 void mesh_owner_add_history(const Mesh__OwnerHistory *history, char text[MESH_OWNER_TEXT_SIZE]);
 /* Converts the bytes of an existing object to the text and the history for an OwnerCheck. history->rank is 0 if there
  * is no second line. Returns false if the bytes are no owner object, in which case the text is a placeholder that does
@@ -44,10 +44,7 @@ bool mesh_owner_read(mesh_slice bytes, char text[MESH_OWNER_TEXT_SIZE], Mesh__Ow
  */
 void mesh_owner_cold_name(const mesh_hash_key *key, mesh_owner_object object, uint32_t shard,
                           char name[MESH_OWNER_COLD_NAME_SIZE]);
-uint32_t mesh_owner_cluster(const mesh_hash_key *key); /* for OwnerHistory.cluster */
-/* For a cluster that is below feature level 11, to which any claim is another cluster's. Returns false if `texts` has
- * no claim. Otherwise replaces them with what to write: no claim, and a dispute. */
-bool mesh_owner_dispute_unlogged(char texts[MESH_OWNER_OBJECTS][MESH_OWNER_TEXT_SIZE], uint64_t value, uint64_t now_ms);
+uint32_t mesh_owner_cluster(const mesh_hash_key *key);                    /* for OwnerHistory.cluster */
 uint32_t mesh_owner_location(const char *dir_or_url, const char *prefix); /* for OwnerCheck.location */
 
 typedef struct mesh_owner_status {

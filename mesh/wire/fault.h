@@ -131,7 +131,6 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_REPORTS "reports" /* invalid: the chat has too many open reports */
 #define FAULT_DETAIL_SHARE "share"     /* invalid: the user has too many open reports in the chat */
 #define FAULT_DETAIL_REASONS "reasons" /* invalid: too many users have reported the message */
-#define FAULT_DETAIL_VIEWER "viewer"   /* unsupported: a report by a non-member needs feature level 10 */
 /* rate_limited: the channel's subscribers together post faster than the setting store.channel_posts allows */
 #define FAULT_DETAIL_POSTS "posts"
 #define FAULT_DETAIL_SLOW "slow"       /* rate_limited: the chat is in slow mode */

@@ -34,11 +34,13 @@ size_t mesh_wire_elements(const void *message)
 
 bool mesh_wire_has_field(const void *message, const ProtobufCFieldDescriptor *field)
 {
-    assert((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) == 0);
     const void *value = (const char *)message + field->offset;
+    const void *quantifier = (const char *)message + field->quantifier_offset;
+    if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0) {
+        return *(const uint32_t *)quantifier == field->id;
+    }
     if (field->label == PROTOBUF_C_LABEL_REPEATED) {
-        const void *count = (const char *)message + field->quantifier_offset;
-        return *(const size_t *)count > 0;
+        return *(const size_t *)quantifier > 0;
     }
     switch (field->type) {
     case PROTOBUF_C_TYPE_MESSAGE:

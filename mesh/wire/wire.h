@@ -60,7 +60,7 @@ void mesh_wire_pack(const void *message, mesh_buf *out);
 size_t mesh_wire_size(const void *message);
 /* Returns the number of elements in a message, counted as mesh_wire_unpack counts them against MESH_WIRE_ELEMENTS. */
 size_t mesh_wire_elements(const void *message);
-/* Returns true if packing the message would write the field, which must not be a member of a oneof. */
+/* Returns true if packing the message would write the field. */
 bool mesh_wire_has_field(const void *message, const ProtobufCFieldDescriptor *field);
 
 void mesh_wire_pack_to(const void *message, uint8_t *to, size_t size); /* size must be mesh_wire_size(message) */

@@ -161,7 +161,7 @@ uint32_t router_channel_follow_viewers(const router_core *core, const char *chat
 
 void router_channel_follow_sent(router_core *core, const Mesh__Sent *sent)
 {
-    /* The table holds only channels that an edge follows, so there is no need to check sent->channel. */
+    /* The table holds only channels that an edge follows. */
     router_follows *all = core->follows;
     followed *channel = all->n_followers > 0 ? mesh_table_get(all->channels, mesh_table_str(sent->chat)) : NULL;
     if (channel == NULL || sent->seq == channel->head) {

@@ -270,9 +270,7 @@ static void set_activity(const router_core *core, router_session *s, Mesh__Activ
 
 void router_presence_attached(router_core *core, router_session *s, const Mesh__Attach *attach)
 {
-    /* Edges of earlier releases do not send the activity, so their sessions count as active. */
-    bool said = attach->activity != MESH__ACTIVITY_STATE__ACTIVITY_NONE;
-    set_activity(core, s, said ? attach->activity : MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE, attach->idle_ms);
+    set_activity(core, s, attach->activity, attach->idle_ms);
     if (core->presence != NULL && s->verified) {
         recompute(core, s->user->qid, core->now.mono);
     }

@@ -94,16 +94,6 @@ static void write_applied_row(store_fsm *fsm)
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
-/* Sets the `channel` flag in the ack of a write to a channel (Sent.channel in proto/mesh.proto). */
-static void mark_channel(store_fsm *fsm, Mesh__Msg *answer)
-{
-    store_chat *chat;
-    if (answer->body_case == MESH__MSG__BODY_SENT && fsm->level >= STORE_GROUP_LEVEL_CHANNELS &&
-        store_chats_get(fsm->chats, answer->sent->chat, &chat) == MESH_OK && chat->channel) {
-        answer->sent->channel = true;
-    }
-}
-
 /* Reports a pending cold miss, and adds the leader's fetch or recall to the cost of the request. */
 static void report_cold_miss(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer)
 {
@@ -154,7 +144,6 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         }
         store_group_presence_update(fsm, msg, first_pending);
         store_former_member_limit_ack(fsm, msg, answer);
-        mark_channel(fsm, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT && answer->fault->code == FAULT_ASK_ROOM) {
             answer->fault->users = fsm->message.fault_users;
             answer->fault->n_users = fsm->message.n_fault_users;

@@ -1,5 +1,5 @@
 /* The replicated record of the segments that are missing, damaged or otherwise unreadable. A segment stays in it until
- * it has been read and decrypted, or until no block refers to it. Nothing is recorded below feature level 11.
+ * it has been read and decrypted, or until no block refers to it.
  *
  * A failed read counts as damage only if a probe (store/cold/context.h) then shows that the cold store works. */
 #ifndef STORE_COLD_DAMAGE_H

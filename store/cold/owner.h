@@ -1,8 +1,7 @@
 /* The leader's checks of who owns the cold store (mesh/msg/owner.h). One runs after the election, before each pass, and
  * every STORE_OWNERSHIP_RENEW_MS. It leaves its result in cx->ownership.
  *
- * A trial cluster, or one below feature level 11, notices an outage but never owns the store. Only the latter disputes.
- */
+ * A trial cluster notices an outage, but never owns or disputes the store. */
 #ifndef STORE_COLD_OWNER_H
 #define STORE_COLD_OWNER_H
 

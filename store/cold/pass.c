@@ -93,7 +93,6 @@ static void record(store_cold_census *census, mesh_slot slot, store_cold_usage n
     total->dead_bytes = total->dead_bytes - was.dead_bytes + now.dead_bytes;
     total->trash_bytes = total->trash_bytes - was.trash_bytes + now.trash_bytes;
     total->foreign_bytes = total->foreign_bytes - was.foreign_bytes + now.foreign_bytes;
-    total->missing_segments = total->missing_segments - was.missing_segments + now.missing_segments;
     total->slots_to_adopt = total->slots_to_adopt - was.slots_to_adopt + now.slots_to_adopt;
     census->slots[slot] = now;
 }

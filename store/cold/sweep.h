@@ -12,7 +12,7 @@
 #include "store/cold/visit.h"
 
 typedef struct store_cold_usage { /* see ColdReport in proto/mesh.proto */
-    uint64_t entries, segments, live_bytes, dead_bytes, trash_bytes, foreign_bytes, missing_segments, slots_to_adopt;
+    uint64_t entries, segments, live_bytes, dead_bytes, trash_bytes, foreign_bytes, slots_to_adopt;
     uint64_t verified_ms; /* of one slot; 0 if it has no blocks */
 } store_cold_usage;
 

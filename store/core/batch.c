@@ -10,7 +10,6 @@
 #include "mesh/base/alloc.h"
 #include "mesh/base/array.h"
 #include "mesh/version.h"
-#include "store/apply/common/search_journal.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core/core.h"
 
@@ -72,11 +71,11 @@ static store_batch_entry *entry_new(store_batch *batch)
     }
     mesh_buf_clear(&entry->payload);
     mesh_buf_put(&entry->payload, head, sizeof head);
-    entry->n = entry->more = entry->search_blocks = 0;
+    entry->n = entry->more = 0;
     return entry;
 }
 
-void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed, size_t search_blocks)
+void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
 {
     store_batch_entry *entry = zlistx_tail(batch->open);
     /* batch->pipeline limits how many log entries may be uncommitted at a time. Below that limit, start a new entry
@@ -84,8 +83,7 @@ void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed,
      * grow. A slow disk then writes a few large entries. */
     bool early = zlistx_size(batch->open) + zlistx_size(batch->submitted) < batch->pipeline;
     if (entry == NULL || entry->n + entry->more + waiter.more >= (early ? STORE_ENTRY_EARLY : STORE_ENTRY_OPS) ||
-        (entry->n > 0 && entry->payload.size + packed.size > STORE_ENTRY_SOFT_MAX) ||
-        entry->search_blocks + search_blocks > STORE_SEARCH_JOURNAL_BLOCKS_V1_4) {
+        (entry->n > 0 && entry->payload.size + packed.size > STORE_ENTRY_SOFT_MAX)) {
         entry = entry_new(batch);
         zlistx_add_end(batch->open, entry);
         batch->opened++;
@@ -96,7 +94,6 @@ void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed,
     MESH_ARRAY_GROW(entry->waiters, entry->n, entry->cap, 64);
     entry->waiters[entry->n++] = waiter;
     entry->more += waiter.more;
-    entry->search_blocks += search_blocks;
     batch->messages++;
 }
 

@@ -29,16 +29,14 @@ typedef struct store_batch_entry {
     mesh_buf payload; /* the log entry's bytes: a timestamp, then a frame with the packed messages */
     size_t n, cap;
     size_t more;           /* chat messages in the entry's send_many requests, not counting the first of each request */
-    size_t search_blocks;  /* the sum of what store_batch_put was given; timeouts do not lower it */
     store_waiter *waiters; /* one per message, in the order of the messages in the frame */
 } store_batch_entry;
 
 store_batch *store_batch_new(size_t pipeline); /* pipeline: how many entries may be uncommitted at a time */
 void store_batch_destroy(store_batch **batch_p);
 
-/* Adds a packed message to the newest open entry, or to a new entry if that one is full. search_blocks is what the
- * message counts toward STORE_SEARCH_JOURNAL_BLOCKS_V1_4 (store/apply/common/search_journal.h). */
-void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed, size_t search_blocks);
+/* Adds a packed message to the newest open entry, or to a new entry if that one is full. */
+void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed);
 size_t store_batch_bytes(const store_batch *batch);               /* size of the unsubmitted messages */
 size_t store_batch_messages(const store_batch *batch);            /* number of messages that are not applied yet */
 bool store_batch_waits(const store_batch *batch);                 /* true if an entry waits to be submitted to Raft */

@@ -93,6 +93,11 @@ uint32_t store_core_cluster_level(const store_core *core)
                                                                                      : mesh_ring_level(fsm->ring);
 }
 
+bool store_core_has_old_ring(const store_core *core)
+{
+    return mesh_ring_epoch(core->fsm->ring) > 0 && mesh_ring_level(core->fsm->ring) < core->min_level;
+}
+
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
 {
     if (store_core_is_halted(core)) {

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/msg/level.h"
 #include "mesh/os/log.h"
-#include "store/apply/admission/restrictions.h"
+#include "mesh/version.h"
 #include "store/apply/chat/encrypted_size.h"
 #include "store/apply/chat/followers.h"
 #include "store/apply/chat/former_member.h"
@@ -33,9 +34,9 @@
  * because only the operator decides when a downgrade becomes impossible. */
 static bool awaits_level(const store_core *core, const Mesh__Msg *msg)
 {
-    const mesh_ring *ring = core->fsm->ring;
-    return store_message_type_level(msg) > core->fsm->level ||
-           (mesh_ring_epoch(ring) > 0 && mesh_ring_level(ring) < core->min_level);
+    const uint32_t level = core->fsm->level;
+    return store_message_type_level(msg) > level || store_core_has_old_ring(core) ||
+           (level < STORE_GROUP_LEVEL && mesh_level_unmet(msg, level) != NULL);
 }
 
 static mesh_fault may_write(store_core *core, const Mesh__Msg *msg, size_t size)
@@ -191,12 +192,6 @@ static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *
         limited.detail = posts;
         MESH_MSG(response, FAULT, fault, &limited);
         store_core_response(core, from, msg, msg->corr, &response);
-        return;
-    }
-    Mesh__Msg denial = MESH__MSG__INIT;
-    if (fault == FAULT_NONE &&
-        !store_restrictions_allow_logging(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &denial)) {
-        store_core_response(core, from, msg, msg->corr, &denial);
         return;
     }
     if (fault == FAULT_NONE) {

@@ -137,8 +137,7 @@ struct store_core {
     store_leases *leases;          /* router leases; NULL except on shard 0 */
     store_held *held;
     store_leader_reads reads;
-    /* The shard's level when this leader wrote the list of webhooks to the Raft log; 0 if it has not. */
-    uint32_t hooks_logged_level;
+    bool hooks_logged; /* this leader has written the list of webhooks to the Raft log */
     /* The highest ring version (epoch) that this leader has queued for the Raft log. Unused on shard 0, which creates
      * the ring itself. */
     uint64_t ring_logged;
@@ -152,6 +151,9 @@ struct store_core {
 };
 
 /* ---- core_message.c ---- */
+/* Returns true while the ring of older data has not risen to min_level. A leader then logs no request and runs no job.
+ */
+bool store_core_has_old_ring(const store_core *core);
 void store_core_release_writes(store_core *core); /* continues the held writes whose turn has come */
 
 /* ---- core_response.c ---- */

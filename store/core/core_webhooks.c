@@ -1,17 +1,13 @@
 /* Writes two kinds of webhook data to the Raft log: the list of configured webhooks, and each delivery that the backend
  * has accepted. store/webhooks/webhooks.c decides what to send and when. */
-#include "mesh/base/num.h"
-#include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 #include "store/core/core_state.h"
 
-/* Appends the list of configured webhooks to the Raft log if it differs from the list recorded there. The list
- * depends on the level, so `finalize` can change it. */
+/* Appends the list of configured webhooks to the Raft log if it differs from the list recorded there. */
 static void log_hooks(store_core *core)
 {
     Mesh__Hooks hooks;
-    const uint32_t level = (uint32_t)mesh_max(core->fsm->level, STORE_GROUP_LEVEL_MIN);
-    if (core->hooks_logged_level == level || (mesh_conf_webhooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
+    if (core->hooks_logged || (mesh_conf_webhooks(core->conf) == 0 && core->fsm->n_hooks == 0)) {
         return;
     }
     mesh_arena_reset(core->arena);
@@ -20,7 +16,7 @@ static void log_hooks(store_core *core)
     }
     MESH_MSG(msg, HOOKS, hooks, &hooks);
     store_leader_log(core, &msg);
-    core->hooks_logged_level = level;
+    core->hooks_logged = true;
 }
 
 void store_core_webhooks_response(store_core *core, mesh_peer from, const Mesh__Msg *msg)

@@ -118,13 +118,12 @@ void store_kv_incoming_close(store_kv_incoming **in_p)
 
 static mesh_err choose_format(store_kv_incoming *in, mesh_slice rows)
 {
-    mesh_slice key, value;
-    if (in->last_key.size > 0 || store_kv_rows_next(&rows, &key, &value) != MESH_OK) {
+    if (in->last_key.size > 0 || rows.size == 0) {
         return MESH_OK;
     }
     char beside[STORE_KV_PATH];
     store_kv_path_concat(beside, in->path, KV_INCOMING);
-    return store_kv_format_choose(&in->base, beside, key, value);
+    return store_kv_format_choose(&in->base, beside);
 }
 
 mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note)

@@ -257,9 +257,8 @@ uint64_t store_kv_memtable_factor(const kv_database *base, uint64_t stored_bytes
 
 void store_kv_format_open(kv_database *base, const char *path); /* call before LevelDB opens the directory */
 void store_kv_format_close(const kv_database *base);
-/* Chooses the format of an empty database from the first row of a snapshot, which has the shard's feature level.
- * Errors: MESH_IO, MESH_NO_SPACE. */
-MESH_MUST mesh_err store_kv_format_choose(kv_database *base, const char *path, mesh_slice key, mesh_slice value);
+/* Has an empty database write format 2, before it gets the rows of a snapshot. Errors: MESH_IO, MESH_NO_SPACE. */
+MESH_MUST mesh_err store_kv_format_choose(kv_database *base, const char *path);
 /* Estimates the memory that open table files of this total size need. */
 uint64_t store_kv_format_memory(const kv_database *base, uint64_t table_bytes);
 /* Runs one step of the conversion if it is due, and returns true if it has. The caller is the compaction thread, and

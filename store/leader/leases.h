@@ -13,7 +13,7 @@
  *   - An existing cluster keeps its level until the operator finalizes the upgrade, so that its nodes can go back to
  *     the previous release.
  *   - If shard 0 has lost its ring, or has an outdated one, it takes the level that the routers and other shards use.
- *     From level 12 on, its next epoch is also above theirs. */
+ *     Its next epoch is also above theirs. */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 

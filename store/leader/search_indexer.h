@@ -8,7 +8,7 @@
  * A new leader restores the queue and the pass from the journal and the checkpoint
  * (store/apply/common/search_journal.h). It starts a pass if there is no checkpoint for its format, era and slots.
  *
- * The pass goes from each chat's newest block down. It also runs on reaching level 13, when a slot has
+ * The pass goes from each chat's newest block down. It also runs when a slot has
  * arrived and when the queue has overflowed. It fetches a cold block that has no filter, one at a time. If that fails,
  * another pass runs an hour later. The end of a stream or of a disappearing message queues its block again. */
 #ifndef STORE_SEARCH_INDEXER_H

@@ -52,7 +52,6 @@ struct store_fetch {
     mesh_ms deadline;                            /* when the request times out, or the backoff ends */
     unsigned tries;                              /* requests sent for this chunk */
     uint64_t corr;                               /* correlation ID, shared by all requests of a session */
-    uint32_t window;                             /* the most chunks in flight that the sender supports; 0 means 1 */
     mesh_ms recent_until[STORE_TRANSFER_WINDOW]; /* when each of the latest chunks stops widening the window */
     mesh_ms began_at;                            /* of the session */
     mesh_ms ran_ms;                              /* from then until its latest chunk */
@@ -158,7 +157,7 @@ static void begin(store_fetch *fetch, mesh_time now)
     fetch->index = 0;
     fetch->tail_end = 0;
     memset(fetch->digest, 0, sizeof fetch->digest);
-    fetch->window = 0;
+    memset(fetch->recent_until, 0, sizeof fetch->recent_until);
     fetch->began_at = now.mono;
     fetch->ran_ms = 0;
     fetch->counts.begun++;
@@ -209,7 +208,7 @@ static uint32_t window(const store_fetch *fetch, mesh_time now)
     for (size_t i = 0; i < STORE_TRANSFER_WINDOW; i++) {
         chunks += now.mono < fetch->recent_until[i];
     }
-    return (uint32_t)mesh_min(chunks, mesh_max(fetch->window, 1));
+    return (uint32_t)mesh_min(chunks, STORE_TRANSFER_WINDOW);
 }
 
 static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
@@ -343,7 +342,6 @@ static void count_chunk(store_fetch *fetch, const Mesh__StateChunk *chunk, mesh_
     from->sessions += chunk->chunk == 1;
     fetch->refusals = 0;
     fetch->tries = 0;
-    fetch->window = chunk->window;
     fetch->recent_until[chunk->chunk % STORE_TRANSFER_WINDOW] = now.mono + STORE_FETCH_QUEUE_MS;
     fetch->ran_ms = now.mono - fetch->began_at;
     fetch->counts.chunks++;

@@ -54,8 +54,8 @@ static bool is_outpaced(const store_group *group, const store_consensus *cons, m
     for (size_t i = 0; i < group->n; i++) {
         const condition *other = condition_at(group, i);
         const uint64_t id = id_at(group, cons, i);
-        if (other->has_apply_lag && lag_ms >= other->apply_lag_ms + STORE_FITNESS_LAG_MS && !other->disk_stalled &&
-            !other->low_space && votes(cons, id) && !lacks_entries(cons, id)) {
+        if (lag_ms >= other->apply_lag_ms + STORE_FITNESS_LAG_MS && !other->disk_stalled && !other->low_space &&
+            votes(cons, id) && !lacks_entries(cons, id)) {
             return true;
         }
     }
@@ -110,7 +110,7 @@ static bool is_better(const store_group *group, const store_consensus *cons, siz
     if (a == STORE_FIT && region_rank_at(group, at) != region_rank_at(group, than)) {
         return region_rank_at(group, at) < region_rank_at(group, than);
     }
-    if (of_a->has_apply_lag && of_b->has_apply_lag && lag_a != lag_b) {
+    if (lag_a != lag_b) {
         return lag_a < lag_b;
     }
     return store_consensus_match(cons, id_at(group, cons, at)) > store_consensus_match(cons, id_at(group, cons, than));

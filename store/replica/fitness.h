@@ -3,8 +3,7 @@
  *
  * The replicas report their state to each other (store/replica/group.h). They are compared only by their apply lag
  * (store/replica/apply_lag.h), because all of them apply the same entries. Only a leader serves reads, so their times
- * have absolute limits (store/core/handover.h). Release 1.4.0 reports neither, and so has neither fault, and is no
- * standard for the others. */
+ * have absolute limits (store/core/handover.h). */
 #ifndef STORE_FITNESS_H
 #define STORE_FITNESS_H
 

@@ -13,7 +13,6 @@ typedef struct condition { /* what a replica reports about its fitness (store/re
     bool disk_stalled;     /* see store/core/disk_health.h */
     bool no_router;        /* it has no link to any router */
     bool slow_reads;
-    bool has_apply_lag;   /* false for a release that does not report it */
     mesh_ms apply_lag_ms; /* 0 if it is below STORE_GROUP_SEND_MS */
 } condition;
 
@@ -24,7 +23,6 @@ typedef struct replica { /* the last known status of another store of the shard 
     bool known;          /* a status has arrived on this link; the following fields come from it */
     bool lost, bootstrap;
     condition condition;
-    bool has_router; /* like condition.no_router, this is false for a release that does not report its routers */
     Mesh__ReplicaState state;
     uint64_t raft_id, term, applied;
     uint64_t boots[MESH_REPLICAS_MAX]; /* see Replica.boots */

@@ -8,7 +8,7 @@
  * A request (StateAsk) names the first chunk that the receiver lacks, and thereby acknowledges all earlier ones. The
  * sender responds with up to StateAsk.window chunks from there on, without those that are already in flight. It sends
  * these too if the request is repeated, or has a new correlation ID. A chunk always has the same bytes, so requests and
- * chunks may be lost, duplicated or delayed. Releases up to 1.4.0 know no window, and transfer one chunk per request.
+ * chunks may be lost, duplicated or delayed.
  *
  * A session survives a pause of STORE_TRANSFER_IDLE_MS. Its view occupies a session slot and holds up the purge,
  * however. A new receiver that finds no free slot, or a purge that is due, therefore ends an idle session earlier.

@@ -33,7 +33,7 @@ mesh_fault respond(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *a
     mesh_fault fault = FAULT_UNAVAILABLE;
     mesh_slice packed;
     ProtobufCMessage *response;
-    if (cmd_user_leader_level(u, msg->key) > 0 && fuzz_chunk(&responses, &packed) &&
+    if (cmd_user_has_leader(u, msg->key) && fuzz_chunk(&responses, &packed) &&
         mesh_wire_unpack(&mesh__msg__descriptor, packed, arena, &response) == MESH_OK) {
         take(arg, (const Mesh__Msg *)response);
         fault = FAULT_NONE;

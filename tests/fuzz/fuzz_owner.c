@@ -19,15 +19,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     /* The fuzzer cannot guess a checksum, so the input's last bytes also become the numbers of a valid object. */
     uint64_t number = size >= 8 ? mesh_get_u64be(data + size - 8) : 0;
-    if (mesh_owner_dispute_unlogged(texts, number, ~number)) {
-        bool parsed = mesh_owner_parse(texts[MESH_OWNER_DISPUTE], &record);
-        assert(parsed && record.value == number && record.written_ms == ~number);
-        Mesh__OwnerHistory written = MESH__OWNER_HISTORY__INIT;
-        written.rank = written.id = number % MESH_GENERATION_MAX;
-        mesh_owner_add_history(&written, texts[MESH_OWNER_DISPUTE]);
-        mesh_slice object = { (const uint8_t *)texts[MESH_OWNER_DISPUTE], strlen(texts[MESH_OWNER_DISPUTE]) };
-        parsed = mesh_owner_read(object, texts[MESH_OWNER_CLAIM], &history);
-        assert(parsed && history.rank == written.rank && history.id == written.id);
-    }
+    mesh_owner_format((mesh_owner_record){ .value = number, .written_ms = ~number }, texts[MESH_OWNER_DISPUTE]);
+    bool parsed = mesh_owner_parse(texts[MESH_OWNER_DISPUTE], &record);
+    assert(parsed && record.value == number && record.written_ms == ~number);
+    Mesh__OwnerHistory written = MESH__OWNER_HISTORY__INIT;
+    written.rank = written.id = number % MESH_GENERATION_MAX;
+    mesh_owner_add_history(&written, texts[MESH_OWNER_DISPUTE]);
+    mesh_slice object = { (const uint8_t *)texts[MESH_OWNER_DISPUTE], strlen(texts[MESH_OWNER_DISPUTE]) };
+    parsed = mesh_owner_read(object, texts[MESH_OWNER_CLAIM], &history);
+    assert(parsed && history.rank == written.rank && history.id == written.id);
     return 0;
 }

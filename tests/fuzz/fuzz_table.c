@@ -8,7 +8,6 @@
 #include "command/backup/backup_files.h"
 #include "mesh/base/rand.h"
 #include "mesh/os/file.h"
-#include "mesh/version.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_files.h"
 #include "store/kv/kv_format.h"
@@ -126,7 +125,7 @@ static void rewrite(mesh_slice format)
     mesh_rand rand = { 1 };
     write_row(kv->base.db, 0, shortest, &rand);
     write_row(kv->base.db, FLUSH, longest, &rand);
-    store_kv_format_tick(kv, STORE_GROUP_LEVEL, UINT64_MAX, 0);
+    store_kv_format_tick(kv, UINT64_MAX, 0);
     while (is_rewriting(kv)) {
         usleep(100);
     }
@@ -145,12 +144,12 @@ static void choose_format(mesh_slice input)
 {
     char file[STORE_KV_PATH];
     kv_database first = { 0 }, restarted = { 0 };
-    store_key applied;
-    store_key_applied(&applied);
     store_kv_path_concat(file, fuzz_dir(), "/" STORE_KV_FILES_FORMAT);
     fuzz_must(mesh_file_write(file, 0600, input));
     store_kv_format_open(&first, fuzz_dir());
-    fuzz_must(store_kv_format_choose(&first, fuzz_dir(), store_key_slice(&applied), input));
+    if (!first.is_v2) {
+        fuzz_must(store_kv_format_choose(&first, fuzz_dir()));
+    }
     store_kv_format_open(&restarted, fuzz_dir());
     assert(first.old_from <= KV_LAST_PREFIX + 1);
     assert(restarted.is_v2 == first.is_v2 && restarted.old_from == first.old_from);

@@ -407,10 +407,10 @@ static void populate(workload *w)
             size_t at = strlen(members);
             snprintf(members + at, sizeof members - at, " %s", p->client[(first + i) % p->users]->user);
         }
-        if (w->groups == 0 && !p->upgrades && plan_pick(p, 2)) {
+        if (w->groups == 0 && plan_pick(p, 2)) {
             add_block(w, p->client[(first + 1) % p->users], p->client[(first + 2 * plan_pick(p, 2)) % p->users]);
         }
-        uint32_t timer = w->groups > 0 && !p->upgrades && plan_pick(p, 3) == 0 ? PLAN_TIMER_S : 0;
+        uint32_t timer = w->groups > 0 && plan_pick(p, 3) == 0 ? PLAN_TIMER_S : 0;
         const sim_op *op = sim_create_timed(p->client[first], "a group", members, plan_pick(p, 3) == 0, timer);
         if (!SIM_WAIT(p->s, START_MS, op->state == OP_DONE)) {
             sim_violation(p->s, "a group cannot be created although there are no faults: error %u", op->code);
@@ -444,7 +444,7 @@ static void step(const workload *w)
         plan_backend_patch(p, author_of(p, message), message->chat, message->seq);
     } else if (n >= 86) {
         act_listing(w);
-    } else if (n >= 83 && !p->upgrades) {
+    } else if (n >= 83) {
         act_remove_reaction(w, c);
     } else {
         act_on_message(w, c, message);
@@ -454,9 +454,6 @@ static void step(const workload *w)
 void plan_changes(plan *p)
 {
     workload w = { .p = p, .threads = plan_pick(p, 4) ? 10 + plan_pick(p, 40) : 0 };
-    if (w.threads > 0 && p->upgrades) {
-        sim_run(p->s, 6000); /* a session that starts before `finalize` has no threads */
-    }
     populate(&w);
     plan_stream stream = { 0 };
     bool streams = plan_pick(p, 2);

@@ -377,7 +377,7 @@ static void check_order(const channel_model *m, size_t user, const Client__Summa
         sim_violation(m->s, "channel: the chat list of %s has the position %" PRIu64 ", not %" PRIu64, c->user,
                       listed->inbox_seq, place);
     }
-    if (!m->upgrades && joins > m->subscriptions[user]) {
+    if (joins > m->subscriptions[user]) {
         sim_violation(m->s, "channel: %s has %u notices of %u joins", c->user, joins, m->subscriptions[user]);
     }
 }
@@ -442,7 +442,7 @@ static void check_user(const channel_model *m, size_t user)
                       summary->member_count, m->channel, size);
     } else if (is_subscriber(m, user)) {
         check_unread(m, user, summary->read_seq);
-        if (!m->upgrades && !SIM_WAIT(m->s, PASS_MS, is_notified(c, m->described_seq))) {
+        if (!SIM_WAIT(m->s, PASS_MS, is_notified(c, m->described_seq))) {
             sim_violation(m->s, "channel: %s has no notice of the change %" PRIu64, c->name, m->described_seq);
         }
     }

@@ -63,7 +63,6 @@ typedef struct channel_model {
     const char *chat;
     const char *invite; /* an invite link without limits */
     bool channel;
-    bool upgrades; /* the run starts at a feature level that does not announce or mark changes of the description */
     Client__Role role[CHANNEL_USERS];
     bool banned[CHANNEL_USERS];
     unsigned subscriptions[CHANNEL_USERS]; /* how often the user has become a subscriber */

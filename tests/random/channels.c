@@ -247,7 +247,7 @@ static bool populate(workload *w)
     }
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;
     rules.post = CLIENT__ROLE__ROLE_MEMBER;
-    rules.mention_all = !p->upgrades && plan_pick(p, 4) ? CLIENT__ROLE__ROLE_ADMIN : CLIENT__ROLE__ROLE_NONE;
+    rules.mention_all = plan_pick(p, 4) ? CLIENT__ROLE__ROLE_ADMIN : CLIENT__ROLE__ROLE_NONE;
     w->open = plan_pick(p, 3) == 0;
     rules.join = w->open ? CLIENT__ACCESS__ACCESS_ANYONE : CLIENT__ACCESS__ACCESS_NONE;
     const sim_op *invite = sim_invite(owner, w->m.chat, 0);
@@ -340,7 +340,6 @@ void plan_channels(plan *p)
     workload *w = mesh_alloc(sizeof *w);
     w->p = p;
     w->m.s = p->s;
-    w->m.upgrades = p->upgrades;
     if (populate(w)) {
         (p->keeps ? run_with_expiry : run)(w, 30 + plan_pick(p, CHANNEL_STEPS - 30 - CHANNEL_USERS));
         channel_check(&w->m);

@@ -413,7 +413,6 @@ static void run_round(workload *w)
 static bool populate(workload *w)
 {
     plan *p = w->p;
-    sim_run(p->s, 6000); /* encryption waits for `finalize`, which some runs have only scheduled so far */
     for (p->users = USERS; p->devices < USERS; p->devices++) {
         user *u = &w->users[p->devices];
         snprintf(u->name, sizeof u->name, "user%u", p->devices);

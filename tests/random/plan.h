@@ -17,7 +17,6 @@ typedef struct plan {
     bool late_came; /* true once the user who starts the run without a device has connected one */
     unsigned rough; /* fault rate: faults per thousand workload steps */
     unsigned texts;
-    bool upgrades;                /* the run starts at an earlier level */
     bool archives;                /* the run has an archiver */
     bool keeps;                   /* messages expire after a day */
     unsigned aged, erased;        /* number of retention phases and of erased users */

@@ -32,7 +32,7 @@
  *
  * After the ordinary workload, a replicated cluster must keep serving with one sick store (sickness.c).
  *
- * One run in UPGRADE_ONE_IN starts at the level of an earlier release, and is finalized during the workload.
+ * One run in UPGRADE_ONE_IN starts at the level of the previous release, and is finalized during the workload.
  *
  * One run in COLD_ONE_IN, and every run with --cold, keeps offloading entries to a cold store that delays, fails and
  * corrupts. The workload recalls them. A store that ignores a miss fails the run.
@@ -321,14 +321,14 @@ static void run_retention_phase(plan *p)
     p->aged++;
 }
 
-/* Upgrades the one node that has kept the new cluster at `level`, and schedules `finalize`. */
-static void begin_upgrade(plan *p, uint32_t level)
+/* Upgrades the one node that has kept the new cluster at the previous level, and schedules `finalize`. */
+static void begin_upgrade(plan *p)
 {
     sim_kill(p->s, "router1");
     sim_upgrade(p->s, "router1");
     sim_start(p->s, "router1");
     sim_run(p->s, MESH_PEER_LEVELS_SETTLE_MS);
-    if (store_core_cluster_level(sim_store_at(p->s, "store1")) != level) {
+    if (store_core_cluster_level(sim_store_at(p->s, "store1")) != STORE_GROUP_LEVEL_MIN) {
         sim_violation(p->s, "the cluster left the previous level before it was finalized");
     }
     sim_finalize(p->s, plan_pick(p, 4000));
@@ -400,10 +400,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     /* Half of the runs purge deleted texts from the Raft log after 6 s, which makes the stores truncate the log
      * constantly. */
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0;
-    /* An upgrading run has a router of the previous release, which knows no generations. */
-    bool upgrades = p.upgrades = !recovery && seed % UPGRADE_ONE_IN == 1;
-    uint32_t old_level =
-        STORE_GROUP_LEVEL_MIN + (uint32_t)((mixed >> 24) % (STORE_GROUP_LEVEL - STORE_GROUP_LEVEL_MIN));
+    const bool upgrades = !recovery && seed % UPGRADE_ONE_IN == 1;
     current_seed = seed;
     p.bucket = asked_cold || seed / 8 % COLD_ONE_IN == 1 ? sim_bucket_new(seed) : NULL;
     if (p.bucket) {
@@ -428,12 +425,11 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .follow_addressees = (mixed >> 16 & 3) != 0,
-                              .blocks_everywhere = modelled && !upgrades,
+                              .blocks_everywhere = modelled,
                               .retries_busy = is_disk_bound,
                               .has_operator = p.replicas > 1 || upgrades,
                               .archives = p.archives,
                               .old_node = upgrades ? "router1" : NULL,
-                              .old_level = upgrades ? old_level : 0,
                               .bucket = p.bucket,
                               .balance_leaders_s = has_regions ? 5 : 0,
                               .region_trips_ms = { has_regions ? 12 : 0, 70, 80 },
@@ -448,7 +444,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
         sim_disk_speed_at(p.s, NULL, speed);
     }
     if (upgrades) {
-        begin_upgrade(&p, old_level);
+        begin_upgrade(&p);
     }
     if (seed / 2 % ROW_CHECK_ONE_IN == 0) {
         sim_integrity_repeat(p.s, 700);

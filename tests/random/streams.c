@@ -42,7 +42,7 @@ static const sim_op *append(plan *p, plan_stream *stream, const Client__Sent *se
     piece.seq = sent->seq;
     piece.index = ++stream->pieces;
     char patch[PLAN_OBJECT_SIZE];
-    if (!p->upgrades && plan_pick(p, 4) == 0) {
+    if (plan_pick(p, 4) == 0) {
         piece.metadata_patch = plan_backend_object(p, patch);
     }
     piece.text = text;

@@ -1,7 +1,6 @@
 /* Metadata patches and silent messages, which a backend uses to run a support desk. */
 #include "scenario.h"
 
-#include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
 
 #define RACES 100
@@ -80,22 +79,6 @@ TEST(silent_message_causes_no_push_and_no_undelivered_event)
     assert_int_equal(sim_last_notification(s, "bob", "phone")->badge, 2);
     assert_int_equal(sim_hook_find(s, chat)->missed, 1);
     sim_destroy(&s);
-}
-
-TEST(new_fields_are_unsupported_until_finalize)
-{
-    sim *s = sim_new(
-        (sim_conf){ .edges = 1, .routers = 1, .seed = 5703, .old_node = "router1", .old_level = STORE_GROUP_LEVEL_V1 });
-    sim_client *amy = agent(s, "amy", "edge1");
-    const char *chat = scenario_acked(s, sim_send(amy, "bob", "hi"), 1000)->chat;
-    const sim_op *ops[] = { sim_post_silent(amy, chat, "closed"), sim_patch(amy, chat, 0, "{\"a\":1}", ""),
-                            sim_patch(amy, chat, 1, "{\"a\":1}", ""),
-                            sim_create_timed(amy, "timed", "bob", false, 60) };
-    sim_run(s, 1000);
-    for (size_t i = 0; i < sizeof ops / sizeof *ops; i++) {
-        assert_int_equal(ops[i]->code, FAULT_UNSUPPORTED);
-    }
-    scenario_end(&s);
 }
 
 TEST(patched_streams_all_end_if_one_log_entry_has_no_room_for_their_edits)

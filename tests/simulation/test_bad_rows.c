@@ -1,6 +1,5 @@
 /* Rows that cannot be decoded: what users and operators see, and how the rows are repaired. test_bad_tables.c covers
  * every table. */
-#include "mesh/version.h"
 #include "scenario.h"
 #include "store/core/core_state.h"
 #include "store/integrity/range.h"
@@ -191,14 +190,6 @@ TEST(replaced_last_message_keeps_its_seq)
     WITHIN(w.s, 5000, sim_find(w.bob, w.chat, LAST_SEQ + 1) != NULL && all_know(&w, 0));
     sim_settle(w.s);
     sim_integrity_check(w.s);
-    end(&w);
-}
-
-TEST(message_is_not_replaced_before_finalize)
-{
-    world w = start((sim_conf){ .seed = 5, .old_node = "store3", .old_level = STORE_GROUP_LEVEL_V1_4 });
-    spoil_message(&w, 3);
-    assert_non_null(strstr(sim_integrity_replace(w.s, w.qid, 3), "finalize"));
     end(&w);
 }
 

@@ -5,7 +5,7 @@
 
 static sim *start(sim_client *senders[SENDERS])
 {
-    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 1 });
+    sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 2 });
     WITHIN(s, 5000, sim_fully_replicated(s, 0));
     for (int i = 0; i < SENDERS; i++) {
         char user[16];

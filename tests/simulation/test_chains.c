@@ -413,24 +413,18 @@ TEST(chain_finishes_after_a_slot_move)
 }
 
 /* Until `finalize`, the previous release can take over at any step. */
-TEST(chain_from_level_12_writes_no_rows_until_finalize_and_then_finishes)
+TEST(chain_from_level_12_writes_no_rows_until_the_upgrade_and_then_finishes)
 {
     for (const task *t = tasks; t < tasks_end; t++) {
         if (!t->is_chain || t->start == clean_up_after_bob) { /* that one needs level 15 */
             continue;
         }
-        world w = prepare(
-            t, (sim_conf){
-                   .seed = 944, .has_operator = true, .old_node = "router1", .old_level = STORE_GROUP_LEVEL_V1_2 });
-        sim_kill(w.s, "router1");
-        sim_upgrade(w.s, "router1");
-        sim_start(w.s, "router1");
-        sim_run(w.s, (mesh_ms)2 * MESH_PEER_LEVELS_SETTLE_MS);
+        world w = prepare(t, (sim_conf){ .seed = 944, .has_operator = true, .data_level = STORE_GROUP_LEVEL_V1_2 });
         const uint64_t queued = total(&w, STORE_M_MARKS_OWED), entries = total(&w, STORE_M_ENTRIES);
         t->start(&w);
         STEP_UNTIL(&w, 20000, total(&w, STORE_M_MARKS_OWED) > queued && total(&w, STORE_M_ENTRIES) >= entries + 4);
         assert_int_equal(rows(&w, STORE_TABLE_CHAIN_STEP) + rows(&w, STORE_TABLE_CHAIN_START), 0);
-        sim_finalize(w.s, 0);
+        sim_upgrade_data(w.s);
         await_step(&w, t, home(&w));
         finish(&w, t);
         sim_destroy(&w.s);

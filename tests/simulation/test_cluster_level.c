@@ -70,30 +70,6 @@ static sim *upgraded_cluster(void)
     return s;
 }
 
-static void note_pipelining(void *offered, const Client__Event *e)
-{
-    for (size_t i = 0; e->body_case == CLIENT__EVENT__BODY_WELCOME && i < e->welcome->n_features; i++) {
-        *(unsigned *)offered += strcmp(e->welcome->features[i], "pipelining") == 0;
-    }
-}
-
-TEST(pipelining_is_neither_offered_nor_accepted_before_finalize)
-{
-    sim *s = upgraded_cluster();
-    sim_client *ann = sim_client_new(s, "ann", "phone");
-    unsigned offered = 0;
-    ann->observe = note_pipelining;
-    ann->observer = &offered;
-    ann->pipelines = true;
-    sim_hello(ann, "edge1");
-    sim_send(ann, "bob", "one");
-    const sim_op *second = sim_send(ann, "bob", "two");
-    WITHIN(s, 5000, second->state == OP_REFUSED);
-    assert_int_equal(second->code, FAULT_UNSUPPORTED);
-    assert_int_equal(offered, 0);
-    scenario_end(&s);
-}
-
 TEST(upgraded_cluster_keeps_its_level_until_it_is_finalized)
 {
     sim *s = upgraded_cluster();
@@ -108,32 +84,19 @@ TEST(upgraded_cluster_keeps_its_level_until_it_is_finalized)
     scenario_end(&s);
 }
 
-static void note_replies(void *counts, const Client__Event *e)
+TEST(older_data_rises_to_the_minimum_on_every_shard_without_finalize)
 {
-    if (e->body_case == CLIENT__EVENT__BODY_MESSAGE && e->message->thread != 0) {
-        ((unsigned *)counts)[e->message->thread_only]++;
-    }
-}
-
-/* Its client offers no way to open a thread, so a reply outside the timeline would be invisible. */
-TEST(session_from_before_finalize_gets_thread_replies_in_the_timeline)
-{
-    sim *s = upgraded_cluster();
-    sim_client *ann = sim_client_new(s, "ann", "phone");
-    unsigned replies[2] = { 0 }; /* by thread_only */
-    ann->observe = note_replies;
-    ann->observer = replies;
-    ann->threads = true;
-    sim_hello(ann, "edge1");
-    sim_op *root = sim_send(ann, "bob", "root");
-    scenario_acked(s, root, 3000);
-    sim_finalize(s, 0);
-    WITHIN(s, 1000, all_at(s, STORE_GROUP_LEVEL));
-    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
-    sim_thread_reply(bob, root->answer->ack->chat, root->answer->ack->seq, "", "reply");
-    WITHIN(s, 3000, replies[false] + replies[true] > 0);
-    assert_int_equal(replies[true], 0);
-    sim_destroy(&s);
+    sim *s = sim_new((sim_conf){
+        .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 64, .data_level = STORE_GROUP_LEVEL_V1_2 });
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *chats[] = { scenario_group_at(s, ann, "bob", 0), scenario_group_at(s, ann, "bob", 1) };
+    sim_post(ann, chats[0], "during the upgrade");
+    sim_upgrade_data(s);
+    WITHIN(s, LONG_ENOUGH_MS, all_at(s, STORE_GROUP_LEVEL_MIN));
+    scenario_acked(s, sim_post(ann, chats[1], "after the upgrade"), LONG_ENOUGH_MS);
+    sim_run(s, LONG_ENOUGH_MS);
+    assert_true(all_at(s, STORE_GROUP_LEVEL_MIN));
+    scenario_end(&s);
 }
 
 TEST(one_old_node_of_any_role_prevents_finalize)

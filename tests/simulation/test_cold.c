@@ -187,16 +187,6 @@ TEST(daily_pass_skips_small_segments_and_entries_that_expire_soon)
     }
 }
 
-TEST(nothing_is_offloaded_before_finalize)
-{
-    world w = start((sim_conf){ .seed = 3, .old_node = "router1" }, 130);
-    pass_days(&w, 40);
-    assert_non_null(strstr(sim_cold_command(w.s, OFFLOAD, "").error, "finalize"));
-    assert_null(w.bucket->objects);
-    assert_int_equal(metric(&w, STORE_M_LEVEL), 9);
-    end(&w);
-}
-
 TEST(segment_that_does_not_read_back_keeps_the_rows_and_is_swept)
 {
     world w = start((sim_conf){ .seed = 4 }, 10);

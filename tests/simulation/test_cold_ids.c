@@ -302,19 +302,16 @@ TEST(lock_exempts_a_cold_retry_but_no_new_request_with_an_old_time)
     end(w);
 }
 
-TEST(blocks_from_before_finalize_keep_their_items)
+TEST(blocks_of_level_12_keep_their_items)
 {
     char id[40];
-    world *w = start((sim_conf){ .seed = 10, .has_operator = true, .old_node = "router1", .old_level = 12 });
+    world *w = start((sim_conf){ .seed = 10, .has_operator = true, .data_level = 12 });
     send_new(w, ulid(w, 400 * DAY_MS, id));
     send_punctual(w, 20);
     offload(w);
     const uint64_t old_items = state_of(w)->cold_ids;
     assert_in_range(old_items, 20, 21);
-    sim_kill(w->s, "router1");
-    sim_upgrade(w->s, "router1");
-    sim_start(w->s, "router1");
-    sim_finalize(w->s, 1000);
+    sim_upgrade_data(w->s);
     send_punctual(w, 20);
     offload(w);
     assert_in_range(state_of(w)->cold_ids, old_items + 1, old_items + 2);

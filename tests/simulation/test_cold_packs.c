@@ -233,19 +233,17 @@ TEST(chat_that_lost_its_head_does_not_take_a_pack_for_its_last_block)
     sim_bucket_destroy(&w.bucket);
 }
 
-TEST(daily_pass_packs_filters_after_their_wait_but_not_before_finalize)
+TEST(daily_pass_packs_filters_after_their_wait)
 {
-    for (uint32_t level = 12; level <= 13; level++) {
-        world w = start_indexed((sim_conf){ .seed = 10, .old_node = level == 12 ? "router1" : NULL, .old_level = 12 });
-        sim_run(w.s, STORE_COLD_FIRST_PASS_MS);
-        pass_days(&w, STORE_COLD_RANGE_PACK_WAIT_DAYS - 1);
-        assert_int_equal(sim_cold_blocks(w.s), FILTERS);
-        for (unsigned day = 0; day < STORE_COLD_RANGE_ALL_DAYS + 2; day++) {
-            pass_days(&w, 1);
-        }
-        assert_int_equal(local_filters(&w), level == 12 ? FILTERS : 0);
-        end(&w);
+    world w = start_indexed((sim_conf){ .seed = 10 });
+    sim_run(w.s, STORE_COLD_FIRST_PASS_MS);
+    pass_days(&w, STORE_COLD_RANGE_PACK_WAIT_DAYS - 1);
+    assert_int_equal(sim_cold_blocks(w.s), FILTERS);
+    for (unsigned day = 0; day < STORE_COLD_RANGE_ALL_DAYS + 2; day++) {
+        pass_days(&w, 1);
     }
+    assert_int_equal(local_filters(&w), 0);
+    end(&w);
 }
 
 TEST(export_skips_blocks_by_the_summaries_in_a_pack)

@@ -2,7 +2,6 @@
  * tests/random/recovery.c combines these disasters with other faults. */
 #include "scenario.h"
 
-#include "mesh/version.h"
 #include "store/core/generation.h"
 
 static unsigned long long generation_at(sim *s, const char *store)
@@ -175,11 +174,6 @@ TEST(empty_directory_is_no_new_shard_while_shard_0_has_a_record)
 TEST(second_founding_is_refused_when_the_record_arrives_late)
 {
     check_unmounted((sim_conf){ .seed = 726 }, true, true);
-}
-
-TEST(second_founding_is_refused_before_the_upgrade_is_finalized)
-{
-    check_unmounted((sim_conf){ .seed = 727, .old_node = "edge1", .old_level = STORE_GROUP_LEVEL_V1_1 }, true, true);
 }
 
 TEST(bootstrap_starts_a_lost_shard_0_above_the_epoch_of_the_running_routers)

@@ -1,6 +1,8 @@
 /* Unread totals and user search across shards, slot moves and upgrades. */
 #include "scenario.h"
 
+#include "mesh/version.h"
+
 static const Client__Event *answer(sim *s, sim_op *op)
 {
     WITHIN(s, 5000, op->state == OP_DONE);
@@ -76,8 +78,12 @@ TEST(stored_totals_survive_failover_and_slot_move_and_follow_a_restore)
  * (proto/store.proto). The unread totals must be exact after the upgrade anyway. */
 TEST(totals_are_exact_for_chats_from_before_the_upgrade)
 {
-    sim *s =
-        sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 462, .old_node = "store2" });
+    sim *s = sim_new((sim_conf){ .edges = 1,
+                                 .routers = 1,
+                                 .shards = 2,
+                                 .replicas = 3,
+                                 .seed = 462,
+                                 .data_level = STORE_GROUP_LEVEL_EARLY_TRIM });
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *chat = scenario_group_at(s, ann, "cat", shard);
@@ -85,9 +91,7 @@ TEST(totals_are_exact_for_chats_from_before_the_upgrade)
         scenario_acked(s, sim_add(ann, chat, "bob"), 1000);
         scenario_acked(s, sim_post(ann, chat, "after bob joined"), 1000);
     }
-    sim_kill(s, "store2");
-    sim_upgrade(s, "store2");
-    sim_start(s, "store2");
+    sim_upgrade_data(s);
     sim_run(s, 30000);
     assert_int_equal(total(s, scenario_connect(s, "bob", "phone", "edge1")), 2);
     scenario_end(&s);

@@ -1,5 +1,4 @@
 /* The row check in a whole cluster: its schedule, differences between replicas, faults, and damaged files. */
-#include "mesh/version.h"
 #include "scenario.h"
 #include "store/core/core_state.h"
 #include "store/integrity/range.h"
@@ -142,18 +141,6 @@ TEST(replica_that_does_not_respond_is_no_difference)
     assert_true(sim_integrity_run(w.s));
     assert_int_equal(state_at(&w, w.leader)->n_differences, 0);
     assert_true(state_at(&w, w.leader)->skipped > 0);
-    end(&w);
-}
-
-TEST(replicas_only_read_their_own_rows_before_finalize)
-{
-    world w = start((sim_conf){ .replicas = 3, .seed = 5, .old_node = "edge1", .old_level = STORE_GROUP_LEVEL_V1_4 });
-    const store_key key = message_key(&w, 7);
-    sim_integrity_plant(w.s, w.followers[0], &key, "garbage");
-    assert_true(sim_integrity_run(w.s));
-    WITHIN(w.s, 5000, sim_store_at(w.s, w.followers[0])->findings.n_rows == 1);
-    assert_false(state_at(&w, w.leader)->compares);
-    assert_int_equal(sim_store_at(w.s, w.leader)->fsm->level, STORE_GROUP_LEVEL_V1_4);
     end(&w);
 }
 

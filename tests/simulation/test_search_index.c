@@ -1,6 +1,5 @@
 /* The search index in a whole cluster. */
 #include "mesh/base/num.h"
-#include "mesh/version.h"
 #include "tests/simulation/search_world.h"
 
 /* ---- streams ---- */
@@ -266,9 +265,9 @@ TEST(cold_history_is_indexed_after_an_outage_and_only_blocks_that_may_match_are_
     end(&w);
 }
 
-TEST(history_from_before_finalize_is_indexed_after_it)
+TEST(history_of_level_11_is_indexed_after_the_upgrade)
 {
-    world w = start((sim_conf){ .seed = 10, .has_operator = true, .old_node = "router1", .old_level = 11 }, 0);
+    world w = start((sim_conf){ .seed = 10, .has_operator = true, .data_level = 11 }, 0);
     fill_to(&w, 2 * BLOCK);
     scenario_acked(w.s, sim_change_message(w.ann, SIM_EDIT, w.chat, 3, "quokka"), 5000);
     sim_run(w.s, 5000);
@@ -276,36 +275,9 @@ TEST(history_from_before_finalize_is_indexed_after_it)
     assert_false(store_scan_next(&scan));
     assert_int_equal(store_scan_close(&scan, MESH_OK), MESH_OK);
     assert_int_equal(metric(&w, STORE_M_LEVEL), 11);
-    sim_kill(w.s, "router1");
-    sim_upgrade(w.s, "router1");
-    sim_start(w.s, "router1");
-    sim_finalize(w.s, 1000);
+    sim_upgrade_data(w.s);
     wait_for_index(&w);
     assert_int_equal(check_filters(&w), 2);
-    end(&w);
-}
-
-TEST(filters_need_finalize_which_adds_times_to_the_older_index)
-{
-    world w = start((sim_conf){ .seed = 14, .has_operator = true, .old_node = "router1", .old_level = 12 }, 0);
-    fill_to(&w, 3 * BLOCK);
-    wait_for_index(&w);
-    assert_int_equal(check_filters(&w), 3);
-    Client__Search ask = words_of("");
-    ask.since_ms = UINT64_C(4000000000000); /* after all messages */
-    assert_int_equal(search_for(&w, ask, "", false)->code, FAULT_UNSUPPORTED);
-    sim_kill(w.s, "router1");
-    sim_upgrade(w.s, "router1");
-    sim_start(w.s, "router1");
-    sim_finalize(w.s, 1000);
-    WITHIN(w.s, 20000, metric(&w, STORE_M_LEVEL) == STORE_GROUP_LEVEL);
-    wait_for_index(&w);
-    assert_results(&w, ask, "");
-    assert_int_equal(metric(&w, STORE_M_SEARCH_SKIPPED), 3);
-    ask = words_of("");
-    ask.sender = (char *)"cyd";
-    assert_results(&w, ask, "");
-    assert_int_equal(metric(&w, STORE_M_SEARCH_SKIPPED), 6);
     end(&w);
 }
 

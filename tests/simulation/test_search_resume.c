@@ -132,19 +132,14 @@ TEST(new_leader_indexes_a_slot_that_arrived_after_the_checkpoint)
     end_with_filters(&w, 1);
 }
 
-TEST(journal_and_checkpoint_wait_for_finalize)
+TEST(data_of_level_13_gets_a_checkpoint_after_the_upgrade)
 {
-    world w = start((sim_conf){ .seed = 6, .has_operator = true, .old_node = "router1", .old_level = 13 }, 0);
+    world w = start((sim_conf){ .seed = 6, .has_operator = true, .data_level = 13 }, 0);
     fill_to(&w, 3 * BLOCK);
     assert_int_equal(journal_rows(&w), 0);
-    crash_leader(&w);
-    wait_for_checkpoint(&w);
     assert_null(store_search_journal_checkpoint(leader(&w)->fsm));
     assert_int_equal(metric(&w, STORE_M_LEVEL), STORE_GROUP_LEVEL_V1_3);
-    sim_kill(w.s, "router1");
-    sim_upgrade(w.s, "router1");
-    sim_start(w.s, "router1");
-    sim_finalize(w.s, 1000);
+    sim_upgrade_data(w.s);
     WITHIN(w.s, 20000, store_search_journal_checkpoint(leader(&w)->fsm) != NULL);
     end_with_filters(&w, 3);
 }

@@ -55,8 +55,8 @@ static void create_groups(sim *s, unsigned first, unsigned end)
     }
 }
 
-/* Returns a cluster that has been upgraded from 1.3, but is not finalized. */
-static sim *upgraded(unsigned shards, unsigned replicas, uint64_t seed)
+/* Returns a cluster that writes the data of release 1.3.0, which has no index. */
+static sim *at_level_13(unsigned shards, unsigned replicas, uint64_t seed)
 {
     sim *s = sim_new((sim_conf){ .edges = 1,
                                  .routers = 1,
@@ -64,12 +64,7 @@ static sim *upgraded(unsigned shards, unsigned replicas, uint64_t seed)
                                  .replicas = replicas,
                                  .seed = seed,
                                  .has_operator = true,
-                                 .old_node = "router1",
-                                 .old_level = STORE_GROUP_LEVEL_V1_3 });
-    sim_kill(s, "router1");
-    sim_upgrade(s, "router1");
-    sim_start(s, "router1");
-    sim_run(s, 2 * MESH_PEER_LEVELS_SETTLE_MS);
+                                 .data_level = STORE_GROUP_LEVEL_V1_3 });
     assert_int_equal(leader_of(s, 0)->fsm->level, STORE_GROUP_LEVEL_V1_3);
     return s;
 }
@@ -216,12 +211,13 @@ static void move_with_failover(sim *s, mesh_qid id)
 TEST(index_matches_a_plain_scan_across_failovers_slot_moves_erasures_and_a_restore)
 {
     for (uint64_t seed = 0; seed < 2; seed++) {
-        sim *s = upgraded(SHARDS, 3, 11200 + seed);
+        sim *s = at_level_13(SHARDS, 3, 11200 + seed);
         const uint32_t shard = (uint32_t)(seed % SHARDS);
         create_groups(s, 0, 5);
+        sim_run(s, 2000); /* until the members exist on their shards */
         assert_int_equal(sim_leader_rows(s, shard, STORE_TABLE_TENANT_INDEX), 0); /* 1.3 would not maintain them */
 
-        sim_finalize(s, 0);
+        sim_upgrade_data(s);
         WITHIN(s, 5000, sim_leader_rows(s, shard, STORE_TABLE_TENANT_INDEX) > 0);
         assert_false(leader_of(s, shard)->fsm->has_tenant_index);
         assert_int_equal(count_users(s, "org-1/", AS_STORED).users, 5 * MEMBERS);
@@ -310,16 +306,16 @@ static void check_cold_lists(sim *s)
     assert_int_equal(list(s, names, FROM_DISK).items, 1);
 }
 
-TEST(lists_do_not_read_the_disk_on_the_loop_before_or_after_finalize)
+TEST(lists_do_not_read_the_disk_on_the_loop_before_or_after_the_upgrade)
 {
-    sim *s = upgraded(1, 1, 11230);
+    sim *s = at_level_13(1, 1, 11230);
     sim_profile(scenario_connect(s, "ann", "phone", "edge1"), "Ann");
     create_groups(s, 0, 3);
     WITHIN(s, 5000, sim_erase(s, "org-1/user003"));
     sim_run(s, 15000);
     sim_disk_speed_at(s, NULL, (sim_disk_speed){ .read_us = 1000, .warms_range_end = true });
     check_cold_lists(s);
-    sim_finalize(s, 0);
+    sim_upgrade_data(s);
     sim_run(s, 15000);
     assert_true(sim_store(s)->fsm->has_tenant_index);
     check_cold_lists(s);
@@ -349,9 +345,9 @@ static void list_group(sim *s, unsigned tenant, unsigned number)
 /* Returns a finalized cluster in which each tenant has listed the first two of its five groups. */
 static sim *with_listed_groups(unsigned shards, unsigned replicas, uint64_t seed)
 {
-    sim *s = upgraded(shards, replicas, seed);
+    sim *s = at_level_13(shards, replicas, seed);
     create_groups(s, 0, 5);
-    sim_finalize(s, 0);
+    sim_upgrade_data(s);
     sim_run(s, 15000);
     for (unsigned tenant = 0; tenant < TENANTS; tenant++) {
         list_group(s, tenant, 0);
@@ -428,16 +424,16 @@ static uint64_t check_cold_bans(sim *s, const char *tenant, size_t expected)
     return work;
 }
 
-TEST(bans_of_other_tenants_cause_no_reads_on_the_loop_and_no_work_after_finalize)
+TEST(bans_of_other_tenants_cause_no_reads_on_the_loop_and_no_work_after_the_upgrade)
 {
-    sim *s = upgraded(1, 1, 11240);
+    sim *s = at_level_13(1, 1, 11240);
     ban_users(s, 1, 4);
     ban_users(s, 10, 250);
     ban_users(s, 2, 3000);
     sim_run(s, 15000);
     sim_disk_speed_at(s, NULL, (sim_disk_speed){ .read_us = 100, .warms_range_end = true });
     const uint64_t without_index = check_cold_bans(s, "org-1/", 4);
-    sim_finalize(s, 0);
+    sim_upgrade_data(s);
     sim_run(s, 15000);
     assert_true(sim_store(s)->fsm->has_tenant_index);
     assert_in_range(check_cold_bans(s, "org-1/", 4), 1, without_index / 50);

@@ -695,32 +695,13 @@ TEST(a_chat_keeps_only_the_most_recently_active_threads)
     end(&w);
 }
 
-static world old_thread(sim_conf conf)
+TEST(a_thread_of_level_12_is_active_from_its_next_reply)
 {
-    conf.old_node = "router1";
-    conf.old_level = STORE_GROUP_LEVEL_V1_2;
-    conf.has_operator = true;
-    return new_thread(conf);
-}
-
-static void finalize(const world *w)
-{
-    sim_kill(w->s, "router1");
-    sim_upgrade(w->s, "router1");
-    sim_start(w->s, "router1");
-    sim_run(w->s, SETTLE_MS);
-    sim_finalize(w->s, 0);
-    sim_run(w->s, 3000);
-}
-
-TEST(a_thread_from_before_finalize_is_active_from_its_next_reply)
-{
-    world w = old_thread((sim_conf){ .seed = 1655 });
+    world w = new_thread((sim_conf){ .seed = 1655, .data_level = STORE_GROUP_LEVEL_V1_2 });
     reply(&w, "");
-    assert_int_equal(refusal(sim_chat_threads(w.cyd, w.chat, 0)), FAULT_UNSUPPORTED);
-    assert_int_equal(refusal(sim_chat_unread_from(w.cyd, w.chat, w.root, 0)), FAULT_UNSUPPORTED);
     assert_int_equal(rows_in(w.s, "store1", STORE_TABLE_ACTIVE_THREADS, ""), 0);
-    finalize(&w);
+    sim_upgrade_data(w.s);
+    sim_run(w.s, SETTLE_MS);
     assert_active(&w, w.cyd, "");
     reply(&w, "");
     assert_active(&w, w.cyd, "2:4");
@@ -791,9 +772,9 @@ TEST(an_unfollow_before_the_first_reply_holds_in_a_direct_chat)
     end(&w);
 }
 
-TEST(the_policy_and_early_unfollows_have_no_effect_before_finalize)
+TEST(the_policy_and_early_unfollows_have_no_effect_at_level_12)
 {
-    world w = old_thread((sim_conf){ .follow_addressees = true, .seed = 1645 });
+    world w = new_thread((sim_conf){ .data_level = STORE_GROUP_LEVEL_V1_2, .follow_addressees = true, .seed = 1645 });
     w.root = done(sim_mention(w.bob, w.chat, "cyd", "root"))->ack->seq;
     done(sim_thread_follow(w.bob, w.chat, w.root, true));
     reply(&w, "");

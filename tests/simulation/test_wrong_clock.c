@@ -189,22 +189,17 @@ TEST(messages_do_not_age_by_moving_to_a_shard_that_trusts_a_later_time)
     end(&w);
 }
 
-TEST(blocks_from_before_finalize_still_recognize_retries)
+TEST(blocks_of_level_13_still_recognize_retries)
 {
     world w;
-    const sim_conf conf = {
-        .seed = 6, .replicas = 3, .has_operator = true, .old_node = "edge1", .old_level = STORE_GROUP_LEVEL_V1_3
-    };
+    const sim_conf conf = { .seed = 6, .replicas = 3, .has_operator = true, .data_level = STORE_GROUP_LEVEL_V1_3 };
     start(&w, conf);
     sim_cold_offload_all(w.s);
     assert_true(sim_cold_blocks(w.s) > 0);
-    sim_kill(w.s, "edge1");
-    sim_upgrade(w.s, "edge1");
-    sim_start(w.s, "edge1");
-    sim_finalize(w.s, 0);
+    sim_upgrade_data(w.s);
     sim_run(w.s, SCAN_MS);
     sim_settle(w.s);
-    assert_int_equal(sim_store_at(w.s, sim_leader(w.s, 1))->fsm->level, STORE_GROUP_LEVEL);
+    assert_int_equal(sim_store_at(w.s, sim_leader(w.s, 1))->fsm->level, STORE_GROUP_LEVEL_MIN);
     run_with_error(&w, 365 * DAY_MS);
     for (size_t i = 0; i < w.n; i++) {
         assert_int_equal(send_with(&w, w.sends[i].id)->seq, w.sends[i].seq);

@@ -216,7 +216,7 @@ void sim_model_check(sim *s)
         sim_model_check_reading_everything(&m);
         if (sim_random(s, 3) == 0) {
             check_erasure(&m, sim_random(s, m.n_users));
-        } else if (!s->conf.old_level && sim_random(s, 2) == 0) {
+        } else if (sim_random(s, 2) == 0) {
             check_ban(&m, 1 + sim_random(s, m.n_users - 1)); /* the first user reads the directory */
         }
     }

@@ -42,9 +42,7 @@ void sim_model_check_directory(const model *m)
     do {
         const sim_op *op = sim_ask(m->connected[0], &request, true);
         if (!SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_DONE) {
-            if (due > 0 || !m->s->conf.old_level) { /* the run may have ended before `finalize` */
-                sim_violation(m->s, "model: chat.browse fails with error %u", op->code);
-            }
+            sim_violation(m->s, "model: chat.browse fails with error %u", op->code);
             return;
         }
         const Client__ChatPage *page = op->answer->chat_list;

@@ -56,8 +56,7 @@ static void compare(const sim_client *c, const char *chat, uint64_t seq, const m
         { "reactions", memcmp(is->reactions, due->reactions, sizeof is->reactions) != 0 ||
                            memcmp(is->mine, due->mine, sizeof is->mine) != 0 },
         { "reply count", is->replies != due->replies },
-        /* Deletions from before the upgrade are not counted. */
-        { "count of deleted replies", is->deleted_replies != due->deleted_replies && !c->s->conf.old_level },
+        { "count of deleted replies", is->deleted_replies != due->deleted_replies },
         { "thread_only flag", is->thread_only != due->thread_only },
         { "pin", is->pinned != due->pinned },
     };

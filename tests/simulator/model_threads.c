@@ -211,8 +211,7 @@ void sim_model_check_active_threads(const model *m, size_t user, sim_client *c, 
     const model_chat *chat = sim_model_chat(m, id);
     const sim_op *op = sim_chat_threads(c, id, MESH_ACTIVE_THREADS_MAX);
     (void)SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING);
-    bool predates_finalize = m->s->conf.old_node && op->code == FAULT_UNSUPPORTED;
-    if (predates_finalize || !answered(op)) {
+    if (!answered(op)) {
         return;
     }
     const Client__ActiveThreads *list = op->answer->active_threads;

@@ -10,6 +10,9 @@
 #include <string.h>
 
 #include "mesh/link/link.h"
+#include "mesh/version.h"
+#include "store/core/core_state.h"
+#include "tests/simulator/old_leader.h"
 
 /* After SPINS_MAX back-to-back turns without input, a node is considered stuck in a busy loop. */
 #define SPINS_MAX 2000
@@ -82,7 +85,10 @@ static mesh_err try_open(sim_node *n, char *why, size_t why_size)
         err = store_core_new(&conf, n->kv, sim_node_time(n), &n->store, why, why_size);
         if (err) {
             store_kv_close(&n->kv);
+        } else if (s->conf.data_level != 0) {
+            n->store->min_level = s->conf.data_level;
         }
+        old_leader_set_level(s->conf.data_level != 0 ? s->conf.data_level : STORE_GROUP_LEVEL);
     }
     return err;
 }

@@ -51,6 +51,9 @@ static void take_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg, mesh
     } else if (n->role == MESH_PUSH) {
         sim_push_message(n, from, msg);
     } else if (n->edge) {
+        if (msg->body_case == MESH__MSG__BODY_RING && n->s->conf.data_level != 0) {
+            msg->ring->level = STORE_GROUP_LEVEL_MIN; /* an edge of that release would serve */
+        }
         edge_core_message(n->edge, from, msg, packed, now, n->out);
     } else if (n->router) {
         router_core_message(n->router, from, msg, packed, now, n->out);
@@ -93,7 +96,9 @@ static void peer_up(sim_node *n, mesh_peer peer, uint64_t boot)
     const char *old = n->s->conf.old_node;
     uint32_t level = STORE_GROUP_LEVEL;
     if (old != NULL && strcmp(old, mesh_conf_node(n->s->mesh, peer)->name) == 0) {
-        level = n->s->conf.old_level != 0 ? n->s->conf.old_level : STORE_GROUP_LEVEL_MIN;
+        level = STORE_GROUP_LEVEL_MIN;
+    } else if (n->s->conf.data_level != 0) {
+        level = n->s->conf.data_level;
     }
     if (n->role == MESH_STORE) {
         mesh_peer_levels_set(&n->levels, peer, level);
@@ -181,7 +186,7 @@ static void take_control(sim_node *n)
         if (in->received_at == 0) {
             in->received_at = n->s->now;
         }
-        if (frame && !changed[in->peer] && mesh_control_frame(mesh_buf_slice(&in->bytes)) == MESH_CONTROL_ONLY) {
+        if (frame && !changed[in->peer] && mesh_control_frame(mesh_buf_slice(&in->bytes))) {
             take_in(n, take_input(n, at));
             free_input(in);
             continue;

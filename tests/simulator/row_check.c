@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "mesh/version.h"
-#include "store/apply/common/search_journal.h"
+#include "mesh/msg/level.h"
+#include "store/apply/model/fsm_state.h"
 #include "store/replica/transfer.h"
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker defines these names */
@@ -17,7 +17,6 @@ typedef struct applying {
     const store_fsm *fsm;
     store_fsm_on_response *answered;
     void *arg;
-    size_t search_blocks_max;
 } applying;
 
 static _Thread_local const store_fsm *writer; /* NULL unless this thread applies an entry */
@@ -33,17 +32,11 @@ static void require(bool holds, const ProtobufCMessage *row, size_t size, const 
 static void check_row(const ProtobufCMessage *row, mesh_slice packed)
 {
     static mesh_arena *arena;
-    ProtobufCMessage *decoded;
     if (arena == NULL) {
         arena = mesh_arena_new();
     }
     mesh_arena_reset(arena);
-    if (writer->level < STORE_GROUP_LEVEL_V1_5) {
-        require(mesh_wire_unpack(row->descriptor, packed, arena, &decoded) == MESH_OK, row, packed.size,
-                "cannot be decoded by release 1.4.0");
-    } else {
-        require(store_row_unpack(packed, row->descriptor, arena) != NULL, row, packed.size, "cannot be decoded");
-    }
+    require(store_row_unpack(packed, row->descriptor, arena) != NULL, row, packed.size, "cannot be decoded");
     require(packed.size + STORE_KEY_MAX < STORE_TRANSFER_ROWS_MAX, row, packed.size, "does not fit in a snapshot");
 }
 
@@ -67,7 +60,11 @@ void __wrap_mesh_wire_pack_to(const void *message, uint8_t *to, size_t size)
 static void on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     applying *a = arg;
-    a->search_blocks_max += store_search_journal_bound(msg);
+    const mesh_level_rule *rule = mesh_level_unmet(msg, a->fsm->level);
+    if (rule != NULL) {
+        fprintf(stderr, "row check: an entry uses %s at level %u\n", rule->feature, a->fsm->level);
+        abort();
+    }
     writer = NULL; /* a response is no row */
     a->answered(a->arg, at, msg, answer);
     writer = a->fsm;
@@ -76,19 +73,10 @@ static void on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *a
 mesh_err row_check_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
                          store_fsm_on_response *answered, void *arg)
 {
-    applying a = { fsm, answered, arg, 0 };
+    applying a = { fsm, answered, arg };
     writer = fsm;
     const mesh_err err = __real_store_fsm_apply(fsm, index, term, payload, on_response, &a);
     writer = NULL;
-    size_t blocks = 0;
-    for (const store_search_block *block = fsm->entry.search_blocks; block != NULL; block = block->next) {
-        blocks++;
-    }
-    if (err == MESH_OK && blocks > a.search_blocks_max) {
-        fprintf(stderr, "row check: an entry has %zu search blocks, and its bound is %zu\n", blocks,
-                a.search_blocks_max);
-        abort();
-    }
     return err;
 }
 

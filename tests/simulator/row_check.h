@@ -8,8 +8,7 @@
 
 /* Like store_fsm_apply, with these checks:
  *   - Everything that it packs can be decoded, and fits in a chunk of a snapshot.
- *   - Below level 15, release 1.4.0 can decode it too.
- *   - The messages add no more blocks to the search journal than store_search_journal_bound allows. */
+ *   - No message needs a higher level than the shard has (mesh/msg/level.h). */
 __typeof__(store_fsm_apply) row_check_apply;
 
 #endif

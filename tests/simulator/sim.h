@@ -72,8 +72,10 @@ typedef struct sim_conf {
     bool known;             /* set cluster.users to "known": only registered users can be messaged */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
     bool archives;          /* add an archiver (tests/simulator/archive.h) */
-    const char *old_node;   /* a node that states old_level until sim_upgrade is called */
-    uint32_t old_level;     /* 0 means STORE_GROUP_LEVEL_MIN */
+    const char *old_node;   /* a node that states the previous release's level until sim_upgrade is called */
+    /* If set, the cluster writes the data of this level, which is below STORE_GROUP_LEVEL_MIN, until sim_upgrade_data.
+     */
+    uint32_t data_level;
     bool follow_addressees; /* turn on that tenant policy */
     bool blocks_everywhere; /* likewise */
     bool no_search_index;   /* building it would fetch cold blocks */
@@ -111,6 +113,9 @@ void sim_kill(sim *s, const char *node);  /* like kill -9; a store also loses a 
 void sim_start(sim *s, const char *node); /* restarts the node with a new boot ID and the same disk */
 /* Upgrades `node` to this release. It must be stopped, and must be the node named in sim_conf.old_node. */
 void sim_upgrade(sim *s, const char *node);
+/* Restarts all stores without sim_conf.data_level, as for the first start on older data. Returns when the first shard
+ * has risen to the minimum level. */
+void sim_upgrade_data(sim *s);
 bool sim_alive(sim *s, const char *node);
 /* Starts a second process with the name of a running node. It gets the link with `peer`, or all links if that is NULL.
  * A store starts with a copy of the disk, or with an empty one. Only one duplicate runs at a time. */

@@ -9,6 +9,7 @@
 
 #include "mesh/conf/regions.h"
 #include "mesh/os/log.h"
+#include "mesh/version.h"
 #include "store/apply/model/metrics.h"
 
 void sim_kill(sim *s, const char *node)
@@ -25,6 +26,29 @@ void sim_upgrade(sim *s, const char *node)
 {
     assert(!sim_alive(s, node));
     s->conf.old_node = NULL;
+}
+
+static bool has_minimum_level(sim *s)
+{
+    const char *leader = sim_leader(s, 0);
+    return leader != NULL && store_core_cluster_level(sim_store_at(s, leader)) >= STORE_GROUP_LEVEL_MIN;
+}
+
+void sim_upgrade_data(sim *s)
+{
+    char name[16];
+    for (unsigned i = 1; i <= sim_stores(s); i++) {
+        snprintf(name, sizeof name, "store%u", i);
+        sim_kill(s, name);
+    }
+    s->conf.data_level = 0;
+    for (unsigned i = 1; i <= sim_stores(s); i++) {
+        snprintf(name, sizeof name, "store%u", i);
+        sim_start(s, name);
+    }
+    if (!SIM_WAIT(s, 20000, has_minimum_level(s))) {
+        sim_violation(s, "the data did not rise to the minimum level");
+    }
 }
 
 bool sim_alive(sim *s, const char *node)

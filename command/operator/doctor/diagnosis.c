@@ -105,7 +105,7 @@ static void check_cluster(cmd_diagnosis *d)
             other = n;
         }
         if (cmd_diagnosis_find(d->in->facts[i].text, "clock_ms") == NULL) {
-            cmd_diagnosis_add(d, CMD_WARNING, "%s was not checked, because it or a router runs an older version",
+            cmd_diagnosis_add(d, CMD_WARNING, "%s was not checked, because it did not report its settings",
                               n->node->name);
         }
     }

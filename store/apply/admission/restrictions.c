@@ -1,7 +1,6 @@
 /* Checks a write against the bans, mutes and locks of its chat. */
 #include "store/apply/admission/restrictions.h"
 
-#include "mesh/version.h"
 #include "store/apply/admission/apply_ban.h"
 #include "store/apply/admission/invites.h"
 #include "store/apply/channel/subscriber.h"
@@ -154,19 +153,4 @@ bool store_restrictions_allow(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg
         (void)store_entry_dedupe_exists(fsm, r.chat, r.user, r.client_msg_id);
     }
     return false;
-}
-
-bool store_restrictions_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms,
-                                      Mesh__Msg *answer)
-{
-    if (fsm->level >= STORE_GROUP_LEVEL_V1 || !store_fsm_owns_id(fsm, msg->key)) {
-        return true;
-    }
-    fsm->message = (store_fsm_message){ .api_key = store_admin_key(msg) };
-    bool allowed = msg->body_case == MESH__MSG__BODY_REPORT
-                       ? store_reports_allow_logging(fsm, arena, msg->report, now_ms, answer)
-                       : store_restrictions_allow(fsm, arena, msg, now_ms, answer);
-    fsm->message = (store_fsm_message){ 0 };
-    store_fsm_evict(fsm);
-    return allowed;
 }

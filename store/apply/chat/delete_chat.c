@@ -171,7 +171,6 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     uint64_t work = (uint64_t)chat->subscribers * STORE_WORK_NOTICE +
                     (chat->head_seq - chat->expired_seq + chat->n_members + chat->n_bans) * STORE_WORK_WRITE;
     store_fsm_expect_work(fsm, mesh_min(work, CHARGE_MAX));
-    bool channel = chat->channel;
     const Mesh__Entry *entry = remove_members(fsm, chat, request);
     if ((msg->recreate && fsm->level >= STORE_GROUP_LEVEL_V1) || chat->deleted_seq != 0) {
         chat->deleted_seq = entry->seq;
@@ -182,7 +181,6 @@ void store_delete_chat_apply(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     queue_first_step(fsm, chat);
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = (uint32_t)entry->n_users;
-    answer->sent->channel = channel;
 }
 
 /* ---- steps ---- */

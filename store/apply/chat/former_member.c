@@ -72,5 +72,4 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     sent->seq = mesh_max(end, 1); /* every chat has an entry 1, and clients expect a seq */
     sent->id = found ? entry->id : 0;
     sent->ts_ms = found ? entry->ts_ms : 0;
-    sent->n_files = 0;
 }

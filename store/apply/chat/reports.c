@@ -79,13 +79,13 @@ static bool may_read(const store_chat *chat, const store_member *member, uint64_
            (store_chat_is_open(chat) || store_member_entitled(member, seq));
 }
 
-/* Returns true if the user may report the message at this feature level. That is the case for every reader, such as a
+/* Returns true if the user may report the message. That is the case for every reader, such as a
  * removed member for messages from before the removal. Below STORE_GROUP_LEVEL_V1, it takes a membership. */
 static bool may_report(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, const Mesh__Report *report,
-                       uint32_t level, uint64_t now_ms)
+                       uint64_t now_ms)
 {
     bool kept = report->seq > chat->expired_seq;
-    if (level < STORE_GROUP_LEVEL_V1) {
+    if (fsm->level < STORE_GROUP_LEVEL_V1) {
         return kept && may_read(chat, store_subscriber_lookup(fsm, arena, chat, report->user), report->seq);
     }
     return !chat->deleted && (kept || (report->seq > 0 && store_group_avatar_is_retained(chat, report->seq))) &&
@@ -188,29 +188,6 @@ static mesh_err count(store_fsm *fsm, const store_chat *chat, const Mesh__Report
 
 /* ---- requests ---- */
 
-bool store_reports_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__Report *report, uint64_t now_ms,
-                                 Mesh__Msg *answer)
-{
-    store_chat *chat;
-    if (store_chats_get(fsm->chats, report->chat, &chat) != MESH_OK ||
-        !may_report(fsm, arena, chat, report, STORE_GROUP_LEVEL_V1, now_ms)) {
-        return true; /* the handler responds with the error */
-    }
-    if (!may_report(fsm, arena, chat, report, fsm->level, now_ms)) {
-        respond_error(arena, answer, FAULT_UNSUPPORTED, FAULT_DETAIL_VIEWER);
-        return false;
-    }
-    if (store_webhook_queue_has_receiver(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED)) {
-        return true; /* the backend must get every report, and only a logged one causes the event */
-    }
-    bool is_new = first_reporter(fsm, chat, report->seq) == NULL;
-    const char *limit = is_new ? limit_of(compute_shares(fsm, arena, chat), report->user) : NULL;
-    if (limit != NULL) {
-        respond_error(arena, answer, FAULT_INVALID, limit);
-    }
-    return limit == NULL;
-}
-
 /* Removes the quoted text from the entry, and keeps only the reference to the quoted message. That message was not
  * reported, so the report must not preserve its text after a deletion. */
 static void strip_quote(mesh_arena *arena, Mesh__Entry *entry)
@@ -308,8 +285,7 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     Mesh__Entry *entry;
     const char *limit = NULL;
     mesh_err err = store_chats_get(fsm->chats, report->chat, &chat);
-    if (err == MESH_NOT_FOUND ||
-        (err == MESH_OK && !may_report(fsm, fsm->arena, chat, report, fsm->level, fsm->stamp))) {
+    if (err == MESH_NOT_FOUND || (err == MESH_OK && !may_report(fsm, fsm->arena, chat, report, fsm->stamp))) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
         return;
     }

@@ -29,11 +29,6 @@ void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRe
 MESH_MUST mesh_err store_reports_fill_quotes(store_fsm *fsm, mesh_arena *arena, Mesh__ReportItem *const *items,
                                              size_t n);
 
-/* Below STORE_GROUP_LEVEL_V1, the handler knows neither shares nor reports by non-members, so the leader checks both.
- * Returns true if the report may be logged. Otherwise sets `answer` to the error. */
-bool store_reports_allow_logging(store_fsm *fsm, mesh_arena *arena, const Mesh__Report *report, uint64_t now_ms,
-                                 Mesh__Msg *answer);
-
 store_fsm_handler store_apply_report;
 store_fsm_handler store_apply_report_done;
 

@@ -408,18 +408,6 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     mesh_stats_add(fsm->stats, STORE_M_MESSAGES, 1);
 }
 
-/* Lists the attached files in the response, so that the edge can record which message references them. */
-static void put_files(mesh_arena *arena, const Mesh__Entry *entry, Mesh__Sent *sent)
-{
-    sent->files = mesh_arena_alloc(arena, (entry->n_attachments + 1) * sizeof *sent->files);
-    for (size_t i = 0; i < entry->n_attachments; i++) {
-        char *ref = entry->attachments[i]->ref;
-        if (strncmp(ref, MESH_CONTENT_REF, sizeof MESH_CONTENT_REF - 1) == 0) {
-            sent->files[sent->n_files++] = ref;
-        }
-    }
-}
-
 void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup,
                               Mesh__Msg *answer)
 {
@@ -432,7 +420,6 @@ void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const ch
     sent->dup = dup;
     sent->durable = borrowed(fsm->durable);
     sent->client_msg_id = borrowed(client_msg_id);
-    put_files(fsm->arena, entry, sent);
     answer->body_case = MESH__MSG__BODY_SENT;
     answer->sent = sent;
     if (dup) {

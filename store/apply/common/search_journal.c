@@ -5,54 +5,6 @@
 
 #include "mesh/base/num.h"
 #include "mesh/version.h"
-#include "store/apply/cold/cold_block.h"
-
-#define FILLED 1u /* a request appends fewer entries than a block has, all to one chat */
-/* A changed block counts itself. If its filter is in a pack, so does every block of that pack. */
-#define CHANGED (1u + STORE_COLD_BLOCK_ENTRIES)
-
-bool store_search_journal_is_kept(const store_fsm *fsm)
-{
-    return fsm->level >= STORE_GROUP_LEVEL_V1_4;
-}
-
-/* Returns true if the message carries a step that deletes a user's messages in a chat. */
-static bool erases(const Mesh__Append *append)
-{
-    for (size_t i = 0; append->entry != NULL && i < append->entry->n_marks; i++) {
-        if (append->entry->marks[i]->erasing != NULL && append->entry->marks[i]->user[0] != '\0') {
-            return true;
-        }
-    }
-    return false;
-}
-
-size_t store_search_journal_bound(const Mesh__Msg *msg)
-{
-    switch (msg->body_case) {
-    case MESH__MSG__BODY_SEND_MANY:
-        return FILLED + msg->send_many->n_sends / STORE_SEARCH_INDEX_ENTRIES;
-    case MESH__MSG__BODY_CHANGE:
-    case MESH__MSG__BODY_CHANGE_JUDGED:
-        return msg->change->op == MESH__CHANGE_OP__CHANGE_EDIT || msg->change->op == MESH__CHANGE_OP__CHANGE_DELETE
-                   ? FILLED + CHANGED
-                   : FILLED;
-    case MESH__MSG__BODY_STREAM_WRITE: /* a stream ends long before its block is old enough for a pack */
-        return FILLED + 1;
-    case MESH__MSG__BODY_DUE:
-    case MESH__MSG__BODY_SEARCH_FILTER:
-    case MESH__MSG__BODY_ROW_REPAIR:
-        return FILLED + CHANGED;
-    case MESH__MSG__BODY_COLD_RECALL: /* a lost block changes the blocks of its first and last entry */
-        return 2 * CHANGED;
-    case MESH__MSG__BODY_EXPIRE: /* a few consecutive blocks, and the packs at both ends */
-        return 3 * CHANGED;
-    case MESH__MSG__BODY_APPEND: /* a step can change dozens of blocks in different packs, so it gets its own entry */
-        return erases(msg->append) ? STORE_SEARCH_JOURNAL_BLOCKS_V1_4 : FILLED;
-    default:
-        return FILLED;
-    }
-}
 
 void store_search_journal_settle(store_fsm *fsm)
 {
@@ -60,7 +12,7 @@ void store_search_journal_settle(store_fsm *fsm)
     for (const store_search_block *block = fsm->entry.search_blocks; block != NULL; block = block->next) {
         n++;
     }
-    if (n == 0 || !store_search_journal_is_kept(fsm)) {
+    if (n == 0 || fsm->level < STORE_GROUP_LEVEL_V1_4) {
         return;
     }
     Store__SearchJournalRow row = STORE__SEARCH_JOURNAL_ROW__INIT;

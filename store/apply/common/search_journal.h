@@ -14,14 +14,6 @@
  * starts a pass. */
 #define STORE_SEARCH_JOURNAL_BLOCKS_MAX 2048
 
-/* Below level 15, a row lists all blocks, and release 1.4.0 cannot read more than this many. The leader therefore
- * limits the messages of a log entry. */
-#define STORE_SEARCH_JOURNAL_BLOCKS_V1_4 (MESH_WIRE_ELEMENTS / 2)
-/* Returns the most blocks that a valid message can fill or change, whatever precedes it. The exception is a
- * step of an erasure, which passes the limit by itself if each of its 32 deletions drops a full pack. */
-size_t store_search_journal_bound(const Mesh__Msg *msg);
-
-bool store_search_journal_is_kept(const store_fsm *fsm);
 void store_search_journal_settle(store_fsm *fsm); /* call at the end of a log entry, once fsm->applied is its index */
 
 /* The results of these two functions borrow from fsm->row_arena. An unreadable row sets fsm->error. */

@@ -527,9 +527,7 @@ TEST(upgraded_cluster_awaits_finalize_and_is_healthy)
     world *w = world_at_level(STORE_GROUP_LEVEL_MIN, OPERATOR);
     assert_int_equal(cmd_view_level(w->view), STORE_GROUP_LEVEL_MIN);
     assert_true(cmd_view_awaits_finalize(w->view));
-    assert_non_null(
-        strstr(cmd_view_upgrade(w->view, out), "a downgrade to 0.1.0, 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0 is"));
-    assert_non_null(strstr(out, "cold storage"));
+    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to " MESH_PREVIOUS_VERSION " is"));
     assert_int_equal(cmd_view_problems(w->view), 0);
     assert_non_null(strstr(text_of(w, cmd_view_text), "upgraded, not finalized"));
     assert_non_null(strstr(text_of(w, cmd_view_json), "\"awaits_finalize\":true"));
@@ -547,58 +545,12 @@ TEST(partial_upgrade_counts_the_running_nodes_of_the_previous_release)
     world_destroy(w);
 }
 
-TEST(node_between_the_cluster_level_and_this_release_is_not_upgraded)
+TEST(cluster_below_the_minimum_level_must_finalize_the_previous_release_first)
 {
     char out[CMD_VIEW_UPGRADE_SIZE];
-    world *w = world_at_level(STORE_GROUP_LEVEL_MIN, OPERATOR - 1);
-    line(w, OPERATOR - 1, "parley_supported_level{node=\"x\"} %d\n", STORE_GROUP_LEVEL_V1);
-    look(w);
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), " Nodes on the previous release: 1."));
-    world_destroy(w);
-}
-
-TEST(features_of_1_0_do_not_await_finalize_at_its_level)
-{
-    char out[CMD_VIEW_UPGRADE_SIZE];
-    world *w = world_at_level(STORE_GROUP_LEVEL_V1, OPERATOR);
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 1.0.0, 1.1.0, 1.2.0, 1.3.0 or 1.4.0 is"));
-    assert_null(strstr(out, "cold storage"));
-    world_destroy(w);
-}
-
-TEST(features_of_1_1_do_not_await_finalize_at_its_level)
-{
-    char out[CMD_VIEW_UPGRADE_SIZE];
-    world *w = world_at_level(STORE_GROUP_LEVEL_V1_1, OPERATOR);
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 1.1.0, 1.2.0, 1.3.0 or 1.4.0 is"));
-    assert_null(strstr(out, "unused files"));
-    world_destroy(w);
-}
-
-TEST(features_of_1_2_do_not_await_finalize_at_its_level)
-{
-    char out[CMD_VIEW_UPGRADE_SIZE];
-    world *w = world_at_level(STORE_GROUP_LEVEL_V1_2, OPERATOR);
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 1.2.0, 1.3.0 or 1.4.0 is"));
-    assert_null(strstr(out, "search index"));
-    world_destroy(w);
-}
-
-TEST(features_of_1_3_do_not_await_finalize_at_its_level)
-{
-    char out[CMD_VIEW_UPGRADE_SIZE];
-    world *w = world_at_level(STORE_GROUP_LEVEL_V1_3, OPERATOR);
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 1.3.0 or 1.4.0 is"));
-    assert_null(strstr(out, "guests"));
-    world_destroy(w);
-}
-
-TEST(features_of_1_4_do_not_await_finalize_at_its_level)
-{
-    char out[CMD_VIEW_UPGRADE_SIZE];
-    world *w = world_at_level(STORE_GROUP_LEVEL_V1_4, OPERATOR);
-    assert_non_null(strstr(cmd_view_upgrade(w->view, out), "a downgrade to 1.4.0 is"));
-    assert_null(strstr(out, "polls"));
+    world *w = world_at_level(STORE_GROUP_LEVEL_MIN - 1, 3);
+    assert_non_null(
+        strstr(cmd_view_upgrade(w->view, out), "the upgrade to " MESH_PREVIOUS_VERSION " is not finalized"));
     world_destroy(w);
 }
 

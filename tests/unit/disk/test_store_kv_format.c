@@ -2,7 +2,6 @@
 #include <glob.h>
 
 #include "mesh/os/file.h"
-#include "mesh/version.h"
 #include "mesh/wire/wire_reader.h"
 #include "store.pb-c.h"
 #include "store/kv/key.h"
@@ -12,8 +11,6 @@
 #include "store/kv/kv_rows.h"
 #include "tests/fixtures/disk/kv_steps.h"
 
-#define BEFORE STORE_GROUP_LEVEL_V1_3
-#define AFTER STORE_GROUP_LEVEL_V1_4
 #define PLENTY UINT64_MAX
 #define HOUR_MS 3600000
 #define FOOTER 48
@@ -62,9 +59,9 @@ static census count_tables(const char *path)
 }
 
 /* Waits for the step that the tick may start, and returns the bytes that are left. */
-static uint64_t tick(store_kv *kv, uint32_t level, uint64_t spare_bytes, mesh_ms now)
+static uint64_t tick(store_kv *kv, uint64_t spare_bytes, mesh_ms now)
 {
-    store_kv_format_tick(kv, level, spare_bytes, now);
+    store_kv_format_tick(kv, spare_bytes, now);
     for (bool is_due = true; is_due; usleep(1000)) {
         pthread_mutex_lock(&kv->lock);
         is_due = kv->rewrite.is_due;
@@ -124,16 +121,14 @@ static census write_and_reopen(store_kv **kv_p, const char *path)
     return count_tables(path);
 }
 
-TEST(format_2_waits_for_the_level_and_survives_a_restart)
+TEST(format_2_survives_a_restart)
 {
-    for (uint32_t level = BEFORE; level <= AFTER; level++) {
-        const char *path = kv_steps_dir_named(level == BEFORE ? "before" : "after");
-        store_kv *kv = kv_steps_open_ok(path);
-        (void)tick(kv, level, PLENTY, 0);
-        const census c = write_and_reopen(&kv, path);
-        assert_int_equal(c.v1, level == BEFORE);
-        assert_int_equal(c.v2, level == AFTER);
-    }
+    const char *path = kv_steps_dir_named("restart");
+    store_kv *kv = kv_steps_open_ok(path);
+    (void)tick(kv, PLENTY, 0);
+    const census c = write_and_reopen(&kv, path);
+    assert_int_equal(c.v1, 0);
+    assert_int_equal(c.v2, 1);
 }
 
 TEST(the_rewrite_is_paced_waits_for_space_and_views_resumes_and_keeps_every_row)
@@ -143,24 +138,24 @@ TEST(the_rewrite_is_paced_waits_for_space_and_views_resumes_and_keeps_every_row)
     store_kv_close(&kv);
     const census before = count_tables(path);
     kv = kv_steps_open_ok(path);
-    const uint64_t total = tick(kv, AFTER, PLENTY, 0);
+    const uint64_t total = tick(kv, PLENTY, 0);
     assert_true(total > KV_COMPACT_BYTES);
-    assert_true(tick(kv, AFTER, KV_COMPACT_BYTES, 0) > KV_COMPACT_BYTES);
+    assert_true(tick(kv, KV_COMPACT_BYTES, 0) > KV_COMPACT_BYTES);
     store_kv_view *view = store_kv_view_new(kv);
-    assert_true(tick(kv, AFTER, PLENTY, 0) > KV_COMPACT_BYTES);
+    assert_true(tick(kv, PLENTY, 0) > KV_COMPACT_BYTES);
     store_kv_view_destroy(&view);
 
-    assert_in_range(tick(kv, AFTER, PLENTY, 0), 1, total / 2);
-    assert_in_range(tick(kv, AFTER, PLENTY, 3000), 1, total / 2);
+    assert_in_range(tick(kv, PLENTY, 0), 1, total / 2);
+    assert_in_range(tick(kv, PLENTY, 3000), 1, total / 2);
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
     assert_in_range(store_kv_format_old_bytes(kv), 1, total / 2);
     const uint64_t memory = store_kv_format_memory(&kv->base, total);
-    assert_int_equal(tick(kv, AFTER, PLENTY, 0), 0);
+    assert_int_equal(tick(kv, PLENTY, 0), 0);
     assert_true(store_kv_format_memory(&kv->base, total) < memory / 2);
     assert_int_equal(count_rows(kv), 2000 * 21);
 
-    store_kv_format_tick(kv, AFTER, PLENTY, HOUR_MS);
+    store_kv_format_tick(kv, PLENTY, HOUR_MS);
     assert_false(kv->rewrite.is_due);
     const census after = write_and_reopen(&kv, path);
     assert_int_equal(after.v1, 0);
@@ -170,7 +165,7 @@ TEST(the_rewrite_is_paced_waits_for_space_and_views_resumes_and_keeps_every_row)
 TEST(the_rewrite_advances_during_a_long_purge)
 {
     store_kv *kv = open_filled(kv_steps_dir_named("purge"), 2000);
-    const uint64_t total = tick(kv, AFTER, PLENTY, 0);
+    const uint64_t total = tick(kv, PLENTY, 0);
     store_kv_batch *batch = store_kv_batch_new();
     for (mesh_slot slot = 0; slot < 2000; slot++) {
         store_key key;
@@ -187,7 +182,7 @@ TEST(the_rewrite_advances_during_a_long_purge)
         runs = kv->merge == KV_MERGE_RUNS;
         pthread_mutex_unlock(&kv->lock);
     }
-    assert_in_range(tick(kv, AFTER, PLENTY, 0), 1, total / 2);
+    assert_in_range(tick(kv, PLENTY, 0), 1, total / 2);
     assert_false(store_kv_purge(kv, 0));
     store_kv_close(&kv);
 }
@@ -203,22 +198,17 @@ TEST(a_damaged_format_file_restarts_the_rewrite)
         store_kv_close(&kv);
         assert_int_equal(mesh_file_write(file, 0600, text(damaged[i])), MESH_OK);
         kv = kv_steps_open_ok(path);
-        assert_true(tick(kv, AFTER, PLENTY, 0) > 0);
-        assert_int_equal(tick(kv, AFTER, PLENTY, 0), 0);
+        assert_true(tick(kv, PLENTY, 0) > 0);
+        assert_int_equal(tick(kv, PLENTY, 0), 0);
     }
     assert_int_equal(count_rows(kv), 10 * 21);
     store_kv_close(&kv);
 }
 
-static void install_snapshot(const char *path, uint32_t level)
+static void install_snapshot(const char *path)
 {
-    Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
-    applied.level = level;
-    uint8_t value[16];
-    store_key key;
-    store_key_applied(&key);
     mesh_buf rows = { 0 };
-    store_kv_rows_put(&rows, store_key_slice(&key), (mesh_slice){ value, store__applied_row__pack(&applied, value) });
+    store_kv_rows_put(&rows, text("first"), text("row"));
 
     char why[256];
     store_kv_incoming *in;
@@ -231,17 +221,15 @@ static void install_snapshot(const char *path, uint32_t level)
     mesh_buf_fini(&rows);
 }
 
-TEST(a_snapshot_gets_the_format_of_its_level_and_needs_no_rewrite)
+TEST(a_snapshot_gets_format_2_and_needs_no_rewrite)
 {
     const char *path = kv_steps_dir_named("snapshot");
-    for (uint32_t level = AFTER; level >= BEFORE; level--) {
-        install_snapshot(path, level);
-        store_kv *kv = kv_steps_open_ok(path);
-        assert_int_equal(store_kv_format_old_bytes(kv) == 0, level == AFTER);
-        const census c = write_and_reopen(&kv, path);
-        assert_int_equal(c.v1 > 0, level == BEFORE);
-        assert_int_equal(c.v2 > 0, level == AFTER);
-    }
+    install_snapshot(path);
+    store_kv *kv = kv_steps_open_ok(path);
+    assert_int_equal(store_kv_format_old_bytes(kv), 0);
+    const census c = write_and_reopen(&kv, path);
+    assert_int_equal(c.v1, 0);
+    assert_true(c.v2 > 0);
 }
 
 int main(void)

@@ -4,7 +4,6 @@
 #include "edge/media/media_usage.h"
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
-#include "mesh/version.h"
 #include "tests/fixtures/edge/edge.h"
 #include "tests/fixtures/fake_clock.h"
 
@@ -324,16 +323,6 @@ EDGE_TEST(shed_queries_are_retried_after_a_pause_and_skip_no_file)
     uv_run(&p->uv, UV_RUN_DEFAULT);
     assert_int_equal(run_scan(w, p, now), EDGE_MEDIA_QUERIES);
     assert_int_equal(confirm_all(w, p, now), EDGE_MEDIA_QUERIES + 3);
-}
-
-EDGE_TEST(scan_is_slow_until_the_stores_can_shed_its_queries)
-{
-    world *w = *state;
-    edge_lower_level(w, STORE_GROUP_LEVEL_V1_2);
-    place *p = begin_with_file(w);
-    const mesh_time now = begin_sweep(w, p, EDGE_MEDIA_SLOW_CHECKS + 9);
-    assert_int_equal(confirm_all(w, p, now), EDGE_MEDIA_SLOW_CHECKS);
-    assert_int_equal(edge_media_gc_turn(p->keep, now), now.mono + EDGE_MEDIA_SWEEP_MS);
 }
 
 EDGE_TEST(file_is_kept_if_the_proof_of_ownership_is_outdated)

@@ -413,12 +413,12 @@ TEST(invalid_webhooks_are_rejected)
     assert_rejected(text, "more than 8 webhooks");
 }
 
-/* A setting that is missing from that list gets no note in `parley doctor`, and then stops a downgraded node. */
-TEST(every_setting_after_the_first_release_is_listed_as_new)
+/* A setting that is missing from that list gets no note in `parley config check`, and then stops a downgraded node. */
+TEST(every_setting_after_the_previous_release_is_listed_as_new)
 {
     size_t listed = 0;
-    while (mesh_conf_new_settings[listed].name != NULL) {
+    while (mesh_conf_new_settings[listed] != NULL) {
         listed++;
     }
-    assert_int_equal(mesh_conf_settings_count - listed, 113);
+    assert_int_equal(mesh_conf_settings_count - listed, 176);
 }

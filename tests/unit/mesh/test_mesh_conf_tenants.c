@@ -8,6 +8,7 @@
 #include "mesh/base/buf.h"
 #include "mesh/conf/conf.h"
 #include "mesh/conf/family_limits.h"
+#include "mesh/version.h"
 #include "tests/fixtures/test.h"
 
 #define KEY "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n    tenants = \"default acme\"\n"
@@ -170,10 +171,8 @@ TEST(webhooks_of_a_family_are_checked)
     assert_int_equal(mesh_conf_set(conf, "cluster.tenants", "default org-*"), MESH_OK);
     (void)mesh_conf_check(conf, keep_about_families, &found);
     mesh_conf_check_streams(conf, keep_about_families, &found);
-    mesh_conf_check_downgrade(conf, keep_about_families, &found);
     mesh_buf_put(&found, "", 1);
-    assert_string_equal((const char *)found.data, "hook a: the family team-* is not|tenant org-1: a user can stream |"
-                                                  "remove every family of tenants b|");
+    assert_string_equal((const char *)found.data, "hook a: the family team-* is not|tenant org-1: a user can stream |");
     mesh_buf_fini(&found);
     mesh_conf_destroy(&conf);
 }
@@ -238,4 +237,27 @@ TEST(plans_are_validated_and_survive_a_dump)
     free(text);
     mesh_conf_destroy(&conf);
     mesh_conf_destroy(&copy);
+}
+
+static void keep_note(void *notes, const char *note)
+{
+    mesh_buf_printf(notes, "%s\n", note);
+}
+
+TEST(each_use_of_a_new_setting_gets_a_note_about_downgrades)
+{
+    static const char *const new_settings[] = { "store.blocks_everywhere", "store.check_days", NULL };
+    mesh_buf notes = { 0 };
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(load(conf, KEY "store\n    blocks_everywhere = on\n    follow_addressees = on\n"
+                                    "tenant\n    default\n        blocks_everywhere = off\n"),
+                     MESH_OK);
+    mesh_conf_check_downgrade(conf, new_settings, keep_note, &notes);
+    mesh_buf_put(&notes, "", 1);
+    assert_string_equal(
+        (const char *)notes.data,
+        "remove store.blocks_everywhere before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it\n"
+        "remove tenant default: blocks_everywhere before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it\n");
+    mesh_buf_fini(&notes);
+    mesh_conf_destroy(&conf);
 }

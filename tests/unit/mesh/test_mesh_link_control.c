@@ -10,7 +10,7 @@ static void put_lease(mesh_out *out, mesh_peer to)
     mesh_out_put(out, to, &msg);
 }
 
-static mesh_control frame_of(const char *kinds) /* in `kinds`, l is a lease and d is a delivery */
+static bool frame_of(const char *kinds) /* in `kinds`, l is a lease and d is a delivery */
 {
     Mesh__Lease lease = MESH__LEASE__INIT;
     Mesh__Deliver deliver = MESH__DELIVER__INIT;
@@ -20,27 +20,25 @@ static mesh_control frame_of(const char *kinds) /* in `kinds`, l is a lease and 
     for (const char *at = kinds; *at != '\0'; at++) {
         mesh_frame_put(&frame, *at == 'l' ? &control : &other);
     }
-    mesh_control found = mesh_control_frame(mesh_buf_slice(&frame));
+    bool found = mesh_control_frame(mesh_buf_slice(&frame));
     mesh_buf_fini(&frame);
     return found;
 }
 
 TEST(frames_are_classified_by_their_control_messages)
 {
-    assert_int_equal(frame_of("l"), MESH_CONTROL_ONLY);
-    assert_int_equal(frame_of("lll"), MESH_CONTROL_ONLY);
-    assert_int_equal(frame_of("d"), MESH_CONTROL_NONE);
-    assert_int_equal(frame_of("ddd"), MESH_CONTROL_NONE);
-    assert_int_equal(frame_of("ld"), MESH_CONTROL_SOME);
-    assert_int_equal(frame_of("ddl"), MESH_CONTROL_SOME);
-    assert_int_equal(frame_of(""), MESH_CONTROL_NONE);
-    assert_int_equal(mesh_control_frame((mesh_slice){ (const uint8_t *)"\x01\x09\0\0\0x", 6 }), MESH_CONTROL_NONE);
+    assert_true(frame_of("l"));
+    assert_true(frame_of("lll"));
+    assert_false(frame_of("d"));
+    assert_false(frame_of("ddd"));
+    assert_false(frame_of(""));
+    assert_false(mesh_control_frame((mesh_slice){ (const uint8_t *)"\x01\x09\0\0\0x", 6 }));
     mesh_buf later = { 0 }; /* the same lease in a frame of an unknown version */
     Mesh__Lease lease = MESH__LEASE__INIT;
     MESH_MSG(msg, LEASE, lease, &lease);
     mesh_frame_put(&later, &msg);
     later.data[0]++;
-    assert_int_equal(mesh_control_frame(mesh_buf_slice(&later)), MESH_CONTROL_NONE);
+    assert_false(mesh_control_frame(mesh_buf_slice(&later)));
     mesh_buf_fini(&later);
 }
 
@@ -57,7 +55,7 @@ TEST(control_messages_are_sent_first_in_their_own_frame)
     for (unsigned i = 0; i < 3; i++) {
         assert_true(mesh_out_take(out, &to, &frame));
         assert_int_equal(to, i == 1 ? 0 : 1);
-        assert_int_equal(mesh_control_frame(mesh_buf_slice(&frame)), i == 0 ? MESH_CONTROL_ONLY : MESH_CONTROL_NONE);
+        assert_int_equal(mesh_control_frame(mesh_buf_slice(&frame)), i == 0);
         mesh_buf_fini(&frame);
     }
     assert_false(mesh_out_take(out, &to, &frame));
@@ -107,14 +105,14 @@ TEST(control_messages_overtake_queued_frames)
         put_deliver(edge.out, ROUTER1, items++);
         mesh_link_send(edge.link, edge.out, now_of(&edge));
     }
-    assert_int_equal(waiting->first->control, MESH_CONTROL_NONE);
+    assert_false(waiting->first->is_control);
     for (int i = 0; i < LEASES; i++) {
         put_lease(edge.out, ROUTER1);
         mesh_link_send(edge.link, edge.out, now_of(&edge));
     }
-    assert_int_equal(waiting->first->control, MESH_CONTROL_ONLY);
-    assert_int_equal(waiting->first->next->control, MESH_CONTROL_ONLY);
-    assert_int_equal(waiting->last->control, MESH_CONTROL_NONE);
+    assert_true(waiting->first->is_control);
+    assert_true(waiting->first->next->is_control);
+    assert_false(waiting->last->is_control);
     TURN_UNTIL(&edge, &router, router.got == items + LEASES);
     assert_in_range(router.lease_at, 0, items - QUEUED + LEASES - 1);
     assert_false(router.out_of_order);
@@ -122,51 +120,6 @@ TEST(control_messages_overtake_queued_frames)
     stop(&edge);
     stop(&router);
     mesh_conf_destroy(&c);
-}
-
-static void send_frame(void *socket, const char *kinds)
-{
-    Mesh__Lease lease = MESH__LEASE__INIT;
-    Mesh__Deliver deliver = MESH__DELIVER__INIT;
-    MESH_MSG(control, LEASE, lease, &lease);
-    MESH_MSG(other, DELIVER, deliver, &deliver);
-    mesh_buf frame = { 0 };
-    for (const char *at = kinds; *at != '\0'; at++) {
-        mesh_frame_put(&frame, *at == 'l' ? &control : &other);
-    }
-    assert_true(zmq_send(socket, frame.data, frame.size, 0) >= 0);
-    mesh_buf_fini(&frame);
-}
-
-/* A node of an earlier release sends control and ordinary messages in the same frame. Control messages that it sends
- * later must not overtake such a mixed frame. */
-TEST(nothing_overtakes_a_mixed_frame)
-{
-    static node router;
-    mesh_link_keys keys;
-    char rid[LINK_RID_MAX + 1];
-    start(&router, conf, ROUTER1, 900);
-    own_keys(EDGE1, &keys);
-    mesh_link_rid(rid, names[EDGE1], 100, 1);
-    void *edge = raw_dialer(rid, &keys);
-    raw_hello(edge, names[EDGE1], 100, "parley");
-    TURN_UNTIL(&router, &router, router.ups == 1);
-    router.spend_ms = LINK_TURN_MS + 1; /* one frame per turn */
-    send_frame(edge, "d");
-    send_frame(edge, "dld");
-    send_frame(edge, "d");
-    send_frame(edge, "l");
-    TURN_UNTIL(&router, &router, router.got == 6);
-    assert_in_range(router.lease_at, 4, 5);
-    for (int i = 0; i < 250; i++) {
-        send_frame(edge, "d");
-    }
-    send_frame(edge, "l");
-    TURN_UNTIL(&router, &router, router.lease_at > 5);
-    /* Once the frame with both kinds of message has been handled, a lease overtakes ordinary messages again. */
-    assert_in_range(router.lease_at, 6, 255);
-    raw_close(edge);
-    stop(&router);
 }
 
 int main(void)

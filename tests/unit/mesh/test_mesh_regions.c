@@ -105,18 +105,15 @@ TEST(regions_that_are_no_home_rank_last)
 static uint32_t checksum_of(const char *homes, const char *stores, const char *edges)
 {
     mesh_conf *conf = layout(homes, stores, "-", edges);
-    mesh_conf_check_downgrade(conf, collect, NULL);
     const uint32_t sum = mesh_conf_checksum(conf);
     mesh_conf_destroy(&conf);
     return sum;
 }
 
-TEST(only_what_release_1_4_rejects_changes_the_checksum)
+TEST(all_regions_except_those_of_edges_change_the_checksum)
 {
     const uint32_t plain = checksum_of("", "-", "-");
     assert_int_equal(checksum_of("", "-", "a"), plain);
-    assert_null(strstr(problems, "the region of"));
     assert_int_not_equal(checksum_of("", "a", "-"), plain);
-    assert_non_null(strstr(problems, "remove the region of every node that is not an edge before a downgrade to 1.4"));
     assert_int_not_equal(checksum_of("a b", "-", "-"), checksum_of("b a", "-", "-"));
 }

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "mesh/version.h"
 #include "router/pool.h"
 #include "tests/fixtures/test.h"
 
@@ -52,7 +51,7 @@ static bool reports(fixture *f, mesh_ms now, const char *text)
 TEST_WITH(a_vanished_member_is_reported_for_ten_minutes, setup, teardown)
 {
     fixture *f = *state;
-    router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL, 7000, 0, f->out);
+    router_pool_up(&f->pool, EDGE1, 7000, 0, f->out);
     router_pool_down(&f->pool, EDGE1, 60 * MINUTE_MS, f->out);
     assert_true(reports(f, 60 * MINUTE_MS, "member=\"edge1\",state=\"vanished\"} 7\n"));
     assert_true(reports(f, 70 * MINUTE_MS - 1, "state=\"vanished\""));
@@ -62,7 +61,7 @@ TEST_WITH(a_vanished_member_is_reported_for_ten_minutes, setup, teardown)
 TEST_WITH(a_member_that_never_started_and_an_edge_outside_the_pool_are_not_reported, setup, teardown)
 {
     fixture *f = *state;
-    router_pool_up(&f->pool, FIXED, STORE_GROUP_LEVEL, 7000, 0, f->out);
+    router_pool_up(&f->pool, FIXED, 7000, 0, f->out);
     router_pool_down(&f->pool, FIXED, 1, f->out);
     assert_false(reports(f, 2, "member="));
 }
@@ -70,25 +69,13 @@ TEST_WITH(a_member_that_never_started_and_an_edge_outside_the_pool_are_not_repor
 TEST_WITH(a_drain_counts_only_for_the_process_that_drained, setup, teardown)
 {
     fixture *f = *state;
-    router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL, 7000, 0, f->out);
+    router_pool_up(&f->pool, EDGE1, 7000, 0, f->out);
     router_pool_drained(&f->pool, EDGE1, 1, f->out);
     router_pool_down(&f->pool, EDGE1, 2, f->out);
     assert_true(reports(f, 60 * MINUTE_MS, "state=\"drained\"} 7\n"));
-    router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL, 8000, 3, f->out);
+    router_pool_up(&f->pool, EDGE1, 8000, 3, f->out);
     router_pool_down(&f->pool, EDGE1, 4, f->out);
     assert_true(reports(f, 5, "state=\"vanished\"} 8\n"));
-    router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL, 9000, 6, f->out);
+    router_pool_up(&f->pool, EDGE1, 9000, 6, f->out);
     assert_false(reports(f, 7, "state=\"vanished\""));
-}
-
-TEST_WITH(an_edge_of_an_older_release_is_neither_reported_nor_notified, setup, teardown)
-{
-    fixture *f = *state;
-    mesh_peer to;
-    mesh_buf frame;
-    router_pool_up(&f->pool, EDGE1, STORE_GROUP_LEVEL_V1_2 - 1, 7000, 0, f->out);
-    router_pool_up(&f->pool, EDGE2, STORE_GROUP_LEVEL, 7000, 0, f->out);
-    assert_false(mesh_out_take(f->out, &to, &frame));
-    router_pool_down(&f->pool, EDGE1, 1, f->out);
-    assert_false(reports(f, 2, "state=\"vanished\""));
 }

@@ -1,6 +1,13 @@
 /* Tests when a shard's feature level rises, and that the fixtures notice a write below the current level. */
+#include "mesh/msg/level.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/two_shards.h"
+
+/* Replaces the real rules. */
+const mesh_level_rule mesh_level_table[] = {
+    { &mesh__attach__descriptor, "backlog", STORE_GROUP_LEVEL, "backlog", 0 },
+    { 0 },
+};
 
 static void assert_level(const harness *r, uint32_t level)
 {
@@ -51,6 +58,8 @@ TEST(writes_are_rejected_until_the_ring_of_old_data_is_raised)
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL_MIN);
     assert_int_equal(mesh_ring_level(r->core->fsm->ring), STORE_GROUP_LEVEL_APPS);
     ASSERT_FAULT(attach(r, bob), FAULT_UNAVAILABLE);
+    fixture_sleep(r, 1000);
+    assert_false(r->core->fsm->has_tenant_index); /* background jobs wait too */
     pair_raise_level(p, STORE_GROUP_LEVEL_MIN);
     ASSERT_KIND(attach(r, bob), ATTACHED);
     assert_level(r, STORE_GROUP_LEVEL_MIN);
@@ -75,6 +84,18 @@ TEST(no_request_raises_the_level)
     body.level = STORE_GROUP_LEVEL;
     ASSERT_KIND(fixture_attach(r, &body, pair_name_on_shard(p, "ann", 0), "phone"), ATTACHED);
     assert_level(r, STORE_GROUP_LEVEL_MIN);
+}
+
+/* An edge learns of `finalize` before some shards do. */
+TEST(leader_logs_a_new_field_only_once_its_shard_has_the_level)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_MIN);
+    harness *r = fixture_ready();
+    Mesh__Attach body = MESH__ATTACH__INIT;
+    body.backlog = true;
+    ASSERT_FAULT(fixture_attach(r, &body, "ann", "phone"), FAULT_UNAVAILABLE);
+    fixture_raise_level(r, STORE_GROUP_LEVEL);
+    ASSERT_KIND(fixture_attach(r, &body, "ann", "phone"), ATTACHED);
 }
 
 /* ---- the fixtures ---- */

@@ -2,7 +2,6 @@
 #include "edge/common/deflate.h"
 #include "edge/core/compression.h"
 #include "edge/session/core_state.h"
-#include "mesh/version.h"
 #include "tests/fixtures/edge/edge.h"
 
 static void send_request(world *w, edge_session_id id, const Client__Request *request)
@@ -105,17 +104,9 @@ EDGE_TEST(only_a_failed_first_page_fails_the_request)
     assert_error(w, id, 7, FAULT_RATE_LIMITED);
 }
 
-EDGE_TEST(larger_window_is_requested_only_after_finalize)
+EDGE_TEST(larger_window_is_requested_for_the_backlog)
 {
     world *w = *state;
     send_hello(w, EDGE_JSON);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->backlog);
-    Mesh__Ring *message = mesh_ring_message(w->core->ring, w->arena);
-    mesh_ring *older = mesh_ring_new(w->conf);
-    message->level = STORE_GROUP_LEVEL_V1_1 - 1;
-    assert_int_equal(mesh_ring_set(older, message), MESH_OK);
-    mesh_ring_destroy(&w->core->ring);
-    w->core->ring = older;
-    send_hello(w, EDGE_JSON);
-    assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->backlog);
 }

@@ -4,7 +4,6 @@
 #include "edge/common/timezones.h"
 #include "edge/session/core_state.h"
 #include "mesh/os/system.h"
-#include "mesh/version.h"
 
 #define POINT "BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKWT-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU"
 #define AUTH "AAECAwQFBgcICQoLDA0ODw"
@@ -56,15 +55,12 @@ EDGE_TEST(device_registers_and_unregisters)
     assert_null(register_device(w, id, "")->push_set->target); /* a request without a platform unregisters the device */
 }
 
-EDGE_TEST(removal_secret_is_dropped_before_finalize)
+EDGE_TEST(removal_secret_is_sent_to_the_store)
 {
     static const char fields[] = ",\"platform\":\"apns\",\"token\":\"ab12\",\"secret\":\"" AUTH "\"";
     world *w = *state;
     configure(w);
-    edge_session_id id = login(w);
-    assert_int_not_equal(register_device(w, id, fields)->push_set->secret, 0);
-    edge_lower_level(w, STORE_GROUP_LEVEL_V1_1);
-    assert_int_equal(register_device(w, id, fields)->push_set->secret, 0);
+    assert_int_not_equal(register_device(w, login(w), fields)->push_set->secret, 0);
 }
 
 EDGE_TEST(welcome_includes_the_web_push_key)

@@ -8,7 +8,6 @@
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
-#include "mesh/version.h"
 #include <unistd.h>
 
 typedef struct place {
@@ -117,17 +116,6 @@ EDGE_TEST(upload_is_continued_while_an_hour_remains_to_attach_it)
     const char *link = resume(w, id, ref);
     assert_non_null(strstr(link, "\"resumable\":true"));
     assert_null(strstr(link, ref));
-}
-
-EDGE_TEST(uploads_are_not_resumable_before_finalize)
-{
-    world *w = *state;
-    begin(w);
-    edge_session_id id = login(w);
-    edge_lower_level(w, STORE_GROUP_LEVEL_V1_1);
-    const char *link = resume(w, id, "");
-    assert_non_null(strstr(link, "\"type\":\"link\""));
-    assert_null(strstr(link, "resumable"));
 }
 
 EDGE_TEST(invalid_upload_requests_are_rejected)

@@ -244,7 +244,7 @@ TEST(log_entry_is_closed_at_its_size_limit)
     static const uint8_t bytes[BIG];
     store_batch *gather = store_batch_new(1);
     for (unsigned i = 0; i < N; i++) {
-        store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE }, 0);
+        store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
     }
     size_t total = 0, n;
     assert_true(store_batch_bytes(gather) > N * SIZE);
@@ -257,10 +257,10 @@ TEST(log_entry_is_closed_at_its_size_limit)
     assert_int_equal(total, N);
     assert_int_equal(store_batch_bytes(gather), 0);
     /* an oversized request gets its own entry */
-    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 1, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE }, 0);
-    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 2, MESH_NEVER, 0 }, (mesh_slice){ bytes, BIG }, 0);
-    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 3, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE }, 0);
-    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 4, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE }, 0);
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 1, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 2, MESH_NEVER, 0 }, (mesh_slice){ bytes, BIG });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 3, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
+    store_batch_put(gather, (store_waiter){ FIXTURE_R1, 4, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
     assert_true(submit_one(gather, &n) < 2 * SIZE);
     assert_int_equal(n, 1);
     assert_true(submit_one(gather, &n) > BIG);
@@ -269,7 +269,7 @@ TEST(log_entry_is_closed_at_its_size_limit)
     assert_int_equal(n, 2);
     /* the number of small requests per entry is also limited */
     for (unsigned i = 0; i < STORE_ENTRY_OPS + 1; i++) {
-        store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, 20 }, 0);
+        store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, 20 });
     }
     assert_true(submit_one(gather, &n) < STORE_ENTRY_SOFT_MAX / 2);
     assert_int_equal(n, STORE_ENTRY_OPS);
@@ -285,7 +285,7 @@ TEST(burst_is_split_but_still_fits_in_the_pipeline)
     static const uint8_t bytes[10];
     store_batch *batch = store_batch_new(STORE_PIPELINE);
     for (unsigned i = 0; i < BURST; i++) {
-        store_batch_put(batch, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, sizeof bytes }, 0);
+        store_batch_put(batch, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, sizeof bytes });
     }
     size_t n;
     for (unsigned i = 1; i < STORE_PIPELINE; i++) {

@@ -238,7 +238,7 @@ static size_t capture_send_log(store_group *told, mesh_ms from, mesh_ms to, mesh
     return capture_stop(&c, text, size);
 }
 
-TEST(peer_of_an_earlier_release_is_no_evidence_of_a_router)
+TEST(store_is_cut_off_once_a_peer_reports_a_router)
 {
     stale_group *f = stale_new(1);
     store_group *stores = f->fit[0];
@@ -248,10 +248,12 @@ TEST(peer_of_an_earlier_release_is_no_evidence_of_a_router)
     store_group_set_routed(stores, false);
     store_group_up(stores, 1, 1);
     store_group_up(stores, 2, 1);
-    for (status.level = STORE_GROUP_LEVEL_V1_2; status.level <= STORE_GROUP_LEVEL_V1_3; status.level++) {
-        assert_int_equal(store_group_receive(stores, 1, &status), MESH_OK);
-        assert_int_equal(store_group_is_cut_off(stores), status.level == STORE_GROUP_LEVEL_V1_3);
-    }
+    status.no_router = true;
+    assert_int_equal(store_group_receive(stores, 1, &status), MESH_OK);
+    assert_false(store_group_is_cut_off(stores));
+    status.no_router = false;
+    assert_int_equal(store_group_receive(stores, 1, &status), MESH_OK);
+    assert_true(store_group_is_cut_off(stores));
     stale_destroy(f);
 }
 

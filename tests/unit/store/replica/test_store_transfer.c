@@ -226,23 +226,6 @@ TEST(window_stays_small_while_chunks_arrive_slowly)
     snapshot_net_destroy(w);
 }
 
-TEST(peer_without_a_window_gets_or_sends_one_chunk_at_a_time)
-{
-    for (int is_sender_old = 0; is_sender_old < 2; is_sender_old++) {
-        net *w = snapshot_net_new(18, 1);
-        mesh_peer peers[] = { 0 };
-        w->hides_asked_window = !is_sender_old;
-        w->hides_chunk_window = is_sender_old;
-        w->lose = w->twice = 100;
-        snapshot_fetch_begin(w, 1, peers, 1);
-        assert_int_equal(snapshot_run_fetch(w, 1, 60000), MESH_OK);
-        assert_int_equal(w->most_in_flight, 1);
-        assert_int_equal(store_fetch_counted(w->nodes[1].fetch).begun, 1);
-        snapshot_finish_and_check(w, 1);
-        snapshot_net_destroy(w);
-    }
-}
-
 static void pause_node(net *w, size_t i, mesh_ms ms)
 {
     w->nodes[i].down = true;
@@ -308,7 +291,7 @@ TEST(chunks_count_as_repeated_from_the_second_restart_of_a_source)
 {
     net *w = snapshot_net_new(22, 1);
     mesh_peer peers[] = { 0 };
-    w->hides_chunk_window = true;
+    w->has_no_window = true;
     snapshot_fetch_begin(w, 1, peers, 1);
     for (uint64_t session = 1; session <= 3; session++) {
         snapshot_run_chunks(w, 1, 4 * session);

@@ -91,22 +91,6 @@ TEST(webhook_of_a_tenant_overrides_that_of_its_family_for_its_own_events)
     fixture_destroy(r);
 }
 
-TEST(webhook_of_a_family_enters_the_log_after_finalize)
-{
-    fixture_at_level(STORE_GROUP_LEVEL_V1_2);
-    harness *r = fixture_ready();
-    add_hook(r, "family", "org-*", "message");
-    add_hook(r, "shop", "shop", "message");
-    fixture_push_up(r, FIXTURE_P1, 21);
-    fixture_run(r);
-    assert_receiver(r, "org-listed", NULL);
-    assert_receiver(r, "shop", "shop");
-    fixture_raise_level(r, STORE_GROUP_LEVEL_V1_3);
-    fixture_sleep(r, 1000);
-    assert_receiver(r, "org-1", "family");
-    fixture_destroy(r);
-}
-
 /* The events are queued first, and the webhook is restricted to one tenant afterwards. */
 TEST(setting_a_tenant_drops_pending_events_of_other_tenants)
 {

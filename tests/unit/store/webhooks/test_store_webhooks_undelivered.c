@@ -382,19 +382,6 @@ TEST(check_continues_after_its_limit_of_threads)
     fixture_destroy(r);
 }
 
-TEST(threads_affect_the_event_only_after_finalize)
-{
-    fixture_at_level(STORE_GROUP_LEVEL_V1_2);
-    harness *r = with_question(true);
-    answer(r, "bob", 2);
-    expect_undelivered(r, "default/bob", 2);
-    expect_none(r);
-    fixture_raise_level(r, STORE_GROUP_LEVEL_V1_3);
-    fixture_sleep(r, 1000);
-    expect_undelivered(r, "default/ann", answer(r, "bob", 2));
-    fixture_destroy(r);
-}
-
 /* ---- users who are banned from the tenant ---- */
 
 static void ban_for(harness *r, const char *user, mesh_ms duration)

@@ -28,7 +28,6 @@ static harness *channel_with(const char *subscribers)
     harness *r = fixture_ready();
     Mesh__Msg *answer = subscribers_create(r, "ann", "c", subscribers);
     ASSERT_KIND(answer, SENT);
-    assert_true(answer->sent->channel);
     assert_int_equal(fixture_post_text(r, "ann", "c", "news")->sent->seq, 2);
     return r;
 }
@@ -73,7 +72,7 @@ TEST(only_current_subscribers_read_and_they_read_from_the_beginning)
     ASSERT_FAULT(history(r, "cat"), FAULT_NOT_FOUND);
     ASSERT_FAULT(subscribers_add(r, "bob", "c", "cat"), FAULT_DENIED);
     const Mesh__Sent *added = subscribers_add(r, "ann", "c", "bob cat")->sent;
-    assert_true(added->seq == 2 && !added->dup && added->channel);
+    assert_true(added->seq == 2 && !added->dup);
     assert_true(subscribers_add(r, "ann", "c", "cat")->sent->dup);
     assert_string_equal(fixture_seqs(r, history(r, "cat")->page), "1 2");
     ASSERT_FAULT(subscribers_remove(r, "bob", "c", "cat"), FAULT_DENIED);

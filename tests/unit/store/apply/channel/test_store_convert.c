@@ -29,7 +29,7 @@ static void convert(const cast *c, bool channel)
 {
     const Mesh__Msg *answer = subscribers_convert(c->home, c->ann, c->group, channel);
     cast_done(c, answer);
-    assert_true(answer->sent->channel && !answer->sent->dup);
+    assert_false(answer->sent->dup);
 }
 
 static void set_role(const cast *c, const char *user, Mesh__Role role)
@@ -178,9 +178,9 @@ TEST(a_full_group_becomes_a_channel_only_with_the_rule_grow)
     Mesh__Rules rules = MESH__RULES__INIT;
     rules.grow = MESH__SWITCH__SWITCH_ON;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_false(subscribers_add(r, "ann", "g", "bob")->sent->channel);
-    const Mesh__Sent *sent = subscribers_add(r, "ann", "g", "cat")->sent;
-    assert_true(sent->channel && sent->seq == 4);
+    ASSERT_KIND(subscribers_add(r, "ann", "g", "bob"), SENT);
+    assert_int_equal(fixture_rows(r, "S"), 0);
+    assert_int_equal(subscribers_add(r, "ann", "g", "cat")->sent->seq, 4);
     assert_int_equal(fixture_rows(r, "S"), MESH_GROUP_MAX);
     ASSERT_KIND(fixture_post_text(r, "cat", "g", "the group's rules still apply"), SENT);
     ASSERT_FAULT(subscribers_convert(r, "ann", "g", false), FAULT_TOO_MANY_MEMBERS);

@@ -289,7 +289,7 @@ TEST(muted_user_reads_but_cannot_write_even_after_rejoining)
     }
 }
 
-static void check_restrictions(void)
+TEST(ranks_and_mutes_restrict_an_admin)
 {
     harness *r;
     EACH_KIND(r)
@@ -315,17 +315,6 @@ static void check_restrictions(void)
         ASSERT_FAULT(join_as(r, "eve", 1, NULL), FAULT_NOT_FOUND);
         ASSERT_FAULT(join(r, "eve", 1), FAULT_NOT_FOUND);
     }
-}
-
-TEST(ranks_and_mutes_restrict_an_admin)
-{
-    check_restrictions();
-}
-
-TEST(ranks_and_mutes_restrict_an_admin_before_finalize)
-{
-    fixture_at_level(9);
-    check_restrictions();
 }
 
 TEST(mute_reaches_the_state_feed_of_a_member_only_after_finalize)

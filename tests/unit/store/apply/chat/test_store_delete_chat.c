@@ -378,7 +378,7 @@ TEST(channel_is_deleted_in_bounded_steps_and_its_subscribers_are_notified)
     }
     cast_post(&c, CANARY);
     assert_int_equal(delete_chat(c.home, c.members[0], c.group)->fault->code, FAULT_DENIED);
-    assert_true(delete_chat(c.home, c.ann, c.group)->sent->channel);
+    ASSERT_KIND(delete_chat(c.home, c.ann, c.group), SENT);
     assert_int_equal(fixture_rows(c.home, "S"), SUBSCRIBERS + 1);
     assert_int_equal(subscribers_members(c.home, c.members[0], c.group, NULL, 1)->fault->code, FAULT_NOT_FOUND);
     pair_settle(c.p);

@@ -134,7 +134,7 @@ TEST(import_batches_count_towards_the_log_entry_limit)
     uint8_t bytes[4] = { 0 };
     for (unsigned i = 0; i < 2 * STORE_ENTRY_OPS / STORE_SEND_MANY; i++) {
         store_batch_put(batch, (store_waiter){ FIXTURE_R1, 1, MESH_NEVER, STORE_SEND_MANY - 1 },
-                        (mesh_slice){ bytes, 4 }, 0);
+                        (mesh_slice){ bytes, 4 });
     }
     size_t entries = 0, n = 0;
     for (store_batch_entry *entry; (entry = store_batch_drop(batch)) != NULL; entries++) {

@@ -169,7 +169,6 @@ TEST(group_shows_its_latest_avatar)
     ASSERT_KIND(change_avatar(r, "ann", "g", "parley:1"), SENT);
     Mesh__Msg *answer = change_avatar(r, "ann", "g", "parley:2");
     ASSERT_KIND(answer, SENT);
-    assert_string_equal(answer->sent->files[0], "parley:2");
     uint64_t seq = answer->sent->seq;
     assert_string_equal(change_fetch(r, "bob", "g", seq)->attachments[0]->ref, "parley:2");
     fixture_close(r);

@@ -110,7 +110,7 @@ static harness *with_spam(unsigned messages)
     return r;
 }
 
-TEST(reporter_has_a_share_before_and_after_finalize)
+TEST(reports_of_level_9_count_toward_a_share_after_the_upgrade)
 {
     fixture_at_level(9);
     harness *r = with_spam(STORE_REPORTS_USER + 2);
@@ -118,9 +118,8 @@ TEST(reporter_has_a_share_before_and_after_finalize)
     while (seq < 2 + STORE_REPORTS_USER) {
         ASSERT_KIND(report(r, "bob", "g1", seq++, ""), DONE);
     }
-    ASSERT_FAULT(report(r, "bob", "g1", seq, ""), FAULT_INVALID);
+    fixture_raise_level(r, STORE_GROUP_LEVEL_MIN);
     ASSERT_KIND(report(r, "bob", "g1", 2, "a retry"), DONE);
-    fixture_raise_level(r, 10);
     ASSERT_FAULT(report(r, "bob", "g1", seq, ""), FAULT_INVALID);
     ASSERT_KIND(report(r, "ann", "g1", seq + 1, ""), DONE);
     ASSERT_KIND(resolve_report(r, "g1", 2), DONE);

@@ -1,0 +1,13 @@
+/* A rule for each field and enum value that mesh.proto has gained since the previous release (mesh/msg/level.h), as in
+ *
+ *     { &mesh__send__descriptor, "FIELD", STORE_GROUP_LEVEL_V2, "FEATURE", 0 },
+ *
+ * A field that the previous release may safely ignore gets the level 0. The fields of a new message type need no rules,
+ * because the field that contains the message has one. tests/live/level_table.test.mjs fails if a rule is missing.
+ *
+ * This file contains nothing else, so that a test can link its own table instead. */
+#include "mesh/msg/level.h"
+
+const mesh_level_rule mesh_level_table[] = {
+    { 0 },
+};
