@@ -235,13 +235,10 @@ groups:
           summary: "{{ $labels.node }} has had undelivered messages in its outbox for {{ $value }} ms"
           next: "See deferred deliveries in docs/operations/troubleshooting.md"
       - alert: ParleyAnswersSlowly
-        # Edges of release 1.3.0 have only the second histogram, which omits moderation and timeouts.
         # Between regions, a request takes up to two round trips, and the wide buckets can double the estimate.
         expr: >-
-          (1000 * histogram_quantile(0.99, sum by (le) (rate(parley_edge_request_duration_seconds_bucket[5m])))
-          > 200 + 4000 * scalar(max(parley_link_distance_seconds) or vector(0)))
-          or (histogram_quantile(0.99, sum by (le) (rate(parley_edge_answer_ms_bucket[5m])))
-          > 200 + 4000 * scalar(max(parley_link_distance_seconds) or vector(0)))
+          1000 * histogram_quantile(0.99, sum by (le) (rate(parley_edge_request_duration_seconds_bucket[5m])))
+          > 200 + 4000 * scalar(max(parley_link_distance_seconds) or vector(0))
         for: 5m
         labels: { severity: ticket }
         annotations:
@@ -349,11 +346,10 @@ groups:
           summary: "{{ $labels.node }} waits for media.dir, cold.dir or its key files"
           next: "Run parley cluster status, which names the directory, and check its disk"
       - alert: ParleyLinksFlap
-        # The links that a shrinking edge pool has closed do not count. Nodes of release 1.3.0 have only
-        # parley_link_downs_total, which also counts operator commands.
+        # The links that a shrinking edge pool has closed do not count.
         expr: >-
-          (increase(parley_link_node_downs_total[10m]) or increase(parley_link_downs_total[10m])) > 10
-          unless (increase(parley_link_node_downs_total[10m]) or increase(parley_link_downs_total[10m]))
+          increase(parley_link_node_downs_total[10m]) > 10
+          unless increase(parley_link_node_downs_total[10m])
           - (max_over_time(parley_router_edges[10m]) - min_over_time(parley_router_edges[10m])) <= 10
         labels: { severity: ticket }
         annotations:

@@ -142,9 +142,9 @@ extras_in_words() {
     echo "$(nodes_in_words push 'push node'), $([ -n "$files" ] || echo 'no ')file storage"
 }
 
-has_archive() { # older versions lack these settings
+has_archive() {
     local place
-    place=$("$parley" config get "$conf" backup.dir 2>/dev/null && "$parley" config get "$conf" backup.s3_url) || return 1
+    place=$("$parley" config get "$conf" backup.dir && "$parley" config get "$conf" backup.s3_url) || return 1
     [ -n "${place//$'\n'/}" ] && [ "$("$parley" config get "$conf" cluster.trial)" = 0 ]
 }
 
@@ -230,7 +230,7 @@ need_ports_of_plan() { # checks the ports that `parley init` will assign
 
 need_ports_of_conf() { # checks the ports of the nodes that are about to start
     local node role endpoint edge_runs=no hints
-    hints=$("$parley" config get "$conf" router.hints_offset 2>/dev/null || echo 0) # older versions lack this setting
+    hints=$("$parley" config get "$conf" router.hints_offset)
     while read -r node role endpoint _; do
         if [ -n "$(pid_of "$node")" ]; then
             [ "$role" != edge ] || edge_runs=yes

@@ -13,7 +13,6 @@ Json = dict[str, Any]
 
 TIMEOUT_S = 60
 RETRY_S = 120  # for a request that the cluster asks to repeat
-NEW_KEY_S = 6  # an edge of release 1.1.0 takes up to 4 seconds to load a new key
 
 
 class Failure(Exception):
@@ -41,11 +40,7 @@ class Api:
         self.url = url.rstrip("/")
         self._key = key
         self.tenant: str | None = None
-        deadline = time.monotonic() + NEW_KEY_S
-        while (frame := self._post("chat.list", {"limit": 1})).get("name") == "unauthorized":
-            if time.monotonic() > deadline:
-                break
-            time.sleep(0.2)
+        frame = self._post("chat.list", {"limit": 1})
         if frame.get("name") == "invalid" and frame.get("message", "").startswith("tenant:"):
             self.tenant = tenant
             frame = self._post("chat.list", {"limit": 1})
@@ -53,7 +48,7 @@ class Api:
             raise Failure(f"{self.url} rejects the key: {frame.get('message')}")
 
     def check_tenant(self, tenant: str) -> None:
-        """Fails if the key is for another single tenant, and would act there. Release 1.2.0 does not report that."""
+        """Fails if the key is for another single tenant, and would act there."""
         own = "" if self.tenant else self.call("ping", {}).get("key_tenant", "")
         if own and own != tenant:
             raise Failure(f"the key for {self.url} belongs to the tenant {own}, not to {tenant}")

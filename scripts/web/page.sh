@@ -41,8 +41,7 @@ node scripts/web/page-elements.mjs "$packages" "$new"
 node scripts/web/page-app.mjs "$packages" "$new"
 rm -r "$new"/lit/{*.js,directives} "$new"/lib/{icons,styles}.js "$new"/client/view # the bundles contain them
 
-# After a rollback, release 0.1.0 may load this directory. It accepts 256 files, and skips the precompressed ones. It has
-# neither the elements' script nor encrypted chats.
+# These large files load on demand, so the edge does not compress them at its start (edge/http/http_static.h).
 gzip -9 --no-name --suffix +gzip "$new"/ui/*.js "$new"/client/encryption/{libraries,worker,device/*}.js
 rm "$new"/client/storage/{file,pid_file}.js # for Node
 find "$new"/{app,client} \( -name '*.d.ts' -o -name '*.md' -o -name 'node*.js' -o -name package.json \) -delete
