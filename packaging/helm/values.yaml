@@ -100,7 +100,8 @@ httpRoute:
   requestTimeout: 0s # no limit, for WebSockets and uploads; "" omits the field
   annotations: {}
 
-# A job that runs before each upgrade. It refuses an invalid config, and a cluster in which a node is down.
+# A job that runs before each upgrade. It refuses an invalid config, a release that is too old, and a cluster in which a
+# node is down.
 upgradeCheck:
   enabled: false
 

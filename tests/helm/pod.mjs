@@ -5,6 +5,7 @@ import { get } from 'node:http';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parley, run, tempDir, within } from '../lib/cluster.mjs';
+import { version } from '../lib/versions.mjs';
 import { tool } from './chart.mjs';
 import { BRIDGE, DOMAIN, GATEWAY, newAddress } from './network.mjs';
 
@@ -16,6 +17,12 @@ const lastStage = readFileSync('packaging/Containerfile', 'utf8')
 const imageEnv = Object.fromEntries(
   [...lastStage.matchAll(/^ENV +(.*)/gm)].flatMap(([, pairs]) => pairs.split(/ +/).map((pair) => pair.split('='))),
 );
+
+/** An image whose tag is a commit has that commit's binary. @param {string} image */
+function binaryOf(image) {
+  const commit = /:([0-9a-f]{8,40})$/.exec(image)?.[1];
+  return commit ? version(commit).binary : parley;
+}
 
 const claims = tempDir('claims');
 /** @param {string} name */
@@ -79,7 +86,7 @@ export class Pod {
     const { runAsUser, runAsGroup, fsGroup } = this.spec.securityContext;
     const mounts = [
       ['ro', '/usr', '/usr'],
-      ['ro', parley, '/opt/parley/bin/parley'],
+      ['ro', binaryOf(container.image), '/opt/parley/bin/parley'],
       ['ro', resolve('build/web'), '/opt/parley/share/parley/web'],
       ['ro', join(this.dir, 'resolv.conf'), '/etc/resolv.conf'],
       ...container.volumeMounts.map(({ name, mountPath, subPath = '', readOnly }) => [

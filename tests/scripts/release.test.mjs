@@ -37,3 +37,9 @@ test('the packages, their instructions and the changelog have the version of the
   for (const [path, pattern] of [...sdkManifests, ...Object.entries(COPIES)])
     assert.equal(find(path, pattern), version, `${path} does not have version ${version}`);
 });
+
+test("the chart's upgrade check has the minimum level of the binary", () => {
+  const level = find('mesh/version.h', /define STORE_GROUP_LEVEL_MIN (\d+)/);
+  assert.match(level, /^\d+$/);
+  assert.equal(find('packaging/helm/templates/upgrade-check.yaml', /min_level=(\d+)/), level);
+});

@@ -1,6 +1,6 @@
-{{- /* Refuses an upgrade to an invalid config, or of a cluster that has lost a node. It runs before the release changes,
-so the release's ConfigMap still has the running config. Argo CD also runs it before the first sync, when nothing
-exists yet. */}}
+{{- /* Refuses an upgrade to an invalid config, from a release that is too old, or of a cluster that has lost a node.
+It runs before the release changes, so the release's ConfigMap still has the running config. Argo CD also runs it before
+the first sync, when nothing exists yet. */}}
 {{- if (.Values.upgradeCheck).enabled }}
 {{- $name := include "parley.name" . }}
 {{- $cluster := eq .Values.mode "cluster" }}
@@ -16,14 +16,6 @@ exists yet. */}}
 {{- if not $cluster }}{{ $volumes = append $volumes (dict "name" "data" "emptyDir" (dict "medium" "Memory")) }}{{ end }}
 {{- $_ := set $pod "volumes" $volumes }}
 
-{{- /* The ConfigMap of release 1.4.0 lacks the running value of edges.replicas. */}}
-{{- $edges := (lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-edge")).spec | default .Values.edges }}
-{{- $edges = $edges.replicas }}
-{{- if .Values.edges.autoscaling.enabled }}
-  {{- with (lookup "autoscaling/v2" "HorizontalPodAutoscaler" .Release.Namespace (print $name "-edge")).spec }}
-    {{- $edges = .minReplicas }}
-  {{- end }}
-{{- end }}
 apiVersion: v1
 kind: ConfigMap
 {{ include "parley.metadata" (list . "upgrade-check") }}
@@ -33,7 +25,6 @@ kind: ConfigMap
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 data:
   cluster.conf: | {{- include "parley.config" . | nindent 4 }}
-  edges: {{ quote $edges }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -81,20 +72,32 @@ spec:
               {{- if $cluster }}
               [ ! -e $running/restoring ] || { echo "passed: the restored cluster has not started yet"; exit; }
               init /data/running $running || refuse "the new image rejects the running config" Upgrading
-              edges=$(cat $running/edges 2>/dev/null || cat /etc/parley/new/edges)
               # A DNS cache can hide a pod that has just restarted for 30 s.
               for pause in 0 10 10 15; do
                 sleep $pause
+                level=0
+                parley cluster check-upgrade --data /data/running >/dev/null || level=$?
+                [ $level != 1 ] || refuse "the cluster is too old to roll to this release" "Older releases"
+                edges=$(cat $running/edges)
                 parley cluster status --data /data/running >/tmp/status 2>&1 || true
                 down=$(sed -nE 's/^([^ ]+) +(store|router|push) +[-0-9]+ +down .*/\1/p' /tmp/status | xargs)
                 up=$(grep -cE '^[^ ]+ +edge +- +up ' /tmp/status || true)
-                [ -n "$down" ] || [ "$up" -lt "$edges" ] || { echo "passed: all nodes are up"; exit; }
+                [ -n "$down" ] || [ "$up" -lt "$edges" ] || [ $level != 0 ] || { echo "passed: all nodes are up"; exit; }
               done
               cat /tmp/status
               [ -z "$down" ] || refuse "these nodes are down: $down" "A lost host"
-              refuse "only $up of $edges edges are up" "A lost host"
+              [ "$up" -ge "$edges" ] || refuse "only $up of $edges edges are up" "A lost host"
+              refuse "no store reports the cluster's level" "A lost host"
               {{- else }}
-              echo passed
+              # Commands cannot reach a single pod from outside, but its metrics have the level.
+              host={{ printf "%s-single-0.%s-nodes.%s.svc.%s" $name $name .Release.Namespace .Values.clusterDomain }}
+              get='exec 3<>"/dev/tcp/$0/9090" && printf "GET /metrics HTTP/1.0\r\n\r\n" >&3 && cat <&3'
+              level=$(timeout 20 bash -c "$get" $host | sed -n 's/^parley_store_cluster_level{.*} //p')
+              [ -n "$level" ] || { echo "passed: the pod does not respond, so its level was not checked"; exit; }
+              min_level=15
+              [ "$level" -ge $min_level ] ||
+                refuse "the data has level $level, and its rise to $min_level could not be undone" "Older releases"
+              echo "passed: the data has level $level"
               {{- end }}
           volumeMounts:
             {{- include "parley.mounts" (list . "operator") | nindent 12 }}

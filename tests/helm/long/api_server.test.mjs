@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { run, sleep, until } from '../../lib/cluster.mjs';
 import { isolate } from '../../lib/isolate.mjs';
+import { previousCommit } from '../../lib/versions.mjs';
 import { chart, env, render, template, tool } from '../chart.mjs';
 
 isolate();
@@ -394,24 +395,22 @@ async function edgesOf(release) {
   return `${spec.replicas} ${spec.template.spec.containers[0].image.split(':')[1]}`;
 }
 
-function installRelease14(release, values) {
-  const archived = execFileSync('git', ['archive', '--prefix=chart-1.4/', '5ab93400:packaging/helm']);
+function installPrevious(release, values) {
+  const archived = execFileSync('git', ['archive', '--prefix=previous-chart/', `${previousCommit()}:packaging/helm`]);
   execFileSync('tar', ['-x', '-C', env.HOME], { input: archived });
-  return tool(['helm', 'install', release, 'chart-1.4', '-f', '-'], values);
+  return tool(['helm', 'install', release, 'previous-chart', '-f', '-'], values);
 }
 
-/** Does the job controller's part, once the upgrade check of a release exists. Resolves with its number of edges. */
+/** Does the job controller's part, once the upgrade check of a release exists. */
 async function endCheck(release, passes) {
   const name = `${release}-parley-upgrade-check`;
   const isWaiting = async () => (await kubectl(`get job ${name} -o jsonpath={.status}`).catch(() => '')) === '{}';
   await until('the check exists', isWaiting);
-  const edges = await kubectl(`get configmap ${name} -o jsonpath={.data.edges}`);
   const now = new Date().toISOString();
   const types = passes ? ['SuccessCriteriaMet', 'Complete'] : ['FailureTarget', 'Failed'];
   const conditions = types.map((type) => ({ type, status: 'True' }));
   const status = { startTime: now, conditions, ...(passes && { completionTime: now }) };
   await kubectl(`patch job ${name} --subresource status --type merge -p ${JSON.stringify({ status })}`);
-  return edges;
 }
 
 test("a release that has always had the autoscaler keeps the autoscaler's edges in a rollback", async () => {
@@ -443,16 +442,16 @@ for (const [release, edges] of Object.entries({
   fixed: { replicas: 3 },
   scaled: { ...autoscaled.edges, replicas: 3 },
 })) {
-  test(`a release of 1.4.0 with ${release} edges is checked, upgraded with its values, and rolled back`, async () => {
-    await installRelease14(release, withTag('v1', { ...cluster, edges }));
+  test(`the previous chart with ${release} edges is checked, upgraded with its values, and rolled back`, async () => {
+    await installPrevious(release, withTag('v1', { ...cluster, edges }));
     if (edges.autoscaling) await autoscale(release, 5);
-    if (edges.autoscaling) await tool(['helm', 'upgrade', release, 'chart-1.4', '--reuse-values']);
+    if (edges.autoscaling) await tool(['helm', 'upgrade', release, 'previous-chart', '--reuse-values']);
     const count = edges.autoscaling ? 5 : 3;
     const upgrade = (values) => tool(['helm', 'upgrade', release, chart, '--reuse-values', '-f', '-'], values);
 
     const checked = withTag('v2', { upgradeCheck, httpRoute });
     const refused = assert.rejects(upgrade({ ...checked, edges: { replicas: 4 } }), /pre-upgrade hooks failed/);
-    assert.equal(await endCheck(release, false), '3');
+    await endCheck(release, false);
     await refused;
     assert.equal(await edgesOf(release), `${count} v1`);
 

@@ -10,6 +10,7 @@ import { parley, signToken, sleep, tempDir, until, within } from '../../lib/clus
 import { commandsOf } from '../../lib/drill.mjs';
 import { isolate } from '../../lib/isolate.mjs';
 import { standIn } from '../../lib/storage.mjs';
+import { numbers, previousCommit } from '../../lib/versions.mjs';
 import { tool } from '../chart.mjs';
 import { dns, GATEWAY, startNetwork } from '../network.mjs';
 import { claimDir } from '../pod.mjs';
@@ -122,6 +123,7 @@ test('the single pod keeps its data through an upgrade, and is restored from a b
   const settings = { router: { sessions_max: 2000000 }, cluster: { recreate_chats: false } };
   const values = { backup, upgradeCheck, settings };
   await release.apply(values);
+  assert.match(release.checkLog, /passed: the data has level \d+/);
   assert.match(
     await release.command('config show /data/cluster.conf'),
     /recreate_chats = "?off.*sessions_max = "?2000000/s,
@@ -292,6 +294,42 @@ test('the upgrade check refuses a misspelled setting, and a cluster that has los
   await release.apply({ ...values, edges: { replicas: 3 } });
   assert.match(release.checkLog, /all nodes are up/);
 });
+
+for (const mode of ['single', 'cluster']) {
+  const values = {
+    mode,
+    upgradeCheck,
+    keys: { existingSecret: 'keys' },
+    stores: { replicas: 1 },
+    push: { replicas: 1 },
+  };
+  const data = Object.fromEntries(
+    ['hash.key', 'token.key', 'node.seed'].map((name) => [name, btoa('3'.repeat(name === 'hash.key' ? 32 : 64))]),
+  );
+  const installAt = (t, name, tag) =>
+    install(t, `parley-${name}-${mode}`, { ...values, image: { tag } }, [
+      { kind: 'Secret', metadata: { name: 'keys' }, data },
+    ]);
+
+  test(`the upgrade check passes the previous release in the mode ${mode}`, async (t) => {
+    const release = await installAt(t, 'previous', previousCommit());
+    const { chat } = await request(release, 'send', { to: 'bob', body: 'kept', client_msg_id: 'first' });
+    await release.apply(values);
+    assert.match(release.checkLog, /passed: (all nodes are up|the data has level)/);
+    assert.equal((await request(release, 'history', { chat })).messages.at(-1).body, 'kept');
+    assert.match(await eventually(release, 'cluster finalize'), new RegExp(`at level ${numbers().level}`));
+  });
+
+  test(`the upgrade check refuses release 1.4.0 in the mode ${mode}`, async (t) => {
+    const release = await installAt(t, 'older', '5ab93400');
+    const pods = [...release.pods.values()];
+    await assert.rejects(
+      release.apply(values),
+      /upgrade refused: the (data has level 14|cluster is too old).*Older releases/s,
+    );
+    assert.ok(pods.every((pod) => release.pods.get(pod.name) === pod));
+  });
+}
 
 test('the seed is rotated under load with the documented values', async (t) => {
   for (const i of [0, 1, 2]) rmSync(claimDir(`store-parley-store-0-${i}`), { recursive: true, force: true });
