@@ -1,11 +1,15 @@
 // Checks the C sources against the tables in docs/internals/source-layout.md: the dependency order of folders, include
-// cycles, and which files may use each schema, third-party library, restricted call and the system clock.
+// cycles, and which files may use each schema, third-party library, restricted call, old feature level and the
+// system clock.
 // Prints one line per problem, and exits with status 1 if there are any.
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 const PAGE = 'docs/internals/source-layout.md';
+const VERSIONS = 'mesh/version.h';
+const MINIMUM = 'STORE_GROUP_LEVEL_MIN';
+const FIRST_LEVEL = 2; // 0 stands for an unknown level, and no feature needs level 1
 const SHARED_STATE = /^(core|state|\w+_state|\w+_priv)$/;
 
 const problems = [];
@@ -113,8 +117,28 @@ function checkRestricted(name, globs, reason) {
   }
 }
 
+// A level is old if every running cluster has it. Finds its constant, and a comparison of a level with its number.
+function checkOldLevels() {
+  const defines = readFileSync(VERSIONS, 'utf8').matchAll(/^#define (STORE_GROUP_LEVEL_\w+) (\d+)/gm);
+  const levels = new Map([...defines].map(([, name, number]) => [name, Number(number)]));
+  const [anyLevel, minimum] = tables('level')
+    .flat()
+    .map(([, globs]) => globs);
+  const uses = /\bSTORE_GROUP_LEVEL_\w+|level(?:\([^()]*\))? (?:[<>]=?|[=!]=) (\d+)\b/g;
+  for (const [file, text] of sources) {
+    if (matchesAny(file, anyLevel)) continue;
+    for (const [use, number] of text.matchAll(uses)) {
+      const level = levels.get(use) ?? Number(number);
+      const isAllowed = use === MINIMUM && matchesAny(file, minimum);
+      if (level >= FIRST_LEVEL && level <= levels.get(MINIMUM) && !isAllowed)
+        problems.push(`${file}: must not use ${use}, which every running cluster has; see "Old levels" in ${PAGE}`);
+    }
+  }
+}
+
 checkFolderOrder();
 checkCycles();
+checkOldLevels();
 for (const [[schema], globs] of tables('schema').flat())
   checkConfined(`"${schema.replace('.proto', '.pb-c.h')}"`, globs);
 for (const [, [marker], globs] of tables('library').flat()) checkConfined(marker, globs);

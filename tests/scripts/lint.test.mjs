@@ -209,6 +209,30 @@ const checks = [
     step: 'layout',
   },
   {
+    name: 'the check of old level gates',
+    targets: inEach(
+      productFolders.filter((folder) => !/^(store\/apply|command\/backup)(\/|$)/.test(folder)),
+      'planted_gate.c',
+    ),
+    bug: () => '#define PLANTED (mesh_ring_level(core->ring) >= STORE_GROUP_LEVEL_V1_5)\n',
+    report: '^FILE: must not use STORE_GROUP_LEVEL_V1_5, which every running cluster has',
+    step: 'layout',
+  },
+  {
+    name: 'the check of old level gates with a number',
+    targets: inEach(['edge/handler'], 'planted_number_gate.c'),
+    bug: () => '#define PLANTED (mesh_ring_level(core->ring) < 13)\n',
+    report: '^FILE: must not use level.* < 13, which',
+    step: 'layout',
+  },
+  {
+    name: 'the check of gates on the minimum level',
+    targets: inEach(['edge/handler'], 'planted_minimum_gate.c'),
+    bug: () => '#define PLANTED (level >= STORE_GROUP_LEVEL_MIN)\n',
+    report: '^FILE: must not use STORE_GROUP_LEVEL_MIN, which',
+    step: 'layout',
+  },
+  {
     name: 'the docs check of the index',
     targets: inEach(docsFolders, 'planted_unlisted.md'),
     bug: () => '# Planted\n',
