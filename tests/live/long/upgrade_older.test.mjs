@@ -6,7 +6,9 @@ import { Cluster, parley } from '../../lib/cluster.mjs';
 import { attempt, command } from '../../lib/cold.mjs';
 import { Load } from '../../lib/load.mjs';
 import { assertLevel, assertUpgradeLogged, LEVELS } from '../../lib/old_data.mjs';
+import { runPostinst } from '../../lib/postinst.mjs';
 import { stopAndCompareReplicas } from '../../lib/rows.mjs';
+import { startServer } from '../../lib/server.mjs';
 import { numbers, version } from '../../lib/versions.mjs';
 
 const COMMIT = '5ab93400'; // 1.4.0
@@ -112,17 +114,19 @@ test('a cluster of 1.4.0 cannot roll to this release, and is upgraded by a full 
   });
 });
 
-test('an unfinalized cluster of 1.5.0 rolls to this release only after finalize', { skip }, async (t) => {
-  const site = await startOlder(t);
-  const { cluster } = site;
-  await rollTo(cluster, previous.binary);
-  await assertRollRefused(site, /the upgrade to 1\.5\.0 is not finalized; run `parley cluster finalize`/);
-  execFileSync(previous.binary, ['cluster', 'finalize', '--data', cluster.data]);
-  await command(cluster, 'cluster', 'check-upgrade');
-  await rollTo(cluster, parley);
-  await assertUpgraded(site);
-  await assertUpgradeLogged(cluster, numbers().level_min);
-});
+for (const [release, binary] of Object.entries({ '1.5.0': previous.binary, 'this release': parley })) {
+  test(`an unfinalized cluster of 1.5.0 rolls only after the finalize command of ${release}`, { skip }, async (t) => {
+    const site = await startOlder(t);
+    const { cluster } = site;
+    await rollTo(cluster, previous.binary);
+    await assertRollRefused(site, /the upgrade to 1\.5\.0 is not finalized; run `parley cluster finalize`/);
+    execFileSync(binary, ['cluster', 'finalize', '--data', cluster.data]);
+    await command(cluster, 'cluster', 'check-upgrade');
+    await rollTo(cluster, parley);
+    await assertUpgraded(site);
+    await assertUpgradeLogged(cluster, numbers().level_min);
+  });
+}
 
 test('an unfinalized cluster of 1.5.0 is also upgraded by a full stop', { skip }, async (t) => {
   const site = await startOlder(t);
@@ -131,3 +135,16 @@ test('an unfinalized cluster of 1.5.0 is also upgraded by a full stop', { skip }
   await assertUpgraded(site);
   await assertUpgradeLogged(site.cluster, LEVELS[COMMIT]);
 });
+
+for (const [release, binary, restarts] of [
+  ['1.4.0', older.binary, false],
+  ['1.5.0', previous.binary, true],
+]) {
+  test(`the package ${restarts ? 'restarts' : 'does not restart'} a server of ${release}`, { skip }, async (t) => {
+    const server = await startServer({ binary });
+    t.after(() => server.stop());
+    const { restarted, stderr } = runPostinst(server.data, { from: release });
+    assert.equal(restarted, restarts, stderr);
+    assert.equal(stderr.includes('Back up first'), !restarts);
+  });
+}
