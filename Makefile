@@ -323,7 +323,7 @@ check-phone:
 	+$(TEST_MAKE) build-phone
 	LINT_STEPS='docs biome tsc-phone' $(RUN) $(TEST_B) $(CHECK_LINT) phone
 
-# The tests of an SDK also compile its earlier releases, its guides and its examples, so a file may take longer.
+# The tests of an SDK also compile its previous release, its guides and its examples, so a file may take longer.
 check-sdk check-encryption: export FILE_SECONDS ?= 1200
 check-sdk:
 	+$(TEST_MAKE) build-sdk build-crypto $(DRIVERS)

@@ -132,7 +132,7 @@ $(LONG_AGREEMENT): long-agreement-%:
 
 # ---- the files in folders named `long` ----
 
-# One file may upgrade a whole cluster under sanitizers, or compile several releases of each SDK.
+# One file may upgrade a whole cluster under sanitizers, or compile two releases of each SDK.
 LONG_NODE := long-live long-disasters long-client long-engines long-mixed-versions long-sdk long-mutants long-releases
 $(LONG_NODE): export FILE_SECONDS ?= 3600
 $(LONG_NODE):

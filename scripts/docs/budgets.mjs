@@ -6,11 +6,11 @@ export const BUDGETS = {
   'README.md': 600,
   'CHANGELOG.md': 1_200, // only its newest release
   docs: 4_550,
-  'docs/guides': 35_400,
-  'docs/clients': 20_500,
-  'docs/operations': 44_750,
-  'docs/reference': 41_350,
-  'docs/internals': 34_500,
+  'docs/guides': 35_300,
+  'docs/clients': 20_450,
+  'docs/operations': 44_650,
+  'docs/reference': 41_400,
+  'docs/internals': 34_700,
 };
 
 /**
