@@ -31,6 +31,8 @@ export const LEVELS = {
   '5ab93400': 14,
   '0395aaea': 15,
 };
+const FIRST_SETS = { '0f31460': 'format-2', d5a4e597: 'format-3' }; // the first set of a format has no commit in its name
+export const setOf = (commit) => FIRST_SETS[commit] ?? `format-3-${commit}`;
 export const USERS = ['ann', 'bob', 'cat', 'dan', 'eve'];
 export const ACCOUNT = { user: 'fay', password: 'a throwaway test password' };
 

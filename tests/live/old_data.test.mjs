@@ -21,6 +21,7 @@ import {
   readRecords,
   readUser,
   Session,
+  setOf,
   unpack,
   unpackFiles,
   USERS,
@@ -34,8 +35,8 @@ const WITHOUT_CHECKSUMS = 'format-3-42396cbe'; // has an attachment
 const WITH_INDEX = 'format-3-5a4a4759';
 const WITH_PACKS = 'format-3-3441083f';
 const WITH_TABLE_FORMAT_2 = 'format-3-5ab93400';
-const UNNAMED = { '0f31460': 'format-2', d5a4e597: 'format-3' }; // the first set of a format has no commit in its name
-const BACKUPS = ['35c4deb3', 'ffee437c']; // old_archive.test.mjs restores those of later releases
+// old_archive.test.mjs restores the backups of later releases.
+const BACKUPS = ['0f31460', 'd5a4e597', '35c4deb3', 'ffee437c', '42396cbe'];
 
 // An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
 // of `role` and `kind`.
@@ -74,7 +75,7 @@ async function assertUsers(server, { extended, users }) {
 }
 
 for (const [commit, level] of Object.entries(LEVELS)) {
-  const set = UNNAMED[commit] ?? `format-3-${commit}`;
+  const set = setOf(commit);
   test(`the server opens the data set ${set}`, async (t) => {
     const data = tempDir('old-data');
     const { extended, settings, chats, sent, offline, users, ...features } = unpack(set, data);
@@ -165,11 +166,11 @@ for (const commit of BACKUPS) {
     const folder = tempDir('old-backup');
     const [backup, data] = [join(folder, 'backup'), join(folder, 'data')];
     unpackFiles(`backup-${commit}`, folder);
-    const { settings, ...set } = readRecords(`format-3-${commit}`);
+    const { settings, ...set } = readRecords(setOf(commit));
     assert.match(await command({ data }, 'restore', backup), /^restore done/m);
     const server = await startServer({ data, settings, ready: ({ output }) => output.includes('parley is up') });
     t.after(() => server.stop());
-    for (const { state } of Object.values(set.users)) delete state.era; // a restore starts a new one
+    for (const { state } of Object.values(set.users)) delete state?.era; // a restore starts a new one
     await assertUsers(server, set);
     await assertUpgradeLogged(server, LEVELS[commit]);
     await checkFinalize(t, server, set, { restored: true });
