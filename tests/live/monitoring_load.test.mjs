@@ -139,8 +139,8 @@ test('the latency includes slow moderation', { skip }, async () => {
   await expectFigures(first, await scrape(isSettled), {
     'Request latency: p50': [1000, 10_000],
     'Request latency: p99': [1990, 10_000],
-    medianLatency: [2000, Infinity],
-    p99Latency: [2000, Infinity],
+    medianLatency: [2000, 10_000],
+    p99Latency: [2000, 10_000],
     AnswersSlowly: 1,
   });
 });

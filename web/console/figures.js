@@ -138,18 +138,15 @@ export function scaleTop(value) {
   return power * ([1, 2, 4, 6, 8].find((step) => step * power >= value) ?? 10);
 }
 
-export const LATENCY_MAX_MS = 2000; // the last finite bucket that both latency histograms have
+export const LATENCY_MAX_MS = 10000; // the last finite bucket of the latency histogram
 
 /**
- * Returns a quantile of the request latency in milliseconds, or Infinity above LATENCY_MAX_MS. Edges of release 1.3.0
- * report only the cluster's part of it.
+ * Returns a quantile of the request latency in milliseconds, or Infinity above LATENCY_MAX_MS.
  * @type {(part: number) => Measure}
  */
 const latency = (part) => (now, before) => {
   const buckets = increases(now, before, 'parley_edge_request_duration_seconds_bucket');
-  if (buckets.length === 0) return quantile(increases(now, before, 'parley_edge_answer_ms_bucket'), part);
-  const ms = 1000 * quantile(buckets, part);
-  return ms > LATENCY_MAX_MS ? Infinity : ms;
+  return 1000 * quantile(buckets, part);
 };
 
 /**
@@ -163,17 +160,10 @@ function messageRate(now, before, seconds) {
   );
 }
 
-/**
- * Edges of release 1.3.0 count only the requests that they have shed themselves.
- * @type {Measure}
- */
+/** @type {Measure} */
 function busyRate(now, before, seconds) {
-  const rejected = increases(now, before, 'parley_edge_rejected_total').filter(
-    ({ labels }) => labels.reason === 'busy',
-  );
-  const nodes = sumByNode(rejected);
-  const shed = increases(now, before, 'parley_edge_busy_total').filter(({ labels }) => !nodes.has(labels.node));
-  return sum([...rejected, ...shed]) / seconds;
+  const rejected = increases(now, before, 'parley_edge_rejected_total');
+  return sum(rejected.filter(({ labels }) => labels.reason === 'busy')) / seconds;
 }
 
 /**

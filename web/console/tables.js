@@ -29,8 +29,7 @@ export function fill(id, heads, rows) {
 }
 
 /**
- * Shows a store's disk usage, with the percentage computed as `df` does. Stores of older releases report only their
- * free space, so they get no percentage.
+ * Shows a store's disk usage, with the percentage computed as `df` does.
  * @param {NodeMetric} metric
  */
 function diskOf(metric) {
@@ -38,12 +37,10 @@ function diskOf(metric) {
   if (Number.isNaN(free)) return '';
   const used = metric('parley_store_disk_used_bytes');
   const percent = Math.ceil((100 * used) / (used + free));
-  const parts = Number.isNaN(percent)
-    ? [t.free(formatBytes(free))]
-    : [
-        element('progress', { max: '100', value: `${percent}`, 'aria-hidden': 'true' }),
-        t.diskUse(percent, formatBytes(free)),
-      ];
+  const parts = [
+    element('progress', { max: '100', value: `${percent}`, 'aria-hidden': 'true' }),
+    t.diskUse(percent, formatBytes(free)),
+  ];
   return metric('parley_store_space_low') > 0 ? bad(...parts, ` (${t.low})`) : element('span', {}, ...parts);
 }
 

@@ -57,7 +57,6 @@ const en = {
   disk: 'Disk',
   /** @type {(percent: number, free: string) => string} */
   diskUse: (percent, free) => `${percent}% used, ${free} free`,
-  free: /** @type {Template} */ ((size) => `${size} free`),
   low: 'low',
   load: 'Load',
   requests: 'Requests',
@@ -175,7 +174,7 @@ const en = {
     notClosed: 'Closing the report was not confirmed. The actions that you chose are in effect. Retry.',
     invalidTenant: 'This is not a valid tenant name, or the option --tenant excludes it.',
     noIndex:
-      'The list of tenants appears shortly after parley cluster finalize or a restore. Until then, enter a tenant and list its users or chats.',
+      'The list of tenants appears shortly after an upgrade or a restore. Until then, enter a tenant and list its users or chats.',
     otherTenant: 'The option --tenant excludes this tenant.',
     banUnknown: "The user's shard did not say whether the user is banned.",
     notConfirmed: 'The action was not confirmed, and may be incomplete. Retry.',
@@ -267,7 +266,6 @@ const ar = {
   uptime: 'مدة التشغيل',
   disk: 'القرص',
   diskUse: (percent, free) => `المستخدَم ${percent}%، المتاح ${free}`,
-  free: (size) => `المتاح ${size}`,
   low: 'منخفض',
   load: 'الحِمل',
   requests: 'الطلبات',
@@ -375,7 +373,7 @@ const ar = {
     notClosed: 'لم يتأكد إغلاق البلاغ. الإجراءات التي اخترتها سارية. أعد المحاولة.',
     invalidTenant: 'اسم المستأجر غير صالح، أو يستثنيه الخيار --tenant.',
     noIndex:
-      'تظهر قائمة المستأجرين بعد قليل من تنفيذ parley cluster finalize أو من الاستعادة. حتى ذلك الحين، أدخل مستأجرًا واعرض مستخدميه أو محادثاته.',
+      'تظهر قائمة المستأجرين بعد قليل من الترقية أو من الاستعادة. حتى ذلك الحين، أدخل مستأجرًا واعرض مستخدميه أو محادثاته.',
     otherTenant: 'يستثني الخيار --tenant هذا المستأجر.',
     banUnknown: 'لم يبيّن الجزء الذي يخزّن المستخدم ما إذا كان محظورًا.',
     notConfirmed: 'لم يتأكد الإجراء، وقد يكون غير مكتمل. أعد المحاولة.',
