@@ -10,7 +10,7 @@
 #include "mesh/version.h"
 
 #define RETRY_MS 200
-#define EXIT_UNKNOWN 3 /* the chart's upgrade check then looks for nodes that are down */
+#define EXIT_TOO_OLD 3 /* lets a script tell this result from a failed check */
 
 /* ---- check-upgrade ---- */
 
@@ -35,11 +35,11 @@ int cmd_cluster_check_upgrade(cmd_cluster *c)
     const char *obstacle = cmd_cluster_upgrade_obstacle(c);
     if (obstacle != NULL) {
         cmd_args_fail("check-upgrade: %s", obstacle);
-        return 1;
+        return EXIT_TOO_OLD;
     }
     if (cmd_view_level(c->view) == 0) {
         cmd_args_fail("check-upgrade: no store reports the cluster's level; see `parley cluster status`");
-        return EXIT_UNKNOWN;
+        return 1;
     }
     printf("the cluster is at level %" PRIu64 ", so its nodes can restart with this release\n",
            cmd_view_level(c->view));
@@ -47,6 +47,17 @@ int cmd_cluster_check_upgrade(cmd_cluster *c)
 }
 
 /* ---- finalize ---- */
+
+/* Returns true if the upgrade to finalize is the one to the previous release. A leader of this release leaves the
+ * levels below the minimum by itself. */
+static bool is_previous_upgrade(const cmd_cluster *c)
+{
+    bool has_previous = false;
+    for (size_t i = 0; i < cmd_view_nodes(c->view); i++) {
+        has_previous = has_previous || cmd_view_node(c->view, (mesh_peer)i)->supported_level == STORE_GROUP_LEVEL_MIN;
+    }
+    return has_previous && is_below_minimum(c);
+}
 
 /* Returns true if every node is known to support `level`, and no later release. Otherwise prints the other nodes. */
 static bool all_upgraded(const cmd_cluster *c, uint64_t level)
@@ -61,7 +72,8 @@ static bool all_upgraded(const cmd_cluster *c, uint64_t level)
         }
         all = false;
         if (n->config_differs) {
-            cmd_args_fail("finalize: %s has a different node list; run `parley cluster roll`", n->node->name);
+            cmd_args_fail("finalize: %s has a different node list; run `parley cluster roll`%s", n->node->name,
+                          level < STORE_GROUP_LEVEL ? " with release " MESH_PREVIOUS_VERSION " installed" : "");
         } else if (n->up) {
             cmd_args_fail("finalize: %s runs %s, not " MESH_VERSION "%s%s", n->node->name, cmd_view_build(n, build),
                           mesh_commit()[0] != '\0' ? "+" : "", mesh_commit());
@@ -115,7 +127,7 @@ int cmd_cluster_finalize(cmd_cluster *c)
         cmd_args_fail("finalize: nothing was changed: %s", cmd_cluster_upgrade_obstacle(c));
         return 1;
     }
-    const uint64_t level = is_below_minimum(c) ? STORE_GROUP_LEVEL_MIN : STORE_GROUP_LEVEL;
+    const uint64_t level = is_previous_upgrade(c) ? STORE_GROUP_LEVEL_MIN : STORE_GROUP_LEVEL;
     bool raised = cmd_view_level(c->view) >= level && !cmd_view_awaits_finalize(c->view);
     if (raised && is_finalized(c, level)) {
         printf("already finalized: the cluster is at level %" PRIu64 "\n", cmd_view_level(c->view));
@@ -126,7 +138,7 @@ int cmd_cluster_finalize(cmd_cluster *c)
         return 1;
     }
     printf("finalizing the upgrade. This cannot be undone: no node can go back to %s" MESH_PREVIOUS_VERSION ".\n",
-           is_below_minimum(c) ? "a release before " : "");
+           level < STORE_GROUP_LEVEL ? "a release before " : "");
     (void)fflush(stdout);
     return raise_level(c, level);
 }

@@ -333,7 +333,7 @@ int cmd_cluster_run(int argc, char **argv)
         "move-slots: move users and chats to another shard, one slot at a time, without downtime\n"
         "roll: restart all nodes one at a time, waiting for the cluster to become healthy after each\n"
         "rotate-keys: replace all node and operator keys in three rolling restarts, or resume doing so\n"
-        "check-upgrade: exit with 1 if the running nodes are too old to roll to this release, or with 3 if unknown\n"
+        "check-upgrade: exit with 3 if the running nodes are too old to roll to this release, or with 1 if unknown\n"
         "finalize: complete an upgrade once every node runs this release; this cannot be undone",
         options,
         g.words,

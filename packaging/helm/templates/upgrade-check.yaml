@@ -77,7 +77,7 @@ spec:
                 sleep $pause
                 level=0
                 parley cluster check-upgrade --data /data/running >/dev/null || level=$?
-                [ $level != 1 ] || refuse "the cluster is too old to roll to this release" "Older releases"
+                [ $level != 3 ] || refuse "the cluster is too old to roll to this release" "Older releases"
                 edges=$(cat $running/edges)
                 parley cluster status --data /data/running >/tmp/status 2>&1 || true
                 down=$(sed -nE 's/^([^ ]+) +(store|router|push) +[-0-9]+ +down .*/\1/p' /tmp/status | xargs)

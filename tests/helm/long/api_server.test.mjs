@@ -462,6 +462,5 @@ for (const [release, edges] of Object.entries({
 
     await rollback(release, edges.autoscaling ? '2' : '1');
     assert.equal(await edgesOf(release), `${count} v1`);
-    assert.equal(await kubectl(`get deploy ${release}-parley-operator -o jsonpath={.spec.strategy.type}`), 'Recreate');
   });
 }

@@ -56,9 +56,9 @@ async function restartAll(cluster) {
 async function assertRollRefused({ cluster, load }, reason) {
   const processes = () => cluster.names().map((name) => cluster.nodes[name].child?.pid);
   const before = processes();
-  for (const subcommand of ['check-upgrade', 'roll']) {
+  for (const [subcommand, status] of Object.entries({ 'check-upgrade': 3, roll: 1 })) {
     const { code, text } = await attempt(cluster, 'cluster', subcommand);
-    assert.equal(code, 1, text);
+    assert.equal(code, status, text);
     assert.match(text, reason);
   }
   await load.acked(30);
