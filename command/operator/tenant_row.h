@@ -1,4 +1,4 @@
-/* Reads and changes a tenant's plan and suspension at shard 0. The cluster must have store level 14. */
+/* Reads and changes a tenant's plan and suspension at shard 0. */
 #ifndef CMD_TENANT_ROW_H
 #define CMD_TENANT_ROW_H
 

@@ -17,13 +17,13 @@ void edge_policy_limit_direct(const edge_ctx *ctx, Mesh__Msg *msg);
 bool edge_policy_allows_rename(const edge_ctx *ctx);
 bool edge_policy_allows_reaction(const edge_ctx *ctx, const char *reaction);
 bool edge_policy_allows_event(const edge_ctx *ctx);
-bool edge_policy_allows_stream(const edge_ctx *ctx);                      /* also checks the cluster level */
+bool edge_policy_allows_stream(const edge_ctx *ctx);
 bool edge_policy_allows_timer(const edge_ctx *ctx, uint32_t disappear_s); /* also checks the range */
 bool edge_policy_allows_encryption(const edge_ctx *ctx);
-bool edge_policy_allows_listing(const edge_ctx *ctx, Client__Switch listed); /* also checks the cluster level */
+bool edge_policy_allows_listing(const edge_ctx *ctx, Client__Switch listed);
 /* Checks the field `locks`, which may be NULL and requires an API key. Stores it in *to as a set of mesh_lock. */
 bool edge_policy_allows_locks(const edge_ctx *ctx, const Client__ChatLocks *locks, uint32_t *to);
-/* Checks a field that only the backend may set, and that needs feature level 11. */
+/* Checks a field that only the backend may set. */
 bool edge_policy_allows_backend_field(const edge_ctx *ctx, const char *field);
 
 #endif

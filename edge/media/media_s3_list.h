@@ -4,7 +4,7 @@
  * ID as a prefix, so one listing returns them together:
  *
  *   <id>                                           the file
- *   <id>.bytes.<size>                              an edge has seen the file, with this size. Level 12.
+ *   <id>.bytes.<size>                              an edge has seen the file, with this size
  *   <id>.named.0.<chat>~<sender>~<client_msg_id>   a message with the file was sent, but may not have been stored
  *   <id>.gone.<second>                             no message has referenced the file since this time
  *

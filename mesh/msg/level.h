@@ -2,8 +2,8 @@
  *
  * Until an upgrade is finalized, a shard's leader may run the previous release. That leader would copy a field that it
  * does not know into the log unchecked. Only the upgraded replicas would apply the field, and the rows would diverge.
- * The sender must therefore hold such a message back. Edges and commands check each request against the ring's level
- * before they send it, and a leader checks it against its shard's level before it logs it.
+ * The sender must therefore hold such a message back. An edge checks each client request against the ring's level
+ * before it sends it, and a leader checks each request against its shard's level before it logs it.
  *
  * A *rule* gives the level of one field. A new kind of message is a field of Msg. The rules are in level_table.c. */
 #ifndef MESH_LEVEL_H
@@ -27,7 +27,7 @@ extern const mesh_level_rule mesh_level_table[]; /* ends with a NULL message */
 /* Returns a rule by which msg needs more than `level`, or NULL. Reads msg only if the table has a rule above `level`.
  */
 const mesh_level_rule *mesh_level_unmet(const Mesh__Msg *msg, uint32_t level);
-/* Returns false if a rule of this name needs more than `level`. Call it before a node sets a field by itself. */
+/* Returns false if a rule of this name needs more than `level`. Other senders call it before they set a field. */
 bool mesh_level_allows(const char *feature, uint32_t level);
 
 #define MESH_LEVEL_ERROR "%s: is available once the operator completes the upgrade with `parley cluster finalize`"

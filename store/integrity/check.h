@@ -2,8 +2,8 @@
  * reports. docs/internals/integrity.md has the design.
  *
  * A pass reads the tables in ranges (store/integrity/range.h). One replica, the driver, decides when the next range is
- * read. From level 15 on, in a shard with replicas, that is the leader: it logs a Check message, and each replica reads
- * the range as of that entry and sends its result. Otherwise each replica drives its own pass, without the log.
+ * read. In a shard with replicas, that is the leader: it logs a Check message, and each replica reads the range as of
+ * that entry and sends its result. A shard's only store drives its own pass, without the log.
  *
  * The Check message holds the whole state of the pass, and each replica stores the last one in a local row. A new
  * leader or a restarted store therefore continues at the same range. */

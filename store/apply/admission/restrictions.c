@@ -5,12 +5,10 @@
 #include "store/apply/admission/invites.h"
 #include "store/apply/channel/subscriber.h"
 #include "store/apply/chat/direct_chat.h"
-#include "store/apply/chat/reports.h"
 #include "store/apply/common/bans.h"
 #include "store/apply/common/cold_ids.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/retention_rules.h"
-#include "store/apply/model/admin.h"
 
 typedef struct request {
     bool restricted; /* a ban or mute can forbid the request */

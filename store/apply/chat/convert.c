@@ -178,5 +178,4 @@ void store_apply_chat_convert(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *a
     }
     store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
-    /* The chat was a channel before this entry or is one after it. */
 }

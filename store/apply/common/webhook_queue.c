@@ -304,16 +304,6 @@ static bool receives(const store_fsm *fsm, size_t hook, const store_chat *chat, 
     return takes(fsm, &fsm->hooks[hook], chat->id, kind);
 }
 
-bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind)
-{
-    for (size_t i = 0; i < fsm->n_hooks; i++) {
-        if (receives(fsm, i, chat, kind)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                                uint64_t seq, const Mesh__Report *report)
 {

@@ -59,8 +59,6 @@ void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__Hoo
 void store_webhook_queue_put(store_fsm *fsm, const store_chat *chat, Mesh__HookNews row);
 /* Queues a `stream` event for the piece that the caller adds to `message` next. The row holds offsets, and no text. */
 void store_webhook_queue_piece(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *message);
-/* Returns true if any webhook receives this kind of event from the chat. */
-bool store_webhook_queue_has_receiver(const store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind);
 
 /* Returns the webhook that subscribes to `undelivered` events, or NULL. */
 const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm);
