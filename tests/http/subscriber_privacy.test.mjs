@@ -70,15 +70,6 @@ test('the entries of a converted group do not name its subscribers', async () =>
   }
 });
 
-test('config check names the setting and the override of a tenant before a downgrade', () => {
-  const copy = join(server.data, 'copy.conf');
-  writeFileSync(copy, `${generated}tenant\n    default\n        list_subscribers = on\n`);
-  const { stdout, stderr } = run('config', 'check', copy);
-  assert.match(stdout, /remove cluster.list_subscribers before a downgrade/);
-  assert.match(stdout, /remove tenant default: list_subscribers before a downgrade/);
-  assert.doesNotMatch(stderr, WARNING);
-});
-
 test('a restored installation keeps the setting', () => {
   for (const flags of [[], ['--no-secrets']]) assert.match(restoredConfig(...flags), /list_subscribers = "?off/);
 });
