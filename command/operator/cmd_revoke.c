@@ -24,6 +24,7 @@ typedef struct revoke_request {
     mesh_ms retry_at, until;
     bool over;
     bool unknown_user; /* the user is unknown to the server */
+    bool has_login;    /* Done.has_login */
     uint32_t fault;    /* last error other than FAULT_NOT_OWNER, if there was one */
 } revoke_request;
 
@@ -52,6 +53,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_tim
     if (msg->body_case == MESH__MSG__BODY_DONE) {
         a->over = true;
         a->unknown_user = msg->done->never_came;
+        a->has_login = msg->done->has_login;
         a->fault = FAULT_NONE;
     } else if (msg->body_case == MESH__MSG__BODY_FAULT && msg->fault->code != FAULT_NOT_OWNER) {
         a->fault = msg->fault->code;
@@ -73,11 +75,17 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
     return !a->over && now.mono < a->until;
 }
 
-mesh_fault cmd_revoke_request(cmd_operator *op, const Mesh__Revoke *revoke, bool *unknown_user_p)
+static revoke_request run(cmd_operator *op, const Mesh__Revoke *revoke)
 {
     revoke_request a = { .conf = cmd_operator_conf(op), .revoke = revoke, .fault = FAULT_NOT_OWNER };
     const cmd_operator_task task = { on_message, turn, &a };
     cmd_operator_run(op, &task);
+    return a;
+}
+
+mesh_fault cmd_revoke_request(cmd_operator *op, const Mesh__Revoke *revoke, bool *unknown_user_p)
+{
+    const revoke_request a = run(op, revoke);
     *unknown_user_p = a.unknown_user;
     return (mesh_fault)a.fault;
 }
@@ -89,13 +97,20 @@ int cmd_revoke_tokens(const char *dir, const Mesh__Revoke *revoke)
     if (op == NULL) {
         return 1;
     }
-    bool unknown_user;
-    mesh_fault fault = cmd_revoke_request(op, revoke, &unknown_user);
+    const revoke_request result = run(op, revoke);
+    const mesh_fault fault = (mesh_fault)result.fault;
     cmd_operator_close(&op);
     if (fault == FAULT_NONE) {
-        if (unknown_user) {
+        if (result.unknown_user) {
             fprintf(stderr, "warning: user %s has never connected; check that the ID is correct\n",
                     mesh_qid_bare(revoke->user));
+        }
+        if (revoke->device[0] != '\0' && !result.has_login) {
+            cmd_args_fail("device %s is revoked, but has no recorded login, so its token may still work under another "
+                          "device ID. Check the ID, revoke the token with --token JTI, or omit --device to revoke all "
+                          "of the user's tokens. Logins are recorded once the upgrade to level 16 is finalized.",
+                          revoke->device);
+            return 1;
         }
         return 0;
     }
@@ -113,7 +128,7 @@ int cmd_revoke_run(int argc, char **argv)
     const char *dir = "data", *user = NULL, *device = "", *jti = "", *tenant = "default";
     const cmd_option options[] = {
         { "user", "USER", "user whose tokens to revoke (required)", &user },
-        { "device", "DEVICE", "revoke the user's tokens only for this device", &device },
+        { "device", "DEVICE", "revoke only this device's tokens, including the latest one that it has used", &device },
         { "token", "JTI", "revoke only the token with this `jti` claim", &jti },
         { "tenant", "TENANT", "tenant that the user belongs to (default: default)", &tenant },
         { "data", "DIR", "cluster data directory (default: data)", &dir },

@@ -29,11 +29,15 @@
 #define EDGE_LOGIN_ROWS 4096 /* number of rate limit buckets; a hash of a user's ID selects two */
 #define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* lifetime of an issued token */
 
+#define EDGE_LOGIN_LOG_BURST 20 /* log lines about wrong passwords; after these, one per second */
+
 typedef struct edge_logins {     /* state of all account requests; one instance per edge core */
     mesh_fair_queue *jobs;       /* tenants take turns */
     mesh_tenant_usage *requests; /* password requests in progress */
     uint32_t job_ms;             /* moving average of the duration of a password job */
     edge_token_bucket attempts[EDGE_LOGIN_ROWS];
+    edge_token_bucket log_lines; /* for wrong passwords */
+    uint64_t unlogged;           /* wrong passwords since the last log line */
 } edge_logins;
 
 void edge_login_init(edge_core *core, mesh_time now);

@@ -6,8 +6,6 @@
 #include "edge/auth/jwt.h"
 #include "edge/session/ctx.h"
 
-#define EDGE_LOGIN_CODE_JTI "code-" /* prefix of the jti of a token that was issued for a one-time code */
-
 struct edge_login_request { /* state of one account request */
     Client__Request__BodyCase kind;
     char *password, *new_password; /* plaintext passwords, as sent by the client */
@@ -23,6 +21,7 @@ struct edge_login_request { /* state of one account request */
      * core->logins->requests: edge_login_job_done if true, and edge_login_drop if false. */
     bool job_started;
     mesh_ms revoked_ms;
+    bool guest; /* the user has the guest mark */
     bool banned;
     uint64_t banned_until_ms; /* 0 for a permanent ban */
     edge_jwt_claims code;     /* claims of the one-time code being exchanged */

@@ -1,6 +1,7 @@
 /* The later steps of account requests: handles store responses and password verification results, and issues tokens. */
 #include "edge/api/login_priv.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "edge/session/user_ban.h"
 #include "mesh/base/alloc.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/os/log.h"
 #include "mesh/wire/fault.h"
 
 /* ---- passwords ---- */
@@ -21,6 +23,7 @@ static void take_account(struct edge_login_request *in, const Mesh__Account *acc
 {
     in->exists = account->password[0] != '\0';
     in->revoked_ms = (mesh_ms)account->revoked_ms;
+    in->guest = account->guest;
     in->banned = account->ban != NULL;
     in->banned_until_ms = in->banned ? account->ban->until_ms : 0;
     if (in->exists) {
@@ -92,7 +95,7 @@ static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *co
 {
     char digest[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->user, code->jti, digest);
-    (void)snprintf(claims->jti, sizeof claims->jti, EDGE_LOGIN_CODE_JTI "%s", digest);
+    (void)snprintf(claims->jti, sizeof claims->jti, EDGE_SESSION_CODE_JTI "%s", digest);
     claims->issued_ms = code->issued_ms;
     claims->rights = code->rights;
     claims->guest = code->guest;
@@ -109,7 +112,7 @@ static void issue_token(const edge_ctx *ctx, uint64_t bound_to)
 {
     edge_session *s = ctx->session;
     const struct edge_login_request *in = s->web->login;
-    edge_jwt_claims claims = { .account = bound_to };
+    edge_jwt_claims claims = { .account = bound_to, .guest = in->guest };
     const char *bare = mesh_qid_bare(s->user);
     /* Give the token an issue time after the user's last revocation, even if the store's clock is ahead of this edge's.
      * Otherwise the new token would count as revoked. The margin of 2 ms allows for 1 ms of rounding. */
@@ -163,6 +166,22 @@ static void refuse(const edge_ctx *ctx)
                            : "The user name or password is incorrect.");
 }
 
+/* An ID without an account is left out, because users sometimes type their password into the wrong field. */
+static void log_wrong_password(const edge_ctx *ctx)
+{
+    edge_logins *logins = ctx->core->logins;
+    uint32_t after_ms;
+    if (!edge_token_bucket_take(&logins->log_lines, 1, EDGE_LOGIN_LOG_BURST, EDGE_TOKEN_BUCKET_REQUEST,
+                                ctx->turn->now.mono, &after_ms)) {
+        logins->unlogged++;
+        return;
+    }
+    const bool exists = ctx->session->web->login->exists;
+    mesh_log(MESH_WARN, "password_refused", "user=%s reason=%s unlogged=%" PRIu64, exists ? ctx->session->user : "",
+             exists ? "wrong_password" : "no_account", logins->unlogged);
+    logins->unlogged = 0;
+}
+
 static void create_account(const edge_ctx *ctx, char *hash)
 {
     struct edge_login_request *in = ctx->session->web->login;
@@ -213,6 +232,7 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
         } else if (in->resets && !in->exists && job->matches) {
             set_first_password(&ctx, job->new_hash);
         } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
+            log_wrong_password(&ctx);
             refuse(&ctx);
         } else if (is_sign_up_or_login(in) && edge_suspension_covers(core, s->user)) {
             (void)edge_suspension_rejects(&ctx, s->user);

@@ -10,6 +10,7 @@
 #include "edge/common/metrics.h"
 #include "edge/core/dispatch.h"
 #include "edge/handler/handle_media.h"
+#include "edge/handler/handle_users.h"
 #include "edge/handler/policy.h"
 #include "edge/handler/profiles.h"
 #include "edge/inbox/attach.h"
@@ -272,6 +273,7 @@ static const char *detail_of(const mesh_turn *turn, const Mesh__Fault *fault)
         { FAULT_DETAIL_BACKUP, "keys: the backup would exceed its limit of 200,000 keys or 160 MiB" },
         { FAULT_DETAIL_CREATE, EDGE_POLICY_CREATE_DENIED },
         { FAULT_DETAIL_GUEST, "A guest cannot use invite links. Ask a member to add you to the chat." },
+        { FAULT_DETAIL_STRANGER, EDGE_HANDLE_STRANGER },
         { FAULT_DETAIL_MUTED, "You are muted in this chat." },
         { FAULT_DETAIL_RANK, "This ban or mute was imposed by a higher rank, so you cannot lift or replace it." },
         { FAULT_DETAIL_REPORTS,
@@ -422,7 +424,9 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
     if (done.unsent) {
         edge_pending_release(turn, core, ctx.session);
     }
-    if (!edge_pending_is_attach(&done)) {
+    if (fault && strcmp(msg->fault->detail, FAULT_DETAIL_LOGGED_OUT) == 0) { /* an attach, or a token check over HTTP */
+        edge_attach_logged_out(turn, core, ctx.session);
+    } else if (!edge_pending_is_attach(&done)) {
         if (!done.uncharged) {
             edge_rate_user_charge_response(turn, core, ctx.session, msg, size);
         }

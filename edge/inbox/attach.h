@@ -44,6 +44,8 @@ void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
 void edge_attach_check_token(edge_core *core, edge_session *s);
 /* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);
+/* Like edge_attach_revoked, for a token that a logout has ended. */
+void edge_attach_logged_out(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Like edge_attach_revoked, for a user who is banned until until_ms, or permanently if that is 0. */
 void edge_attach_banned(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t until_ms);
 

@@ -342,6 +342,29 @@ void edge_session_chat_limited(const mesh_turn *turn, edge_core *core, edge_sess
     put_error(turn, core, s, id, error_of(FAULT_RATE_LIMITED, after_ms, detail, chat_limit));
 }
 
+void edge_session_logged_out(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id)
+{
+    Client__Error error = error_of(FAULT_UNAUTHORIZED, 0, "token: revoked by a logout; log in again", "");
+    error.logged_out = true;
+    put_error(turn, core, s, id, error);
+}
+
+bool edge_session_is_from_code(const edge_session *s)
+{
+    return s->jti != NULL && strncmp(s->jti, EDGE_SESSION_CODE_JTI, strlen(EDGE_SESSION_CODE_JTI)) == 0;
+}
+
+Mesh__Token edge_session_token(const edge_session *s)
+{
+    Mesh__Token token = MESH__TOKEN__INIT;
+    token.issued_ms = (uint64_t)s->issued_ms;
+    token.account = s->account;
+    token.jti = s->jti != NULL ? s->jti : (char *)"";
+    token.device = s->token_device != NULL ? s->token_device : (char *)"";
+    token.by_password = s->account != 0 && !edge_session_is_from_code(s);
+    return token;
+}
+
 void edge_session_restricted(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                              const Mesh__Restriction *restriction)
 {

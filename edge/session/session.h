@@ -300,6 +300,13 @@ void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s
 /* Sends FAULT_UNAVAILABLE, marked so that the client knows that only old messages are affected. */
 void edge_session_cold_unavailable(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id,
                                    const char *detail);
+/* Sends FAULT_UNAUTHORIZED with Error.logged_out. */
+void edge_session_logged_out(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
+/* The prefix of the jti of a token that was issued for a one-time code. */
+#define EDGE_SESSION_CODE_JTI "code-"
+bool edge_session_is_from_code(const edge_session *s);
+/* Describes the session's token for a store. The result borrows from s. */
+Mesh__Token edge_session_token(const edge_session *s);
 /* Sends an error that the user's mute or ban in a chat has caused. */
 void edge_session_restricted(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                              const Mesh__Restriction *restriction);

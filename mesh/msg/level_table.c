@@ -9,5 +9,12 @@
 #include "mesh/msg/level.h"
 
 const mesh_level_rule mesh_level_table[] = {
+    { &mesh__account__descriptor, "guest", 0, "guest_passwords", 0 },
+    { &mesh__token__descriptor, "by_password", 0, "guest_passwords", 0 },
+    { &mesh__card__descriptor, "latest_chats", 0, "guest_cards", 0 },
+    { &mesh__card_ask__descriptor, "latest_chats", 0, "guest_cards", 0 },
+    { &mesh__card_ask__descriptor, "in_chats", 0, "guest_cards", 0 },
+    { &mesh__done__descriptor, "has_login", 0, "device_logins", 0 },
+    { &mesh__revoke__descriptor, "logout", 0, "logged_out", 0 },
     { 0 },
 };

@@ -95,6 +95,8 @@ typedef enum mesh_fault {
 #define FAULT_DETAIL_OLD_ID "old_id"           /* conflict: the client_msg_id was used before the chat was deleted */
 #define FAULT_DETAIL_LOCKED "locked"           /* denied: the backend has locked this action in the chat */
 #define FAULT_DETAIL_GUEST "guest"             /* denied: a guest cannot use an invite link */
+#define FAULT_DETAIL_STRANGER "stranger"       /* denied: the guest shares no chat with this user */
+#define FAULT_DETAIL_LOGGED_OUT "logged_out"   /* unauthorized: a logout or the account's deletion ended the token */
 #define FAULT_DETAIL_NO_BODY "no_body"         /* invalid: the edit would leave the message empty */
 #define FAULT_DETAIL_THREAD_ONLY "thread_only" /* invalid: the edit would add mention_all to a thread-only reply */
 #define FAULT_DETAIL_LISTED "listed"           /* invalid: the chat to list is closed or encrypted */

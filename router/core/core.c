@@ -334,6 +334,9 @@ static void call_handler(const mesh_turn *turn, router_core *core, router_handle
     case ROUTER_HANDLE_REVOKE:
         router_attach_revoke(turn, core, from, msg);
         break;
+    case ROUTER_HANDLE_USER_ADD:
+        (msg->user_add->guest == MESH__SWITCH__SWITCH_ON ? router_attach_revoke : forward)(turn, core, from, msg);
+        break;
     case ROUTER_HANDLE_INBOX_ACK:
         router_ack_handle(turn, core, msg);
         break;

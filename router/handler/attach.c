@@ -285,6 +285,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->active = attach->active;
     s->wants_state = attach->state;
     s->wants_backlog = attach->backlog;
+    s->guest = msg->guest;
     router_presence_attached(core, s, attach);
     if (!attach->fresh) {
         set_verified(turn, core, s); /* This is a reattach, so a store has already accepted the session's token. */
@@ -326,6 +327,19 @@ static void set_position(router_session *s, const Mesh__Attached *attached)
     router_unread_reset(&s->unread, s->next - 1);
 }
 
+/* A guest's login marks the user, which ends the tokens of password logins with full rights. The user's other sessions
+ * therefore attach again, and the store checks their tokens. */
+static void recheck_full_rights(const mesh_turn *turn, router_core *core, const router_user *user)
+{
+    router_session *next;
+    for (router_session *s = user->sessions; s; s = next) {
+        next = s->sibling;
+        if (!s->guest) {
+            router_session_close(turn, core, s, FAULT_BUSY);
+        }
+    }
+}
+
 void router_attach_done(const mesh_turn *turn, router_core *core, router_request *req, const Mesh__Msg *response)
 {
     router_session *s = router_registry_find(core->registry, req->session);
@@ -340,6 +354,9 @@ void router_attach_done(const mesh_turn *turn, router_core *core, router_request
     mesh_stats_add(core->stats, ROUTER_STAT_ATTACHES, 1);
     set_position(s, response->attached);
     replace_others(turn, core, s->user->qid, s->device, s->id, false);
+    if (s->guest && !s->verified) {
+        recheck_full_rights(turn, core, s->user);
+    }
     set_verified(turn, core, s);
     if (response->attached->resync) {
         s->state = ROUTER_SYNCING;
@@ -363,15 +380,16 @@ void router_attach_detach(const mesh_turn *turn, router_core *core, const Mesh__
 
 void router_attach_revoke(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
-    if (!mesh_qid_valid(msg->revoke->user) || strcmp(msg->revoke->user, msg->key) != 0) {
+    const char *user = msg->body_case == MESH__MSG__BODY_REVOKE ? msg->revoke->user : msg->user_add->user;
+    if (!mesh_qid_valid(user) || strcmp(user, msg->key) != 0) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_MALFORMED);
-    } else if (!owns(core, msg->revoke->user)) {
+    } else if (!owns(core, user)) {
         router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_NOT_OWNER);
     } else {
         router_request *req = router_upstream_store(turn, core, ROUTER_REVOKE, msg, from);
         if (req) {
-            req->context = (uint8_t *)mesh_strdup(msg->revoke->user);
+            req->context = (uint8_t *)mesh_strdup(user);
         }
     }
 }

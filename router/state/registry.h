@@ -52,6 +52,7 @@ typedef struct router_session {
     bool verified;
     bool wants_state;
     bool wants_backlog : 1; /* Attach.backlog */
+    bool guest : 1;         /* Msg.guest */
     bool in_backlog : 1;    /* ROUTER_BACKLOG_CREDIT applies */
     /* the user hides their last-seen time; saved from the store's attach response until the chat list is ready */
     bool hides_last_seen;

@@ -5,6 +5,7 @@
 
 #include "store/apply/common/entry.h"
 #include "store/apply/user/account.h"
+#include "store/apply/user/guest_mark.h"
 
 /* Errors: MESH_NOT_FOUND if the entry is another one, does not exist yet or is cold; MESH_CORRUPT. */
 static mesh_err match_entry(store_fsm *fsm, mesh_arena *arena, const Mesh__EntryId *target)
@@ -28,29 +29,37 @@ static mesh_err match_entry(store_fsm *fsm, mesh_arena *arena, const Mesh__Entry
     return err == MESH_OK && entry->id != target->id ? MESH_NOT_FOUND : err;
 }
 
-/* Errors: MESH_NOT_FOUND if the token is for another account; MESH_CORRUPT. */
-static mesh_err match_account(store_fsm *fsm, mesh_arena *arena, const char *user, const Mesh__Token *token)
+/* Returns false, and sets `answer`, if the token is for another account, or has more rights than its account has now.
+ */
+static bool match_account(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
+    const bool attaches = msg->body_case == MESH__MSG__BODY_ATTACH;
+    const char *id = attaches ? msg->attach->user : msg->blocks->user;
+    const Mesh__Token *token = attaches ? msg->attach->token : msg->blocks->token;
+    store_user *user;
     uint64_t account;
     if (token == NULL || token->account == 0) {
-        return MESH_OK;
+        return true;
     }
-    mesh_err err = store_account_identity(fsm, arena, user, &account);
-    return err == MESH_OK && account != token->account ? MESH_NOT_FOUND : err;
+    if (store_account_identity(fsm, arena, id, &account) != MESH_OK ||
+        store_users_get(fsm->users, id, &user) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
+        return false;
+    }
+    if (account != token->account || store_guest_mark_ends_token(user, token, msg->guest)) {
+        store_account_refuse_token(arena, user, attaches ? msg->attach->device : NULL, token, answer);
+        return false;
+    }
+    return true;
 }
 
 bool store_identity_check(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    mesh_err err = MESH_OK;
-    if (msg->body_case == MESH__MSG__BODY_ATTACH) {
-        err = match_account(fsm, arena, msg->attach->user, msg->attach->token);
-    } else if (msg->body_case == MESH__MSG__BODY_BLOCKS) {
-        err = match_account(fsm, arena, msg->blocks->user, msg->blocks->token);
-    }
-    if (err == MESH_NOT_FOUND) {
-        store_entry_respond_fault(arena, answer, FAULT_UNAUTHORIZED);
+    const bool has_token = msg->body_case == MESH__MSG__BODY_ATTACH || msg->body_case == MESH__MSG__BODY_BLOCKS;
+    if (has_token && !match_account(fsm, arena, msg, answer)) {
         return false;
     }
+    mesh_err err = MESH_OK;
     for (size_t i = 0; i < msg->n_targets && err == MESH_OK; i++) {
         err = strcmp(msg->targets[i]->chat, msg->key) == 0 ? match_entry(fsm, arena, msg->targets[i]) : MESH_OK;
     }

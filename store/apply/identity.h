@@ -3,7 +3,8 @@
  *
  * - the ID of each entry whose seq it names (Msg.targets)
  * - the account that its token was issued for (Token.account). That is a hash of the stored password hash, whose salt
- * is random. A password change alters it, but revokes all tokens anyway.
+ *   is random. A password change alters it, but revokes all tokens anyway. The token of a password login must also
+ *   match the guest mark (store/apply/user/guest_mark.h).
  *
  * The leader checks a write before it logs it, so the check needs no level. An earlier log entry cannot invalidate a
  * match: an entry keeps its ID, and a change of the account is a revocation, which is checked when the log is applied.

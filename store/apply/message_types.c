@@ -510,7 +510,7 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards,
         .predict = store_predict_read_cards, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_CARD_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask,
+        .kind = STORE_KIND_READ, .read = store_read_card, .validate = store_validate_card_ask,
         .from_operator = true, .predict = store_predict_account_card, .priority = STORE_PRIORITY_ESSENTIAL },
     [MESH__MSG__BODY_CHANNEL_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_channel, .validate = store_validate_channel_read,

@@ -171,9 +171,19 @@ bool store_validate_card_set(const Mesh__Msg *msg)
     return keyed_user(msg->key, m->user) && check_card(m->card) && short_string(m->large_avatar, MESH_LARGE_AVATAR_MAX);
 }
 
+static bool are_chats(char *const *chats, size_t n, size_t max)
+{
+    size_t valid = 0;
+    while (valid < n && valid < max && mesh_qid_chat_valid(chats[valid])) {
+        valid++;
+    }
+    return valid == n;
+}
+
 bool store_validate_card_ask(const Mesh__Msg *msg)
 {
-    return keyed_user(msg->key, msg->card_ask->user);
+    const Mesh__CardAsk *m = msg->card_ask;
+    return keyed_user(msg->key, m->user) && are_chats(m->in_chats, m->n_in_chats, MESH_CHAT_LIST_MAX);
 }
 
 bool store_validate_cards(const Mesh__Msg *msg)
@@ -210,11 +220,8 @@ bool store_validate_profile(const Mesh__Msg *msg)
 bool store_validate_user_chats(const Mesh__Msg *msg)
 {
     const Mesh__UserChats *m = msg->user_chats;
-    size_t valid = 0;
-    while (valid < m->n_selected && valid < MESH_CHAT_LIST_MAX && mesh_qid_chat_valid(m->selected[valid])) {
-        valid++;
-    }
-    return valid == m->n_selected && keyed_user(msg->key, m->user) && (m->after[0] == '\0' || mesh_qid_valid(m->after));
+    return are_chats(m->selected, m->n_selected, MESH_CHAT_LIST_MAX) && keyed_user(msg->key, m->user) &&
+           (m->after[0] == '\0' || mesh_qid_valid(m->after));
 }
 
 bool store_validate_unread_ask(const Mesh__Msg *msg)

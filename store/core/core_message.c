@@ -20,6 +20,7 @@
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_push.h"
+#include "store/apply/user/account.h"
 #include "store/apply/user/block_policy.h"
 #include "store/apply/user/push.h"
 #include "store/apply/user/totals.h"
@@ -184,6 +185,9 @@ static void batch_write(store_core *core, store_waiter waiter, const Mesh__Msg *
     }
     fault = fault == FAULT_NONE ? may_write(core, msg, packed.size) : fault;
     fault = fault == FAULT_NONE && store_former_member_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
+    if (fault == FAULT_NONE && store_account_takes_invited_id(core->fsm, core->arena, msg)) {
+        fault = FAULT_CONFLICT;
+    }
     if (fault == FAULT_NONE && store_message_type_of(msg)->posts &&
         store_post_limits_rejects(core->fsm, msg, (uint64_t)core->now.wall)) {
         static char posts[] = FAULT_DETAIL_POSTS;

@@ -12,30 +12,57 @@ static bool is_same(const store_revoked *r, const char *device, const char *jti)
     return strcmp(r->device, device) == 0 && strcmp(r->jti, jti) == 0;
 }
 
+static const Mesh__Token unknown_token = MESH__TOKEN__INIT;
+
+static bool names_token(const store_revoked *r, const Mesh__Token *token)
+{
+    return r->jti[0] != '\0' && strcmp(r->jti, token->jti) == 0;
+}
+
+static bool names_device(const store_revoked *r, const char *device)
+{
+    return r->device[0] != '\0' && strcmp(r->device, device) == 0;
+}
+
+static bool is_issued_by(const Mesh__Token *token, uint64_t ms)
+{
+    return ms > 0 && token->issued_ms <= ms;
+}
+
 bool store_revoked_tokens_contains(const store_user *user, const char *device, const Mesh__Token *token)
 {
-    uint64_t issued_ms = token != NULL ? token->issued_ms : 0;
-    const char *jti = token != NULL ? token->jti : "";
-    uint64_t until_ms = user->revoked_ms;
-    device = device == NULL && token != NULL && token->device[0] != '\0' ? token->device : device;
+    token = token != NULL ? token : &unknown_token;
+    const bool is_bare = token->jti[0] == '\0' && token->device[0] == '\0';
     for (size_t i = 0; i < user->n_revoked; i++) {
         const store_revoked *r = &user->revoked[i];
-        if (r->jti[0] != '\0' && strcmp(r->jti, jti) == 0) {
+        if (names_token(r, token) || (is_bare && token->issued_ms < r->bare_before_ms)) {
             return true;
         }
-        if (r->jti[0] == '\0' && device != NULL && strcmp(r->device, device) == 0) {
-            until_ms = mesh_max(until_ms, r->ms);
+    }
+    return is_issued_by(token, store_revoked_tokens_until(user, device != NULL ? device : token->device));
+}
+
+bool store_revoked_tokens_logged_out(const store_user *user, const char *device, const Mesh__Token *token)
+{
+    token = token != NULL ? token : &unknown_token;
+    device = device != NULL ? device : token->device;
+    for (size_t i = 0; i < user->n_revoked; i++) {
+        const store_revoked *r = &user->revoked[i];
+        if ((names_token(r, token) && r->logged_out_ms > 0) ||
+            (names_device(r, device) && is_issued_by(token, r->logged_out_ms))) {
+            return true;
         }
     }
-    return until_ms > 0 && issued_ms <= until_ms;
+    return is_issued_by(token, user->logged_out_ms);
 }
 
 uint64_t store_revoked_tokens_until(const store_user *user, const char *device)
 {
     uint64_t until_ms = user->revoked_ms;
     for (size_t i = 0; i < user->n_revoked; i++) {
-        const store_revoked *r = &user->revoked[i];
-        until_ms = r->jti[0] == '\0' && strcmp(r->device, device) == 0 ? mesh_max(until_ms, r->ms) : until_ms;
+        if (names_device(&user->revoked[i], device)) {
+            until_ms = mesh_max(until_ms, user->revoked[i].ms);
+        }
     }
     return until_ms;
 }
@@ -47,7 +74,9 @@ static void add(store_user *user, const Store__RevokedRow *row)
                                                         .jti = mesh_strdup(row->jti),
                                                         .ms = row->ms,
                                                         .by = mesh_strdup(row->by),
-                                                        .until_ms = row->until_ms };
+                                                        .until_ms = row->until_ms,
+                                                        .bare_before_ms = row->bare_before_ms,
+                                                        .logged_out_ms = row->logged_out_ms };
 }
 
 static void free_row(store_revoked *r)
@@ -100,25 +129,51 @@ static bool add_new(store_user *user, const Store__RevokedRow *row, uint64_t now
     return true;
 }
 
-void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, uint64_t now_ms)
+/* Keeps the records of earlier logouts, because a device that was offline has not learned of its logout yet. */
+static void revoke_all(store_user *user, bool is_logout, uint64_t now_ms)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < user->n_revoked; i++) {
+        if (is_logout || user->revoked[i].logged_out_ms == 0) {
+            free_row(&user->revoked[i]);
+        } else {
+            user->revoked[n++] = user->revoked[i];
+        }
+    }
+    user->n_revoked = n;
+    user->revoked_ms = now_ms;
+    if (is_logout) {
+        user->logged_out_ms = now_ms;
+    }
+}
+
+void store_revoked_tokens_add(store_user *user, const Mesh__Revoke *revoke, const store_login *login, bool is_logout,
+                              uint64_t now_ms)
 {
     if (revoke->device[0] == '\0' && revoke->jti[0] == '\0') {
-        store_revoked_tokens_free(user);
-        user->revoked_ms = now_ms;
+        revoke_all(user, is_logout, now_ms);
         return;
-    }
-    for (size_t i = 0; i < user->n_revoked; i++) {
-        if (is_same(&user->revoked[i], revoke->device, revoke->jti)) {
-            user->revoked[i].ms = now_ms;
-            user->revoked[i].by[0] = '\0';
-            return;
-        }
     }
     Store__RevokedRow row = STORE__REVOKED_ROW__INIT;
     row.device = revoke->device;
     row.jti = revoke->jti;
     row.ms = now_ms;
     row.until_ms = revoke->until_ms;
+    row.logged_out_ms = is_logout ? now_ms : 0;
+    if (login != NULL && login->unbound) {
+        row.jti = login->jti;
+        row.bare_before_ms = login->jti[0] == '\0' ? login->issued_ms + 1 : 0;
+    }
+    for (size_t i = 0; i < user->n_revoked; i++) {
+        store_revoked *r = &user->revoked[i];
+        if (is_same(r, row.device, row.jti)) {
+            r->ms = now_ms;
+            r->by[0] = '\0';
+            r->bare_before_ms = mesh_max(r->bare_before_ms, row.bare_before_ms);
+            r->logged_out_ms = mesh_max(r->logged_out_ms, row.logged_out_ms);
+            return;
+        }
+    }
     (void)add_new(user, &row, now_ms); /* cannot fail: add_new always makes room for a revocation */
 }
 
@@ -144,6 +199,7 @@ mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, 
 void store_revoked_tokens_load(store_user *user, const Store__UserRow *row)
 {
     user->revoked_ms = row->revoked_ms;
+    user->logged_out_ms = row->logged_out_ms;
     for (size_t i = 0; i < row->n_revoked; i++) {
         add(user, row->revoked[i]);
     }
@@ -153,6 +209,7 @@ void store_revoked_tokens_put(const store_user *user, Store__UserRow *row, Store
                               Store__RevokedRow **list)
 {
     row->revoked_ms = user->revoked_ms;
+    row->logged_out_ms = user->logged_out_ms;
     row->n_revoked = mesh_min(user->n_revoked, STORE_REVOKED_TOKENS_MAX);
     row->revoked = list;
     for (size_t i = 0; i < row->n_revoked; i++) {
@@ -162,6 +219,8 @@ void store_revoked_tokens_put(const store_user *user, Store__UserRow *row, Store
         rows[i].ms = user->revoked[i].ms;
         rows[i].by = user->revoked[i].by;
         rows[i].until_ms = user->revoked[i].until_ms;
+        rows[i].bare_before_ms = user->revoked[i].bare_before_ms;
+        rows[i].logged_out_ms = user->revoked[i].logged_out_ms;
         list[i] = &rows[i];
     }
 }

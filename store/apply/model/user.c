@@ -42,10 +42,20 @@ void store_users_set_limit(store_users *users, size_t capacity)
     users->capacity = capacity;
 }
 
+static store_login *login_new(const char *jti, const char *bound_jti)
+{
+    const size_t jti_size = strlen(jti) + 1, bound_size = strlen(bound_jti) + 1;
+    store_login *login = mesh_alloc(sizeof *login + jti_size + bound_size);
+    login->jti = memcpy(login + 1, jti, jti_size);
+    login->bound_jti = memcpy(login->jti + jti_size, bound_jti, bound_size);
+    return login;
+}
+
 static void free_devices(store_user *user)
 {
     for (size_t i = 0; i < user->n_devices; i++) {
         free(user->devices[i].push);
+        free(user->devices[i].login);
     }
     free(user->devices);
     user->devices = NULL;
@@ -275,6 +285,11 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
                                       .refilled_ms = row->push->refilled_ms,
                                       .cleared_ms = row->push->cleared_ms };
     }
+    if (row->login != NULL) {
+        device->login = login_new(row->login->jti, row->login->bound_jti);
+        device->login->unbound = row->login->unbound;
+        device->login->issued_ms = row->login->issued_ms;
+    }
     memcpy(device->id, id.data, id.size);
     return MESH_OK;
 }
@@ -391,6 +406,14 @@ void store_user_save_device(store_user *user, const store_device *device, store_
         push.refilled_ms = device->push->refilled_ms;
         row.push = &push;
     }
+    Store__LoginRow login = STORE__LOGIN_ROW__INIT;
+    if (device->login != NULL) {
+        login.unbound = device->login->unbound;
+        login.jti = device->login->jti;
+        login.issued_ms = device->login->issued_ms;
+        login.bound_jti = device->login->bound_jti;
+        row.login = &login;
+    }
     store_key key;
     store_user_index(user, rows);
     store_key_device(&key, user->slot, user->id, device->id);
@@ -415,6 +438,21 @@ uint64_t store_user_highest_cursor(const store_user *user)
         cursor = mesh_max(cursor, user->devices[i].cursor);
     }
     return cursor;
+}
+
+void store_user_record_login(store_device *device, const Mesh__Token *token)
+{
+    store_login *old = device->login != NULL ? device->login : login_new("", "");
+    if (token->device[0] != '\0') {
+        device->login = login_new(old->jti, token->jti);
+        device->login->unbound = old->unbound;
+        device->login->issued_ms = old->issued_ms;
+    } else {
+        device->login = login_new(token->jti, old->bound_jti);
+        device->login->unbound = true;
+        device->login->issued_ms = token->issued_ms;
+    }
+    free(old);
 }
 
 void store_user_unregister(store_user *user, store_device *device, store_rows *rows)
@@ -443,6 +481,7 @@ static void drop_device(store_user *user, size_t i, store_rows *rows)
     }
     store_key_device(&key, user->slot, user->id, user->devices[i].id);
     store_rows_delete(rows, &key);
+    free(user->devices[i].login);
     user->n_devices--;
     memmove(user->devices + i, user->devices + i + 1, (user->n_devices - i) * sizeof *user->devices);
 }

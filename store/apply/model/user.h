@@ -6,6 +6,7 @@
 
 #include <sys/queue.h>
 
+#include "mesh.pb-c.h"
 #include "mesh/base/id.h"
 #include "mesh/base/table.h"
 #include "store/apply/model/recent_chats.h"
@@ -60,6 +61,13 @@ typedef struct store_push {
     uint64_t refilled_ms; /* when the budget for collapsible messages is full again */
 } store_push;
 
+/* The latest tokens with which a device has attached. The fields are those of LoginRow. */
+typedef struct store_login {
+    bool unbound;
+    uint64_t issued_ms;
+    char *jti, *bound_jti;
+} store_login;
+
 typedef struct store_device {
     char id[MESH_ID_MAX + 1];
     uint64_t cursor, generation, used_ms;
@@ -71,16 +79,18 @@ typedef struct store_device {
     uint64_t seen_ms; /* time of the last attach or ack from an active session */
     /* Hashes of removal secrets, or 0; see store/apply/user/push.h. */
     uint64_t push_secret, spent_push_secret;
+    store_login *login; /* NULL if none is recorded; see store/apply/model/revoked_tokens.h */
 } store_device;
 
 /* One revocation; see store/apply/model/revoked_tokens.h. */
 typedef struct store_revoked {
-    char *device, *jti; /* exactly one is non-empty: the revoked device's ID, or the revoked token's ID */
+    char *device, *jti; /* the revoked device's ID and the revoked token's ID; one may be empty */
     uint64_t ms;
     /* If the token is a one-time login code that was redeemed, the ID of the request that redeemed it. Otherwise
      * empty. */
     char *by;
     uint64_t until_ms;
+    uint64_t bare_before_ms, logged_out_ms; /* as in RevokedRow */
 } store_revoked;
 
 /* Danger: these values are stored on disk. */
@@ -135,7 +145,8 @@ typedef struct store_user {
      * latest of all these times is reported. */
     uint64_t seen_ms;
     uint64_t hidden_from_ms, hidden_until_ms;
-    uint64_t revoked_ms; /* all tokens issued up to this time are revoked */
+    uint64_t revoked_ms;    /* all tokens issued up to this time are revoked */
+    uint64_t logged_out_ms; /* revoked_ms as of the latest logout of all devices */
     size_t n_revoked;
     store_revoked *revoked;
     size_t n_rules; /* number of inbox retention rules in the arrays below, strictest first */
@@ -198,6 +209,8 @@ void store_user_save_device(store_user *user, const store_device *device, store_
 /* Returns NULL if the user has no such device. */
 store_device *store_user_device(store_user *user, const char *id);
 uint64_t store_user_highest_cursor(const store_user *user); /* among the user's devices */
+/* Records the token with which the device has attached. The caller saves the device. */
+void store_user_record_login(store_device *device, const Mesh__Token *token);
 /* Removes the device's push registration. The caller saves the user and the device. */
 void store_user_unregister(store_user *user, store_device *device, store_rows *rows);
 void store_user_drop_devices(store_user *user, store_rows *rows);

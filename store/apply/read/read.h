@@ -16,6 +16,9 @@
 store_fsm_reader store_read_history;
 store_fsm_reader store_read_chat_event;
 store_fsm_reader store_read_user_chats;
+/* Loads user->recent, unless it is loaded. Call store_recent_keep after using it. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_read_load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user);
+store_fsm_reader store_read_card;
 store_fsm_reader store_read_unread;
 store_fsm_reader store_read_threads;
 store_fsm_reader store_read_directory;

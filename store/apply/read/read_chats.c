@@ -84,8 +84,11 @@ static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, u
 /* Loads the user's chats into a new list. An API key's user has no chat limit, so the chats may not all fit. In that
  * case the list first gets the chats from the last NEWEST inbox entries, and then other chats in ID order until it is
  * full. */
-static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
+mesh_err store_read_load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
 {
+    if (user->recent != NULL) {
+        return MESH_OK;
+    }
     uint64_t upto = UINT64_MAX;
     mesh_err err = MESH_OK;
     store_recent_new(store_users_recents(fsm->users), &user->recent);
@@ -277,7 +280,7 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     store_recent_chat chats[CHATS_LIMIT + 1];
     store_user *user;
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK ||
-        (user->recent == NULL && load_recent(fsm, arena, user) != MESH_OK)) {
+        store_read_load_recent(fsm, arena, user) != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

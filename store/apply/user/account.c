@@ -97,6 +97,19 @@ static mesh_err may_create(store_fsm *fsm, store_user *user, const Store__Person
     return err;
 }
 
+bool store_account_takes_invited_id(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg)
+{
+    if (msg->body_case != MESH__MSG__BODY_USER_ADD || msg->user_add->password[0] == '\0') {
+        return false;
+    }
+    Store__PersonRow row;
+    store_user *user;
+    const bool is_invited = store_users_get(fsm->users, msg->user_add->user, &user) == MESH_OK && user->chats > 0 &&
+                            load(fsm, arena, user, &row) == MESH_OK && row.password[0] == '\0';
+    store_fsm_evict(fsm);
+    return is_invited;
+}
+
 /* A change of the avatar removes its large version, which would still show the old picture. */
 static void set_avatar(store_fsm *fsm, const store_user *user, Store__PersonRow *row, char *avatar)
 {
@@ -181,6 +194,13 @@ mesh_err store_account_identity(store_fsm *fsm, mesh_arena *arena, const char *i
     return err;
 }
 
+void store_account_refuse_token(mesh_arena *arena, const store_user *user, const char *device, const Mesh__Token *token,
+                                Mesh__Msg *answer)
+{
+    const bool logged_out = store_revoked_tokens_logged_out(user, device, token);
+    store_entry_respond_detail(arena, answer, FAULT_UNAUTHORIZED, logged_out ? FAULT_DETAIL_LOGGED_OUT : "");
+}
+
 void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__AccountAsk *ask = msg->account_ask;
@@ -198,6 +218,7 @@ void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     account->has_push_secret = device != NULL && device->push_secret == ask->push_secret;
     account->password = row.password;
     account->name = mesh_arena_strdup(arena, user->name);
+    account->guest = store_guest_mark_is_set(user->guest_version);
     account->revoked_ms = store_revoked_tokens_until(user, ask->device);
     answer->body_case = MESH__MSG__BODY_ACCOUNT;
     answer->account = account;
@@ -308,21 +329,6 @@ bool store_account_local_profile(store_fsm *fsm, mesh_arena *arena, const char *
         *metadata_p = row->metadata;
     }
     return true;
-}
-
-void store_account_read_profile(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
-{
-    const Mesh__CardAsk *ask = msg->card_ask;
-    Mesh__Card *card;
-    if (store_account_read_card(fsm, arena, ask->user, ask->known, &card) != MESH_OK ||
-        (card != NULL && ask->large && store_large_avatar_read(fsm, arena, card) != MESH_OK)) {
-        store_entry_respond_corrupt(fsm, arena, answer);
-    } else if (card == NULL) {
-        store_entry_respond_fault(arena, answer, FAULT_NO_SUCH_USER);
-    } else {
-        answer->body_case = MESH__MSG__BODY_CARD;
-        answer->card = card;
-    }
 }
 
 /* Adds the profiles of the requested users who are on this shard. Users whose slot has moved away are returned in

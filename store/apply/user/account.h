@@ -38,8 +38,12 @@ MESH_MUST mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, boo
 MESH_MUST mesh_err store_account_identity(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t *account_p);
 /* Serves account_ask: returns the user's password hash, name and revocation time. */
 store_fsm_reader store_account_read;
-/* Serves card_ask: returns a user's public profile. */
-store_fsm_reader store_account_read_profile;
+/* Responds with FAULT_UNAUTHORIZED, and says whether a logout has ended the token. `device` is NULL over HTTP. */
+void store_account_refuse_token(mesh_arena *arena, const store_user *user, const char *device, const Mesh__Token *token,
+                                Mesh__Msg *answer);
+/* Returns true if msg is a sign-up for an ID that has chats but no account. Those chats are meant for the ID's owner.
+ * The leader rejects such a request before it logs it, so the rule needs no level. */
+bool store_account_takes_invited_id(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg);
 /* Serves `cards`: returns the profiles of the requested users, omitting those who are not registered. */
 store_fsm_reader store_account_read_profiles;
 /* Changes the password or deletes the account, if `revoke` asks for that. Both operations also revoke the user's

@@ -156,11 +156,13 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         fsm->entry.needs_purge = fsm->entry.needs_purge || user->erasing != NULL;
         return;
     }
-    if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
+    const bool checks_logins = fsm->level >= STORE_GROUP_LEVEL_V2 && attach->token != NULL;
+    if (store_revoked_tokens_contains(user, attach->device, attach->token) ||
+        (checks_logins && store_guest_mark_ends_token(user, attach->token, fsm->message.guest))) {
         /* The request was written to the Raft log before this check, and it contains the user's name. An erased user's
          * name must not stay on disk, so ask for a purge. */
         fsm->entry.needs_purge = fsm->entry.needs_purge || user->erasing != NULL;
-        store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
+        store_account_refuse_token(fsm->arena, user, attach->device, attach->token, answer);
         return;
     }
     bool first = user->n_devices == 0;
@@ -178,7 +180,11 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
     }
-    if (attach->fresh) { /* a session that attaches again may be older than the latest login */
+    if (checks_logins) {
+        store_user_record_login(device, attach->token);
+    }
+    /* A session that attaches again may be older than the latest login, and a password login only repeats the mark. */
+    if (attach->fresh && !(checks_logins && attach->token->by_password)) {
         store_guest_mark_set(fsm, user, fsm->message.guest);
     }
     uint64_t had = store_user_highest_cursor(user), state_head;
@@ -258,12 +264,57 @@ static void apply_ban(store_fsm *fsm, store_user *user, const Mesh__UserBan *ban
     }
 }
 
+/* Returns true if `login` records the token with this jti or, if jti is empty, the bare token with this issue time. */
+static bool has_used(const store_login *login, const char *jti, uint64_t issued_ms)
+{
+    if (jti[0] != '\0') {
+        return strcmp(login->jti, jti) == 0 || strcmp(login->bound_jti, jti) == 0;
+    }
+    return login->unbound && login->jti[0] == '\0' && login->issued_ms == issued_ms;
+}
+
+static void end_pushes_of_token(store_fsm *fsm, store_user *user, const char *jti, uint64_t issued_ms)
+{
+    for (size_t i = 0; i < user->n_devices; i++) {
+        const store_device *device = &user->devices[i];
+        if (device->login != NULL && has_used(device->login, jti, issued_ms)) {
+            store_push_unregister(fsm, user, device->id);
+        }
+    }
+}
+
+/* Returns true if the revocation concerns the logins that the user's devices have recorded. */
+static bool needs_logins(const store_fsm *fsm, const Mesh__Revoke *revoke)
+{
+    return fsm->level >= STORE_GROUP_LEVEL_V2 && (revoke->device[0] != '\0' || revoke->jti[0] != '\0');
+}
+
+/* Returns true if the revocation names a device that has a recorded login. */
+static bool revoke_tokens(store_fsm *fsm, store_user *user, const Mesh__Revoke *revoke)
+{
+    const store_device *device = needs_logins(fsm, revoke) ? store_user_device(user, revoke->device) : NULL;
+    const store_login *login = device != NULL ? device->login : NULL;
+    const bool is_logout = fsm->level >= STORE_GROUP_LEVEL_V2 && (revoke->logout || revoke->gone);
+    store_revoked_tokens_add(user, revoke, login, is_logout, fsm->stamp);
+    /* A device keeps its encryption keys if only its token ends, because it may return with a new one. */
+    if (revoke->jti[0] == '\0') {
+        store_push_unregister(fsm, user, revoke->device);
+        store_key_directory_revoke(fsm, user, revoke->device);
+    } else if (needs_logins(fsm, revoke)) {
+        end_pushes_of_token(fsm, user, revoke->jti, 0);
+    }
+    if (login != NULL && login->unbound) {
+        end_pushes_of_token(fsm, user, login->jti, login->issued_ms);
+    }
+    return login != NULL;
+}
+
 /* Revokes tokens, or sets or lifts a ban. Afterwards, the router that sent the request must close the user's
  * sessions. Only the router that currently owns the user can do that, so a request from an outdated router is
  * rejected. */
 void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    store_user *user = find_user(fsm, msg->revoke->user, false, answer);
+    store_user *user = find_user(fsm, msg->revoke->user, needs_logins(fsm, msg->revoke), answer);
     if (user == NULL) {
         return;
     }
@@ -291,16 +342,12 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
-    store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
-    /* Remove the affected devices' push registrations and encryption keys, unless only a single token is revoked. */
-    if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
-        store_push_unregister(fsm, user, msg->revoke->device);
-        store_key_directory_revoke(fsm, user, msg->revoke->device);
-    }
+    const bool has_login = revoke_tokens(fsm, user, msg->revoke);
     store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
     store_entry_respond_done(fsm->arena, answer);
     answer->done->never_came = never;
+    answer->done->has_login = has_login;
 }
 
 void store_apply_code_use(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)

@@ -511,7 +511,7 @@ void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
         return;
     }
     if (ask_for->token != NULL && store_revoked_tokens_contains(user, NULL, ask_for->token)) {
-        store_entry_respond_fault(arena, answer_p, FAULT_UNAUTHORIZED);
+        store_account_refuse_token(arena, user, NULL, ask_for->token, answer_p);
         return;
     }
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);

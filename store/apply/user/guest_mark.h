@@ -1,5 +1,8 @@
-/* The guest mark, which shows other users and the backend who is a guest. The latest login or the backend sets it. It
- * grants and denies nothing, because only the token restricts a guest (Msg.guest). Level 14.
+/* The guest mark, which shows other users and the backend who is a guest. The latest login or the backend sets it. Only
+ * the token restricts a guest (Msg.guest). Level 14.
+ *
+ * A password login has no backend that could choose the token's rights, so it takes them from the mark. From level 16,
+ * such a token never changes the mark.
  *
  * `guest_version` in the user's row counts the changes of the mark, so it is odd for a guest. Notices copy it to the
  * user's member rows, because the choice of a group's next owner cannot read another shard. The higher version wins. */
@@ -11,6 +14,12 @@
 static inline bool store_guest_mark_is_set(uint32_t version)
 {
     return version % 2 == 1;
+}
+
+/* Returns true if a password login issued the token with full rights, and the user is a guest now. */
+static inline bool store_guest_mark_ends_token(const store_user *user, const Mesh__Token *token, bool is_guests_token)
+{
+    return token->by_password && !is_guests_token && store_guest_mark_is_set(user->guest_version);
 }
 
 /* Sets or removes the mark, and sends a change to the user's chats. Does nothing below level 14. */
