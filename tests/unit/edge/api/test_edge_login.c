@@ -96,6 +96,28 @@ EDGE_TEST(unknown_user_gets_the_same_error_as_a_wrong_password)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
+static void guess(world *w, uint64_t caller)
+{
+    char user[16];
+    (void)snprintf(user, sizeof user, "user-%d", (int)caller);
+    log_in(w, caller, user);
+    finish_job(w, job_for(w, "a hash"), false);
+    free(reply_of(w, caller, 401));
+}
+
+EDGE_TEST(log_of_wrong_passwords_is_rate_limited)
+{
+    world *w = *state;
+    enable_accounts(w);
+    for (uint64_t caller = 1; caller <= EDGE_LOGIN_LOG_BURST + 3; caller++) {
+        guess(w, caller);
+    }
+    assert_int_equal(w->core->logins->unlogged, 3);
+    w->now.mono += 1000;
+    guess(w, 100);
+    assert_int_equal(w->core->logins->unlogged, 0);
+}
+
 /* Returns the claims of the token in the caller's response. */
 static edge_jwt_claims claims_of(world *w, uint64_t caller)
 {

@@ -404,7 +404,7 @@ TEST(revocation_removes_push_registrations)
     assert_int_equal(job->push_job->n_devices, 1);
     assert_string_equal(job->push_job->devices[0]->target->token, "bob-2");
     fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
-    /* Revoking a single login token removes no registration, because the store cannot map the token to a device. */
+    /* No device has used this token. */
     ASSERT_KIND(revoke(r, "bob", "", "one token"), DONE);
     assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 1);
     fixture_send_direct(r, "ann", "bob", "two");
@@ -416,6 +416,44 @@ TEST(revocation_removes_push_registrations)
     fixture_open(r);
     fixture_with_router(r);
     assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 0);
+    fixture_destroy(r);
+}
+
+static void register_with(harness *r, const char *device, const char *jti, uint64_t issued_ms, bool is_bound)
+{
+    Mesh__Token token = MESH__TOKEN__INIT;
+    token.jti = (char *)(uintptr_t)jti;
+    token.issued_ms = issued_ms;
+    token.device = (char *)(uintptr_t)(is_bound ? device : "");
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    attach.session = ++r->corr;
+    attach.fresh = true;
+    attach.token = &token;
+    ASSERT_KIND(fixture_attach(r, &attach, "bob", device), ATTACHED);
+    ASSERT_KIND(fixture_register(r, "bob", device, device), DONE);
+}
+
+static size_t registered_after_revoking(harness *r, const char *device, const char *jti)
+{
+    ASSERT_KIND(revoke(r, "bob", device, jti), DONE);
+    return fixture_push_status(r, "bob", NULL, 0)->n_devices;
+}
+
+TEST(revoked_token_ends_the_registrations_of_the_devices_that_used_it)
+{
+    harness *r = fixture_ready();
+    register_with(r, "laptop", "shared", 1, false);
+    register_with(r, "desktop", "shared", 1, false);
+    register_with(r, "watch", "bound", 1, true);
+    register_with(r, "phone", "stolen", 1, false);
+    register_with(r, "phone-copy", "stolen", 1, false);
+    register_with(r, "tablet", "", 20, false);
+    register_with(r, "tablet-copy", "", 20, false);
+    register_with(r, "tv", "", 10, false);
+    assert_int_equal(registered_after_revoking(r, "", "shared"), 6);
+    assert_int_equal(registered_after_revoking(r, "", "bound"), 5);
+    assert_int_equal(registered_after_revoking(r, "phone", ""), 3);
+    assert_int_equal(registered_after_revoking(r, "tablet", ""), 1);
     fixture_destroy(r);
 }
 

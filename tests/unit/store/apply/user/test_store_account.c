@@ -161,8 +161,10 @@ TEST(id_used_without_a_device_cannot_be_registered)
     restart(r);
     ASSERT_FAULT(register_user(r, "app", "hash"), FAULT_CONFLICT);
     ASSERT_FAULT(register_user(r, "cyd", "hash"), FAULT_CONFLICT);
-    /* The ID "bob" is still free, because receiving messages does not count as using it. */
-    ASSERT_KIND(register_user(r, "bob", "hash"), DONE);
+    ASSERT_FAULT(register_user(r, "bob", "hash"), FAULT_CONFLICT); /* the messages to this ID are for its owner */
+    ASSERT_KIND(register_user(r, "dan", "hash"), DONE);
+    ASSERT_KIND(write_to(r, "ann", "dan"), SENT);
+    ASSERT_KIND(register_user(r, "dan", "hash"), DONE); /* a retry */
     fixture_destroy(r);
 }
 

@@ -1,5 +1,6 @@
 /* Tests token revocation: which tokens the store rejects when a device attaches, also after a restart, and how many
  * revocations it keeps. */
+#include "mesh/version.h"
 #include "store/apply/model/revoked_tokens.h"
 #include "store/core/core_state.h"
 #include "tests/fixtures/store/store.h"
@@ -112,6 +113,76 @@ TEST(revocations_beyond_the_row_limit_still_apply)
     }
     ASSERT_KIND(revoke(r, "", ""), DONE); /* supersedes the per-device revocations */
     ASSERT_FAULT(hello(r, "tab", r->core->fsm->stamp, ""), FAULT_UNAUTHORIZED);
+    fixture_destroy(r);
+}
+
+static Mesh__Msg *log_out_all(harness *r)
+{
+    Mesh__Revoke body = MESH__REVOKE__INIT;
+    body.user = fixture_qualify(r, "bob");
+    body.logout = true;
+    MESH_MSG(msg, REVOKE, revoke, &body);
+    msg.key = body.user;
+    return fixture_call(r, &msg);
+}
+
+TEST(logins_and_logouts_are_recorded_only_after_finalize)
+{
+    fixture_at_level(STORE_GROUP_LEVEL_V1_5);
+    harness *r = fixture_ready();
+    ASSERT_KIND(hello(r, "phone", 1, "t-1"), ATTACHED);
+    assert_false(revoke(r, "phone", "")->done->has_login);
+    ASSERT_KIND(hello(r, "tab", 1, "t-1"), ATTACHED);
+    ASSERT_KIND(log_out_all(r), DONE);
+    assert_string_equal(ask_http(r, 1, "t-1")->fault->detail, "");
+
+    fixture_raise_level(r, STORE_GROUP_LEVEL_V2);
+    assert_false(revoke(r, "tab", "")->done->has_login);
+    const uint64_t later = r->core->fsm->stamp + 1;
+    ASSERT_KIND(hello(r, "phone", later, "t-2"), ATTACHED);
+    fixture_close(r);
+    fixture_open(r);
+    fixture_with_router(r);
+    fixture_sleep(r, 100);
+    assert_true(revoke(r, "phone", "")->done->has_login);
+    ASSERT_FAULT(hello(r, "other", later, "t-2"), FAULT_UNAUTHORIZED);
+    ASSERT_KIND(log_out_all(r), DONE);
+    assert_string_equal(ask_http(r, later, "t-3")->fault->detail, FAULT_DETAIL_LOGGED_OUT);
+    fixture_destroy(r);
+}
+
+/* The device's token must not take a second record, which would halve the number of logouts that the row holds. */
+TEST(device_and_its_token_share_one_record)
+{
+    harness *r = fixture_ready();
+    char id[16];
+    for (int i = 0; i < STORE_REVOKED_TOKENS_MAX; i++) {
+        (void)snprintf(id, sizeof id, "d-%d", i);
+        ASSERT_KIND(hello(r, id, 1, id), ATTACHED);
+        assert_true(revoke(r, id, "")->done->has_login);
+    }
+    ASSERT_KIND(hello(r, "tab", 1, "other"), ATTACHED);
+    ASSERT_FAULT(hello(r, "tab", 1, "d-0"), FAULT_UNAUTHORIZED);
+    fixture_destroy(r);
+}
+
+/* The leader checks the token before it logs the attach, and does not see the mark that precedes it in the log. */
+TEST(password_login_that_races_with_the_guest_mark_is_refused)
+{
+    harness *r = fixture_ready();
+    Mesh__UserAdd add = MESH__USER_ADD__INIT;
+    MESH_MSG(msg, USER_ADD, user_add, &add);
+    msg.key = add.user = fixture_qualify(r, "bob");
+    add.guest = MESH__SWITCH__SWITCH_ON;
+    (void)fixture_post(r, FIXTURE_R1, &msg);
+
+    Mesh__Token token = MESH__TOKEN__INIT;
+    token.by_password = true;
+    Mesh__Attach attach = MESH__ATTACH__INIT;
+    attach.session = ++r->corr;
+    attach.fresh = true;
+    attach.token = &token;
+    ASSERT_FAULT(fixture_attach(r, &attach, "bob", "phone"), FAULT_UNAUTHORIZED);
     fixture_destroy(r);
 }
 
