@@ -123,7 +123,6 @@ TEST(group_receipts_wait_for_all_members)
     sim_client *laptop = scenario_connect(s, "cat", "laptop", "edge2");
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *g = scenario_group_at(s, ann, "bob cat", shard);
-        sim_run(s, 500); /* until all members have joined */
         sim_op *open = sim_hide_read(cat, false);
         WITHIN(s, 1000, open->state == OP_DONE);
         sim_run(s, 500);

@@ -173,6 +173,7 @@ typedef struct store_user {
     /* Index of the last Raft log entry that wrote one of this user's per-chat rows or scanned them to build the unread
      * totals. The same log entry must not scan them afterwards, because an iterator would not see its writes. */
     uint64_t totals_entry;
+    uint64_t joined_entry; /* likewise, the last log entry that added a per-chat row; not stored */
     size_t n_devices;
     store_device *devices; /* sorted by ID; NULL if there are none */
     LIST_ENTRY(store_user) of_slot;

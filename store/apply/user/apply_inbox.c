@@ -232,6 +232,7 @@ static bool prepare_user(store_fsm *fsm, store_user *user, const Mesh__Entry *en
     bool ruled = !asleep && store_inbox_retention_add(fsm, user, entry);
     if (first) {
         user->chats++;
+        user->joined_entry = fsm->applied + 1;
     }
     if ((first || ruled) && !asleep) {
         store_user_save(user, fsm->rows);

@@ -127,7 +127,7 @@ static mesh_fault set_settings(store_fsm *fsm, store_user *user, const Mesh__Set
         /* The `hide` counter grows with each toggle, so that a chat can ignore an outdated update. An odd value means
          * that read receipts are hidden. */
         sweep.hide = ++settings->hide;
-        store_receipts_scan(fsm, user, &sweep);
+        store_receipts_scan_changed(fsm, user, &sweep);
     }
     return FAULT_NONE;
 }

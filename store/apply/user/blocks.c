@@ -451,7 +451,7 @@ void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     sweep.name = user->name;
     sweep.named = user->name_version;
-    store_receipts_scan(fsm, user, &sweep);
+    store_receipts_scan_changed(fsm, user, &sweep);
 }
 
 void store_blocks_set_profile_name(store_fsm *fsm, store_user *user, const char *name)

@@ -155,6 +155,14 @@ void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sw
     }
 }
 
+void store_receipts_scan_changed(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
+{
+    store_receipts_scan(fsm, user, sweep);
+    if (fsm->level >= STORE_GROUP_LEVEL_V2 && user->joined_entry == fsm->applied + 1) {
+        queue_continuation(fsm, user, sweep, (char *)"");
+    }
+}
+
 void store_receipts_scan_keys_changed(store_fsm *fsm, store_user *user)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;

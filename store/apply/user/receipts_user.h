@@ -24,6 +24,9 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
 /* Sends the update that `sweep` describes, such as a receipt or a new name, to each of the user's chats. The current
  * log entry notifies up to STORE_SCAN_CHATS chats, and later log entries notify the rest. */
 void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
+/* Like store_receipts_scan, for a new name or setting. An iterator misses a chat that the user has joined in the same
+ * log entry, and that chat has received the previous value. The scan is then repeated in a later entry. */
+void store_receipts_scan_changed(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 /* Call when the user's key directory has changed. Outdates the epochs of the user's chats (store/apply/chat/epoch.h).
  */
 void store_receipts_scan_keys_changed(store_fsm *fsm, store_user *user);
