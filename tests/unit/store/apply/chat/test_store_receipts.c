@@ -141,32 +141,6 @@ TEST(hidden_read_receipts_reach_only_the_users_own_devices)
     fixture_destroy(r);
 }
 
-TEST(setting_reaches_a_chat_that_the_user_joins_in_the_same_log_entry)
-{
-    for (int hides = 0; hides <= 1; hides++) {
-        harness *r = fixture_ready();
-        fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
-        fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-        ASSERT_KIND(fixture_settings(r, "bob", !hides), DONE);
-        char *members[] = { fixture_qualify(r, "bob") };
-        Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
-        MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
-        char *chat = msg.key = create.chat = fixture_qualify(r, "g");
-        create.user = fixture_qualify(r, "ann");
-        create.client_msg_id = fixture_id(r);
-        create.members = members;
-        create.n_members = 1;
-        (void)fixture_post(r, FIXTURE_R1, &msg);
-        ASSERT_KIND(fixture_settings(r, "bob", hides), DONE);
-        fixture_sleep(r, 1000);
-
-        const uint64_t seq = fixture_post_text(r, "ann", "g", "one")->sent->seq;
-        ASSERT_KIND(fixture_read(r, "bob", chat, seq), DONE);
-        assert_string_equal(fixture_receipts(r, "ann", chat, seq), hides ? "bob:got" : "bob:read");
-        fixture_destroy(r);
-    }
-}
-
 TEST(reading_clears_marked_as_unread)
 {
     harness *r = fixture_ready();

@@ -48,6 +48,37 @@ TEST(receipts_cross_shards_through_the_outbox)
     pair_destroy(c.p);
 }
 
+/* Posts the shard's latest delivery to bob's shard, which applies it together with its next request. */
+static void post_delivery(const cast *c)
+{
+    size_t i = c->chats->n_seen;
+    while (c->chats->seen[--i].msg->body_case != MESH__MSG__BODY_DELIVER) {
+        assert_true(i > 0);
+    }
+    const Mesh__Deliver *deliver = c->chats->seen[i].msg->deliver;
+    Mesh__Append append = MESH__APPEND__INIT;
+    append.entry = deliver->entry;
+    append.users = deliver->users;
+    append.n_users = deliver->n_users;
+    MESH_MSG(msg, APPEND, append, &append);
+    (void)fixture_post(c->bobs, FIXTURE_R1, &msg);
+}
+
+TEST(setting_reaches_a_chat_that_the_user_joins_in_the_same_log_entry)
+{
+    for (int hides = 0; hides <= 1; hides++) {
+        cast c = cast_new();
+        ASSERT_KIND(fixture_settings(c.bobs, c.bob, !hides), DONE);
+        fixture_send_direct(c.chats, c.ann, c.bob, "one");
+        post_delivery(&c);
+        ASSERT_KIND(fixture_settings(c.bobs, c.bob, hides), DONE);
+        pair_settle(c.p);
+        ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
+        assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, hides ? 0 : 1);
+        pair_destroy(c.p);
+    }
+}
+
 TEST(receipts_survive_a_restart)
 {
     cast c = cast_new();
