@@ -325,6 +325,7 @@ void client_session_set_token(client_session *s, const char *token)
     s->new_token = client_session_connected(s);
     if (s->state == CLIENT_STOPPED) {
         s->stop_code = 0;
+        s->logged_out = false;
         s->connect_at = 0;
         client_session_move(s, CLIENT_WAITING);
     }
@@ -387,6 +388,11 @@ const char *client_session_why(const client_session *s)
 uint32_t client_session_stop_code(const client_session *s)
 {
     return s->stop_code;
+}
+
+bool client_session_logged_out(const client_session *s)
+{
+    return s->logged_out;
 }
 
 const client_counts *client_session_counts(const client_session *s)

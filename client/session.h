@@ -212,6 +212,8 @@ uint64_t client_session_newest(const client_session *s); /* highest request ID a
 void client_session_ack_up_to(client_session *s, uint64_t inbox_seq);
 const char *client_session_why(const client_session *s);    /* why the last connection ended; never NULL */
 uint32_t client_session_stop_code(const client_session *s); /* error or close code; 0 if not stopped */
+/* Returns true if the session has stopped because `account.logout` or `account.delete` ended its token. */
+bool client_session_logged_out(const client_session *s);
 const client_counts *client_session_counts(const client_session *s);
 const char *client_state_name(client_state state);
 

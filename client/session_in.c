@@ -25,6 +25,7 @@ static bool session_error(client_session *s, uint64_t id, const Client__Error *e
         if (s->new_token) {
             client_session_give_up(s, e->message, now);
         } else {
+            s->logged_out = e->logged_out;
             client_session_end(s, e->code, e->message);
         }
         return true;

@@ -173,6 +173,7 @@ static void fill_frame(parley_event *e, const Client__Event *frame, size_t i, co
         e->text = frame->error->message;
         e->code = (int)frame->error->code;
         e->after_ms = frame->error->after_ms;
+        e->logged_out = frame->error->logged_out;
         return;
     case CLIENT__EVENT__BODY_RESYNC:
         if (i > 0) {

@@ -69,6 +69,7 @@ static void put_own(parley *p, parley_type type, uint32_t code, const char *why)
     Client__Error error = CLIENT__ERROR__INIT;
     error.code = code;
     error.message = p->error;
+    error.logged_out = p->session && client_session_logged_out(p->session);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_ERROR;
     event.error = &error;

@@ -215,7 +215,7 @@ static int end(char **words)
     while ((e = parley_next(p, 20000)) && e->type != PARLEY_ENDED && e->type != PARLEY_OFFLINE) {
     }
     assert(e && strcmp(e->text, parley_error(p)) == 0);
-    printf("%d %d %s\n", e->type, e->code, e->text);
+    printf("%d %d %s%s\n", e->type, e->code, e->text, e->logged_out ? " [logged_out]" : "");
     if (words[2]) {
         assert(parley_next(p, -1) == NULL);
         parley_set_token(p, words[2]);

@@ -41,7 +41,7 @@ before(async () => {
   compile('examples/bot.c', 'bot');
   // Raise the rate limit's burst. The test that repeatedly opens and closes handles logs in about 240 times as one
   // user, which can exceed the default.
-  cluster = await Cluster.up({ edges: 1, routers: 1, env: { edge: { EDGE_BURST: 10000 } } });
+  cluster = await Cluster.up({ edges: 1, routers: 1, env: { edge: { EDGE_BURST: 10000, CLUSTER_ACCOUNTS: 'on' } } });
   url = `ws://127.0.0.1:${cluster.port}`;
 });
 
@@ -243,6 +243,15 @@ test('a failed connection reports its reason, and a new token resumes it', async
   assert.match(await use('end', url, 'x'), /^3 200 /);
   assert.match(await use('end', 'ws://127.0.0.1:1', 'x'), /^2 0 cannot connect to the server/);
   assert.match(await use('end', url, token('eve', { seconds: -1000 }), token('eve')), /^3 201 .*\ndone$/);
+});
+
+test('PARLEY_ENDED says whether a logout has ended the token', async () => {
+  const ended = token('out', { jti: 'ended' });
+  const headers = { Authorization: `Bearer ${ended}` };
+  const response = await fetch(`http://127.0.0.1:${cluster.port}/v1/account.logout`, { method: 'POST', headers });
+  assert.equal(response.status, 200, await response.text());
+  assert.match(await use('end', url, ended, token('out', { jti: 'next' })), /^3 200 .* \[logged_out\]\ndone$/);
+  assert.doesNotMatch(await use('end', url, 'x'), /logged_out/);
 });
 
 test('invalid UTF-8 in an error message is replaced', async () => {
