@@ -114,7 +114,7 @@ function changeReactions(reactions, { reaction, off }, own) {
 // Events, with their `detail`:
 // - "state": connecting, online, offline or closed.
 // - "welcome", "message", "resync", "live": the frame.
-// - "fatal": the reason.
+// - "fatal": the reason. See also `loggedOut`.
 // - "typing": {chat, users}, all users who are typing in a chat passed to focus().
 // - "read_by": {chat, seq, count}, for a chat passed to focus().
 // - "presence": {users: [{user, state, since_ms, last_seen_ms, text, until_ms}]}, for users passed to watch(). Users
@@ -122,6 +122,8 @@ function changeReactions(reactions, { reaction, off }, own) {
 // - "changes": the `state` frame, only with the feature "state". Its values replace earlier ones, whichever device
 //   changed them. All values are sent again after "resync".
 export class Parley extends EventTarget {
+  /** True if `account.logout` or `account.delete` has ended the token. The page should then erase the user's data. */
+  loggedOut = false;
   #driver;
   #storage;
   #device;
@@ -558,6 +560,7 @@ export class Parley extends EventTarget {
   /** @param {{state: string, error?: import('./client/index.js').ErrorData}} action */
   #connected({ state, error }) {
     if (error?.code) this.#reason = error.message; // only errors from the server have a code
+    if (error?.loggedOut) this.loggedOut = true;
     if (state === 'online') this.#reason = '';
     if (state === 'online') return; // #welcome() emits the `online` state
     this.#emit('state', state === 'closed' && error ? 'offline' : state);

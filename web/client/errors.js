@@ -1,13 +1,14 @@
 /** The error that client methods reject with. `name` and `code` are listed in docs/reference/errors.md. */
 export class ParleyError extends Error {
   /** @param {Partial<import('./index.js').ErrorData>} error */
-  constructor({ name = 'error', message = name, code = 0, afterMs, chatLimit, restriction }) {
+  constructor({ name = 'error', message = name, code = 0, afterMs, chatLimit, restriction, loggedOut }) {
     super(message);
     this.name = name;
     this.code = code;
     if (afterMs) this.afterMs = afterMs;
     if (chatLimit) this.chatLimit = chatLimit;
     if (restriction) this.restriction = restriction;
+    if (loggedOut) this.loggedOut = true;
   }
 }
 

@@ -177,6 +177,11 @@ export interface ErrorData {
   chatLimit?: 'slow_mode' | 'channel_posts' | 'search' | 'events' | 'cold_storage' | (string & {});
   /** The user's mute or ban in the chat, if that caused the error. */
   restriction?: Restriction;
+  /**
+   * For `unauthorized`: true if `account.logout` or `account.delete` has ended the token. The client keeps its data
+   * until you call `erase()`. Do not erase after another refusal, because unsent messages and keys would be lost.
+   */
+  loggedOut?: boolean;
 }
 /** `name` and `code` are those of the protocol. Errors raised by the client itself have code 0. */
 export declare class ParleyError extends Error implements ErrorData {
@@ -186,6 +191,7 @@ export declare class ParleyError extends Error implements ErrorData {
   afterMs?: number;
   chatLimit?: ErrorData['chatLimit'];
   restriction?: Restriction;
+  loggedOut?: boolean;
   /** For mutations: the ID of the item in `pending`. `cancel(error.id)` discards a rejected message. */
   id?: string;
 }

@@ -403,6 +403,7 @@ export class Session {
     }
     if (frame.name === 'hello_first' && !this.online) return; // `hello` has failed; the next connection retries
     if (frame.type === 'error' && !this.#requests.has(frame.id ?? 0)) return this.#sessionError(frame, now);
+    if (frame.loggedOut) this.#sessionError(frame, now); // the server closes the connection after this response
     const refused = this.#requests.answer(frame, now);
     if (refused) this.#renew(refused, now);
     this.#sendRequests(now);
@@ -713,6 +714,7 @@ export class Session {
   #sessionError(frame, now) {
     if (frame.name === 'ack_beyond' || frame.name === 'resync') return;
     this.#error = { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 };
+    if (frame.loggedOut) this.#error.loggedOut = true;
     if (this.#phase === 'greeting' && frame.retry === 'later') {
       this.#dueAt = now + FULL_WELCOME_MS;
       this.#reportState(this.#error);

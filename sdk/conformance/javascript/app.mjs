@@ -81,6 +81,7 @@ export class App {
       capabilities: [...CAPABILITIES, ...LIFECYCLE, ...THREADS, ...FILES, ...SERVER_FEATURES],
       connection: connection.state,
       connectionError: connection.error?.name,
+      loggedOut: connection.error?.loggedOut,
       live: connection.live,
       chats: this.#chats.map(({ id, pendingMessage, ...chat }) => ({
         chat: id,

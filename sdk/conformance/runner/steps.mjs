@@ -334,9 +334,9 @@ export class Steps {
   }
 
   /** @param {Json} pattern */
-  async view(pattern) {
+  async view(pattern, { after_ms = SETTLE_MS } = {}) {
     const world = this.#world;
-    await world.advance(SETTLE_MS);
+    await world.advance(after_ms);
     await world.execute({ do: 'view' });
     const messages = withoutOptional(world.view.messages);
     const span = { first: messages[0], last: messages.at(-1), count: messages.length };

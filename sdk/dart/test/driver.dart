@@ -133,6 +133,7 @@ class App {
         'connection': connection.status.name,
         'live': connection.live,
         'connection_error': connection.error?.name,
+        'logged_out': connection.error?.loggedOut,
       }),
     );
     client.chats.listen((chats) => view['chats'] = chats.map(describeChat).toList());

@@ -3397,6 +3397,25 @@ class ErrorFrame(json: Json) : Model(json) {
         afterMs: Long? = null,
         restriction: Restriction? = null,
         chatLimit: String? = null,
+        loggedOut: Boolean? = null,
+    ) : this(jsonOf(
+        Field("code", code),
+        Field("name", name),
+        Field("message", message),
+        Field("retry", retry),
+        Field("after_ms", afterMs),
+        Field("restriction", restriction),
+        Field("chat_limit", chatLimit),
+        Field("logged_out", loggedOut),
+    ))
+    constructor(
+        code: Long? = null,
+        name: String? = null,
+        message: String? = null,
+        retry: Retry? = null,
+        afterMs: Long? = null,
+        restriction: Restriction? = null,
+        chatLimit: String? = null,
     ) : this(jsonOf(
         Field("code", code),
         Field("name", name),
@@ -3424,6 +3443,12 @@ class ErrorFrame(json: Json) : Model(json) {
      * unavailable: "cold_storage" if only requests that need old messages are affected
      */
     val chatLimit: String get() = json.string("chat_limit")
+    /**
+     * For unauthorized: `account.logout` or `account.delete` ended the token, so the device should erase the
+     * user's data. Never erase for another refusal: a rotated key, a restore or a password change must not
+     * destroy unsent messages.
+     */
+    val loggedOut: Boolean get() = json.bool("logged_out")
 }
 
 /** Asks the client to reconnect after waiting after_ms + random(0..jitter_ms) milliseconds. */

@@ -259,6 +259,7 @@ private class App(
         "search_pages" to searchPages,
         "connection" to client.connection.value.status,
         "connection_error" to client.connection.value.error?.name,
+        "logged_out" to client.connection.value.error?.loggedOut,
         "chats" to client.chats.value.map { it.describe() },
         "pending" to client.pending.value.map { it.describe() },
         "changes" to client.changes.value.map { jsonOf("type" to it.type, "error" to it.error?.name) },

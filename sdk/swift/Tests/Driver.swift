@@ -119,7 +119,10 @@ private final class App {
     self.client = client
     self.report = report
     observe(client.connection) {
-      ["connection": $0.status.rawValue, "live": $0.live, "connection_error": $0.error?.name]
+      [
+        "connection": $0.status.rawValue, "live": $0.live, "connection_error": $0.error?.name,
+        "logged_out": $0.error?.loggedOut,
+      ]
     }
     observe(client.chats) { ["chats": $0.map(describe)] }
     observe(client.pending) { ["pending": $0.map(describe)] }

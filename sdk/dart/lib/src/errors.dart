@@ -10,6 +10,12 @@ sealed class ParleyException implements Exception {
   /// An explanation for developers. Its wording may change.
   String get message;
 
+  /// True if `account.logout` or `account.delete` has ended the token. The client keeps its data until `logout`.
+  bool get loggedOut => switch (this) {
+    ServerException(:final frame) => frame.loggedOut,
+    ClientException() => false,
+  };
+
   /// The [name] as an enum value.
   ErrorKind get kind {
     final plain = name.replaceAll('_', '');

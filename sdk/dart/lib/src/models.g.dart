@@ -2123,6 +2123,7 @@ final class ErrorFrame extends Model {
       int? afterMs,
       Restriction? restriction,
       String? chatLimit,
+      bool? loggedOut,
   })
     : super(writeFields({
       'code': code,
@@ -2132,6 +2133,7 @@ final class ErrorFrame extends Model {
       'after_ms': afterMs,
       'restriction': restriction,
       'chat_limit': chatLimit,
+      'logged_out': loggedOut,
   }));
   const ErrorFrame.fromJson(super.json);
   /// numeric error code
@@ -2150,6 +2152,10 @@ final class ErrorFrame extends Model {
   /// if it applies only to searches, and "events" if it applies only to custom events. For unavailable:
   /// "cold_storage" if only requests that need old messages are affected
   String get chatLimit => json['chat_limit'] as String? ?? '';
+  /// For unauthorized: `account.logout` or `account.delete` ended the token, so the device should erase the user's
+  /// data. Never erase for another refusal: a rotated key, a restore or a password change must not destroy unsent
+  /// messages.
+  bool get loggedOut => json['logged_out'] as bool? ?? false;
 }
 
 /// Asks the client to reconnect after waiting after_ms + random(0..jitter_ms) milliseconds.

@@ -231,7 +231,7 @@ internal class Session(
             "live" -> goLive(frame)
             "reconnect" -> postpone(Reconnect(frame))
             "pong" -> if (!requests.respond(frame)) checkHead(Pong(frame).inboxHead)
-            "error" -> if (!requests.respond(frame)) noteError(ErrorFrame(frame))
+            "error" -> if (!requests.respond(frame) || ErrorFrame(frame).loggedOut) noteError(ErrorFrame(frame))
             else -> if (!requests.respond(frame)) onEvent(frame)
         }
     }

@@ -258,7 +258,8 @@ final class Session {
       case 'pong':
         if (!requests.respond(frame)) _checkHead(Pong.fromJson(frame).inboxHead);
       case 'error':
-        if (!requests.respond(frame)) _sessionError(ErrorFrame.fromJson(frame));
+        final error = ErrorFrame.fromJson(frame);
+        if (!requests.respond(frame) || error.loggedOut) _sessionError(error);
       default:
         if (!requests.respond(frame)) onEvent(frame);
     }

@@ -253,7 +253,8 @@ final class Session {
     case "pong":
       if !requests.respond(frame) { checkHead(Pong(json: frame).inboxHead) }
     case "error":
-      if !requests.respond(frame) { noteError(ErrorFrame(json: frame)) }
+      let failure = ErrorFrame(json: frame)
+      if !requests.respond(frame) || failure.loggedOut { noteError(failure) }
     default:
       if !requests.respond(frame) { delegate.handle(frame) }
     }

@@ -3335,7 +3335,27 @@ public struct ErrorFrame: ParleyModel {
     retry: Retry? = nil,
     afterMs: Int? = nil,
     restriction: Restriction? = nil,
-    chatLimit: String? = nil
+    chatLimit: String? = nil,
+    loggedOut: Bool? = nil
+  ) {
+    json = JSONObject()
+    json.set("code", code)
+    json.set("name", name)
+    json.set("message", message)
+    json.set("retry", retry)
+    json.set("after_ms", afterMs)
+    json.set("restriction", restriction)
+    json.set("chat_limit", chatLimit)
+    json.set("logged_out", loggedOut)
+  }
+  public init(
+    code: Int?,
+    name: String?,
+    message: String?,
+    retry: Retry?,
+    afterMs: Int?,
+    restriction: Restriction?,
+    chatLimit: String?
   ) {
     json = JSONObject()
     json.set("code", code)
@@ -3362,6 +3382,10 @@ public struct ErrorFrame: ParleyModel {
   /// if it applies only to searches, and "events" if it applies only to custom events. For unavailable:
   /// "cold_storage" if only requests that need old messages are affected
   public var chatLimit: String { json.get("chat_limit", or: "") }
+  /// For unauthorized: `account.logout` or `account.delete` ended the token, so the device should erase the user's
+  /// data. Never erase for another refusal: a rotated key, a restore or a password change must not destroy unsent
+  /// messages.
+  public var loggedOut: Bool { json.get("logged_out", or: false) }
 }
 
 /// Asks the client to reconnect after waiting after_ms + random(0..jitter_ms) milliseconds.
