@@ -1,6 +1,6 @@
 // The login and sign-up form. It accepts a token, and also a username and password if the server has accounts enabled.
 // With edge.login_url, it has a button for single sign-on.
-import { fetchLoginOptions, request } from './accounts.js';
+import { fetchLoginOptions, isLoggedOut, request } from './accounts.js';
 import { showBadge } from './alerts/badge.js';
 import { invitePreview } from './channels/invite_preview.js';
 import { html, nothing, render } from './lit.js';
@@ -93,8 +93,9 @@ async function submitToken(e) {
   isBusy = true;
   const refusal = await learnUser(url, token).then(() => t.notToken, errorMessage);
   const user = userOf(url, token);
-  if (user) start({ user, token });
-  else set({ isBusy: false, problem: refusal });
+  if (!user) set({ isBusy: false, problem: refusal });
+  else if (await isLoggedOut(token)) set({ isBusy: false, problem: t.problems.unauthorized });
+  else start({ user, token });
 }
 
 // ---- view ----

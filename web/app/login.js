@@ -4,7 +4,7 @@ import { encryption } from '../client/encryption/index.js';
 import { newId } from '../client/id.js';
 import { Client } from '../client/browser.js';
 import { threads } from '../client/threads/index.js';
-import { request } from './accounts.js';
+import { isLoggedOut, request } from './accounts.js';
 import { Drafts } from './drafts.js';
 import { countFirstMessages, eraseFirstMessages } from './first_messages.js';
 import {
@@ -12,6 +12,7 @@ import {
   assignStorage,
   confirmStorage,
   eraseStorage,
+  hasStoredData,
   labelOf,
   ownerOf,
   storageOf,
@@ -20,7 +21,7 @@ import {
 } from './login_storage.js';
 import { countSends } from './media/files.js';
 import { model } from './model.js';
-import { unsubscribe } from './notify.js';
+import { OFFER_ANSWERED, unsubscribe } from './notify.js';
 import { allowRenewal, takeFragment, takeRenewal } from './sign_on.js';
 import { hasStorage, browserStorage, storage, tabStorage } from './storage.js';
 import { t } from '../client/view/texts.js';
@@ -55,13 +56,13 @@ function write(storage, login) {
 const isSameAccount = (a, b) => a !== null && ownerOf(a) === ownerOf(b);
 
 /**
- * Returns the account's most recent login. Another tab may have changed the password and stored a new token.
+ * Returns the account's most recent login. Another tab may have logged in again, or changed the password.
  * @param {Login} account
  */
 const loginOf = (account) =>
-  [read(tabStorage), read(browserStorage)]
+  [read(browserStorage), read(tabStorage)]
     .filter((login) => isSameAccount(login, account))
-    .sort((a, b) => expiryOf(b) - expiryOf(a))[0];
+    .sort((a, b) => recencyOf(b) - recencyOf(a) || expiryOf(b) - expiryOf(a))[0];
 
 /** @param {Login} login */
 function storeLogin(login) {
@@ -96,6 +97,8 @@ export function reloadAs(login) {
 
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 const isExpired = (/** @type {Login} */ login) => (expiryOf(login) || Infinity) * 1000 < Date.now();
+const recencyOf = (/** @type {Login | null} */ login) =>
+  login && !isExpired(login) ? (claimsOf(login.token).iat ?? 0) : -1;
 
 // The token that this tab last passed to its Client. If the server rejects this token, a stored login is removed only
 // if it still has the same token, because another tab may have stored a newer one.
@@ -161,6 +164,7 @@ function eraseStored(owner) {
   for (const key of Object.keys(storage ?? {})) if (key.startsWith(refusedPrefix(owner))) storage?.removeItem(key);
   for (const kind of ['conversions', 'deleted groups', 'emoji', 'policies', 'recovery'])
     browserStorage.removeItem(`${kind} ${owner}`);
+  if (browserStorage.getItem(OFFER_ANSWERED) === owner) browserStorage.removeItem(OFFER_ANSWERED);
 }
 
 /** Logs out this tab's user if a new login has another user ID, and erases their local data. @param {string} user */
@@ -202,7 +206,10 @@ export async function findLogin() {
   if (token) cleanAddress();
   const problem = await learnUser(url, token).then(() => '', errorMessage);
   const user = userOf(url, token || code);
-  const known = read(tabStorage) ?? read(browserStorage);
+  const isOutdated = Boolean(user && token) && hasStoredData(user) && (await isLoggedOut(token));
+  const stored = read(tabStorage) ?? read(browserStorage);
+  const known = stored && (loginOf(stored) ?? stored);
+  if (isOutdated) return { login: known, problem: t.problems.unauthorized };
   if (!user || !(await confirmSwitch({ user, token: token || code }))) {
     if (code) cleanAddress();
     return { login: known, problem: code && !user ? t.linkIncomplete : problem };
@@ -236,7 +243,8 @@ export async function findLogin() {
 let isLeaving = false;
 /** @type {Login} The login with which this tab has started. */
 let current;
-let end = (/** @type {string} */ _) => {}; // shows the login form
+/** @type {(problem: string, renews?: boolean) => void} Shows the login form. */
+let end = () => {};
 
 /**
  * @param {Login} login It must have a storage; see assignStorage().
@@ -253,7 +261,8 @@ export function logIn(login, ended) {
   let isOver = false;
   // The app removes a link from the address bar before the server has accepted the token.
   let unopenedLink = location.hash;
-  client.on('connection', ({ state, error, server }) => {
+  client.on('connection', ({ state, error, server, erased }) => {
+    if (erased) forgetAccount(); // in every tab, because each has its own login and drafts
     if (server && !isOver && !isLeaving) {
       confirmStorage(login, server.tenant);
       unopenedLink = '';
@@ -263,18 +272,29 @@ export function logIn(login, ended) {
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
     if (error?.name === 'wrong_user' && yieldStorage(login, client)) return reloadAs(login);
+    const link = needsToken ? unopenedLink : '';
+    const problem = error ? t.sessionEnded(errorMessage(error)) : '';
+    if (error?.loggedOut) {
+      const erasure = eraseLocalData().catch(errorMessage);
+      return void erasure.then((warning) => endSession(warning || problem, link));
+    }
     removeLogin(login, needsToken ? used || login.token : undefined);
-    if (needsToken) client.close(); // unsent messages are kept for the next login
-    if (needsToken && unopenedLink && !location.hash) history.replaceState(null, '', unopenedLink);
-    // Reload if another tab logs this user in again. After a password change, it may have done so already.
-    const reloadIfLoggedIn = () => loginOf(login) && location.reload();
-    addEventListener('storage', reloadIfLoggedIn);
-    reloadIfLoggedIn();
+    if (needsToken) client.close(); // unsent messages and keys are kept for the next login
     const renews =
       error?.name === 'token_expired' && !login.hasPassword && !loginOf(login) && takeRenewal(ownerOf(login));
-    ended(error ? t.sessionEnded(errorMessage(error)) : '', renews);
+    endSession(problem, link, renews);
   });
   return client;
+}
+
+/** Shows the login form. @param {string} problem @param {string} link Opens after the login. @param {boolean} [renews] */
+function endSession(problem, link, renews) {
+  if (link && !location.hash) history.replaceState(null, '', link);
+  // Reload if another tab logs this user in again. After a password change, it may have done so already.
+  const reloadIfLoggedIn = () => loginOf(current) && location.reload();
+  addEventListener('storage', reloadIfLoggedIn);
+  reloadIfLoggedIn();
+  end(problem, renews);
 }
 
 /** Returns true if the current user logged in with a password. */
@@ -287,25 +307,36 @@ export const hasPassword = () => Boolean(loginOf(current)?.hasPassword);
  */
 export const accountRequest = (type, fields) => request(type, fields, { token: loginOf(current)?.token });
 
-/** Returns a warning if the data has to remain until the disk has room. */
-async function eraseLocalData() {
-  isLeaving = true;
-  history.replaceState(null, '', location.pathname);
+/** Erases the current login, and the account's data outside the client's storage. */
+function forgetAccount() {
   removeLogin(current);
   model.clearStorage();
   eraseStored(model.owner);
+}
+
+/**
+ * Returns a warning if the data has to remain until the disk has room. The login goes last: if the page closes earlier,
+ * the server refuses a revoked token again at the next start, which repeats the erasure.
+ */
+async function eraseLocalData() {
+  isLeaving = true;
+  history.replaceState(null, '', location.pathname);
+  unsubscribe(model.owner).catch(() => {});
   try {
     await eraseStorage(current, model.client);
     return '';
   } catch (error) {
     if (/** @type {Error} */ (error).name !== 'storage') throw error;
     return t.notErased;
+  } finally {
+    forgetAccount();
   }
 }
 
 /** Logs out and erases all local data. Every tab then shows the login form. */
 export async function logOut() {
   const token = loginOf(current)?.token;
+  forgetAccount(); // its token is still valid, so it must not survive if the page closes now
   // The token is revoked last, because the removal of the encryption device needs it.
   const warning = await eraseLocalData().finally(() => {
     const timeout = new Promise((done) => setTimeout(done, LOGOUT_MS));

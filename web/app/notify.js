@@ -20,6 +20,8 @@ const NOTIFY_DELAY_MS = 1000;
 // A notification identifies its chat by a hash of a device name and the chat ID (see hashOf()). PAGE is the device name
 // for notifications that the page triggers itself, without Web Push.
 const PAGE = 'page';
+// The key in localStorage that names the last `model.owner` who has answered the offer of notifications.
+export const OFFER_ANSWERED = 'notifications answered';
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
 const link = new URLSearchParams(location.hash.slice(1));

@@ -6,7 +6,7 @@ const quoteLongIntegers = (json) =>
 
 /**
  * @param {string} token
- * @returns {Record<string, unknown> & {exp?: number, tenant?: string, iss?: string}}
+ * @returns {Record<string, unknown> & {exp?: number, iat?: number, tenant?: string, iss?: string}}
  */
 export function claimsOf(token) {
   try {

@@ -29,14 +29,15 @@ export async function loadDevices() {
 function deviceRow({ device, platform = 'none', registeredMs = 0 }) {
   const name = t.platforms[platform];
   const run = () => report(model, accountRequest('account.logout', { device }).then(loadDevices));
-  const ask = () => openConfirm(model, { title: t.logOutDeviceAsk, text: name, action: t.logOut, isDanger: true }, run);
+  const text = `${name}: ${t.logOutLoses}`;
+  const ask = () => openConfirm(model, { title: t.logOutDeviceAsk, text, action: t.logOut, isDanger: true }, run);
   return html`<li class="setting">${icon(platform === 'web' ? 'monitor' : 'smartphone')}
     ${caption(name, t.registered(formatMoment(registeredMs)))}${hasAccounts ? action(t.logOut, ask, true) : nothing}</li>`;
 }
 
 /** @param {Element} at */
 const askLogOutEverywhere = (at) =>
-  openConfirm(model, { title: t.logOutEverywhereAsk, action: t.logOut, isDanger: true }, () =>
+  openConfirm(model, { title: t.logOutEverywhereAsk, text: t.logOutLoses, action: t.logOut, isDanger: true }, () =>
     leave(at, () => report(model, logOutEverywhere())),
   );
 

@@ -4,12 +4,10 @@
 import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { model } from '../model.js';
-import { canNotify, notificationsEnabled, setNotifications } from '../notify.js';
+import { canNotify, notificationsEnabled, OFFER_ANSWERED, setNotifications } from '../notify.js';
 import { browserStorage } from '../storage.js';
 import { showError } from '../text.js';
 import { t } from '../../client/view/texts.js';
-
-const ANSWERED = 'notifications answered'; // the key in localStorage; its value is `model.owner`
 
 let isOffered = false;
 
@@ -18,7 +16,7 @@ let isOffered = false;
  * @param {boolean} on
  */
 export function chooseNotifications(on) {
-  browserStorage.setItem(ANSWERED, model.owner);
+  browserStorage.setItem(OFFER_ANSWERED, model.owner);
   isOffered = false;
   model.changed();
   return setNotifications(on);
@@ -42,7 +40,7 @@ export function startOffer() {
     isOffered =
       Notification.permission !== 'denied' &&
       !notificationsEnabled() &&
-      browserStorage.getItem(ANSWERED) !== model.owner;
+      browserStorage.getItem(OFFER_ANSWERED) !== model.owner;
     if (isOffered) model.changed();
   });
 }

@@ -808,6 +808,8 @@ export default {
   registered: (when) => `Registriert: ${when}`,
   logOutDeviceAsk: 'Dieses Gerät abmelden?',
   logOutEverywhereAsk: 'Überall abmelden, auch auf diesem Gerät?',
+  logOutLoses:
+    'Abgemeldete Browser löschen ihre nicht gesendeten Nachrichten und ihre Schlüssel. Ohne deinen Wiederherstellungsschlüssel kannst du deine verschlüsselten Nachrichten verlieren.',
   installApp: 'App installieren',
   install: 'Installieren',
   installHelp: 'Öffne deine Chats in einem eigenen Fenster.',

@@ -786,6 +786,8 @@ export default {
   registered: (/** @type {string} */ when) => `Registered: ${when}`,
   logOutDeviceAsk: 'Log out this device?',
   logOutEverywhereAsk: 'Log out everywhere, including this device?',
+  logOutLoses:
+    'Logged-out browsers erase their unsent messages and encryption keys. Without your recovery key, you can lose your encrypted messages.',
   installApp: 'Install the app',
   install: 'Install',
   installHelp: 'Open your chats in their own window.',

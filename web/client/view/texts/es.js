@@ -813,6 +813,8 @@ export default {
   registered: (when) => `Registrado: ${when}`,
   logOutDeviceAsk: '¿Cerrar la sesión de este dispositivo?',
   logOutEverywhereAsk: '¿Cerrar sesión en todos los dispositivos, incluido este?',
+  logOutLoses:
+    'Los navegadores con la sesión cerrada borran sus mensajes sin enviar y sus claves de cifrado. Sin tu clave de recuperación, puedes perder tus mensajes cifrados.',
   installApp: 'Instalar la aplicación',
   install: 'Instalar',
   installHelp: 'Abre tus chats en su propia ventana.',

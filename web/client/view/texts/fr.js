@@ -812,6 +812,8 @@ export default {
   registered: (when) => `Enregistré\u00a0: ${when}`,
   logOutDeviceAsk: 'Déconnecter cet appareil\u00a0?',
   logOutEverywhereAsk: 'Vous déconnecter partout, y compris sur cet appareil\u00a0?',
+  logOutLoses:
+    'Les navigateurs déconnectés effacent leurs messages non envoyés et leurs clés de chiffrement. Sans votre clé de récupération, vous risquez de perdre vos messages chiffrés.',
   installApp: 'Installer l’application',
   install: 'Installer',
   installHelp: 'Ouvrez vos discussions dans leur propre fenêtre.',

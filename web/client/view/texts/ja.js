@@ -772,6 +772,8 @@ export default {
   registered: (when) => `登録：${when}`,
   logOutDeviceAsk: 'このデバイスをログアウトしますか？',
   logOutEverywhereAsk: 'このデバイスを含むすべてのデバイスからログアウトしますか？',
+  logOutLoses:
+    'ログアウトしたブラウザでは、未送信のメッセージと暗号化キーが消去されます。復元キーがないと、暗号化されたメッセージが失われる可能性があります。',
   installApp: 'アプリをインストール',
   install: 'インストール',
   installHelp: 'チャットを専用のウィンドウで開きます。',

@@ -794,6 +794,8 @@ export default {
   registered: (when) => `Registrado: ${when}`,
   logOutDeviceAsk: 'Desconectar este dispositivo?',
   logOutEverywhereAsk: 'Sair de todos os dispositivos, incluindo este?',
+  logOutLoses:
+    'Os navegadores desconectados apagam as mensagens não enviadas e as chaves de criptografia. Sem sua chave de recuperação, você pode perder suas mensagens criptografadas.',
   installApp: 'Instalar o app',
   install: 'Instalar',
   installHelp: 'Abra suas conversas em uma janela própria.',

@@ -747,6 +747,7 @@ export default {
   registered: (when) => `注册时间：${when}`,
   logOutDeviceAsk: '让此设备退出登录？',
   logOutEverywhereAsk: '在包括此设备在内的所有设备上退出登录？',
+  logOutLoses: '退出登录的浏览器会清除未发送的消息和加密密钥。没有恢复密钥，你可能会失去加密消息。',
   installApp: '安装应用',
   install: '安装',
   installHelp: '在独立窗口中打开聊天。',
