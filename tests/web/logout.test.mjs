@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
+import { claimsOf } from '../../web/client/codec.js';
 import { LONG_MS } from '../lib/cluster.mjs';
 import {
   apiKey,
@@ -10,6 +11,7 @@ import {
   bubble,
   call,
   chooseSetting,
+  closeSettings,
   confirm,
   login,
   openChat,
@@ -26,7 +28,7 @@ const LONG_DRAFT = 'draft '.repeat(1000); // too long for the server, so it is i
 
 const online = (page) => page.locator('#state:not(.off)').waitFor();
 const loggedOut = (page) => page.locator('#login-error', { hasText: 'You’ve been logged out' }).waitFor();
-const newToken = async (user, password = PASSWORD) => (await call('', 'account.login', { user, password })).token;
+const newToken = async (user) => (await call('', 'account.login', { user, password: PASSWORD })).token;
 
 /** Runs in the page. Returns the names and contents of everything that the origin has stored, as lines of text. */
 async function readStorage() {
@@ -57,7 +59,7 @@ class Device {
   static async open(t, { encrypted = false, polls = false, ...options } = {}) {
     const device = new Device();
     device.user = `user-${randomUUID().slice(0, 8)}`;
-    device.token = (await call('', 'account.create', { user: device.user, password: PASSWORD })).token;
+    await call('', 'account.create', { user: device.user, password: PASSWORD });
     device.context = await browser.newContext({ serviceWorkers: 'block', ...options });
     t.after(() => device.context.close());
     device.context.setDefaultTimeout(LONG_MS);
@@ -70,6 +72,7 @@ class Device {
     await device.context.route('**/v1/poll', (route) => (device.isOffline ? route.abort() : route.continue()));
     device.page = await device.newTab();
     await device.enterPassword();
+    device.token = await device.page.evaluate(() => JSON.parse(localStorage.login).token);
     await call(device.token, 'chat.create', { name: 'Notes', encrypted, client_msg_id: randomUUID() });
     await openChat(device.page, 'Notes');
     await say(device.page, 'secret sent');
@@ -209,25 +212,45 @@ test("a logout erases this browser's other tabs, and no other browser", async (t
   await online(other);
 });
 
-const REFUSALS = {
-  'a password change': async ({ token }) => {
-    await call(token, 'account.password', { password: PASSWORD, new_password: 'battery staple' });
-    return 'battery staple';
-  },
-  'a revocation': async ({ user }) => void (await call(apiKey(user, 'users'), 'user.revoke', { user })),
-};
-for (const [name, refuse] of Object.entries(REFUSALS))
-  test(`unsent messages, drafts and keys survive ${name}`, async (t) => {
-    const device = await Device.open(t, { encrypted: true });
-    await device.writeOffline();
-    const password = await refuse(device);
-    device.isOffline = false;
-    await loggedOut(device.page);
-    await device.enterPassword(password);
-    await openChat(device.page, 'Notes');
-    for (const text of ['secret sent', 'secret unsent']) await device.sees(text);
-    assert.equal(await device.page.inputValue('#text'), LONG_DRAFT);
-  });
+test('unsent messages, drafts and keys survive the revocation of the token', async (t) => {
+  const device = await Device.open(t, { encrypted: true });
+  await device.writeOffline();
+  await call(apiKey('revoker', 'users'), 'user.revoke', { user: device.user, jti: claimsOf(device.token).jti });
+  device.isOffline = false;
+  await loggedOut(device.page);
+  await device.enterPassword();
+  await openChat(device.page, 'Notes');
+  for (const text of ['secret sent', 'secret unsent']) await device.sees(text);
+  assert.equal(await device.page.inputValue('#text'), LONG_DRAFT);
+});
+
+test('a password change offers the unsaved recovery key, with which the kept messages are sent', async (t) => {
+  const device = await Device.open(t, { encrypted: true });
+  const { page } = device;
+  const press = (name) => page.getByRole('button', { name, exact: true }).last().click();
+  await page.getByText('Save your recovery key').waitFor();
+  await chooseSetting(page, 'account', 'Change password…');
+  await pick(page, 'Change password…');
+  await page.press('#old-password', 'Escape');
+  await press('Change password…');
+  await pick(page, 'Show key');
+  const key = await page.locator('#popup .key').textContent();
+  await press('I’ve saved it');
+  await closeSettings(page);
+
+  await device.writeOffline();
+  await call(device.token, 'account.password', { password: PASSWORD, new_password: 'battery staple' });
+  device.isOffline = false;
+  await loggedOut(page);
+  await device.enterPassword('battery staple');
+  await openChat(page, 'Notes');
+  await device.sees('secret sent');
+  assert.equal(await page.inputValue('#text'), LONG_DRAFT);
+  await press('Unlock');
+  await page.locator('#popup').getByLabel('Recovery key').fill(key);
+  await page.keyboard.press('Enter');
+  await device.sees('secret unsent');
+});
 
 test('the token of an earlier logout does not erase the data of a later login', async (t) => {
   const device = await Device.open(t);
@@ -237,6 +260,8 @@ test('the token of an earlier logout does not erase the data of a later login', 
   await device.writeOffline();
   await device.page.close();
   device.isOffline = false;
+  const ping = () => fetch(`${base}/v1/ping`, { method: 'POST', headers: { Authorization: `Bearer ${old}` } });
+  await until('the edge no longer caches the token', async () => (await ping()).status === 401);
 
   // A link with that token
   device.page = await device.newTab(`#token=${old}`);

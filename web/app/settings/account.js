@@ -4,9 +4,10 @@ import { errorMessage } from '../../client/view/format.js';
 import { html } from '../lit.js';
 import { changePassword, deleteAccount } from '../login.js';
 import { model } from '../model.js';
+import { openMenu } from '../popup.js';
 import { openPasswordPrompt } from '../popup_views.js';
 import { t } from '../../client/view/texts.js';
-import { action, caption } from './controls.js';
+import { action, caption, report } from './controls.js';
 
 const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, rate_limited: t.tooManyTries });
 
@@ -34,6 +35,16 @@ const askNewPassword = (at) =>
     },
   );
 
+/** A password change locks every device, and this one then forgets the recovery key. @param {Element} at */
+function startPasswordChange(at) {
+  const recovery = model.encryption.value?.recovery;
+  if (!recovery?.isUnsaved) return askNewPassword(at);
+  openMenu(model, { at, title: t.keyUnsaved }, [
+    { label: t.showKey, run: () => report(model, recovery.show()) },
+    { label: t.changePassword, run: () => askNewPassword(at), isDanger: true },
+  ]);
+}
+
 /** @param {Element} at */
 const askDelete = (at) =>
   openPasswordPrompt(model, { at, title: t.deleteAccountAsk }, [{ id: 'old-password', label: t.yourPassword }], {
@@ -43,4 +54,4 @@ const askDelete = (at) =>
   });
 
 export const account = () => html`<div class="setting">${caption(t.userName, model.me)}</div>
-  <div class="buttons">${action(t.changePassword, askNewPassword)}${action(t.deleteAccount, askDelete, true)}</div>`;
+  <div class="buttons">${action(t.changePassword, startPasswordChange)}${action(t.deleteAccount, askDelete, true)}</div>`;
