@@ -2,7 +2,6 @@
 // With edge.login_url, it has a button for single sign-on.
 import { fetchLoginOptions, isLoggedOut, request } from './accounts.js';
 import { showBadge } from './alerts/badge.js';
-import { invitePreview } from './channels/invite_preview.js';
 import { html, nothing, render } from './lit.js';
 import { url } from './login_storage.js';
 import { signOn } from './sign_on.js';
@@ -149,7 +148,8 @@ async function showInvitation() {
   const { hash } = location;
   const isCurrent = () => hash === location.hash && !model.dom.byId('login').hidden;
   if (!isCurrent()) return;
-  const card = await invitePreview(model);
+  const preview = /[#&]invite=/.test(hash) ? await import('./channels/invite_preview.js').catch(() => {}) : undefined;
+  const card = (await preview?.invitePreview(model)) ?? nothing;
   if (!isCurrent()) return;
   invitation = card;
   draw();

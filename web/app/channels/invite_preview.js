@@ -1,4 +1,4 @@
-// The card above the login form that shows where the invite link in the address bar leads.
+// The card above the login form that shows where the invite link in the address bar leads. It loads on demand.
 import { post } from '../accounts.js';
 import { html, nothing } from '../lit.js';
 import { sanitizeName } from '../../client/view/names.js';

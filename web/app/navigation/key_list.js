@@ -1,4 +1,4 @@
-// The list of keyboard shortcuts.
+// The list of keyboard shortcuts. It loads on demand.
 import { addStyles } from '../elements/styles.js';
 import { html } from '../lit.js';
 import { model } from '../model.js';
@@ -31,7 +31,7 @@ function shortcuts() {
   ];
 }
 
-export function openKeyList() {
+export function show() {
   addStyles(STYLES);
   const rows = shortcuts().map(
     ([action, keys]) => html`<dt>${action}</dt><dd dir="ltr">${keys.map((key) => html`<kbd>${key}</kbd>`)}</dd>`,

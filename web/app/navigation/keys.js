@@ -3,11 +3,17 @@
 import { isMuted, isUnread } from '../../client/view/chat_list.js';
 import { openNextChat } from '../list.js';
 import { model } from '../model.js';
+import { showToast } from '../text.js';
 import { isComposing } from '../text/keys.js';
-import { openKeyList } from './key_list.js';
 import { openSwitcher } from './switcher.js';
 
 const TAKES_KEYS = 'textarea, select, input:not([type=checkbox], [type=radio], [type=range]), [contenteditable]';
+
+export const openKeyList = () =>
+  import('./key_list.js').then(
+    ({ show }) => show(),
+    () => showToast(model, model.loadProblem),
+  );
 
 let isInPanel = false; // the user last clicked or focused the side panel
 

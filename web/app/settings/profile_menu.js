@@ -6,7 +6,7 @@ import { icon } from '../icons.js';
 import { html, nothing } from '../lit.js';
 import { logOut } from '../login.js';
 import { model } from '../model.js';
-import { openKeyList } from '../navigation/key_list.js';
+import { openKeyList } from '../navigation/keys.js';
 import { stopNotifying } from '../notify.js';
 import { openMenu } from '../popup.js';
 import { openList, openPrompt } from '../popup_views.js';
