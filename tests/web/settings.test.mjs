@@ -160,7 +160,7 @@ test('the settings and the look', async (t) => {
   await t.test('another device is listed and can be logged out', async (step) => {
     const gateway = await Gateway.open(() => ({ status: 201 }));
     step.after(() => gateway.close());
-    const other = await login('ann', 'Ann');
+    const other = await login('ann', 'Ann', { claims: { jti: 'other' } }); // without it, both tokens would end
     for (const [n, one] of [page, other.page].entries())
       await call(one, 'registerPush', { ...subscription(gateway, `/push/${n}`), key });
     await openSettings(page, 'devices');
@@ -168,6 +168,7 @@ test('the settings and the look', async (t) => {
     assert.equal(await screen.locator('#devices li').count(), 1, 'this device is not among the others');
     await shoot(page, 'settings-other-device');
     await screen.locator('#devices').getByRole('button', { name: 'Log out' }).click();
+    assert.match(await page.textContent('#confirm-text'), /erase their unsent messages/);
     await page.click('#confirm-yes');
     await other.page.locator('#login').waitFor();
     await screen.locator('#devices').waitFor({ state: 'detached' });
