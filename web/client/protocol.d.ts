@@ -1293,6 +1293,11 @@ export interface Done {
   closed?: number;
   /** for report.resolve with `user`: reports may remain; repeat the request with this as `after` */
   next?: string;
+  /**
+   * For user.revoke with `device`: the device has no recorded login, so its token may still work under another
+   * device ID. Revoke that token's `jti`, or all of the user's tokens.
+   */
+  tokenUnknown?: boolean;
 }
 
 /** A new token, valid until until_ms. If the request specified a device, the token is valid only for that device. */

@@ -3525,10 +3525,12 @@ class Done(json: Json) : Model(json) {
         neverCame: Boolean? = null,
         closed: Long? = null,
         next: String? = null,
+        tokenUnknown: Boolean? = null,
     ) : this(jsonOf(
         Field("never_came", neverCame),
         Field("closed", closed),
         Field("next", next),
+        Field("token_unknown", tokenUnknown),
     ))
     constructor(
         neverCame: Boolean? = null,
@@ -3541,6 +3543,11 @@ class Done(json: Json) : Model(json) {
     val closed: Long get() = json.long("closed")
     /** for report.resolve with `user`: reports may remain; repeat the request with this as `after` */
     val next: String get() = json.string("next")
+    /**
+     * For user.revoke with `device`: the device has no recorded login, so its token may still work under another
+     * device ID. Revoke that token's `jti`, or all of the user's tokens.
+     */
+    val tokenUnknown: Boolean get() = json.bool("token_unknown")
 }
 
 /**
@@ -7026,7 +7033,7 @@ class UserSetRequest(json: Json) : Request<Done>("user.set", json) {
     val zone: String get() = json.string("zone")
     /** replaces the user's metadata; {} removes it */
     val metadata: Json get() = json.child("metadata")
-    /** marks the user as a guest until the next login; the mark grants and denies nothing */
+    /** marks the user as a guest; password logins then give only a guest's rights */
     val guest: Boolean get() = json.bool("guest")
     /** removes the mark; in JSON, `guest` set to false does the same */
     val noGuest: Boolean get() = json.bool("no_guest")
@@ -7045,7 +7052,7 @@ class UserRevokeRequest(json: Json) : Request<Done>("user.revoke", json) {
     ))
     override fun readResponse(frame: Json) = Done(frame)
     val user: String get() = json.string("user")
-    /** revokes only the tokens for this device ID */
+    /** revokes only the tokens for this device ID, and the latest token that the device has used */
     val device: String get() = json.string("device")
     /** revokes only the token with this `jti` claim */
     val jti: String get() = json.string("jti")

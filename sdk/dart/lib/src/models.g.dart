@@ -2205,8 +2205,8 @@ final class Pong extends Model {
 /// and `state` requests that have an ID. never_came is set in the response to user.revoke or user.ban if the user
 /// has never been active on this server. The revocation or ban still applies, but the user ID may be mistyped.
 final class Done extends Model {
-  Done({bool? neverCame, int? closed, String? next})
-    : super(writeFields({'never_came': neverCame, 'closed': closed, 'next': next}));
+  Done({bool? neverCame, int? closed, String? next, bool? tokenUnknown})
+    : super(writeFields({'never_came': neverCame, 'closed': closed, 'next': next, 'token_unknown': tokenUnknown}));
   const Done.fromJson(super.json);
   /// for user.revoke and user.ban: the user has never been active on this server
   bool get neverCame => json['never_came'] as bool? ?? false;
@@ -2214,6 +2214,9 @@ final class Done extends Model {
   int get closed => json['closed'] as int? ?? 0;
   /// for report.resolve with `user`: reports may remain; repeat the request with this as `after`
   String get next => json['next'] as String? ?? '';
+  /// For user.revoke with `device`: the device has no recorded login, so its token may still work under another
+  /// device ID. Revoke that token's `jti`, or all of the user's tokens.
+  bool get tokenUnknown => json['token_unknown'] as bool? ?? false;
 }
 
 /// A new token, valid until until_ms. If the request specified a device, the token is valid only for that device.
@@ -4511,7 +4514,7 @@ final class UserSetRequest extends Request<Done> {
   String get zone => json['zone'] as String? ?? '';
   /// replaces the user's metadata; {} removes it
   Json get metadata => json['metadata'] as Json? ?? const {};
-  /// marks the user as a guest until the next login; the mark grants and denies nothing
+  /// marks the user as a guest; password logins then give only a guest's rights
   bool get guest => json['guest'] as bool? ?? false;
   /// removes the mark; in JSON, `guest` set to false does the same
   bool get noGuest => json['no_guest'] as bool? ?? false;
@@ -4525,7 +4528,7 @@ final class UserRevokeRequest extends Request<Done> {
   @override String get type => 'user.revoke';
   @override Done readResponse(Json frame) => Done.fromJson(frame);
   String get user => json['user'] as String? ?? '';
-  /// revokes only the tokens for this device ID
+  /// revokes only the tokens for this device ID, and the latest token that the device has used
   String get device => json['device'] as String? ?? '';
   /// revokes only the token with this `jti` claim
   String get jti => json['jti'] as String? ?? '';

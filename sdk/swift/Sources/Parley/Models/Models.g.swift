@@ -3454,11 +3454,12 @@ public struct Pong: ParleyModel {
 public struct Done: ParleyModel {
   public private(set) var json: JSONObject
   public init(json: JSONObject) { self.json = json }
-  public init(neverCame: Bool? = nil, closed: Int? = nil, next: String? = nil) {
+  public init(neverCame: Bool? = nil, closed: Int? = nil, next: String? = nil, tokenUnknown: Bool? = nil) {
     json = JSONObject()
     json.set("never_came", neverCame)
     json.set("closed", closed)
     json.set("next", next)
+    json.set("token_unknown", tokenUnknown)
   }
   public init(neverCame: Bool?) {
     json = JSONObject()
@@ -3470,6 +3471,9 @@ public struct Done: ParleyModel {
   public var closed: Int { json.get("closed", or: 0) }
   /// for report.resolve with `user`: reports may remain; repeat the request with this as `after`
   public var next: String { json.get("next", or: "") }
+  /// For user.revoke with `device`: the device has no recorded login, so its token may still work under another
+  /// device ID. Revoke that token's `jti`, or all of the user's tokens.
+  public var tokenUnknown: Bool { json.get("token_unknown", or: false) }
 }
 
 /// A new token, valid until until_ms. If the request specified a device, the token is valid only for that device.
@@ -6909,7 +6913,7 @@ public struct UserSetRequest: ParleyRequest {
   public var zone: String { json.get("zone", or: "") }
   /// replaces the user's metadata; {} removes it
   public var metadata: JSONObject { json.get("metadata", or: [:]) }
-  /// marks the user as a guest until the next login; the mark grants and denies nothing
+  /// marks the user as a guest; password logins then give only a guest's rights
   public var guest: Bool { json.get("guest", or: false) }
   /// removes the mark; in JSON, `guest` set to false does the same
   public var noGuest: Bool { json.get("no_guest", or: false) }
@@ -6928,7 +6932,7 @@ public struct UserRevokeRequest: ParleyRequest {
     json.set("jti", jti)
   }
   public var user: String { json.get("user", or: "") }
-  /// revokes only the tokens for this device ID
+  /// revokes only the tokens for this device ID, and the latest token that the device has used
   public var device: String { json.get("device", or: "") }
   /// revokes only the token with this `jti` claim
   public var jti: String { json.get("jti", or: "") }
