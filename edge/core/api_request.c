@@ -136,7 +136,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     Client__Request *request;
     edge_json_ignored ignored;
     ignored.count = 0;
-    ignored.strict = core->strict_fields;
+    ignored.strict = true;
     *as = (edge_json_as){ .of_family = s->web->of_family };
     if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &ignored,
                              &error) != MESH_OK) {

@@ -68,7 +68,6 @@ edge_core *edge_core_new(const edge_core_conf *conf, mesh_time now)
     core->drain_ms = mesh_conf_int(conf->conf, "edge.drain_ms");
     core->ttl_ms = mesh_conf_int(conf->conf, "router.ttl_ms");
     core->receipts = mesh_conf_int(conf->conf, "edge.receipts") != 0;
-    core->strict_fields = mesh_conf_int(conf->conf, "edge.strict_fields") != 0;
     core->max_sessions = (size_t)mesh_conf_int(conf->conf, "edge.max_sockets");
     core->rand.state = conf->seed;
     core->ring = mesh_ring_new(conf->conf);

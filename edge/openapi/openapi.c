@@ -198,7 +198,7 @@ static const char AS[] =
     "\"tenant\":{\"type\":\"string\"," ABOUT_TENANT "},"
     "\"moderated\":{\"type\":\"boolean\",\"description\":\"Applies the moderation webhook and the user's ban.\"}}}";
 #define ABOUT_STRICT                                                                                                   \
-    "\"description\":\"Rejects the request if it has an unknown field. Defaults to the setting edge.strict_fields.\""
+    "\"description\":\"If false, unknown fields are ignored. By default, a request that has one is rejected.\""
 /* JSON Schema of the request and response fields that concern unknown fields (edge/codec/json_ignored.h). */
 static const char UNKNOWN_FIELDS[] =
     ",\"Strict\":{\"x-go-name\":\"StrictFields\","

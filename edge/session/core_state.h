@@ -50,8 +50,7 @@ struct edge_core {
     int64_t rate, burst;
     mesh_ms heartbeat_ms, ttl_ms, drain_ms;
     size_t max_sessions;
-    bool receipts;      /* the setting edge.receipts */
-    bool strict_fields; /* edge.strict_fields */
+    bool receipts; /* the setting edge.receipts */
 
     mesh_rand rand;
     mesh_ring *ring;

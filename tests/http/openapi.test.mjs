@@ -1,5 +1,5 @@
-// Tests that the OpenAPI and AsyncAPI documents are usable by readers and code generators. Also tests the setting
-// edge.strict_fields.
+// Tests that the OpenAPI and AsyncAPI documents are usable by readers and code generators. Also tests that unknown
+// fields are rejected.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { validatorOf } from '../lib/traffic_check.mjs';
 let server, openapi, asyncapi;
 
 before(async () => {
-  server = await startServer({ settings: { EDGE_STRICT_FIELDS: 'on' } });
+  server = await startServer();
   const load = async (name) => (await server.call(null, `${name}.json`)).frame;
   [openapi, asyncapi] = await Promise.all([load('openapi'), load('asyncapi')]);
 });
@@ -208,7 +208,7 @@ test('a number that is too large is reported as such', async () => {
   }
 });
 
-test('edge.strict_fields rejects unknown fields unless the request opts out', async () => {
+test('unknown fields are rejected unless the request opts out', async () => {
   const send = async (fields) => {
     const { status, frame } = await call('send', {
       to: 'bob',
