@@ -7,13 +7,14 @@ import { parley, tempDir } from './cluster.mjs';
 
 /**
  * @param {string} data Stands for the unit's data directory.
- * @param {{ from?: string, isActive?: boolean }} [options] `from` is the installed version, or '' if there is none.
+ * @param {{ from?: string, isActive?: boolean, pid?: number }} [options] `from` is the installed version, or '' if there
+ *   is none. `pid` is the server's process.
  */
-export function runPostinst(data, { from = '1.5.0', isActive = true } = {}) {
+export function runPostinst(data, { from = '1.5.0', isActive = true, pid = 0 } = {}) {
   const bin = tempDir('postinst');
   const stub = (name, body) => writeFileSync(join(bin, name), `#!/bin/sh\n${body}\n`, { mode: 0o755 });
   stub('systemd-sysusers', '');
-  stub('systemctl', `echo "$*"; [ "$1" != is-active ] || ${isActive}`);
+  stub('systemctl', `[ "$1" != show ] || exec echo ${pid}; echo "$*"; [ "$1" != is-active ] || ${isActive}`);
   symlinkSync(resolve(parley), join(bin, 'parley'));
   const script = readFileSync('packaging/debian/parley.postinst', 'utf8')
     .replaceAll('/run/systemd/system', bin)
