@@ -1,64 +1,39 @@
-{{/* The settings that .Values.settings can override. */}}
+{{/*
+The settings that .Values.settings can override. Those without a path, apart from encrypt_chats, only repeat the
+built-in behavior. A pod of 1.5.0 needs them, because it may read this config during an upgrade or a rollback.
+*/}}
 {{- define "parley.defaults" -}}
+{{- $single := eq .Values.mode "single" -}}
 cluster:
   list_subscribers: false
   recreate_chats: true
 edge:
+  auto_admin_port: false
   token_audience: parley
+  token_previous_key_file: token.previous.key
   token_require_app_claim: true
   web_dir: /opt/parley/share/parley/web
-{{- if eq .Values.mode "single" }}
+{{- if $single }}
   encrypt_chats: anyone
-{{- range list "cold" "media" }}
-{{- if not (dig . "s3_url" "" $.Values.settings) }}
-{{ . }}: { dir: {{ . }} }
-{{- end }}
-{{- end }}
 {{- else }}
   api_key_file: /etc/parley/files/api.keys
 {{- end }}
+store:
+  blocks_everywhere: true
+  cache_chats: 0
+  cache_users: 0
+  follow_addressees: true
+  guests_inherit_last: true
+  max_open_files: 0
+media:
+  moderation_urls: true
+  trash_days: 35
+{{- if and $single (not (dig "media" "s3_url" "" .Values.settings)) }}
+  dir: media
 {{- end }}
-
-{{/*
-A default that only an installation gets whose keys this chart has created, or nothing. Earlier releases reject these
-settings, so existing installations keep theirs. The keys' Secret records the value, because it outlives the release.
-Arguments: the context, the name of the annotation, and the value for a new installation.
-*/}}
-{{- define "parley.recorded" -}}
-{{- $root := index . 0 }}
-{{- with lookup "v1" "Secret" $root.Release.Namespace (include "parley.keys" $root) }}
-{{- dig "metadata" "annotations" (index $ 1) "" . }}
-{{- else }}
-{{- if and $root.Release.IsInstall (not $root.Values.keys.existingSecret) }}{{ index $ 2 }}{{ end }}
+{{- if and $single (not (dig "cold" "s3_url" "" .Values.settings)) }}
+cold: { dir: cold }
 {{- end }}
-{{- end }}
-
-{{- define "parley.trashDays" -}}
-{{- include "parley.recorded" (list . "parley/trash-days" "35") }}
-{{- end }}
-
-{{- define "parley.moderationUrls" -}}
-{{- include "parley.recorded" (list . "parley/moderation-urls" "on") }}
-{{- end }}
-
-{{- define "parley.maxOpenFiles" -}}
-{{- include "parley.recorded" (list . "parley/max-open-files" "0") }}
-{{- end }}
-
-{{- define "parley.cacheLimits" -}}
-{{- include "parley.recorded" (list . "parley/cache-limits" "0") }}
-{{- end }}
-
-{{- define "parley.followAddressees" -}}
-{{- include "parley.recorded" (list . "parley/follow-addressees" "on") }}
-{{- end }}
-
-{{- define "parley.guestsInheritLast" -}}
-{{- include "parley.recorded" (list . "parley/guests-inherit-last" "on") }}
-{{- end }}
-
-{{- define "parley.blocksEverywhere" -}}
-{{- include "parley.recorded" (list . "parley/blocks-everywhere" "on") }}
 {{- end }}
 
 {{/* The settings on which the templates depend. An empty value is not written. */}}
@@ -93,23 +68,6 @@ backup:
 {{- define "parley.config" -}}
 {{- $name := include "parley.name" . }}
 {{- $settings := mergeOverwrite (include "parley.defaults" . | fromYaml) (deepCopy .Values.settings) }}
-{{- with include "parley.trashDays" . }}{{ $_ := merge $settings (dict "media" (dict "trash_days" (int .))) }}{{ end }}
-{{- with include "parley.moderationUrls" . }}
-{{- $_ := set $settings "media" (mergeOverwrite (dict "moderation_urls" .) (default (dict) $settings.media)) }}
-{{- end }}
-{{- with include "parley.maxOpenFiles" . }}{{ $_ := merge $settings (dict "store" (dict "max_open_files" .)) }}{{ end }}
-{{- with include "parley.cacheLimits" . }}
-{{- $_ := merge $settings (dict "store" (dict "cache_chats" . "cache_users" .)) }}
-{{- end }}
-{{- with include "parley.followAddressees" . }}
-{{- $_ := set $settings "store" (mergeOverwrite (dict "follow_addressees" .) (default (dict) $settings.store)) }}
-{{- end }}
-{{- with include "parley.guestsInheritLast" . }}
-{{- $_ := set $settings "store" (mergeOverwrite (dict "guests_inherit_last" .) (default (dict) $settings.store)) }}
-{{- end }}
-{{- with include "parley.blocksEverywhere" . }}
-{{- $_ := set $settings "store" (mergeOverwrite (dict "blocks_everywhere" .) (default (dict) $settings.store)) }}
-{{- end }}
 {{- range $section, $fixed := include "parley.fixed" . | fromYaml }}
 {{- range $key, $value := $fixed }}
 {{- if $value }}{{ $_ := merge $settings (dict $section (dict $key $value)) }}{{ end }}

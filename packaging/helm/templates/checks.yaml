@@ -39,8 +39,8 @@
     {{- fail "A restore from the archive needs archive.existingSecret, with the archive's key." }}
   {{- end }}
   {{- $keepDays := int (dig "backup" "keep_days" 14 .Values.settings) }}
-  {{- range $section, $default := dict "cold" 35 "media" (include "parley.trashDays" . | default 3) }}
-    {{- $days := int (dig $section "trash_days" $default $.Values.settings) }}
+  {{- range $section := list "cold" "media" }}
+    {{- $days := int (dig $section "trash_days" 35 $.Values.settings) }}
     {{- if and (dig $section "s3_url" "" $.Values.settings) (lt $days $keepDays) }}
       {{- fail (printf "settings.%s.trash_days is %d. Use at least %d (settings.backup.keep_days), because the archive does not copy buckets." $section $days $keepDays) }}
     {{- end }}

@@ -4,27 +4,14 @@ kind: Secret
 {{ include "parley.metadata" (list . "keys") }}
   annotations:
     helm.sh/resource-policy: keep
-    {{- with include "parley.trashDays" . }}
-    parley/trash-days: {{ quote . }}
-    {{- end }}
-    {{- with include "parley.moderationUrls" . }}
-    parley/moderation-urls: {{ quote . }}
-    {{- end }}
-    {{- with include "parley.maxOpenFiles" . }}
-    parley/max-open-files: {{ quote . }}
-    {{- end }}
-    {{- with include "parley.cacheLimits" . }}
-    parley/cache-limits: {{ quote . }}
-    {{- end }}
-    {{- with include "parley.followAddressees" . }}
-    parley/follow-addressees: {{ quote . }}
-    {{- end }}
-    {{- with include "parley.guestsInheritLast" . }}
-    parley/guests-inherit-last: {{ quote . }}
-    {{- end }}
-    {{- with include "parley.blocksEverywhere" . }}
-    parley/blocks-everywhere: {{ quote . }}
-    {{- end }}
+    {{- /* The chart of 1.5.0 writes these settings only if it finds them here. */}}
+    parley/trash-days: "35"
+    parley/moderation-urls: "on"
+    parley/max-open-files: "0"
+    parley/cache-limits: "0"
+    parley/follow-addressees: "on"
+    parley/guests-inherit-last: "on"
+    parley/blocks-everywhere: "on"
 # `helm template` generates new keys every time. The API server must refuse them.
 immutable: true
 data:

@@ -209,7 +209,7 @@ test('values that would lose data or cannot work are refused with the reason', a
     [{ archive, settings: { backup: { s3_url: 'https://a.example' } } }, /either settings.backup.s3_url or/],
     [{ settings: { backup: { s3_url: 'https://a.example' } } }, /needs archive.enabled/],
     [{ archive, settings: { backup: { dir: '/tmp' } } }, /Remove settings.backup.dir/],
-    [{ archive, keys: options.keys, settings: { media: { s3_url: 'https://m.example' } } }, /media.trash_days is 3/],
+    [{ archive, settings: { media: { s3_url: 'https://m.example', trash_days: 3 } } }, /media.trash_days is 3/],
     [
       { archive, settings: { ...options.settings, backup: { keep_days: 36 } } },
       /cold.trash_days is 35. Use at least 36/,
@@ -271,66 +271,14 @@ test("the archive's key is created once, and outlives the release", async () => 
   assert.equal(await key(), first);
 });
 
-test('only a new installation gets the longer media.trash_days, and keeps it', async () => {
-  const daysAfter = async (verb, release, values) => {
-    await helm(verb, release, { mode: 'single', ...values }); // without any values, Helm reuses the last ones
-    const config = await kubectl(`get configmap ${release}-parley -o jsonpath={.data.cluster\\.conf}`);
-    return /^media\n(?: .*\n)*? +trash_days = (\d+)/m.exec(config)?.[1];
-  };
-  assert.equal(await daysAfter('install', 'trash'), '35');
-  assert.equal(await daysAfter('upgrade', 'trash', { settings: { media: { trash_days: 9 } } }), '9');
-  assert.equal(await daysAfter('upgrade', 'trash'), '35');
-  assert.equal(await daysAfter('install', 'copy', { keys: { existingSecret: 'trash-parley-keys' } }), '35');
-  await kubectl('annotate secret trash-parley-keys parley/trash-days-'); // as the chart of 1.1.0 has created it
-  assert.equal(await daysAfter('upgrade', 'trash'), undefined);
-  assert.doesNotMatch(await template('rendered', { keys: { existingSecret: 'own' } }), /trash_days/);
+test('an upgrade gives the Secret of an earlier chart the annotations that the chart of 1.5.0 reads', async () => {
+  const days = () => kubectl('get secret trash-parley-keys -o jsonpath={.metadata.annotations.parley/trash-days}');
+  await helm('install', 'trash', { mode: 'single' });
+  assert.equal(await days(), '35');
+  await kubectl('annotate secret trash-parley-keys parley/trash-days-');
+  await helm('upgrade', 'trash', { mode: 'single' });
+  assert.equal(await days(), '35');
 });
-
-test('only a new installation derives store.max_open_files', async () => {
-  const filesAfter = async (verb, values) => {
-    await helm(verb, 'tables', { mode: 'single', ...values });
-    const config = await kubectl('get configmap tables-parley -o jsonpath={.data.cluster\\.conf}');
-    return /^ +max_open_files = "?(\d+)/m.exec(config)?.[1];
-  };
-  assert.equal(await filesAfter('install'), '0');
-  assert.equal(await filesAfter('upgrade', { settings: { store: { max_open_files: 9000 } } }), '9000');
-  assert.equal(await filesAfter('upgrade'), '0');
-  await kubectl('annotate secret tables-parley-keys parley/max-open-files-'); // as the chart of 1.2.0 has created it
-  assert.equal(await filesAfter('upgrade'), undefined);
-});
-
-test('only a new installation derives the sizes of the caches', async () => {
-  const sizesAfter = async (verb, values) => {
-    await helm(verb, 'caches', { mode: 'single', ...values });
-    const config = await kubectl('get configmap caches-parley -o jsonpath={.data.cluster\\.conf}');
-    return [...config.matchAll(/^ +cache_(?:chats|users) = "?(\d+)/gm)].map((match) => match[1]);
-  };
-  assert.deepEqual(await sizesAfter('install'), ['0', '0']);
-  assert.deepEqual(await sizesAfter('upgrade', { settings: { store: { cache_users: 9000 } } }), ['0', '9000']);
-  await kubectl('annotate secret caches-parley-keys parley/cache-limits-');
-  assert.deepEqual(await sizesAfter('upgrade'), []);
-});
-
-for (const setting of [
-  'store.follow_addressees',
-  'store.guests_inherit_last',
-  'store.blocks_everywhere',
-  'media.moderation_urls',
-]) {
-  test(`only a new installation turns on ${setting}`, async () => {
-    const [section, policy] = setting.split('.');
-    const name = policy.replaceAll('_', '-');
-    const policyAfter = async (verb, values) => {
-      await helm(verb, name, { mode: 'single', ...values });
-      const config = await kubectl(`get configmap ${name}-parley -o jsonpath={.data.cluster\\.conf}`);
-      return new RegExp(`^ +${policy} = "?(\\w+)`, 'm').exec(config)?.[1];
-    };
-    assert.equal(await policyAfter('install'), 'on');
-    assert.equal(await policyAfter('upgrade', { settings: { [section]: { [policy]: false } } }), 'off');
-    await kubectl(`annotate secret ${name}-parley-keys parley/${name}-`);
-    assert.equal(await policyAfter('upgrade'), undefined);
-  });
-}
 
 test('a restored volume outlives its job, a new volume size and the release', async () => {
   await kubectl('create secret generic own-keys --from-literal hash.key=0');
