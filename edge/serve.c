@@ -500,12 +500,6 @@ static mesh_err start_sockets(serve *s)
     return err;
 }
 
-static void log_privacy_setting(void *arg, const char *what)
-{
-    (void)arg;
-    mesh_log(MESH_WARN, "privacy_setting_unsafe", "advice=%s", what);
-}
-
 static void log_family_setting(void *arg, const char *what)
 {
     (void)arg;
@@ -524,7 +518,6 @@ static mesh_err start(serve *s, mesh_peer self)
         .message = on_message, .up = on_up, .down = on_down, .stats = print_stats, .facts = print_facts
     };
     edge_key_files_warn(s->conf, log_unsafe_setting, NULL);
-    mesh_conf_check_privacy(s->conf, log_privacy_setting, NULL);
     mesh_family_limits_check(s->conf, log_family_setting, NULL);
     edge_jwt_keys *keys = NULL;
     mesh_err err = edge_key_files_read(s->conf, (mesh_slice){ 0 }, &keys);

@@ -295,7 +295,12 @@ up() {
         port=$("$parley" config get "$conf" edge.port)
         need_ports_of_conf
     fi
-    local node
+    # The output often ends up in a log, so only a cluster that has no users yet gets login links.
+    local node stores is_new=yes
+    stores=$("$parley" config get "$conf" store.path)
+    for node in $(nodes store); do
+        [ ! -e "${stores:-$data}/$node" ] || is_new=no
+    done
     for node in $(nodes); do
         start_node "$node"
     done
@@ -305,17 +310,20 @@ up() {
         die "the test message was not delivered; the logs are in $data/log"
     fi
     wait_for_ring
-    local ann bob
-    ann=$("$parley" token ann --name Ann --once --data "$data")
-    bob=$("$parley" token bob --name Bob --once --data "$data")
     cat <<EOT
 parley is up: $(nodes_in_words edge) on port $port, $(nodes_in_words router), $(stores_in_words), $(extras_in_words); data in $data
 
   open  http://127.0.0.1:$port/
+EOT
+    if [ $is_new = yes ]; then
+        cat <<EOT
 
 or use a one-time login link, valid for 24 hours:
-  ann   http://127.0.0.1:$port/#code=$ann
-  bob   http://127.0.0.1:$port/#code=$bob
+  ann   http://127.0.0.1:$port/#code=$("$parley" token ann --name Ann --once --data "$data")
+  bob   http://127.0.0.1:$port/#code=$("$parley" token bob --name Bob --once --data "$data")
+EOT
+    fi
+    cat <<EOT
 
 next:
   $(quoted "$parley") chat --port $port --user ann --data $(quoted "$data")

@@ -174,7 +174,6 @@ static int check(const mesh_conf *conf, const char *path)
     edge_key_files_warn(conf, print_warning, (void *)(uintptr_t)path);
     edge_key_files_warn_secrets(conf, print_warning, (void *)(uintptr_t)path);
     mesh_regions_warn(conf, print_warning, (void *)(uintptr_t)path);
-    mesh_conf_check_privacy(conf, print_warning, (void *)(uintptr_t)path);
     mesh_family_limits_check(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_streams(conf, print_warning, (void *)(uintptr_t)path);
     mesh_conf_check_downgrade(conf, mesh_conf_new_settings, print_note, NULL);

@@ -73,7 +73,7 @@ static int run(mesh_role role, mesh_conf *conf, mesh_peer self, const char *dir,
     }
     mesh_admin *admin;
     int code = 1;
-    if (cmd_roles_admin(conf, mesh_conf_node(conf, self)->admin, 1, role == MESH_EDGE, &admin)) {
+    if (cmd_roles_admin(mesh_conf_node(conf, self)->admin, 1, &admin)) {
         mesh_link_allow_reload(conf);
         code = cmd_roles_run(role, conf, self, admin);
         mesh_link_allow_reload(NULL);

@@ -207,6 +207,18 @@ static bool starts_quietly(const mesh_conf *conf)
     return isatty(STDOUT_FILENO) && isatty(STDERR_FILENO) && !mesh_conf_is_explicit(conf, "log.level");
 }
 
+/* Returns true if no store has a database yet. */
+static bool is_first_start(const mesh_conf *conf)
+{
+    for (size_t i = 0; i < mesh_conf_nodes(conf); i++) {
+        const mesh_node_conf *node = mesh_conf_node(conf, (mesh_peer)i);
+        if (node->role == MESH_STORE && cmd_data_exists(mesh_conf_str(conf, "store.path"), node->name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, bool fills_demo)
 {
     /* Run every node except the last, which is the operator and has no role to run. */
@@ -214,6 +226,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, bo
     role_thread threads[MESH_NODES_MAX];
     cmd_archive_child archiver = { .data = dir, .conf_path = mesh_conf_path(conf) };
     size_t started = 0;
+    const bool creates_data = is_first_start(conf);
     /* A store fails if it cannot open a file, so its tables must leave descriptors free even if the edge is full. */
     store_serve_share_files(edge_serve_spare_files(conf));
     store_serve_hold(true);
@@ -232,7 +245,7 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, bo
         cmd_demo_fill(dir, &edge);
     }
     if (up) {
-        cmd_greeting_print(dir, conf);
+        cmd_greeting_print(dir, conf, creates_data);
         mesh_log_level(log_level(conf));
         await_stop(&archiver);
     }
@@ -377,7 +390,7 @@ int cmd_serve_run(int argc, char **argv)
     cmd_roles_check_memory(conf, true, true);
     mesh_admin *admin_server;
     code = 1;
-    if (cmd_roles_admin(conf, admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, true, &admin_server)) {
+    if (cmd_roles_admin(admin ? admin : admin_of(conf), mesh_conf_nodes(conf) - 1, &admin_server)) {
         code = run_all(dir, conf, admin_server, demo != NULL && is_new);
     }
     mesh_admin_destroy(&admin_server);

@@ -183,9 +183,6 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
                     "# created by `parley init`; run `parley config defaults` to list every setting\n"
                     "cluster\n    name = \"parley\"\n    hash_key = \"%s\"\n    tenants = \"default\"\n",
                     hash_key);
-    if (!plan->restored) {
-        mesh_buf_puts(&text, "    list_subscribers = off\n    recreate_chats = on\n");
-    }
     if (plan->layout != NULL && plan->layout->has_regions) {
         put_home_regions(&text, plan);
     }
@@ -198,14 +195,6 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
         if (plan->one_process && !plan->restored) {
             mesh_buf_puts(&text, "    encrypt_chats = anyone\n");
         }
-        /* The generated config is stricter than the built-in defaults. The defaults stay lenient so that existing
-         * installations keep working. */
-        if (!plan->lenient) {
-            mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
-                                 "    token_audience = \"parley\"\n"
-                                 "    token_require_app_claim = on\n"
-                                 "    auto_admin_port = off\n");
-        }
         if (plan->layout != NULL) {
             mesh_buf_printf(&text, "    host = \"%s\"\n    web_dir = \"/usr/share/parley/web\"\n",
                             cmd_layout_has_ipv6(plan->layout) ? "::" : "0.0.0.0");
@@ -213,16 +202,8 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
             char quote = strchr(web, '"') ? '\'' : '"';
             mesh_buf_printf(&text, "    web_dir = %c%s%c\n", quote, web, quote);
         }
-        if (!plan->restored) {
-            mesh_buf_puts(&text, "store\n    max_open_files = 0\n    follow_addressees = on\n"
-                                 "    cache_chats = 0\n    cache_users = 0\n    guests_inherit_last = on\n"
-                                 "    blocks_everywhere = on\n");
-        }
-        if (plan->media != NULL || !plan->restored) {
-            mesh_buf_puts(&text, plan->restored ? "media\n" : "media\n    trash_days = 35\n    moderation_urls = on\n");
-        }
         if (plan->media != NULL) {
-            mesh_buf_printf(&text, "    dir = \"%s\"\n", plan->media);
+            mesh_buf_printf(&text, "media\n    dir = \"%s\"\n", plan->media);
         }
         err = mesh_file_write(conf_path, 0600, mesh_buf_slice(&text));
     }

@@ -31,9 +31,7 @@ typedef struct cmd_data_plan {
     bool one_process;         /* nodes communicate over inproc and need no keys */
     const char *media;        /* value of media.dir, or NULL */
     const cmd_layout *layout; /* hosts of the nodes; NULL if all run on this host */
-    /* omit from the generated config the settings that are stricter than the built-in defaults */
-    bool lenient;
-    bool restored; /* the config is for existing data, so it must not gain settings that the previous release rejects */
+    bool restored; /* the config is for existing data, whose backup decides about cold.dir and encrypt_chats */
 } cmd_data_plan;
 
 /* Returns "dir/name". The caller frees it. */

@@ -13,7 +13,7 @@
 #include "mesh/version.h"
 #include "store/serve.h"
 
-static void print_links(const char *dir, const mesh_conf *conf, bool has_users)
+static void print_links(const char *dir, const mesh_conf *conf, bool has_links)
 {
     const client_url edge = cmd_data_edge(conf);
     char page[MESH_SETTING_MAX + 2];
@@ -23,7 +23,7 @@ static void print_links(const char *dir, const mesh_conf *conf, bool has_users)
     } else {
         snprintf(page, sizeof page, "http://%s:%d/", client_url_host(&edge).s, edge.port);
     }
-    if (has_users) {
+    if (has_links) {
         char *ann = cmd_data_code(dir, "ann", "Ann");
         char *bob = cmd_data_code(dir, "bob", "Bob");
         printf("log in with a one-time link, valid for 24 hours:\n"
@@ -46,6 +46,7 @@ static void print_commands(const char *parley, const char *data, int port, bool 
     if (has_users) {
         printf("  %s chat --user ann --port %d --data %s\n", parley, port, data);
         printf("  %s chat --user bob --port %d --data %s\n", parley, port, data);
+        printf("  %s token ann --data %s    # a token to log in with\n", parley, data);
     }
     if (has_users && access(log, R_OK) == 0) {
         printf("  %s replay %s --port %d --data %s\n", parley, log, port, data);
@@ -56,14 +57,14 @@ static void print_commands(const char *parley, const char *data, int port, bool 
     printf("  %s cluster status --data %s\n", parley, data);
 }
 
-void cmd_greeting_print(const char *dir, const mesh_conf *conf)
+void cmd_greeting_print(const char *dir, const mesh_conf *conf, bool created_data)
 {
     const bool has_users = cmd_data_can_sign(conf) && mesh_conf_has_tenant(conf, "default");
     char program[PATH_MAX];
     char *parley = cmd_paths_quote(cmd_paths_program(program) ? program : "parley");
     char *data = cmd_paths_quote(dir);
     printf("parley is up in this process; data in %s\n\n", dir);
-    print_links(dir, conf, has_users);
+    print_links(dir, conf, has_users && (created_data || cmd_data_exists(dir, CMD_DATA_DEMO)));
     print_commands(parley, data, cmd_data_edge(conf).port, has_users);
     const uint32_t level = store_serve_cluster_level();
     if (level > 0 && level < STORE_GROUP_LEVEL) {

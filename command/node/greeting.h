@@ -4,6 +4,8 @@
 
 #include "mesh/conf/conf.h"
 
-void cmd_greeting_print(const char *dir, const mesh_conf *conf);
+/* The text often ends up in a log, and ann or bob may be real users. It therefore has their login links only if this
+ * start has created the data, or if `dir` has demo data. */
+void cmd_greeting_print(const char *dir, const mesh_conf *conf, bool created_data);
 
 #endif

@@ -91,7 +91,10 @@ static char *find(mesh_conf *conf, const char *setting, const char *path, const 
     char web[PATH_MAX];
     if (path[0] != '/') {
         char *here = beside(conf_path, path);
-        if (exists(here) || !exists(path) || cmd_data_dirs_is_unused(conf, setting, path)) {
+        /* A stray file in the working directory must not become a key that verifies tokens. */
+        const bool is_implicit_key =
+            strcmp(setting, "edge.token_previous_key_file") == 0 && !mesh_conf_is_explicit(conf, setting);
+        if (exists(here) || !exists(path) || is_implicit_key || cmd_data_dirs_is_unused(conf, setting, path)) {
             return here;
         }
         free(here);

@@ -11,9 +11,8 @@
  * false after printing an error. */
 bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir);
 /* Opens the admin port at address `at` for a process that runs `nodes` nodes. Returns false and logs the reason if the
- * port cannot be opened. If `at` is empty, normally opens no port and sets *admin_p to NULL. However, if `edge` is true
- * (the process runs an edge) and edge.auto_admin_port is on, tries to open a free loopback port. */
-bool cmd_roles_admin(const mesh_conf *conf, const char *at, size_t nodes, bool edge, mesh_admin **admin_p);
+ * port cannot be opened. If `at` is empty, opens no port and sets *admin_p to NULL. */
+bool cmd_roles_admin(const char *at, size_t nodes, mesh_admin **admin_p);
 /* Runs node `self` in the calling thread until it stops. Returns an exit status. */
 int cmd_roles_run(mesh_role role, const mesh_conf *conf, mesh_peer self, mesh_admin *admin);
 

@@ -86,9 +86,6 @@ static bool make_data(const cmd_restore_job *r)
                            .replicas = 1,
                            .port = 8080,
                            .one_process = true };
-    /* Leave the stricter token settings out of the generated config, so that the backup's config decides which tokens
-     * are valid. */
-    plan.lenient = r->files.dir != NULL;
     plan.restored = true;
     if ((r->backup->n_shards != 1 && !r->trial) || r->cluster) {
         cmd_args_fail("%s has no cluster.conf: create one with `parley init --shards %zu`", r->data,

@@ -63,6 +63,20 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
                               "token: issued for a different user than the session's" },
 };
 
+static const char *const remedies[EDGE_JWT_REASONS] = {
+    [EDGE_JWT_TENANT_DENIED] = "list the provider's tenants in edge.token_jwks_file_tenants or "
+                               "edge.token_jwks_url_tenants",
+    [EDGE_JWT_NO_AUDIENCE] = "have the provider add an audience, and list it in edge.token_audience",
+    [EDGE_JWT_AUDIENCE] = "if the token is meant for parley, add its audience or client ID to edge.token_audience",
+    [EDGE_JWT_APP] = "if the token is your backend's own, add the claim app = true, as `parley token --app` does",
+};
+
+const char *edge_jwt_remedy(edge_jwt_reason reason)
+{
+    assert(reason < EDGE_JWT_REASONS);
+    return remedies[reason];
+}
+
 bool edge_jwt_lacks_key(edge_jwt_reason reason)
 {
     /* A token signed with an unknown key can fail in three ways: its key ID (kid) is unknown, no key has its algorithm,
@@ -248,13 +262,42 @@ static bool is_for_us(const json_t *aud, const char *audience)
     return found;
 }
 
+/* Returns the claim whose name is the `size` bytes at `name`, or NULL. Without such a claim, the name is a dotted path
+ * such as realm_access.roles, whose parts may contain dots themselves. A path that leads into anything but an object
+ * gives `false`, which is valid for no claim, so that a restriction in an unexpected form is not overlooked. */
+static const json_t *find_claim(const json_t *object, const char *name, size_t size)
+{
+    const json_t *claim = json_object_getn(object, name, size), *mismatch = NULL;
+    if (claim != NULL && !json_is_null(claim)) {
+        return claim;
+    }
+    for (size_t n = size; n-- > 0;) {
+        const json_t *parent = name[n] == '.' ? json_object_getn(object, name, n) : NULL;
+        if (parent == NULL || json_is_null(parent)) {
+            continue;
+        }
+        claim = json_is_object(parent) ? find_claim(parent, name + n + 1, size - n - 1) : json_false();
+        if (json_is_false(claim)) {
+            mismatch = claim;
+        } else if (claim != NULL) {
+            return claim;
+        }
+    }
+    return mismatch;
+}
+
+static const json_t *named_claim(const json_t *claims, const char *name)
+{
+    return find_claim(claims, name, strlen(name));
+}
+
 /* `names` is a space-separated list of claim names. Returns the first of these claims that the token has, or NULL. */
 static const json_t *first_claim(const json_t *claims, const char *names)
 {
     const json_t *claim = NULL;
     for (const char *at = names + strspn(names, " "); claim == NULL && *at != '\0'; at += strspn(at, " ")) {
         size_t n = strcspn(at, " ");
-        claim = json_object_getn(claims, at, n);
+        claim = find_claim(claims, at, n);
         at += n;
     }
     return claim;
@@ -267,7 +310,7 @@ static edge_jwt_reason check_audience(const json_t *claims, const char *audience
     if (strcmp(audience, "*") == 0) {
         return EDGE_JWT_GOOD;
     }
-    bool required = provider != NULL && provider->set.audience_required;
+    const bool required = provider != NULL;
     const json_t *aud = first_claim(claims, required ? provider->set.audience_claims : "aud");
     if (aud == NULL) {
         return required ? EDGE_JWT_NO_AUDIENCE : EDGE_JWT_GOOD;
@@ -381,8 +424,8 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
      * Tokens signed with such a key may thus come from the application, so their limits must apply too. */
     bool restricts = app_signed || (provider->secret && provider->set.local);
     char digits[DIGITS_SIZE];
-    const char *user = read_user(json_object_get(claims, app_signed ? "sub" : rules->user_claim), digits);
-    const char *name = json_string_value(json_object_get(claims, app_signed ? "name" : rules->name_claim));
+    const char *user = read_user(named_claim(claims, app_signed ? "sub" : rules->user_claim), digits);
+    const char *name = json_string_value(named_claim(claims, app_signed ? "name" : rules->name_claim));
     if (user == NULL || !mesh_id_user_valid(user)) {
         return EDGE_JWT_SUB;
     }
@@ -395,7 +438,7 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
         return reason;
     }
     out->rights = EDGE_RIGHTS_USER;
-    if (!restrict_rights(json_object_get(claims, app_signed ? "rights" : rules->rights_claim), out)) {
+    if (!restrict_rights(named_claim(claims, app_signed ? "rights" : rules->rights_claim), out)) {
         return EDGE_JWT_RIGHTS;
     }
     if (!app_signed && restricts) {
@@ -408,7 +451,6 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
     if (reason != EDGE_JWT_GOOD) {
         return reason;
     }
-    out->app_signed = app_signed;
     out->unscoped = !app_signed && provider->set.tenants[strspn(provider->set.tenants, " ")] == '\0';
     out->app = app_signed && json_is_true(json_object_get(claims, "app"));
     if (name != NULL && edge_unicode_is_name(name, MESH_USER_NAME_MAX)) {

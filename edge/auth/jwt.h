@@ -34,7 +34,6 @@ typedef struct edge_jwt_claims {
     mesh_ms exp_ms;                   /* expiry in Unix milliseconds */
     mesh_ms issued_ms;                /* issue time (iat) in Unix milliseconds; 0 if absent, invalid or in the future */
     char jti[MESH_JTI_MAX + 1];       /* token ID; empty if absent or too long */
-    bool app_signed;                  /* signed by the application itself, not with a key from a JWK Set */
     bool unscoped;                    /* signed by an identity provider whose tenants are not configured */
     bool app;                         /* the application signed the token and set its claim `app` to true */
     unsigned rights;                  /* permission bits (edge/auth/permissions.h) */
@@ -49,7 +48,7 @@ typedef struct edge_jwt_rules { /* validation settings; all pointers are borrowe
     int64_t skew_s;       /* allowed clock skew for exp and nbf, in seconds */
     bool codes;           /* accept one-time login codes instead of tokens */
     /* The fields below apply only to tokens signed with a key from a JWK Set. The application's own tokens always use
-     * the claims sub, name and rights. */
+     * the claims sub, name and rights. A claim's name is tried literally, and then as a dotted path. */
     const char *issuer;       /* accepted iss values, space separated; empty or "*" accepts any */
     const char *user_claim;   /* the claim with the user ID */
     const char *name_claim;   /* the claim with the display name */
@@ -99,6 +98,8 @@ typedef struct edge_jwt_refusal {
 } edge_jwt_refusal;
 
 const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason); /* reason must not be EDGE_JWT_GOOD */
+/* Returns, for the log, the setting or claim that would admit a legitimate token, or NULL if the reason has none. */
+const char *edge_jwt_remedy(edge_jwt_reason reason);
 /* Returns true if this rejection reason may mean that the token was signed with a key that the server has not loaded
  * yet. */
 bool edge_jwt_lacks_key(edge_jwt_reason reason);

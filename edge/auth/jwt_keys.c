@@ -102,7 +102,8 @@ static key *add(edge_jwt_keys *keys, key_alg alg, const char *kid, mesh_err *err
         return NULL;
     }
     key *k = &keys->all[keys->n++];
-    *k = (key){ .alg = alg, .set = { .tenants = "" }, .kid = named ? mesh_strdup(kid) : NULL };
+    *k =
+        (key){ .alg = alg, .set = { .tenants = "", .audience_claims = "aud" }, .kid = named ? mesh_strdup(kid) : NULL };
     *err = MESH_OK;
     return k;
 }

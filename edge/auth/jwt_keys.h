@@ -48,9 +48,6 @@ MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice se
 typedef struct edge_jwt_keys_set {
     bool local;          /* read from the operator's file, not fetched from a provider */
     const char *tenants; /* space-separated tenants and families that the keys may sign for; empty or "*" for all */
-    /* If true, a token must have one of the claims listed in `audience_claims`. If false, only the aud claim is
-     * checked, and a token may omit that claim. */
-    bool audience_required;
     /* names of the claims that may hold the audience, space separated, in order of precedence */
     const char *audience_claims;
 } edge_jwt_keys_set;

@@ -80,20 +80,11 @@ static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
-/* Returns true if the operator has explicitly set edge.token_audience to a non-empty value. In that case, a token
- * signed with a JWK Set key must name an audience. Otherwise the audience is optional, because existing installations
- * may rely on tokens without one. */
-static bool has_audience(const mesh_conf *conf)
-{
-    return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';
-}
-
 static edge_jwt_keys_set set_of(const mesh_conf *conf, bool local)
 {
     return (edge_jwt_keys_set){
         .local = local,
         .tenants = mesh_conf_str(conf, local ? "edge.token_jwks_file_tenants" : "edge.token_jwks_url_tenants"),
-        .audience_required = has_audience(conf),
         .audience_claims = mesh_conf_str(conf, "edge.token_audience_claims"),
     };
 }
@@ -208,48 +199,11 @@ static bool set_file_has_token_key(const mesh_conf *conf)
     return has;
 }
 
-static bool is_set(const mesh_conf *conf, const char *setting)
-{
-    return mesh_conf_str(conf, setting)[0] != '\0';
-}
-
-/* Warns if the key set in `setting` has no list of tenants although the cluster needs one. */
-static void warn_unscoped(const mesh_conf *conf, const char *setting, mesh_conf_problem *warn, void *arg)
-{
-    char scope[64], what[256];
-    (void)snprintf(scope, sizeof scope, "%s_tenants", setting);
-    if (!is_set(conf, setting) || is_set(conf, scope)) {
-        return;
-    }
-    const char *at = mesh_conf_str(conf, "cluster.tenants");
-    bool has_family = strchr(at, '*') != NULL;
-    at += strspn(at, " ");
-    at += strcspn(at, " ");
-    if (has_family || at[strspn(at, " ")] != '\0') {
-        (void)snprintf(what, sizeof what,
-                       "%s is not set, so the keys of %s can sign tokens for every %s. Set it to the tenants of that "
-                       "provider, or to * for all.",
-                       scope, setting, has_family ? "listed tenant, and for no family" : "tenant");
-        warn(arg, what);
-    }
-}
-
 void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
 {
-    bool file = is_set(conf, JWKS_FILE), url = is_set(conf, JWKS_URL);
-    if ((file || url) && !has_audience(conf)) {
-        warn(arg, "edge.token_audience is not set, so a token without aud from any application of the identity "
-                  "provider is accepted. Set it to the audience or client ID of your application.");
-    }
-    warn_unscoped(conf, JWKS_FILE, warn, arg);
-    warn_unscoped(conf, JWKS_URL, warn, arg);
     if (set_file_has_token_key(conf)) {
         warn(arg, "edge.token_jwks_file has a key that looks like a previous token.key, so its tokens without iss "
                   "count as your backend's. Move it to edge.token_previous_key_file, or give a provider's key a kid.");
-    }
-    if (is_set(conf, API_FILE) && mesh_conf_int(conf, "edge.token_require_app_claim") == 0) {
-        warn(arg, "edge.token_require_app_claim is off, so a user with the same ID as an API key's user (app by "
-                  "default) owns that key's chats. Set it to on, and add the claim app = true to the app's tokens.");
     }
 }
 

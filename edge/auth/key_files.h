@@ -17,8 +17,7 @@ MESH_MUST mesh_err edge_key_files_read(const mesh_conf *conf, mesh_slice fetched
 /* Loads the API keys from edge.api_key_file. Logs and returns the errors of edge_api_keys_read. */
 MESH_MUST mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys);
 
-/* Calls `warn` for each token setting that is unsafe but still allowed for compatibility. Each warning tells the
- * operator what to change. */
+/* Calls `warn` if the JWK Set file has a key that looks like a previous token.key. */
 void edge_key_files_warn(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Calls `warn` for each token key file with bytes that an editor has probably added, such as a byte order mark. They
  * remain part of the key, because a backend may already sign with them. */

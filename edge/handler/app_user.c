@@ -4,29 +4,18 @@
 
 #include "edge/session/core_state.h"
 
-static bool is_claim_required(const edge_core *core)
-{
-    return mesh_conf_int(core->conf, "edge.token_require_app_claim") != 0;
-}
-
 bool edge_app_user_needs_claim(const edge_core *core, const char *user)
 {
-    return edge_api_keys_reserve_user(&core->api_keys, user) && is_claim_required(core);
+    return edge_api_keys_reserve_user(&core->api_keys, user);
 }
 
 bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims)
 {
-    if (edge_app_user_needs_claim(core, user)) {
-        return claims->app;
-    }
-    return claims->app_signed || !edge_api_keys_have_user(&core->api_keys, user, false);
+    return claims->app || !edge_app_user_needs_claim(core, user);
 }
 
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next)
 {
-    if (!is_claim_required(core)) {
-        return;
-    }
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
         if (s->user != NULL && s->state != EDGE_SINGLE_REQUEST && edge_api_keys_reserve_user(next, s->user) &&
             !edge_api_keys_reserve_user(&core->api_keys, s->user)) {

@@ -1,11 +1,8 @@
 /* Keeps ordinary users from acting as the default user of an API key.
  *
- * That user (`app` unless configured otherwise) owns every chat that the backend creates. At an identity provider,
- * users often choose their own IDs, so one of them could choose this ID. A provider's token is therefore never accepted
- * for a key's user.
- *
- * The setting edge.token_require_app_claim adds two rules:
- * - Even a token or one-time code that the application signed needs the claim `app` to act as a key's user.
+ * That user (`app` unless configured otherwise) owns every chat that the backend creates. Users often choose their own
+ * IDs, so one of them could choose this ID. Therefore:
+ * - Only a token or one-time code that the application signed with the claim `app` may act as a key's user.
  * - The user ID stays reserved after the API key is revoked. */
 #ifndef EDGE_APP_USER_H
 #define EDGE_APP_USER_H
@@ -19,8 +16,7 @@ bool edge_app_user_needs_claim(const edge_core *core, const char *user);
 /* Whether a verified token or one-time code with these claims may act as `user`. */
 bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims);
 /* Call this before `next` replaces the current API keys. If `next` makes an ordinary user ID the user of an API key,
- * expires that user's open sessions. They then need a token with the claim `app`. Has no effect unless
- * edge.token_require_app_claim is on. */
+ * expires that user's open sessions. They then need a token with the claim `app`. */
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next);
 
 #endif

@@ -35,8 +35,6 @@ Client__Policies *edge_tenant_policy_describe(mesh_arena *arena, const edge_sess
     policies->reactions = edge_tenant_policy_restricts(s, MESH_TENANT_EMOJI_ONLY) ? "emoji" : "any";
     policies->custom_events = edge_tenant_policy_restricts(s, MESH_TENANT_CUSTOM_EVENTS) ? "off" : "on";
     policies->disappearing_messages = edge_tenant_policy_restricts(s, MESH_TENANT_DISAPPEARING) ? "off" : "on";
-    /* This policy restricts no request, so it is the same for the backend's sessions. */
-    bool blocks_everywhere = s->tenant != NULL && edge_rate_tenant_limit(s, MESH_TENANT_BLOCKS_EVERYWHERE) != 0;
-    policies->blocks_everywhere = blocks_everywhere ? "on" : "off";
+    policies->blocks_everywhere = "on";
     return policies;
 }

@@ -7,7 +7,7 @@
 //   SCANNER      a command that reads a file from its standard input, and exits with 0 if it is clean and 1 if it is
 //                not, for example: clamdscan --no-summary -
 //
-// Add this to cluster.conf. In a config from release 1.4 or earlier, also set media.moderation_urls = on.
+// Add this to cluster.conf.
 //
 //   push
 //       allow = "127.0.0.0/8"    # only if this program runs on the same host

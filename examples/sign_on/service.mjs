@@ -63,7 +63,6 @@ async function finish(url, cookies) {
   const tokens = await oidc.authorizationCodeGrant(provider, url, checks);
   const { sub, name } = await oidc.fetchUserInfo(provider, tokens.access_token, tokens.claims().sub);
   // Decide here which users may chat, and with which ID, tenant and rights.
-  // Danger: without edge.token_require_app_claim, a person whose ID is `app` would act as your backend.
   const token = signToken(tokenSecret, sub, { name, expiresInS: TOKEN_S });
   return { Location: new URL(`#token=${token}`, appUrl).href, 'Set-Cookie': cookie(state, '', 0) };
 }

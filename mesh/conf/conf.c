@@ -230,20 +230,33 @@ void mesh_conf_destroy(mesh_conf **conf_p)
     *conf_p = NULL;
 }
 
+/* With open sign-up, a stranger could take an ID that has already been sent messages, so only registered users may
+ * receive any. */
+static bool is_implied(const mesh_conf *conf, size_t i)
+{
+    return mesh_conf_settings[i].type == MESH_SETTING_USERS && conf->values[index_of("cluster.accounts")].number == 1;
+}
+
+bool mesh_conf_overrules_users(const mesh_conf *conf)
+{
+    const size_t i = index_of("cluster.users");
+    return is_implied(conf, i) && conf->values[i].is_explicit && conf->values[i].number == 0;
+}
+
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name)
 {
     size_t i = index_of(name);
     assert(i < mesh_conf_settings_count &&
            (mesh_conf_settings[i].type == MESH_SETTING_INT || mesh_conf_settings[i].type == MESH_SETTING_ACCOUNTS ||
             mesh_conf_choice_word(mesh_conf_settings[i].type, false) != NULL));
-    return conf->values[i].number;
+    return is_implied(conf, i) ? 1 : conf->values[i].number;
 }
 
 const char *mesh_conf_str(const mesh_conf *conf, const char *name)
 {
     size_t i = index_of(name);
     assert(i < mesh_conf_settings_count);
-    return conf->values[i].text;
+    return is_implied(conf, i) ? mesh_conf_choice_word(MESH_SETTING_USERS, true) : conf->values[i].text;
 }
 
 bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name)

@@ -163,11 +163,11 @@ typedef enum mesh_tenant_limit {
     MESH_TENANT_PUSH_CHAT_IDS,     /* push payloads include the chat ID and seq */
     MESH_TENANT_USER_SEARCH,       /* 1 if users may search for each other */
     MESH_TENANT_FOLLOW_ADDRESSEES, /* users follow a thread whose root mentions them, or that answers them */
-    MESH_TENANT_GUESTS_LAST,       /* a guest inherits a group only if no other member can */
+    MESH_TENANT_GUESTS_LAST,       /* retired; only part of the fingerprint below */
     /* Add new limits at the end, because their positions are part of the fingerprint in mesh/conf/facts.c. */
     MESH_TENANT_ENCRYPTED_MEMBERS, /* members of an encrypted group */
     MESH_TENANT_BACKEND_LISTS,     /* policy: only the backend may list a chat in the directory */
-    MESH_TENANT_BLOCKS_EVERYWHERE, /* policy: a block also holds in groups and channels */
+    MESH_TENANT_BLOCKS_EVERYWHERE, /* retired; only part of that fingerprint */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
@@ -195,9 +195,9 @@ const mesh_setting *mesh_conf_setting(unsigned i);
 mesh_conf *mesh_conf_new(void); /* defaults, no nodes */
 void mesh_conf_destroy(mesh_conf **conf_p);
 /* Loads the file at `path` over the defaults, then applies environment overrides. The file or the environment must set
- * cluster.hash_key. On error, the buffer `why` receives the location and reason, and `conf` may only be destroyed.
- * Errors: MESH_IO; MESH_MALFORMED for a syntax error, an unknown or duplicate key, an invalid value or a duplicate
- * node. */
+ * cluster.hash_key. Retired settings are ignored (conf_retired.c). On error, the buffer `why` receives the location and
+ * reason, and `conf` may only be destroyed. Errors: MESH_IO; MESH_MALFORMED for a syntax error, an unknown or duplicate
+ * key, an invalid value or a duplicate node. */
 MESH_MUST mesh_err mesh_conf_load(mesh_conf *conf, const char *path, char *why, size_t why_size);
 const char *mesh_conf_path(const mesh_conf *conf); /* the loaded file; empty if none was loaded */
 /* Called once per problem. `what` is one line that begins with the node or setting, and is valid only during the
@@ -220,15 +220,13 @@ bool mesh_conf_has_cold(const mesh_conf *conf); /* true if cold.dir or cold.s3_u
 bool mesh_conf_has_archive(const mesh_conf *conf);
 size_t mesh_conf_check_archive(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);   /* the section backup */
 const char *mesh_conf_section_str(const mesh_conf *conf, const char *section, const char *key); /* see mesh_conf_str */
-/* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
- */
+/* Reports settings that are valid but have no effect, such as a list entry that matches nothing, or the unsafe value of
+ * a retired setting. Returns their number. */
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 extern const char *const mesh_conf_new_settings[]; /* those that the previous release lacks; ends with NULL */
 /* Reports a note for each use of one of `new_settings`, which the previous release rejects as unknown. */
 void mesh_conf_check_downgrade(const mesh_conf *conf, const char *const *new_settings, mesh_conf_problem *problem,
                                void *arg);
-/* Warns about each default that exposes users or their data, and is kept only for existing installations. */
-void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Warns about each tenant whose users can stream a text that its message webhook never receives. */
 void mesh_conf_check_streams(const mesh_conf *conf, mesh_conf_problem *warn, void *arg);
 /* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
@@ -242,7 +240,8 @@ uint32_t mesh_conf_names_checksum(const mesh_conf *conf);
 
 void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* prints every setting with its value and description */
 
-/* These return the value of a setting. `name` is "section.key" and must be a known setting (asserted). */
+/* These return the value of a setting. `name` is "section.key" and must be a known setting (asserted). With
+ * cluster.accounts = on, the value of cluster.users is always `known`. */
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name);
 const char *mesh_conf_str(const mesh_conf *conf, const char *name);                     /* borrowed */
 MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED if invalid */
@@ -301,6 +300,8 @@ bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name);
 bool mesh_conf_in_family(const mesh_conf *conf, const char *tenant);
 /* Returns true if one of the two functions above does. Only a verified credential may name a tenant of a family. */
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *name);
+/* Returns the number of different tenants that cluster.tenants lists by name. Families do not count. */
+size_t mesh_conf_named_tenants(const mesh_conf *conf);
 /* Sets one limit of a tenant or a family. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid name
  * or value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);

@@ -501,7 +501,7 @@ uint32_t mesh_conf_names_checksum(const mesh_conf *conf)
     return sum;
 }
 
-/* ---- notes and warnings ---- */
+/* ---- notes about a downgrade ---- */
 
 typedef struct downgrade {
     mesh_conf_problem *problem;
@@ -526,24 +526,5 @@ void mesh_conf_check_downgrade(const mesh_conf *conf, const char *const *new_set
             report_new_setting(&to, *name);
         }
         mesh_conf_tenants_overriding(conf, *name, report_new_setting, &to);
-    }
-}
-
-void mesh_conf_check_privacy(const mesh_conf *conf, mesh_conf_problem *warn, void *arg)
-{
-    if (!mesh_conf_is_explicit(conf, "store.blocks_everywhere")) {
-        warn(arg, "store.blocks_everywhere is not set, so a blocked user can still notify the blocker through a group. "
-                  "Set it to on, or to off if that is intended.");
-    }
-    if (!mesh_conf_is_explicit(conf, "cluster.list_subscribers")) {
-        warn(arg, "cluster.list_subscribers is not set, so by default any subscriber of a channel can list all others. "
-                  "Set it to off, or to on if that is intended.");
-    }
-    const bool has_files =
-        mesh_conf_str(conf, "media.dir")[0] != '\0' || mesh_conf_str(conf, "media.s3_url")[0] != '\0';
-    if (has_files && mesh_conf_moderation_hook(conf) != NULL && !mesh_conf_is_explicit(conf, "media.moderation_urls")) {
-        warn(arg,
-             "media.moderation_urls is not set, so the moderation webhook cannot read files before delivery. Set it "
-             "to on, or to off if that is intended.");
     }
 }

@@ -177,6 +177,11 @@ static mesh_err load_section(load *l, zconfig_t *root, zconfig_t *section)
         char where[256];
         (void)snprintf(name, sizeof name, "%s.%s", section_name, zconfig_name(item));
         (void)snprintf(where, sizeof where, "%s: %s", l->path, name);
+        const mesh_retired *retired = mesh_conf_retired_find(name);
+        if (retired != NULL) {
+            mesh_conf_retired_note(l->conf, retired, name, zconfig_value(item));
+            continue;
+        }
         const mesh_setting *setting = find_setting(name);
         if (setting == NULL && skip(l, "", section, item)) {
             continue;
@@ -351,7 +356,12 @@ static mesh_err load_limits(load *l, const char *heading, zconfig_t *item, set_l
         mesh_err err = is_duplicate(first, key) || zconfig_child(key) != NULL
                            ? MESH_CONFLICT
                            : set_one(l->conf, zconfig_name(item), name, zconfig_value(key));
-        if (err != MESH_OK && !(err == MESH_NOT_FOUND && skip(l, prefix, item, key))) {
+        const mesh_retired *retired = mesh_conf_tenants_retired(name);
+        if (retired != NULL) {
+            char where[128];
+            (void)snprintf(where, sizeof where, "%s %s: %s", heading, zconfig_name(item), name);
+            mesh_conf_retired_note(l->conf, retired, where, zconfig_value(key));
+        } else if (err != MESH_OK && !(err == MESH_NOT_FOUND && skip(l, prefix, item, key))) {
             return reject(l, "%s: %s %s: %s: %s", l->path, heading, zconfig_name(item), name,
                           err == MESH_NOT_FOUND   ? "unknown key"
                           : err == MESH_CONFLICT  ? "given twice, or has indented lines below it"
@@ -392,7 +402,7 @@ static mesh_err load_tree(load *l, zconfig_t *root)
         if (zconfig_value(section)[0] != '\0') {
             return reject(l, "%s: %s: a section cannot have a value", l->path, name);
         }
-        /* Scripts append these to a new config, which lacked `media` before release 1.2, and `store` in 1.2. */
+        /* Scripts append these to a generated config, which has them or not, depending on its release. */
         if (is_duplicate(first, section) && !streq(name, "media") && !streq(name, "store")) {
             return reject(l, "%s: section %s given twice", l->path, name);
         }
@@ -424,6 +434,13 @@ static mesh_err load_environment(load *l)
         mesh_err err = value != NULL ? set(l, setting, variable, value) : MESH_OK;
         if (err != MESH_OK) {
             return err;
+        }
+    }
+    for (const mesh_retired *retired = mesh_conf_retired; retired->name != NULL; retired++) {
+        char variable[MESH_VARIABLE_SIZE];
+        const char *value = mesh_environment_get(retired->name, variable);
+        if (value != NULL) {
+            mesh_conf_retired_note(l->conf, retired, variable, value);
         }
     }
     mesh_conf_hook_variables_load(l->conf);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
+#include "mesh/conf/notes.h"
 #include "mesh/conf/s3_source.h"
 #include "mesh/text/utf8.h"
 
@@ -139,10 +140,40 @@ static void check_key_file(check *c, const char *section, const char *name)
     }
 }
 
+static void check_retired(check *c)
+{
+    const mesh_note *note;
+    for (size_t i = 0; (note = mesh_notes_get(c->conf, MESH_NOTE_RETIRED, i)) != NULL; i++) {
+        char what[512];
+        mesh_utf8_format(what, sizeof what, "%s: %s", note->name, note->text);
+        c->found++;
+        c->problem(c->arg, what);
+    }
+}
+
+/* Without a list, a key set signs only for the cluster's single named tenant (edge/handler/hello.c). */
+static void check_key_set(check *c, const char *source, const char *list)
+{
+    const char *tenants = mesh_conf_str(c->conf, list);
+    if (is_changed(c, source) && tenants[strspn(tenants, " ")] == '\0' && mesh_conf_named_tenants(c->conf) != 1) {
+        report(c, list, tenants,
+               "names no tenant, so the provider's tokens are rejected. The list is required unless cluster.tenants "
+               "names exactly one tenant. Set it to the provider's tenants, or to * for all");
+    }
+}
+
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
 {
     static const char no_pattern[] = "is not matched as a pattern; list exact values, or use only *";
     check c = { .conf = conf, .problem = problem, .arg = arg };
+    check_retired(&c);
+    if (mesh_conf_overrules_users(conf)) {
+        report(&c, "cluster.users", "any",
+               "has no effect, because cluster.accounts = on implies 'known'. Change it to 'known', and register "
+               "users with user.set before they receive messages");
+    }
+    check_key_set(&c, "edge.token_jwks_file", "edge.token_jwks_file_tenants");
+    check_key_set(&c, "edge.token_jwks_url", "edge.token_jwks_url_tenants");
     check_dependents(&c);
     check_key_file(&c, "cold", "cold.s3_key_file");
     check_key_file(&c, "media", "media.s3_key_file");

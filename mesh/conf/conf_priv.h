@@ -43,6 +43,19 @@ void mesh_conf_tenants_init(mesh_conf *conf);
 extern const mesh_setting mesh_conf_settings[]; /* defined in conf_settings.c */
 extern const size_t mesh_conf_settings_count;
 
+typedef struct mesh_retired { /* one row of the table in conf_retired.c */
+    const char *name;         /* section.key */
+    const char *safe_value;   /* the value that describes the present behavior; NULL if every value is accepted */
+    const char *step;         /* the present behavior, for an operator whose config has another value */
+} mesh_retired;
+
+extern const mesh_retired mesh_conf_retired[];                /* ends with a row without a name */
+const mesh_retired *mesh_conf_retired_find(const char *name); /* NULL if `name` is NULL or not retired */
+/* Adds a MESH_NOTE_RETIRED if the value is not the safe one. `where` names the line or variable. */
+void mesh_conf_retired_note(mesh_conf *conf, const mesh_retired *retired, const char *where, const char *value);
+/* Returns the retired setting for a key of a `tenant` or `plan` section, or NULL. */
+const mesh_retired *mesh_conf_tenants_retired(const char *key);
+
 bool mesh_conf_text_valid(const char *text); /* true if the text can be written as a quoted config value */
 bool mesh_conf_name_valid(const char *name); /* node or tenant name */
 /* Some setting types allow exactly two words, such as "off" (false) and "on" (true). Returns the type's word for
@@ -51,6 +64,8 @@ const char *mesh_conf_choice_word(mesh_setting_type type, bool value);
 /* The reverse of mesh_conf_choice_word: sets *number to 0 or 1. Returns false if `text` is not one of the type's
  * words. */
 bool mesh_conf_choice_parse(mesh_setting_type type, const char *text, int64_t *number);
+/* Returns true if cluster.users is explicitly `any`, although cluster.accounts makes it `known`. */
+bool mesh_conf_overrules_users(const mesh_conf *conf);
 bool mesh_conf_url_valid(const char *url); /* http or https, with a host */
 
 /* Copies the next word of a space-separated setting value to `word` and advances *list_p past it. Returns false at the

@@ -46,12 +46,12 @@ const mesh_setting mesh_conf_settings[] = {
     { "cluster.presence", ALL, 0, MESH_SETTING_SWITCH, "on", 0, 0,
       "Whether presence (online status) is available: on or off." },
     { "cluster.users", ALL, 0, MESH_SETTING_USERS, "any", 0, 0,
-      "Which users can be messaged. any: every valid user ID. known: only users who are registered on this server." },
-    { "cluster.list_subscribers", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
-      "Whether a channel's subscribers may list each other, unless the channel's own rule decides. New configs set it "
-      "to off." },
-    { "cluster.recreate_chats", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "Whether the same chat ID, or the same two users, can start again after chat.delete. New configs set it to on." },
+      "Which users can be messaged. any: every valid user ID. known: only users who are registered on this server. "
+      "cluster.accounts = on implies known." },
+    { "cluster.list_subscribers", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
+      "Whether a channel's subscribers may list each other, unless the channel's own rule decides." },
+    { "cluster.recreate_chats", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether the same chat ID, or the same two users, can start again after chat.delete." },
     { "cluster.accounts", ALL, 0, MESH_SETTING_ACCOUNTS, "off", 0, 0,
       "Built-in password accounts. off: disabled. on: users can sign up and log in. known: users can log in, but only "
       "your backend creates accounts." },
@@ -75,9 +75,6 @@ const mesh_setting mesh_conf_settings[] = {
          "URL of your single sign-on service. The web app links to it, and opens it when a token expires."),
     INT("edge.reuse_port", EDGE, LOCAL, "1", 0, 1,
         "1 lets several edges on one host share edge.port (SO_REUSEPORT); 0 disables sharing."),
-    { "edge.auto_admin_port", EDGE, LOCAL, MESH_SETTING_SWITCH, "on", 0, 0,
-      "If on, an edge without an admin port opens a random one on 127.0.0.1 and redirects /metrics to it. New "
-      "configurations turn this off." },
     PATH("edge.tls_cert", EDGE, LOCAL, "",
          "PEM file with the TLS certificate chain that edges present to clients. Empty disables TLS."),
     PATH("edge.tls_key", EDGE, LOCAL, "",
@@ -130,17 +127,13 @@ const mesh_setting mesh_conf_settings[] = {
     { "edge.origins", EDGE, 0, MESH_SETTING_ORIGINS, "", 0, 0,
       "Space-separated web origins (https://app.example) that may connect in addition to the edge's own host. * allows "
       "all origins; empty allows no others." },
-    { "edge.strict_fields", EDGE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "If on, an HTTP request with an unknown field or query parameter is rejected, unless it sets strict to false." },
     PATH("edge.web_dir", 0, 0, "", "Directory with the files of the web app. If empty, the web app is not served."),
     PATH("edge.token_key_file", EDGE, 0, "",
          "File with the HS256 key that signs and verifies tokens (JWTs), at least 32 bytes long. May be empty if a JWK "
          "Set is configured and cluster.accounts is off."),
-    PATH("edge.token_previous_key_file", EDGE, OPTIONAL, "",
+    PATH("edge.token_previous_key_file", EDGE, OPTIONAL, "token.previous.key",
          "File with the previous HS256 key during a key rotation. It is used only to verify tokens, and the file may "
          "be missing. Empty means no previous key."),
-    { "edge.token_require_app_claim", EDGE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "If on, only tokens with the claim app = true may act as the user of an API key." },
     PATH("edge.api_key_file", EDGE, OPTIONAL, "api.keys",
          "File with the hashes of your backend's API keys, written by `parley key`. The file may be missing."),
     PATH("edge.token_jwks_file", EDGE, 0, "",
@@ -157,24 +150,25 @@ const mesh_setting mesh_conf_settings[] = {
          "certificates."),
     WORDS("edge.token_jwks_file_tenants", EDGE, 0, "",
           "Space-separated tenants and families for which the keys in edge.token_jwks_file may sign tokens. * means "
-          "all tenants, and empty means those that cluster.tenants lists by name."),
+          "all tenants. Required unless cluster.tenants names exactly one tenant."),
     WORDS("edge.token_jwks_url_tenants", EDGE, 0, "",
           "Space-separated tenants and families for which the keys from edge.token_jwks_url may sign tokens. * means "
-          "all tenants, and empty means those that cluster.tenants lists by name."),
+          "all tenants. Required unless cluster.tenants names exactly one tenant."),
     WORDS("edge.token_issuer", EDGE, 0, "",
           "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty or * "
           "disables "
           "the issuer check."),
     TEXT("edge.token_user_claim", EDGE, 0, "sub",
-         "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
+         "Claim that holds the user ID in tokens that are signed with a JWK Set key. May be a dotted path."),
     TEXT("edge.token_name_claim", EDGE, 0, "name",
-         "Claim that holds the user's display name in tokens that are signed with a JWK Set key."),
+         "Claim that holds the user's display name in tokens that are signed with a JWK Set key. May be a dotted "
+         "path."),
     TEXT("edge.token_rights_claim", EDGE, 0, "rights",
-         "Claim that holds the user's permissions in tokens that are signed with a JWK Set key. The supported "
-         "values are read_only and parley-guest."),
+         "Claim that holds the user's permissions in tokens that are signed with a JWK Set key. May be a dotted "
+         "path, such as realm_access.roles. The supported values are read_only and parley-guest."),
     WORDS("edge.token_audience", EDGE, 0, "parley",
-          "Space-separated audiences accepted in tokens; * disables the check. If set explicitly, an identity "
-          "provider's tokens must contain one of them."),
+          "Space-separated audiences accepted in tokens; * disables the check. An identity provider's "
+          "tokens must contain one of them."),
     WORDS("edge.token_audience_claims", EDGE, 0, "aud client_id azp",
           "Space-separated claims that may hold the audience in an identity provider's token. The first one present in "
           "the token is checked."),
@@ -226,18 +220,18 @@ const mesh_setting mesh_conf_settings[] = {
         "uses up to twice its size in memory and lengthens a restart. With 0, the buffer has 64 MiB below 1 GiB of "
         "data, and grows with the data to 256 MiB at 2 GiB. It shrinks again below 2 GiB of free disk space."),
     INT("store.block_cache_mib", STORE, LOCAL, "128", 1, 65536, "Size of the LevelDB block cache, in MiB."),
-    INT("store.max_open_files", STORE, LOCAL, "4000", 0, 100000,
+    INT("store.max_open_files", STORE, LOCAL, "0", 0, 100000,
         "Maximum number of table files that LevelDB keeps open. 0 derives the number at startup from the memory and "
-        "the limit on open files. New configs set it to 0."),
+        "the limit on open files."),
     INT("store.read_threads", STORE, LOCAL, "16", 0, 256,
         "Threads that read rows ahead of requests while a store's data does not fit in memory. With 0, the store's "
         "event loop waits for every disk read."),
-    INT("store.cache_chats", STORE, LOCAL, "50000", 0, 50000000,
+    INT("store.cache_chats", STORE, LOCAL, "0", 0, 50000000,
         "Maximum number of chats that a store keeps in memory. They may have 25 members each on average. "
-        "0, as in new configs, uses a sixteenth of the store's memory. 1 to 99 mean 100."),
-    INT("store.cache_users", STORE, LOCAL, "100000", 0, 50000000,
+        "0 uses a sixteenth of the store's memory. 1 to 99 mean 100."),
+    INT("store.cache_users", STORE, LOCAL, "0", 0, 50000000,
         "Maximum number of users that a store keeps in memory. It also keeps twice as many inbox positions. "
-        "0, as in new configs, uses a sixteenth of the store's memory. 1 to 99 mean 100."),
+        "0 uses a sixteenth of the store's memory. 1 to 99 mean 100."),
     INT("store.channel_posts", STORE, 0, "20", 0, 100000,
         "Maximum posts per second by all subscribers of one channel together. Owners and admins are exempt. 0 means "
         "unlimited."),
@@ -278,15 +272,10 @@ const mesh_setting mesh_conf_settings[] = {
       "With off, they remove it." },
     { "store.group_presence", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
       "If on, the members of a group with at most 10 members see each other's presence." },
-    { "store.follow_addressees", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "If on, users also follow a thread when its root mentions them, or when a reply answers their message. New "
-      "configs set it to on." },
+    { "store.follow_addressees", STORE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
+      "If on, users also follow a thread when its root mentions them, or when a reply answers their message." },
     INT("store.encrypted_members", STORE, 0, "200", 200, 500,
         "Maximum number of members of an end-to-end encrypted group."),
-    { "store.guests_inherit_last", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "If on, a guest inherits a group whose owner leaves only if no other member can. New configs set it to on." },
-    { "store.blocks_everywhere", STORE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "If on, a block also holds in groups and channels. New configs set it to on." },
     INT("store.last_seen_step_s", ROUTER | STORE, 0, "60", 1, 86400,
         "Granularity of the last-seen times that other users see, in seconds."),
     INT("store.lease_ms", STORE, 0, "2500", 500, 60000,
@@ -389,11 +378,11 @@ const mesh_setting mesh_conf_settings[] = {
         "a family."),
     INT("media.keep_days", EDGE, 0, "0", 0, 36500,
         "File retention period in days. Older files are deleted. 0 keeps files forever."),
-    INT("media.trash_days", EDGE, 0, "3", 1, 36500,
+    INT("media.trash_days", EDGE, 0, "35", 1, 36500,
         "Days for which a file is kept after its last message was deleted. With a bucket, it must exceed the age of "
-        "your oldest backup. New configs have 35."),
-    { "media.moderation_urls", EDGE, 0, MESH_SETTING_SWITCH, "off", 0, 0,
-      "Whether the moderation webhook gets a signed download URL for each file. New configs set it to on." },
+        "your oldest backup."),
+    { "media.moderation_urls", EDGE, 0, MESH_SETTING_SWITCH, "on", 0, 0,
+      "Whether the moderation webhook gets a signed download URL for each file." },
     INT("media.scan_rate", EDGE, 0, "8000", 100, 1000000,
         "Maximum rate at which an edge scans for unused files, in objects per second. A file in a bucket has three "
         "objects, and costs one query to a store."),

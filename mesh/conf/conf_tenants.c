@@ -41,15 +41,19 @@ static const struct {
     [MESH_TENANT_BLOCKS_EVERYWHERE] = { "blocks_everywhere", "store.blocks_everywhere" },
 };
 
-bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name)
+static bool has_word(const char *list, const char *name)
 {
-    const char *rest = mesh_conf_str(conf, "cluster.tenants");
-    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&rest, word);) {
+    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&list, word);) {
         if (strcmp(word, name) == 0) {
             return true;
         }
     }
     return false;
+}
+
+bool mesh_conf_lists_tenant(const mesh_conf *conf, const char *name)
+{
+    return has_word(mesh_conf_str(conf, "cluster.tenants"), name);
 }
 
 bool mesh_conf_in_family(const mesh_conf *conf, const char *tenant)
@@ -66,6 +70,26 @@ bool mesh_conf_in_family(const mesh_conf *conf, const char *tenant)
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *name)
 {
     return mesh_conf_lists_tenant(conf, name) || (mesh_tenant_valid(name) && mesh_conf_in_family(conf, name));
+}
+
+size_t mesh_conf_named_tenants(const mesh_conf *conf)
+{
+    size_t n = 0;
+    const char *rest = mesh_conf_str(conf, "cluster.tenants");
+    for (char word[MESH_SETTING_MAX + 1]; mesh_conf_next_word(&rest, word);) {
+        n += !mesh_tenant_is_family(word) && !has_word(rest, word);
+    }
+    return n;
+}
+
+const mesh_retired *mesh_conf_tenants_retired(const char *key)
+{
+    for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
+        if (strcmp(limits[limit].key, key) == 0) {
+            return mesh_conf_retired_find(limits[limit].setting);
+        }
+    }
+    return NULL;
 }
 
 static const mesh_setting *setting_of(mesh_tenant_limit limit)
@@ -90,6 +114,9 @@ void mesh_conf_tenants_init(mesh_conf *conf)
 
 static bool parse(mesh_tenant_limit limit, const char *text, int64_t *out)
 {
+    if (mesh_conf_retired_find(limits[limit].setting) != NULL) {
+        return mesh_conf_choice_parse(MESH_SETTING_SWITCH, text, out);
+    }
     const mesh_setting *setting = setting_of(limit);
     if (setting != NULL && setting->type != MESH_SETTING_INT) {
         return mesh_conf_choice_parse(setting->type, text, out);
@@ -242,11 +269,14 @@ static void dump_sections(const char *heading, const mesh_tenant_conf *sections,
         const mesh_tenant_conf *t = &sections[i];
         (void)fprintf(to, "%s    %s\n", i == 0 ? heading : "", t->name);
         for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
+            if (t->limits[limit] == MESH_TENANT_UNSET || mesh_conf_retired_find(limits[limit].setting) != NULL) {
+                continue;
+            }
             const mesh_setting *setting = setting_of((mesh_tenant_limit)limit);
             const char *word = setting != NULL ? mesh_conf_choice_word(setting->type, t->limits[limit] == 1) : NULL;
-            if (t->limits[limit] != MESH_TENANT_UNSET && word != NULL) {
+            if (word != NULL) {
                 (void)fprintf(to, "        %s = %s\n", limits[limit].key, word);
-            } else if (t->limits[limit] != MESH_TENANT_UNSET) {
+            } else {
                 (void)fprintf(to, "        %s = %lld\n", limits[limit].key, (long long)t->limits[limit]);
             }
         }

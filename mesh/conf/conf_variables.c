@@ -28,13 +28,24 @@ static bool of_a_section(const char *text)
     return false;
 }
 
+static bool is_variable_of(const char *name, const char *setting)
+{
+    char variable[MESH_VARIABLE_SIZE];
+    mesh_environment_name(setting, variable);
+    return strcmp(name, variable) == 0;
+}
+
+/* A retired setting counts, because loading the config checks its value. */
 static bool is_setting(const char *name)
 {
     const mesh_setting *setting;
     for (unsigned i = 0; (setting = mesh_conf_setting(i)) != NULL; i++) {
-        char variable[MESH_VARIABLE_SIZE];
-        mesh_environment_name(setting->name, variable);
-        if (strcmp(name, variable) == 0) {
+        if (is_variable_of(name, setting->name)) {
+            return true;
+        }
+    }
+    for (const mesh_retired *retired = mesh_conf_retired; retired->name != NULL; retired++) {
+        if (is_variable_of(name, retired->name)) {
             return true;
         }
     }

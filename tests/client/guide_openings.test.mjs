@@ -81,7 +81,7 @@ before(async () => {
     response.end(JSON.stringify(result ?? {}));
   }).listen(0, '127.0.0.1');
   await once(receiver, 'listening');
-  real = await Real.up(() => ({ CLUSTER_ACCOUNTS: 'on', CLUSTER_TENANTS: 'default closed limited org-*' }));
+  real = await Real.up(() => ({ CLUSTER_TENANTS: 'default closed limited org-*' }));
   handlers.printEvents = await runSample('webhooks', { secret }, 'printEvents');
   handlers.moderate = await runSample('moderation', { secret }, 'moderate');
 
@@ -100,8 +100,12 @@ after(async () => {
 });
 
 test('the sample for accounts signs up and connects', async (t) => {
+  await real.restart({ CLUSTER_ACCOUNTS: 'on' });
   const client = await runSample('accounts', {}, 'client');
-  t.after(() => client.close());
+  t.after(async () => {
+    await client.close();
+    await real.restart();
+  });
   await client.live();
   assert.equal(client.connection.server.user, 'ann');
 });

@@ -60,6 +60,7 @@ async function queueRequests({ client, kept, lost, unloaded }) {
 
 before(async () => {
   real = await Real.up(() => ({ CLUSTER_ACCOUNTS: 'on', MEDIA_FREE_MIN_MIB: 1 }));
+  await ask('bob', 'chats'); // registers the other member of each chat
   http = { kept: await chatWithMessage('ann') };
   const { chat } = http.kept;
   http.pin = { ...http.kept, client_msg_id: 'pin' };

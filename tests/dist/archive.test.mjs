@@ -197,7 +197,8 @@ test("the image's commands work as PID 1, for any UID and on a read-only root", 
     assert.match(output(...container, '--version'), /^parley \d/);
     for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM']) {
       const server = await serve(t, [...container, ...JSON.parse(all('CMD')[0]), '--port', port]);
-      assert.match(server.text, /http:\/\/chat\.test:9000\/#code=/);
+      assert.match(server.text, /http:\/\/chat\.test:9000\//);
+      assert.equal(server.text.includes('9000/#code='), signal === 'SIGKILL', 'only the first start has links');
       for (const host of ['127.0.0.1', '[::1]'])
         output(...container, 'parley', 'wait', '--url', `ws://${host}:${port}`);
       output(...container, ...JSON.parse(all('HEALTHCHECK .* CMD')[0]));

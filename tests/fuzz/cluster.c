@@ -174,9 +174,7 @@ static void configure(void)
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++) {
         fuzz_must(mesh_conf_set(state.conf, settings[i][0], settings[i][1]));
     }
-    fuzz_must(mesh_conf_set(state.conf, "store.blocks_everywhere", "on"));
-    fuzz_must(mesh_conf_set(state.conf, "media.moderation_urls", "on"));
-    fuzz_must(mesh_conf_set_plan(state.conf, "pro", "guests_inherit_last", "on"));
+    fuzz_must(mesh_conf_set_plan(state.conf, "pro", "follow_addressees", "off"));
     fuzz_must(mesh_conf_add_hook(state.conf, &hook));
     fuzz_must(edge_media_new(state.conf, &state.media));
     edge_api_key *key = &state.api_keys.all[state.api_keys.n++];

@@ -83,7 +83,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (mesh_conf_load(conf, fuzz_file(newest), why, sizeof why) == MESH_OK) {
         mesh_conf_dump(conf, stdout);
         (void)mesh_conf_check(conf, fuzz_print_problem, NULL);
-        mesh_conf_check_downgrade(conf, (const char *[]){ "store.blocks_everywhere", NULL }, fuzz_print_problem, NULL);
+        (void)mesh_conf_check_ineffective(conf, fuzz_print_problem, NULL);
+        mesh_conf_check_downgrade(conf, (const char *[]){ "store.group_presence", NULL }, fuzz_print_problem, NULL);
         mesh_conf_check_streams(conf, fuzz_print_problem, NULL);
         mesh_regions_warn(conf, fuzz_print_problem, NULL);
         if (earlier.size > 0) {

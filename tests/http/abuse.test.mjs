@@ -2,7 +2,7 @@
 // (docs/guides/blocking.md and moderation.md).
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -85,10 +85,6 @@ async function phoneOf(user) {
 }
 
 describe('a block', { concurrency: true }, () => {
-  test('is on everywhere in a new config', () => {
-    assert.match(readFileSync(join(server.data, 'cluster.conf'), 'utf8'), /blocks_everywhere = on/);
-  });
-
   for (const channel of [false, true]) {
     const kind = channel ? 'channel' : 'group';
 
@@ -363,11 +359,12 @@ test("a blocked user's message causes no undelivered event", async () => {
   await server.until('she is reported', () => undelivered.includes(`${chat} ${kim}`));
 });
 
-test('without the policy, a block leaves groups alone', async () => {
+test('the retired setting does not turn the policy off', async () => {
   await server.restart({ STORE_BLOCKS_EVERYWHERE: 'off' });
   const [kim, lou] = users('kim', 'lou');
   await call(kim, 'block', { user: lou });
   const { chat } = await call(lou, 'chat.create', { members: [kim] });
   await call(lou, 'send', { chat, body: 'hello', mentions: [kim] });
-  assert.equal((await awaitSummary(kim, chat, ({ mentions }) => mentions === 1)).request, undefined);
+  const { request, mentions } = await awaitSummary(kim, chat, ({ unread }) => unread === 1);
+  assert.deepEqual([request, mentions], [true, undefined]);
 });

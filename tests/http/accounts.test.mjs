@@ -97,8 +97,7 @@ describe('tokens and account management', { concurrency: true }, () => {
   });
 
   test('sign-up cannot claim the app or an HTTP API user, and an API key needs `users` to manage accounts', async (t) => {
-    // With the setting `users = any`, the backend does not register users. A user's first request must therefore
-    // reserve the ID, so that a sign-up cannot claim it.
+    // A user's first request reserves the ID, so that a sign-up cannot claim it. `users = any` has no effect here.
     const own = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'any' } });
     t.after(() => own.stop());
     const at = own.url;
@@ -110,7 +109,8 @@ describe('tokens and account management', { concurrency: true }, () => {
     const signUp = async (user) =>
       (await post('account.create', { user, password: 'long enough' }, undefined, at)).status;
     assert.equal(await signUp('app'), 409, 'the ID is reserved before the key is first used');
-    assert.equal((await post('chats', { as: 'ann' }, key, at)).status, 200);
+    assert.equal((await post('chats', { as: 'ann' }, key, at)).name, 'no_such_user');
+    assert.equal((await post('user.set', { user: 'ann' }, admin, at)).status, 200);
     assert.equal((await post('chats', {}, own.token('bob'), at)).status, 200);
     assert.deepEqual([await signUp('ann'), await signUp('bob'), await signUp('cyd')], [409, 409, 200]);
 
@@ -137,6 +137,7 @@ describe('tokens and account management', { concurrency: true }, () => {
     assert.deepEqual([await set('ann', 'a forgotten one'), (await enter('ann', 'her first one'))[0]], [200, 401]);
     assert.equal((await enter('ann', 'a forgotten one'))[0], 200);
     // An ID that the backend chose may contain capital letters, and logging in with it must work.
+    await post('user.set', { user: 'Ina' }, admin, at);
     assert.deepEqual([await set('Ina', 'with a capital'), await enter('Ina', 'with a capital')], [200, [200, 'Ina']]);
     assert.equal(await set('app', 'not for the app'), 400);
     assert.equal((await post('account.delete', { as: 'ann' }, admin, at)).type, 'done');

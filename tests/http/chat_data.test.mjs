@@ -1,5 +1,5 @@
 // Tests `metadata` on messages, chats and users, chat IDs that the backend chooses, `chat.get`, `chat.delete`, and
-// avatars in lists. The cluster has two shards, and the default of `recreate_chats`, like an existing installation.
+// avatars in lists. The cluster has two shards, and `recreate_chats = off`.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ let requests = 0;
 before(async () => {
   server = await Cluster.make({ edges: 1, routers: 1, shards: 2 });
   const conf = `${server.data}/cluster.conf`;
-  writeFileSync(conf, readFileSync(conf, 'utf8').replace('    recreate_chats = on\n', ''));
+  writeFileSync(conf, readFileSync(conf, 'utf8').replace(/^cluster\n/m, '$&    recreate_chats = off\n'));
   const makeKey = (name, rights) =>
     execFileSync(server.binary, ['key', 'make', name, '--rights', rights, '--data', server.data], {
       encoding: 'utf8',

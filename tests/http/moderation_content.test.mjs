@@ -1,9 +1,8 @@
 // Tests that the moderation webhook sees what readers will see: the bytes of files, and the original of a forward.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, beforeEach, test } from 'node:test';
 import { startServer } from '../lib/server.mjs';
@@ -148,22 +147,8 @@ test('the retry of a stored forward succeeds after its original is edited or del
   }
 });
 
-test('an existing config gets no URLs, and a warning until it has the setting', async () => {
-  const path = `${server.data}/cluster.conf`;
-  const config = readFileSync(path, 'utf8');
-  function warns(text) {
-    writeFileSync(path, text);
-    const env = { ...server.env, PARLEY_MEDIA_DIR: `${server.data}/media` }; // as `parley serve` sets it
-    return spawnSync(server.binary, ['config', 'check', path], { env }).stderr.includes(
-      'media.moderation_urls is not set',
-    );
-  }
-  const existing = config.replace('    moderation_urls = on\n', '');
-  assert.ok(!warns(config.replace('moderation_urls = on', 'moderation_urls = off')));
-  assert.ok(!warns(existing.slice(0, existing.indexOf('hook\n'))));
-  assert.ok(warns(existing));
-  await server.restart();
-  await server.logged(/privacy_setting_unsafe.*media.moderation_urls/);
+test('with moderation_urls = off, the webhook gets no URLs', async () => {
+  await server.restart({ MEDIA_MODERATION_URLS: 'off' });
   const attachments = [await upload('kim', { to: 'bob' }, 'photo')];
   await call('kim', 'send', { to: 'cat', forward: await original('kim', { attachments }) });
   assert.deepEqual([seen[0].attachments, seen[1].forward.attachments], [attachments, attachments]);

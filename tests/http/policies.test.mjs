@@ -59,7 +59,6 @@ tenant
         list_chats = backend
         disappearing_messages = off
         group_presence = on
-        blocks_everywhere = off
 hook
     moderation
         url = "http://127.0.0.1:${hook.address().port}/"
@@ -79,7 +78,13 @@ hook
   await cluster.wait();
   url = `http://127.0.0.1:${cluster.port}`;
   await until('the cluster level is known', async () => (await call(keys.shop, 'user.bans')).status === 200);
+  await register('ann asker bob buyer dan ida jon kai lea max mia mover pia seller spammer tim wary'.split(' '));
 });
+
+// Open sign-up implies `users = known`.
+async function register(users) {
+  for (const key of [keys.default, keys.shop]) for (const user of users) await ok(key, 'user.set', { user });
+}
 
 after(async () => {
   for (const socket of sockets) socket.close();
@@ -146,7 +151,7 @@ test('welcome has the policies that apply to the session', async () => {
     reactions: 'any',
     custom_events: 'on',
     disappearing_messages: 'on',
-    blocks_everywhere: 'off',
+    blocks_everywhere: 'on',
   };
   assert.deepEqual(await policiesOf(token('pia'), ['state']), {
     create_chats: 'backend',
@@ -157,12 +162,11 @@ test('welcome has the policies that apply to the session', async () => {
     reactions: 'emoji',
     custom_events: 'off',
     disappearing_messages: 'off',
-    blocks_everywhere: 'off',
+    blocks_everywhere: 'on',
   });
   assert.deepEqual(await policiesOf(cluster.token('pia'), ['state']), {
     ...unrestricted,
     encrypt_chats: 'backend',
-    blocks_everywhere: 'on',
   });
   assert.deepEqual(await policiesOf(token('robot', { app: true }), ['state']), unrestricted);
   assert.equal(await policiesOf(token('pia')), undefined);
@@ -236,6 +240,7 @@ test('with before_custom_events, the moderation webhook checks the custom events
 
 test('with group_presence, the members of a small group see each other while they are members', async () => {
   const others = Array.from({ length: 8 }, (_, i) => `extra${i}`);
+  await register([...others, 'eleventh']);
   const [buyer, seller, plainBuyer] = await Promise.all(
     [token('buyer'), token('seller'), cluster.token('buyer'), cluster.token('seller')].map((one) => connect(one)),
   );
@@ -373,6 +378,7 @@ test('invalid bans and cursors are rejected', async () => {
 
 test('the lists of bans and reports cover all shards and only the own tenant', async () => {
   const users = Array.from({ length: 12 }, (_, i) => `u${i + 10}`);
+  await register(users);
   await ok(keys.default, 'user.ban', { user: 'elsewhere' });
   for (const user of users) {
     const { chat, seq } = await ok(keys.shop, 'send', { as: 'spammer', to: user, body: `Buy, ${user}!` });

@@ -15,7 +15,7 @@ let server, key;
 
 before(async () => {
   server = await startServer({
-    settings: (data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: 1, CLUSTER_ACCOUNTS: 'on' }),
+    settings: (data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: 1 }),
   });
   key = server.command(
     'key',
@@ -70,8 +70,10 @@ test('erasure, which needs notices between users and chats, finishes for a long 
 test('a numeric sub claim and an email address as an account name are accepted', async () => {
   const { chat } = await as(1234567890, 'send', { to: 'bob', body: 'hi' });
   assert.equal((await as('1234567890', 'history', { chat })).messages[0].sender, '1234567890');
+  await server.restart({ CLUSTER_ACCOUNTS: 'on' });
   const account = await must(null, 'account.create', { user: 'eve@example.org', password: 'long enough' });
   await must(account.token, 'chats', {});
+  await server.restart();
 });
 
 test('a numeric sub claim of more than 63 bits keeps all its digits', async () => {

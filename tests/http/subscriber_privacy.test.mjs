@@ -9,7 +9,6 @@ import { parley, tempDir } from '../lib/cluster.mjs';
 import { post } from '../lib/old_data.mjs';
 import { startServer } from '../lib/server.mjs';
 
-const WARNING = /cluster.list_subscribers is not set/;
 const members = ['ann-customer', 'mal', 'zoe-customer'];
 let server, file, generated;
 
@@ -32,7 +31,7 @@ function restoredConfig(...flags) {
   return readFileSync(join(data, 'cluster.conf'), 'utf8');
 }
 
-test('a new installation shows a subscriber only the staff and themselves, unless the owner allows more', async () => {
+test('by default, a subscriber sees only the staff and themselves, unless the owner allows more', async () => {
   const chat = await createChannel();
   assert.deepEqual(await list('mal', { chat }), ['mal', 'shop']);
   assert.deepEqual(await list('mal', { chat, after: 'mal' }), ['shop']);
@@ -70,21 +69,15 @@ test('the entries of a converted group do not name its subscribers', async () =>
   }
 });
 
-test('a restored installation keeps the setting', () => {
-  for (const flags of [[], ['--no-secrets']]) assert.match(restoredConfig(...flags), /list_subscribers = "?off/);
-});
-
-test('an existing installation keeps its lists, also when it is restored, and gets a warning', async () => {
+test('the setting opens the lists, also after a restore, unless a channel or a tenant closes them', async () => {
   const [open, closed] = [await createChannel(), await createChannel()];
   await call('shop', 'chat.rules', { chat: closed, list_subscribers: 'off' });
-  const existing = generated.replace('    list_subscribers = off\n', '');
+  const existing = generated.replace(/^cluster\n/m, '$&    list_subscribers = on\n');
   writeFileSync(file, existing);
   await server.restart();
-  await server.logged(WARNING);
-  assert.match(run('config', 'check', file).stderr, WARNING);
   assert.equal((await list('mal', { chat: open })).length, 4);
   assert.deepEqual(await list('mal', { chat: closed }), ['mal', 'shop']);
-  for (const flags of [[], ['--no-secrets']]) assert.doesNotMatch(restoredConfig(...flags), /list_subscribers/);
+  for (const flags of [[], ['--no-secrets']]) assert.match(restoredConfig(...flags), /list_subscribers = on/);
 
   writeFileSync(file, `${existing}tenant\n    default\n        list_subscribers = off\n`);
   await server.restart();

@@ -48,7 +48,7 @@ const isSuspended = (key) =>
   );
 
 before(async () => {
-  const env = { all: { ...UNLIMITED, CLUSTER_TENANTS: TENANTS.join(' '), CLUSTER_ACCOUNTS: 'on' } };
+  const env = { all: { ...UNLIMITED, CLUSTER_TENANTS: TENANTS.join(' '), CLUSTER_ACCOUNTS: 'known' } };
   cluster = await Cluster.make({ edges: 1, routers: 1, shards: 2, push: 1, env });
   url = `http://127.0.0.1:${cluster.port}`;
   const { privateKey } = newKeyPair('ec', { namedCurve: 'P-256' });
@@ -80,7 +80,8 @@ async function fill(tenant) {
   const [backend, secret] = [backendOf(tenant).tenant(tenant), secretOf(tenant)];
   const metadata = { secret };
   const call = (as, type, fields) => backend.call(type, { as, ...fields, strict: true });
-  await backend.call('account.create', { user: 'ann', password: secret, name: secret });
+  await backend.call('user.set', { user: 'ann', name: secret });
+  await call('ann', 'account.password', { newPassword: secret });
   for (const user of ['bob', 'left', 'gone']) await backend.call('user.set', { user, name: secret, metadata });
   const ann = new Client(cluster, 'ann');
   ann.token = signToken(cluster.data, 'ann', { tenant });

@@ -110,8 +110,12 @@ export async function readUser(server, user, state) {
 
 const pathOf = (set) => fileURLToPath(new URL(`../data/formats/${set}`, import.meta.url));
 
-// Returns the content of a data set's JSON file.
-export const readRecords = (set) => JSON.parse(readFileSync(`${pathOf(set)}.json`, 'utf8'));
+// Returns the content of a data set's JSON file. Sign-up is turned off, because the tests write to unregistered users.
+export function readRecords(set) {
+  const records = JSON.parse(readFileSync(`${pathOf(set)}.json`, 'utf8'));
+  if (records.settings?.CLUSTER_ACCOUNTS) records.settings.CLUSTER_ACCOUNTS = 'known';
+  return records;
+}
 
 export function unpackFiles(set, directory) {
   execFileSync('tar', ['--no-same-owner', '-xmzf', `${pathOf(set)}.tar.gz`, '-C', directory]);

@@ -116,16 +116,16 @@ test('/metrics on the public port redirects other OS users to the admin port', {
   assert.match(other('-H', 'X-Forwarded-For: 10.1.2.3'), /\n404 $/);
 });
 
-test('an edge without admin opens a random port only if its config lacks auto_admin_port = off', async () => {
-  const server = await startServer();
+test('an edge without admin opens no admin port, and admin = 0 opens a random one', async () => {
+  const server = await startServer({ settings: { EDGE_AUTO_ADMIN_PORT: 'on' } });
   try {
     await server.logged('event=edge_started');
     assert.doesNotMatch(server.log, /event=admin_/);
     const conf = join(server.data, 'cluster.conf');
-    writeFileSync(conf, readFileSync(conf, 'utf8').replace('    auto_admin_port = off\n', ''));
+    writeFileSync(conf, readFileSync(conf, 'utf8').replace('role = edge\n', '$&        admin = 0\n'));
     await server.restart();
     await server.logged('event=edge_started');
-    const [, url] = /level=warn .*event=admin_port_automatic url=(\S+)/.exec(server.log);
+    const [, url] = /event=admin_\w+ .*?(http:\S+)/.exec(server.log);
     assert.match(curl(`${url}/metrics`).body, /^parley_edge_sockets\{/m);
     if (process.getuid() === 0) {
       const other = spawnSync('curl', ['-sL', `${server.url}/metrics`], { encoding: 'utf8', uid: 65534, cwd: '/' });

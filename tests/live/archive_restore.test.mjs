@@ -298,7 +298,7 @@ test('a restore names the settings that have changed since, and can use the earl
   const hook =
     'hook\n    app\n        url = "http://127.0.0.1:9/"\n        secret_file = token.key\n        undelivered = 300\n';
   await command(site, 'backup', '--to', `${site.dir}.backup`);
-  const text = readFileSync(conf, 'utf8').replace(/^store$/m, '$&\n    keep_days = 1');
+  const text = `${readFileSync(conf, 'utf8')}store\n    keep_days = 1\n`;
   writeFileSync(`${conf}.next`, text.replace(/^edge$/m, '$&\n    rate = 77') + hook);
   renameSync(`${conf}.next`, conf);
   await site.until('the change is archived', () => configs() > before);

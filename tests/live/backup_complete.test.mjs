@@ -115,6 +115,7 @@ ${Object.entries(push)
   account = (await post('account.create', null, { ...login, device: 'laptop' })).token;
   revoked = (await post('account.login', null, { ...login, device: 'stolen' })).token;
   assert.equal((await post('account.logout', account, { device: 'stolen' })).status, 200);
+  await post('chats', cluster.token('bob'), {}); // registers the recipient
   const file = { content_type: 'image/png', size: upload.length };
   const link = await post('upload', account, { to: 'bob', ...file });
   const headers = { 'content-type': file.content_type, connection: 'close' };
@@ -357,9 +358,8 @@ test('a cluster of one shard is restored for parley serve, or with --cluster as 
   const small = await Cluster.make({ edges: 1, routers: 1 });
   let server;
   try {
-    const conf = read(small.data, 'cluster.conf')
-      .replace('token_audience = "parley"', 'token_audience = "shop parley"')
-      .replace(/^edge\n/m, 'edge\n    host = "127.0.0.2"\n');
+    const lines = '    host = "127.0.0.2"\n    token_audience = "shop parley"\n';
+    const conf = read(small.data, 'cluster.conf').replace(/^edge\n/m, `$&${lines}`);
     fs.writeFileSync(join(small.data, 'cluster.conf'), conf);
     small.start('store1');
     succeeds('backup', '--data', small.data, '--to', at('small'));

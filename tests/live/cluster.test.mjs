@@ -53,6 +53,9 @@ test('up prints the URL and one-time login links, start restarts a killed edge, 
   const enter = async (id) => (await callApi(cluster, null, 'account.code', { code, client_msg_id: id })).frame;
   const { token } = await enter('first');
   assert.equal((await enter('second')).name, 'conflict');
+  const again = script('up');
+  assert.match(again.out, /parley is up/);
+  assert.doesNotMatch(again.out, /#code=/);
   assert.equal((await get(cluster.port, '/healthz')).status, 200);
 
   const ann = new Client(cluster, 'ann');

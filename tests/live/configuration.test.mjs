@@ -194,7 +194,7 @@ test("with only a provider's key set, the server skips its self-test", async (t)
   const server = await serve(t, { data });
   await server.logged('the self-test is skipped');
   assert.doesNotMatch(server.output, /#code=| chat /);
-  assert.equal((await server.call(signToken(provider, 'ann'), 'chats', {})).status, 200);
+  assert.equal((await server.call(signToken(provider, 'ann', { aud: 'parley' }), 'chats', {})).status, 200);
   assert.deepEqual(await server.stop(), { code: 0, signal: null });
 
   put(data, 'jwks.json', 'no key set');

@@ -76,6 +76,19 @@ test('the greeting leads with a login link and names the console, and in the ima
   assert.match(server.output, /`docker exec -it CONTAINER`:\n.* chat /);
 });
 
+test('only the start that creates the data prints login links, unless it is demo data', async (t) => {
+  const [real, demo] = [await start(t, { args: [] }), await start(t)];
+  assert.match(real.output, /#code=/);
+  real.args = ['--demo'];
+  demo.args = [];
+  for (const server of [real, demo]) {
+    await server.restart();
+    await server.until('the greeting is complete', () => server.output.includes('cluster status'));
+  }
+  assert.doesNotMatch(real.output + real.log, /#code=|eyJ/);
+  assert.match(demo.output, /#code=/);
+});
+
 test("only the README's commands pass --demo, and Git ignores their directory", () => {
   const args = ['-rIlE', '--exclude-dir=node_modules', 'serve .*--demo|--demo .*--data|"--demo"'];
   const files = execFileSync('grep', [...args, 'README.md', 'docs', 'examples', 'packaging', 'scripts']);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -41,25 +41,22 @@ function dropFromPageCache(dir) {
   return hasDisk;
 }
 
-test('a new installation derives its limit on open tables', async (t) => {
+test('a store derives its limit on open tables by default', async (t) => {
   const server = await startServer();
   t.after(() => server.stop());
-  assert.match(readFileSync(join(server.data, 'cluster.conf'), 'utf8'), /^store\n +max_open_files = 0$/m);
   assert.ok((await metric(server, 'table_files_limit')) >= 256);
   await server.restart({ STORE_MAX_OPEN_FILES: 100 });
   assert.equal(await metric(server, 'table_files_limit'), 100);
 });
 
-test('only a new config derives the sizes of the caches', async (t) => {
+test('a store derives the sizes of its caches by default', async (t) => {
   const server = await startServer();
   t.after(() => server.stop());
   const limits = async () => [await metric(server, 'cached_users_limit'), await metric(server, 'cached_chats_limit')];
   const [users, chats] = await limits();
   assert.equal(users, chats);
   assert.ok(users > 100 && users * 1408 <= totalmem() / 16, `${users} users`);
-  const file = join(server.data, 'cluster.conf');
-  writeFileSync(file, readFileSync(file, 'utf8').replace(/^ +cache_(chats|users) = 0\n/gm, ''));
-  await server.restart();
+  await server.restart({ STORE_CACHE_USERS: 100000, STORE_CACHE_CHATS: 50000 });
   assert.deepEqual(await limits(), [100000, 50000]);
 });
 

@@ -53,7 +53,7 @@ describe('a low disk', { skip }, () => {
       edges: 1,
       routers: 1,
       shards: 2,
-      env: { all: { EDGE_RATE: 10000, CLUSTER_ACCOUNTS: 'on' } },
+      env: { all: { EDGE_RATE: 10000, CLUSTER_ACCOUNTS: 'known' } },
     });
     ({ chat } = await must('ann', 'chat.create', { name: 'g', members }));
     ({ chat: doomed } = await must('ann', 'chat.create', { name: 'd', members }));

@@ -91,27 +91,53 @@ class PolicyServer extends Server {
 }
 
 test("a provider's keys sign for a family only if the setting says so", async (t) => {
-  const CLUSTER_TENANTS = 'default org-listed org-* team-*';
+  const CLUSTER_TENANTS = 'default org-* team-*';
   const server = await PolicyServer.create(t, { CLUSTER_TENANTS });
   async function accepted() {
     const all = [];
-    for (const tenant of [undefined, 'org-listed', 'org-1', 'team-1']) {
+    for (const tenant of [undefined, 'org-1', 'team-1']) {
       const result = await server.tryLogin(providerToken({ aud: 'parley', tenant }));
       if (result === 'accepted') all.push(tenant ?? 'default');
       else assert.match(result, /not allowed .* this tenant/);
     }
     return all;
   }
-  assert.deepEqual(await accepted(), ['default', 'org-listed']);
-  assert.match(server.checkConfig().stderr, /token_jwks_file_tenants is not set.* for no family/);
+  assert.deepEqual(await accepted(), ['default']);
+  assert.equal(server.checkConfig().stderr, '');
   assert.equal(await server.tryLogin(server.token({ tenant: 'org-1' })), 'accepted');
   await server.restart({ CLUSTER_TENANTS, EDGE_TOKEN_JWKS_FILE_TENANTS: 'org-*' });
-  assert.deepEqual(await accepted(), ['org-listed', 'org-1']);
+  assert.deepEqual(await accepted(), ['org-1']);
   await server.restart({ CLUSTER_TENANTS, EDGE_TOKEN_JWKS_FILE_TENANTS: '*' });
-  assert.deepEqual(await accepted(), ['default', 'org-listed', 'org-1', 'team-1']);
+  assert.deepEqual(await accepted(), ['default', 'org-1', 'team-1']);
 });
 
-test('a new installation', async (t) => {
+test('a configured claim is a literal name, or else a dotted path', async (t) => {
+  const server = await PolicyServer.create(t, {
+    CLUSTER_TENANTS: 'default',
+    EDGE_TOKEN_RIGHTS_CLAIM: 'resource_access.chat.example.roles',
+    EDGE_TOKEN_USER_CLAIM: 'person.id',
+    EDGE_TOKEN_NAME_CLAIM: 'person.name',
+    EDGE_TOKEN_AUDIENCE_CLAIMS: 'client.id',
+  });
+  const token = (claims) => providerToken({ person: { id: 'kim', name: 'Kim' }, client: { id: 'parley' }, ...claims });
+  const nested = (roles) => ({ resource_access: { 'chat.example': { roles } } });
+  assert.equal(await server.tryLogin(token()), 'accepted');
+  assert.equal((await server.post('card', { user: 'kim' }, token())).name, 'Kim');
+  await server.tryLogin(server.token()); // registers the recipient
+  for (const [claims, status] of [
+    [{}, 200],
+    [nested(['member']), 200],
+    [nested(null), 200],
+    [nested(['member', 'read_only']), 403],
+    [{ resource_access: { chat: { example: { roles: 'read_only' } } } }, 403],
+    [{ ...nested(['member']), 'resource_access.chat.example.roles': ['read_only'] }, 403],
+    [{ ...nested(['read_only']), 'resource_access.chat.example.roles': [] }, 200],
+    [{ resource_access: JSON.stringify(nested(['read_only']).resource_access) }, 401],
+  ])
+    assert.equal((await server.send(token(claims))).status, status, JSON.stringify(claims));
+});
+
+test('a provider with a list of tenants', async (t) => {
   const server = await PolicyServer.create(t, { EDGE_TOKEN_JWKS_FILE_TENANTS: 'acme' });
 
   await t.test('has no warnings', () => {
@@ -249,38 +275,36 @@ test('a new installation', async (t) => {
   });
 });
 
-test('an existing installation', async (t) => {
-  const server = await PolicyServer.create(t);
-  await server.kill('SIGTERM');
-  const config = readFileSync(server.path('cluster.conf'), 'utf8');
-  writeFileSync(server.path('cluster.conf'), config.replace(/^ +token_(?!key_file).*\n/gm, ''));
+test('a provider without a list of tenants', async (t) => {
+  const server = await PolicyServer.create(t, { EDGE_TOKEN_REQUIRE_APP_CLAIM: 'off' });
   server.command('key', 'make', 'backend', '--rights', 'read');
-  await server.start();
+  await server.reload();
 
-  await t.test('accepts the same tokens as before', async () => {
-    for (const token of [
-      providerToken({ azp: 'shop' }),
-      providerToken({ tenant: 'acme' }),
-      server.token({ sub: 'app' }),
-    ]) {
-      assert.equal(await server.tryLogin(token), 'accepted');
-    }
-    assert.match(await server.tryLogin(providerToken({ aud: 'shop' })), /aud does not include/);
-    assert.match(await server.tryLogin(providerToken({ sub: 'app' })), /reserved for the app/);
-  });
-
-  await t.test('gets warnings in the log and from config check', () => {
+  await t.test('signs for none of several tenants, and fails config check', async () => {
+    for (const tenant of [undefined, 'default', 'acme'])
+      assert.match(await server.tryLogin(providerToken({ aud: 'parley', tenant })), /not allowed .* this tenant/);
     const { status, stderr } = server.checkConfig();
-    assert.equal(status, 0);
-    for (const setting of ['token_audience', 'token_jwks_file_tenants', 'token_require_app_claim']) {
-      assert.match(server.log, new RegExp(`event=token_setting_unsafe advice="edge\\.${setting} .* Set it to`));
-      assert.match(stderr, new RegExp(`warning: .* edge\\.${setting} .* Set it to`));
-    }
+    assert.equal(status, 1);
+    for (const text of [stderr, server.log]) assert.match(text, /edge\.token_jwks_file_tenants: .* Set it to/);
+    await server.logged(/reason=tenant_denied next=.*edge\.token_jwks_file_tenants/);
   });
 
-  await t.test('requires an audience that is set explicitly, in the configured claim', async () => {
+  await t.test('logs the remedy for a token without an audience or the app claim', async () => {
+    assert.match(await server.tryLogin(providerToken({})), /aud is missing/);
+    await server.logged(/reason=aud_missing next=.*edge\.token_audience/);
+    assert.match(await server.tryLogin(providerToken({ azp: 'shop' })), /aud does not include/);
+    await server.logged(/reason=aud next=.*edge\.token_audience/);
+    assert.match(await server.tryLogin(server.token({ sub: 'app' })), /reserved for the app/);
+    await server.logged(/reason=app next=.*app = true/);
+  });
+
+  await t.test('needs no audience if the setting is *', async () => {
+    await server.restart({ EDGE_TOKEN_AUDIENCE: '*', EDGE_TOKEN_JWKS_FILE_TENANTS: 'default' });
+    assert.equal(await server.tryLogin(providerToken({})), 'accepted');
+  });
+
+  await t.test('requires the audience in the configured claim', async () => {
     await server.restart({
-      EDGE_TOKEN_AUDIENCE: 'parley',
       EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp',
       EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme',
     });

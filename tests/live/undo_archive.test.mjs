@@ -12,7 +12,7 @@ import { operate, undo } from '../lib/undo.mjs';
 
 test('a deleted chat returns without what was rightly removed from it', async (t) => {
   const dir = tempDir('undo');
-  const server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on', BACKUP_INTERVAL_S: 1 } });
+  const server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'known', BACKUP_INTERVAL_S: 1 } });
   t.after(() => server.stop());
   server.command('archive', 'init', '--to', `${dir}/archive`);
   await server.restart();
@@ -70,7 +70,7 @@ test('a deleted chat returns without what was rightly removed from it', async (t
   assert.equal(JSON.parse(lines[0]).request.message_id, sent.bob.message_id);
   assert.doesNotMatch(text, /text of|argon2/);
 
-  const copy = await startServer({ data, settings: { CLUSTER_ACCOUNTS: 'on' } });
+  const copy = await startServer({ data, settings: { CLUSTER_ACCOUNTS: 'known' } });
   t.after(() => copy.stop());
   const trial = await operate(copy, 'trial');
   writeFileSync(`${data}/intended.jsonl`, lines.filter((line) => !line.includes('"type":"chat.delete"')).join('\n'));

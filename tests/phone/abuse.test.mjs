@@ -127,15 +127,3 @@ test('a banned user reads that she is banned, and no promise to send later', asy
   assert.equal((await server.call(key, 'user.ban', { user: 'eve' })).status, 200);
   await phone.see('Your account is banned.');
 });
-
-// This test changes the server's policy, so it is the last.
-test('an open chat shows the messages of a blocked user once the policy is off', async (t) => {
-  const laptop = await enter('hal');
-  const { chat } = await laptop.createGroup('Pond', ['mal']);
-  await laptop.block('mal');
-  await mal.send({ chat, body: 'Insult' });
-  const { phone } = await open(t, 'hal', { screen: 'Chat', params: { chat } });
-  await phone.see(BLOCKED);
-  await server.restart({ STORE_BLOCKS_EVERYWHERE: 'off' });
-  await phone.see(message('Insult'));
-});

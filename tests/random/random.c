@@ -425,7 +425,6 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .follow_addressees = (mixed >> 16 & 3) != 0,
-                              .blocks_everywhere = modelled,
                               .retries_busy = is_disk_bound,
                               .has_operator = p.replicas > 1 || upgrades,
                               .archives = p.archives,

@@ -57,6 +57,8 @@ bool sim_check_named(const Client__Message *m, const char *user); /* true if `us
 
 /* check_people.c: determines the chat's members and the entries that each of them must receive. */
 void sim_check_people(check *k, check_chat *chat);
+/* Returns true if the user has ever tried to block `other`, whose messages may then neither mention nor notify. */
+bool sim_check_may_block(const check *k, const char *user, const char *other);
 size_t sim_check_present(const check *k, const check_chat *chat); /* the member count that the chat should report */
 /* check_roles.c: replays a group's entries against the permission rules. Reports every entry that was not permitted and
  * computes the final roles. */

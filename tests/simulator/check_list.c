@@ -34,21 +34,23 @@ static bool catches_up(const Client__Message *m, const char *user)
 }
 
 /* Recounts the user's unread messages and mentions. If the user may have left a direct chat or blocked the other
- * member, the result is only an upper bound, because no entry records such an absence. */
+ * member, the result is only an upper bound, because no entry records such an absence. *doubtful_p receives the number
+ * of those mentions whose sender the user may have blocked. */
 static void recount(const check *k, const check_chat *chat, size_t u, uint64_t read_seq, uint64_t *unread_p,
-                    uint64_t *mentions_p)
+                    uint64_t *mentions_p, uint64_t *doubtful_p)
 {
     const check_view *view = sim_check_view(chat, u);
     uint64_t position = read_seq;
     for (size_t i = position; i < chat->n; i++) {
         position = !chat->entitled[u][i] || catches_up(chat->entries[i], k->users[u]) ? i + 1 : position;
     }
-    *unread_p = *mentions_p = 0;
+    *unread_p = *mentions_p = *doubtful_p = 0;
     for (size_t i = 0; view && i < view->n && chat->member[u]; i++) {
         const Client__Message *m = view->entries[i];
         if (m->seq > position && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && m->count > 0 && !m->deleted) {
             ++*unread_p;
             *mentions_p += is_mentioned(m, k->users[u]);
+            *doubtful_p += is_mentioned(m, k->users[u]) && sim_check_may_block(k, k->users[u], m->sender);
         }
     }
 }
@@ -69,11 +71,11 @@ static uint64_t derived_unread(const check *k, const check_chat *chat, size_t u)
 
 static void check_unread(check *k, const check_chat *chat, size_t u, const Client__Summary *sum)
 {
-    uint64_t unread, mentions, derived = derived_unread(k, chat, u);
+    uint64_t unread, mentions, doubtful, derived = derived_unread(k, chat, u);
     uint32_t in_feed = sim_state(k->reader[u], chat->id)->mentions;
-    recount(k, chat, u, sum->read_seq, &unread, &mentions);
+    recount(k, chat, u, sum->read_seq, &unread, &mentions, &doubtful);
     bool may_be_lower = chat->unsure[u] && sum->unread <= unread && sum->mentions <= mentions;
-    if ((sum->unread != unread || sum->mentions != mentions) && !may_be_lower) {
+    if ((sum->unread != unread || sum->mentions > mentions || sum->mentions + doubtful < mentions) && !may_be_lower) {
         sim_violation(k->s, "%s has %" PRIu64 " unread and %u mentions in %s, not %" PRIu64 " and %" PRIu64,
                       k->users[u], sum->unread, sum->mentions, chat->id, unread, mentions);
     }
@@ -100,21 +102,23 @@ static bool wanted_requests(const check *k, const char *user)
     return false;
 }
 
-/* Checks that a chat is marked as a message request only if the user enabled message requests, and only until the user
- * acts in that chat. */
+/* Checks that a chat is marked as a message request only if the user enabled message requests or may have blocked the
+ * member who added them, and only until the user acts in that chat. */
 static void check_request(check *k, const check_chat *chat, size_t u, bool request)
 {
     const sim_client *c = k->reader[u];
     uint64_t own = 0, came = 0;
+    bool may_be_blocked = false;
     for (size_t i = 0; i < chat->n; i++) {
         const Client__Message *m = chat->entries[i];
         own = strcmp(m->sender, k->users[u]) == 0 ? i + 1 : own;
         came = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, k->users[u]) ? i + 1 : came;
+        may_be_blocked |= sim_check_named(m, c->user) && sim_check_may_block(k, c->user, m->sender);
     }
     if (request != (bool)sim_state(c, chat->id)->request) {
         sim_violation(k->s, "%s is %s message request for %s in the chat list, but the user's state disagrees",
                       chat->id, request ? "a" : "no", c->user);
-    } else if (request && (!wanted_requests(k, c->user) || own > came)) {
+    } else if (request && (!(wanted_requests(k, c->user) || may_be_blocked) || own > came)) {
         sim_violation(k->s, "%s is still a message request for %s", chat->id, c->user);
     }
 }

@@ -97,6 +97,16 @@ static bool is_block(const sim_op *op, const char *user, const char *other)
            strcmp(op->request->block->user, other) == 0;
 }
 
+bool sim_check_may_block(const check *k, const char *user, const char *other)
+{
+    for (const sim_op *op = k->s->ops; op; op = op->next_all) {
+        if (is_block(op, user, other) && !op->request->block->off) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns true if the user certainly blocked `other` during the whole interval from `from` to `to`. */
 static bool surely_blocks(const check *k, const char *user, const char *other, mesh_ms from, mesh_ms to)
 {

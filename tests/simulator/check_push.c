@@ -83,7 +83,7 @@ static uint64_t notifiable_seq(check *k, size_t u, const Client__Sent *sent)
     if (!m || !got || m->deleted || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || !chat->member[u] ||
         !chat->entitled[u][sent->seq - 1] || chat->unsure[u] || sim_state(k->reader[u], sent->chat)->request ||
         strcmp(m->sender, user) == 0 || appears_later(chat, user, sent->seq) || was_active(k, user, got->inbox_seq) ||
-        has_read(k, user, sent->chat, sent->seq, MESH_NEVER)) {
+        has_read(k, user, sent->chat, sent->seq, MESH_NEVER) || sim_check_may_block(k, user, m->sender)) {
         return 0;
     }
     return got->inbox_seq;

@@ -12,7 +12,7 @@
  * - Users follow only threads that have a thread-only reply, read them up to a reply, and stay below their limits.
  *   They may unfollow any message.
  * - Owners stay in their groups, and users do not leave direct chats.
- * - Blocks need the policy `blocks_everywhere`, precede all chats, and last. The two users have no direct chat.
+ * - Blocks precede all chats, and last. The two users have no direct chat.
  *
  * The model replays the requests in the order of their seq. Besides the usual faults, nodes stall during edits, and
  * slots move. These must then match the model:

@@ -77,7 +77,6 @@ typedef struct sim_conf {
      */
     uint32_t data_level;
     bool follow_addressees; /* turn on that tenant policy */
-    bool blocks_everywhere; /* likewise */
     bool no_search_index;   /* building it would fetch cold blocks */
     const char *tenants;    /* cluster.tenants, or NULL */
     mesh_ms password_ms;    /* duration of a password check */

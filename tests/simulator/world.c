@@ -290,7 +290,7 @@ static mesh_conf *make_conf(sim *s)
     assert(!err);
     err = mesh_conf_set(s->mesh, "cluster.users", s->conf.known ? "known" : "any");
     assert(!err);
-    err = mesh_conf_set(s->mesh, "cluster.accounts", "on");
+    err = mesh_conf_set(s->mesh, "cluster.accounts", s->conf.known ? "on" : "known"); /* `on` implies known users */
     assert(!err);
     if (s->conf.region_trips_ms[0] > 0) {
         err = mesh_conf_set(s->mesh, "cluster.home_regions", "r1 r2 r3");
@@ -315,8 +315,6 @@ static mesh_conf *make_conf(sim *s)
     err = mesh_conf_set(s->mesh, "store.search_index", s->conf.no_search_index ? "off" : "on");
     assert(!err);
     err = mesh_conf_set(s->mesh, "store.follow_addressees", s->conf.follow_addressees ? "on" : "off");
-    assert(!err);
-    err = mesh_conf_set(s->mesh, "store.blocks_everywhere", s->conf.blocks_everywhere ? "on" : "off");
     assert(!err);
     set_number(s, "edge.user_search", 1);
     set_number(s, "edge.new_chats", s->conf.new_chats);

@@ -14,7 +14,6 @@ import {
   numbered,
   openChat,
   pick,
-  restart,
   stopServer,
   until,
 } from './lib.mjs';
@@ -278,8 +277,8 @@ test('a banned user reads that she is banned, and no promise to send later', asy
   await shoot(page, 'banned');
 });
 
-// This test changes the server's policy, so it is the last.
-test('a block hides nothing without the policy, whose last value holds while offline', async () => {
+// This test stops the server, so it is the last.
+test('a block still hides messages while offline', async () => {
   const ned = await enter('ned', 'Ned');
   const { chat } = await ned('chat.create', { name: 'Pond', members: ['bob', 'mal'] });
   await ned('block', { user: 'mal' });
@@ -293,11 +292,4 @@ test('a block hides nothing without the policy, whose last value holds while off
   await see('#state.off');
   assert.equal(await page.getByText('Insult').count(), 0);
   assert.deepEqual(await titles(), ['Pond']);
-
-  await restart({ STORE_BLOCKS_EVERYWHERE: 'off' });
-  await bubble(page, 'Insult').waitFor();
-  await see('#chats .preview', 'Insult');
-  await see('#chats button', /Trap.*Group invitation/s);
-  await choose(page, 'Hello', 'Block Bob…');
-  await see('[open]', 'You won’t receive their direct messages. They won’t be notified.');
 });

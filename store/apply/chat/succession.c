@@ -2,7 +2,6 @@
 #include "store/apply/chat/succession.h"
 
 #include "mesh/version.h"
-#include "store/apply/common/tenant_rows.h"
 #include "store/apply/user/guest_mark.h"
 
 static bool may_remove_owner(const Mesh__Msg *msg)
@@ -16,8 +15,7 @@ static bool may_remove_owner(const Mesh__Msg *msg)
 
 bool store_succession_wants_guests_last(const store_fsm *fsm, const Mesh__Msg *msg)
 {
-    return may_remove_owner(msg) && fsm->level >= STORE_GROUP_LEVEL_V1_4 &&
-           store_tenant_rows_policy(fsm, msg->key, MESH_TENANT_GUESTS_LAST) != 0;
+    return may_remove_owner(msg) && fsm->level >= STORE_GROUP_LEVEL_V1_4;
 }
 
 static bool precedes(const store_member *a, const store_member *b, bool guests_last)

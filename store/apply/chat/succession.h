@@ -4,8 +4,8 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if the leader should set Msg.guests_inherit_last in the log entry of this request. Configs can differ,
- * so a replica must not read the policy when it applies the entry. An erasure passes the value on to each chat. */
+/* Returns true if the leader should set Msg.guests_inherit_last in the log entry of this request. A leader of an
+ * earlier release may not have, so a replica obeys the entry. An erasure passes the value on to each chat. */
 bool store_succession_wants_guests_last(const store_fsm *fsm, const Mesh__Msg *msg);
 
 /* Returns the admin who joined first or, without admins, the member who joined first. Ties go to the lowest ID. With

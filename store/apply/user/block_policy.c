@@ -5,13 +5,6 @@
 
 #include "mesh/version.h"
 #include "store/apply/common/state_feed.h"
-#include "store/apply/common/tenant_rows.h"
-
-static bool is_configured(const store_fsm *fsm, const char *qid)
-{
-    return fsm->level >= STORE_GROUP_LEVEL_V1_5 &&
-           store_tenant_rows_policy(fsm, qid, MESH_TENANT_BLOCKS_EVERYWHERE) != 0;
-}
 
 static bool lists_tenant_of(store_policy_tenants list, const char *qid)
 {
@@ -30,9 +23,9 @@ static store_policy_tenants list_of(const Mesh__Msg *msg)
 }
 
 /* `room` is the most tenants that the message can have. */
-static void add_tenant_of(const store_fsm *fsm, mesh_arena *arena, const char *qid, size_t room, Mesh__Msg *form)
+static void add_tenant_of(mesh_arena *arena, const char *qid, size_t room, Mesh__Msg *form)
 {
-    if (lists_tenant_of(list_of(form), qid) || !is_configured(fsm, qid)) {
+    if (lists_tenant_of(list_of(form), qid)) {
         return;
     }
     if (form->n_blocks_everywhere == 0) {
@@ -73,16 +66,19 @@ static const char *chat_of(const Mesh__Msg *msg)
 void store_block_policy_to_log(const store_fsm *fsm, mesh_arena *arena, Mesh__Msg *form)
 {
     form->n_blocks_everywhere = 0;
+    if (fsm->level < STORE_GROUP_LEVEL_V1_5) {
+        return;
+    }
     const size_t n_notices = form->body_case == MESH__MSG__BODY_APPEND ? form->append->entry->n_marks : 0;
     for (size_t i = 0; i < n_notices; i++) {
         const Mesh__Marks *marks = form->append->entry->marks[i];
         if (marks->author[0] != '\0' || marks->channel_notice != NULL) {
-            add_tenant_of(fsm, arena, marks->to, n_notices, form);
+            add_tenant_of(arena, marks->to, n_notices, form);
         }
     }
     const char *chat = n_notices == 0 ? chat_of(form) : NULL;
     if (chat != NULL) {
-        add_tenant_of(fsm, arena, chat, 1, form);
+        add_tenant_of(arena, chat, 1, form);
     }
 }
 
@@ -110,7 +106,7 @@ mesh_err store_block_policy_read(store_fsm *fsm, mesh_arena *arena, const store_
                                  bool *blocked_p)
 {
     *blocked_p = false;
-    if (user->blocked_ever == 0 || !is_configured(fsm, user->id)) {
+    if (user->blocked_ever == 0 || fsm->level < STORE_GROUP_LEVEL_V1_5) {
         return MESH_OK;
     }
     store_key key;

@@ -7,7 +7,8 @@
  * The user's shard decides, because it has the block list. The chat's shard shows the same as without a block, so
  * the blocked user cannot learn of it. A notice names its author for that purpose (Marks.author).
  *
- * The replicas' configs can differ, so the leader records the policy in the log (Msg.blocks_everywhere). */
+ * Earlier releases could turn the policy off, so the leader records it in the log (Msg.blocks_everywhere), and a
+ * replica obeys the entry. */
 #ifndef STORE_BLOCK_POLICY_H
 #define STORE_BLOCK_POLICY_H
 
@@ -26,7 +27,7 @@ bool store_block_policy_silences(store_fsm *fsm, store_user *user, const char *a
 
 /* ---- outside of the log ---- */
 
-/* Sets *blocked_p like the result of store_block_policy_silences, by this node's config. Errors: MESH_CORRUPT. */
+/* Sets *blocked_p like the result of store_block_policy_silences for a new entry. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_block_policy_read(store_fsm *fsm, mesh_arena *arena, const store_user *user,
                                            const char *author, bool *blocked_p);
 

@@ -22,7 +22,9 @@ const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT [COMMIT]');
 const extended = format >= 3; // format 3 adds edits, reactions, per-user state, accounts and revocation
 const output = fileURLToPath(new URL(['format', ...process.argv.slice(2)].join('-'), import.meta.url));
-const settings = { ...(extended && { CLUSTER_ACCOUNTS: 'on' }), ...(hasLevel(11) && { MEDIA_FREE_MIN_MIB: 1 }) };
+// From level 16, open sign-up forbids messages to unregistered users, so it is on only for the second half.
+const accounts = { CLUSTER_ACCOUNTS: hasLevel(16) ? 'known' : 'on' };
+const settings = { ...(extended && accounts), ...(hasLevel(11) && { MEDIA_FREE_MIN_MIB: 1 }) };
 
 // A relative data path keeps the temporary directory's name out of the files.
 const cwd = tempDir('old-data');
@@ -136,7 +138,7 @@ if (level14) {
   level14.features = await v14.writeForDataSet(server, level14.key);
   await checkpointWritten();
 }
-await server.restart(); // a restart makes LevelDB flush its log to a table file
+await server.restart(extended ? { CLUSTER_ACCOUNTS: 'on' } : {}); // a restart makes LevelDB flush its log to a table file
 await connectAll();
 await writeSecondHalf(chats);
 if (extended) {
@@ -150,6 +152,7 @@ for (const user of ['ann', 'bob', 'eve'])
     (frame) => frame.inbox_seq && frame.chat === last.chat && frame.seq === last.seq,
   );
 closeAll();
+if (hasLevel(16)) await server.restart();
 // The first read advances delivery receipts. Read once now, so that all later reads return the same responses.
 for (const user of USERS) await readUser(server, user, extended);
 if (level11) {

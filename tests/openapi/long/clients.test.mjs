@@ -46,7 +46,6 @@ before(async () => {
   writeFileSync(secretFile, randomBytes(32).toString('base64'), { mode: 0o600 });
   server = await startServer({
     settings: {
-      EDGE_STRICT_FIELDS: 'on',
       PUSH_ALLOW: '127.0.0.1',
       HOOK_TEST_URL: `http://127.0.0.1:${receiver.address().port}/`,
       HOOK_TEST_SECRET_FILE: secretFile,

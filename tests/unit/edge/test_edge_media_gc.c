@@ -44,6 +44,7 @@ static place *begin(world *w)
     strcpy(p->path, "/tmp/parley-media-XXXXXX");
     assert_non_null(mkdtemp(p->path));
     assert_int_equal(mesh_conf_set(w->conf, "media.dir", p->path), MESH_OK);
+    assert_int_equal(mesh_conf_set(w->conf, "media.trash_days", "3"), MESH_OK);
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
     assert_int_equal(uv_loop_init(&p->uv), 0);
     edge_handle_media_open(w->core, p->media);

@@ -244,20 +244,81 @@ static void keep_note(void *notes, const char *note)
     mesh_buf_printf(notes, "%s\n", note);
 }
 
+/* Returns what `parley config check` says of the settings without effect. The text is valid until the next call. */
+static const char *ineffective(const char *text)
+{
+    static char said[2048];
+    mesh_buf lines = { 0 };
+    mesh_conf *conf = mesh_conf_new();
+    assert_int_equal(load(conf, text), MESH_OK);
+    (void)mesh_conf_check_ineffective(conf, keep_note, &lines);
+    mesh_buf_put(&lines, "", 1);
+    snprintf(said, sizeof said, "%s", (const char *)lines.data);
+    mesh_buf_fini(&lines);
+    mesh_conf_destroy(&conf);
+    return said;
+}
+
+TEST(retired_setting_always_loads_and_only_its_unsafe_value_is_reported)
+{
+    assert_string_equal(ineffective(KEY "edge\n    auto_admin_port = off\nstore\n    blocks_everywhere = on\n"
+                                        "tenant\n    default\n        guests_inherit_last = on\n"
+                                        "plan\n    pro\n        blocks_everywhere = on\n"),
+                        "");
+    static const char *const rows[][2] = {
+        { KEY "edge\n    auto_admin_port = on\n", "edge.auto_admin_port: " },
+        { KEY "edge\n    strict_fields = false\n", "edge.strict_fields: " },
+        { KEY "store\n    blocks_everywhere = on\n    blocks_everywhere = off\n", "store.blocks_everywhere: " },
+        { ACME "        blocks_everywhere = off\n", "tenant acme: blocks_everywhere: " },
+        { KEY "plan\n    pro\n        guests_inherit_last = 0\n", "plan pro: guests_inherit_last: " },
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const char *said = ineffective(rows[i][0]);
+        assert_memory_equal(said, rows[i][1], strlen(rows[i][1]));
+        assert_non_null(strstr(said, "is retired"));
+    }
+}
+
+TEST(open_sign_up_implies_known_users)
+{
+    static const char *const rows[][2] = { { "off", "any" }, { "known", "any" }, { "on", "known" } };
+    mesh_conf *conf = mesh_conf_new();
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_int_equal(mesh_conf_set(conf, "cluster.accounts", rows[i][0]), MESH_OK);
+        assert_int_equal(mesh_conf_set(conf, "cluster.users", "any"), MESH_OK);
+        assert_string_equal(mesh_conf_str(conf, "cluster.users"), rows[i][1]);
+        assert_int_equal(mesh_conf_int(conf, "cluster.users"), strcmp(rows[i][1], "known") == 0);
+    }
+    mesh_conf_destroy(&conf);
+    assert_string_equal(ineffective(KEY "    accounts = on\n"), "");
+    assert_non_null(strstr(ineffective(KEY "    users = any\n    accounts = on\n"), "cluster.users: 'any' has no"));
+}
+
+#define TENANTS(list) "cluster\n    hash_key = 000102030405060708090a0b0c0d0e0f\n    tenants = \"" list "\"\n"
+#define PROVIDER "edge\n    token_jwks_url = \"https://id.example/keys\"\n"
+
+TEST(provider_needs_a_list_unless_one_tenant_is_named)
+{
+    assert_string_equal(ineffective(TENANTS("acme org-* acme") PROVIDER), "");
+    assert_string_equal(ineffective(TENANTS("a b") PROVIDER "    token_jwks_url_tenants = *\n"), "");
+    assert_non_null(strstr(ineffective(TENANTS("a b") PROVIDER), "edge.token_jwks_url_tenants: "));
+    assert_non_null(strstr(ineffective(TENANTS("org-*") PROVIDER), "edge.token_jwks_url_tenants: "));
+}
+
 TEST(each_use_of_a_new_setting_gets_a_note_about_downgrades)
 {
-    static const char *const new_settings[] = { "store.blocks_everywhere", "store.check_days", NULL };
+    static const char *const new_settings[] = { "store.group_presence", "store.check_days", NULL };
     mesh_buf notes = { 0 };
     mesh_conf *conf = mesh_conf_new();
-    assert_int_equal(load(conf, KEY "store\n    blocks_everywhere = on\n    follow_addressees = on\n"
-                                    "tenant\n    default\n        blocks_everywhere = off\n"),
+    assert_int_equal(load(conf, KEY "store\n    group_presence = on\n    follow_addressees = on\n"
+                                    "tenant\n    default\n        group_presence = off\n"),
                      MESH_OK);
     mesh_conf_check_downgrade(conf, new_settings, keep_note, &notes);
     mesh_buf_put(&notes, "", 1);
     assert_string_equal(
         (const char *)notes.data,
-        "remove store.blocks_everywhere before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it\n"
-        "remove tenant default: blocks_everywhere before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it\n");
+        "remove store.group_presence before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it\n"
+        "remove tenant default: group_presence before a downgrade to " MESH_PREVIOUS_VERSION ", which rejects it\n");
     mesh_buf_fini(&notes);
     mesh_conf_destroy(&conf);
 }

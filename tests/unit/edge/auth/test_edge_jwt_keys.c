@@ -59,7 +59,7 @@ static const char *issuer = "", *user_claim = "sub";
 
 static const char *reason_of(const edge_jwt_keys *keys, const char *token)
 {
-    const edge_jwt_rules rules = { keys, "parley", 60, false, issuer, user_claim, "name", "rights" };
+    const edge_jwt_rules rules = { keys, "*", 60, false, issuer, user_claim, "name", "rights" };
     edge_jwt_claims found;
     edge_jwt_reason reason;
     if (edge_jwt_check(&rules, token, NOW * 1000, &found, &reason) == MESH_OK) {

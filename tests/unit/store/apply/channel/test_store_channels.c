@@ -140,6 +140,7 @@ TEST(reactions_are_counted_but_are_not_entries)
 TEST(the_member_list_merges_staff_and_subscribers_in_pages)
 {
     harness *r = channel_with("abe bob cat dan");
+    assert_int_equal(mesh_conf_set(r->conf, "cluster.list_subscribers", "on"), MESH_OK);
     ASSERT_KIND(change_role(r, "ann", "c", "cat", ADMIN), SENT);
     const Mesh__MemberList *list = subscribers_members(r, "bob", "c", NULL, 3)->member_list;
     assert_string_equal(listed(r, list), "abe ann bob");
@@ -342,6 +343,7 @@ TEST(a_post_writes_the_same_rows_with_10_and_10000_subscribers)
 TEST(no_request_loads_all_subscribers)
 {
     harness *r = channel_with("");
+    assert_int_equal(mesh_conf_set(r->conf, "cluster.list_subscribers", "on"), MESH_OK);
     Mesh__Rules rules = MESH__RULES__INIT;
     rules.post = MEMBER;
     /* Notify only on mentions. Otherwise a post would read the row of every subscriber who is queued for a

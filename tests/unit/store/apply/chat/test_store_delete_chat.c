@@ -114,6 +114,7 @@ TEST(text_leaves_every_shard_even_if_only_a_former_member_is_there)
 {
     for (unsigned removed = 0; removed < 2; removed++) {
         cast c = cast_new(1, 1);
+        assert_int_equal(mesh_conf_set(c.home->conf, "cluster.recreate_chats", "off"), MESH_OK); /* it keeps 'd' rows */
         cast_post(&c, CANARY);
         post_metadata(&c);
         cast_done(&c, change_reply(c.home, c.ann, c.group, 2, CANARY));
@@ -240,13 +241,6 @@ TEST(deletion_continues_after_a_restart_and_a_slot_move)
     pair_destroy(c.p);
 }
 
-static cast cast_with_policy(void)
-{
-    cast c = cast_new(1, 1);
-    assert_int_equal(mesh_conf_set(c.home->conf, "cluster.recreate_chats", "on"), MESH_OK);
-    return c;
-}
-
 static Mesh__Msg *recreate(const cast *c, bool channel)
 {
     Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
@@ -264,7 +258,7 @@ static Mesh__Msg *recreate(const cast *c, bool channel)
 
 TEST(recreation_waits_for_the_cleanup_and_no_retry_or_recall_restores_cold_text)
 {
-    cast c = cast_with_policy();
+    cast c = cast_new(1, 1);
     cast_done(&c, fixture_send(c.home, c.ann, c.chat, NULL, "old", CANARY));
     cast_post(&c, CANARY);
     cold_block block = cold_block_upload(c.home->core, c.home->arena, fixture_id(c.home), c.chat, 2, 2);
@@ -287,7 +281,7 @@ TEST(recreation_waits_for_the_cleanup_and_no_retry_or_recall_restores_cold_text)
 TEST(chat_deleted_at_level_9_starts_again_only_after_finalize)
 {
     fixture_at_level(9);
-    cast c = cast_with_policy();
+    cast c = cast_new(1, 1);
     cast_done(&c, delete_chat(c.home, c.ann, c.group));
     assert_int_equal(fixture_rows(c.home, "d"), 0);
     assert_int_equal(recreate(&c, false)->fault->code, FAULT_CONFLICT);
@@ -300,7 +294,7 @@ TEST(chat_deleted_at_level_9_starts_again_only_after_finalize)
 
 TEST(edge_that_missed_the_deletion_checks_its_viewers_again)
 {
-    cast c = cast_with_policy();
+    cast c = cast_new(1, 1);
     cast_done(&c, delete_chat(c.home, c.ann, c.group));
     cast_done(&c, recreate(&c, true));
     assert_true(subscribers_read(c.home, c.group, 1, 0, c.ann)->recheck);
@@ -309,7 +303,7 @@ TEST(edge_that_missed_the_deletion_checks_its_viewers_again)
 
 TEST(chat_starts_again_more_often_than_a_member_can_rejoin)
 {
-    cast c = cast_with_policy();
+    cast c = cast_new(1, 1);
     for (unsigned i = 0; i <= STORE_SPANS_MAX; i++) {
         cast_done(&c, delete_chat(c.home, c.ann, c.group));
         cast_done(&c, recreate(&c, false));

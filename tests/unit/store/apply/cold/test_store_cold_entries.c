@@ -383,6 +383,7 @@ TEST(offload_is_rejected_during_a_slot_move_and_blocks_move_with_the_slot)
 TEST(deleted_chat_loses_its_blocks_and_accepts_no_offload_or_recall)
 {
     cast c = begin(0);
+    assert_int_equal(mesh_conf_set(c.home->conf, "cluster.recreate_chats", "off"), MESH_OK); /* it keeps 'D' rows */
     cold_block block = offload(&c, 2, 4), late = upload(&c, 5, 8);
     cold_block_log_offload(c.home->core, late);
     cold_block_log_recall(c.home->core, block);

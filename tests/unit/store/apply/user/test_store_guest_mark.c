@@ -1,5 +1,6 @@
 /* Tests the guest mark, its copies in chats, and the policy `guests_inherit_last`. */
 #include "tests/fixtures/store/blocks.h"
+#include "tests/fixtures/store/subscribers.h"
 #include "tests/fixtures/store/two_shards.h"
 
 static Mesh__Msg attach_request(harness *r, Mesh__Attach *attach, const char *user, bool is_guest)
@@ -40,11 +41,6 @@ static void create(harness *r, const char *owner, const char *group, const char 
 static void leave(harness *r, const char *group, const char *user)
 {
     ASSERT_KIND(fixture_edit(r, user, group, fixture_id(r), MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-}
-
-static void set_policy(harness *r, bool on)
-{
-    assert_int_equal(mesh_conf_set(r->conf, "store.guests_inherit_last", on ? "on" : "off"), MESH_OK);
 }
 
 TEST(mark_follows_the_latest_login_across_shards_and_restarts)
@@ -104,7 +100,6 @@ TEST(mark_waits_for_finalize)
 TEST(guest_inherits_if_no_other_member_can)
 {
     harness *r = fixture_ready();
-    set_policy(r, true);
     login(r, "gil", true);
     create(r, "ann", "g", "gil zoe");
     leave(r, "g", "ann");
@@ -114,28 +109,22 @@ TEST(guest_inherits_if_no_other_member_can)
     fixture_destroy(r);
 }
 
-TEST(log_entry_decides_the_policy_instead_of_the_config)
+TEST(entry_of_an_earlier_leader_without_the_policy_lets_a_guest_inherit)
 {
-    for (int on = 0; on <= 1; on++) {
-        harness *r = fixture_ready();
-        login(r, "gil", true);
-        create(r, "ann", "g", "gil zoe");
-        Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-        MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
-        msg.key = edit.chat = fixture_qualify(r, "g");
-        msg.guests_inherit_last = !on; /* the leader replaces the sender's value */
-        edit.user = fixture_qualify(r, "ann");
-        edit.client_msg_id = fixture_id(r);
-        edit.op = MESH__EDIT_OP__EDIT_LEAVE;
-
-        set_policy(r, on);
-        uint64_t corr = fixture_post(r, FIXTURE_R1, &msg);
-        assert_null(fixture_find_response(r, corr));
-        set_policy(r, !on);
-        fixture_run(r);
-        assert_int_equal(listed(r, "g", on ? "zoe" : "gil")->role, MESH__ROLE__ROLE_OWNER);
-        fixture_destroy(r);
-    }
+    harness *r = fixture_ready();
+    login(r, "gil", true);
+    create(r, "ann", "g", "gil zoe");
+    Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
+    MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
+    msg.key = edit.chat = fixture_qualify(r, "g");
+    edit.user = fixture_qualify(r, "ann");
+    edit.client_msg_id = fixture_id(r);
+    edit.op = MESH__EDIT_OP__EDIT_LEAVE;
+    uint32_t fault = 0;
+    subscribers_apply(r, &msg, 1, &fault);
+    assert_int_equal(fault, 0);
+    assert_int_equal(listed(r, "g", "gil")->role, MESH__ROLE__ROLE_OWNER);
+    fixture_destroy(r);
 }
 
 TEST(erasure_carries_the_policy_to_the_shard_of_the_chat)
@@ -150,9 +139,7 @@ TEST(erasure_carries_the_policy_to_the_shard_of_the_chat)
     Mesh__Erase erase = MESH__ERASE__INIT;
     MESH_MSG(msg, ERASE, erase, &erase);
     msg.key = erase.user = fixture_qualify(users, ann);
-    set_policy(users, true);
     ASSERT_KIND(fixture_call(users, &msg), ERASE_TOLD);
-    set_policy(users, false);
     pair_restart(p, 1);
     pair_settle(p);
     assert_int_equal(listed(chats, group, "zoe")->role, MESH__ROLE__ROLE_OWNER);
