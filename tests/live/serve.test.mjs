@@ -47,8 +47,8 @@ before(() => serve(data));
 
 test('the commands printed at startup work in the same directory', async () => {
   const lines = server.output.split('\n').filter((line) => line.startsWith('  /'));
-  assert.equal(lines.length, 4, server.output);
-  const [dashboard] = lines.splice(2, 1); // it runs until it is stopped
+  assert.equal(lines.length, 5, server.output);
+  const [dashboard] = lines.splice(3, 1); // it runs until it is stopped
   const child = run('sh', ['-c', `exec ${dashboard}`], { cwd: top, stdio: ['ignore', 'pipe', 'ignore'] });
   let output = '';
   child.stdout.on('data', (text) => (output += text));
