@@ -7,6 +7,7 @@
  *
  * This file contains nothing else, so that a test can link its own table instead. */
 #include "mesh/msg/level.h"
+#include "mesh/version.h"
 
 const mesh_level_rule mesh_level_table[] = {
     { &mesh__account__descriptor, "guest", 0, "guest_passwords", 0 },
@@ -16,5 +17,6 @@ const mesh_level_rule mesh_level_table[] = {
     { &mesh__card_ask__descriptor, "in_chats", 0, "guest_cards", 0 },
     { &mesh__done__descriptor, "has_login", 0, "device_logins", 0 },
     { &mesh__revoke__descriptor, "logout", 0, "logged_out", 0 },
+    { &mesh__keys__descriptor, "read_only", STORE_GROUP_LEVEL_V2, "read_only_keys", 0 },
     { 0 },
 };
