@@ -1,6 +1,7 @@
 /* Authenticates HTTP requests that the backend sends with an API key. The edge handles them like single HTTP requests
  * with a user token (edge/core/api_request.h). A request acts as the user named in its `as` field. If it has no `as`
- * field, it acts as the key's own user. With the key of a tenant family, the field `tenant` selects the tenant. */
+ * field, it acts as the key's own user. The field `tenant` selects one of the key's tenants, and the key of a
+ * tenant family requires it. */
 #ifndef EDGE_API_KEY_REQUEST_H
 #define EDGE_API_KEY_REQUEST_H
 

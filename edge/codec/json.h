@@ -27,8 +27,9 @@ typedef struct edge_json_error {
 typedef struct edge_json_as {
     const char *user, *name, *tenant;
     bool moderated; /* the field `moderated` */
-    /* The caller sets this for the key of a tenant family. Otherwise `tenant` is not read, and is an unknown field. */
-    bool of_family;
+    /* The caller sets this if the request has a credential. Otherwise `tenant` is an ordinary field, which only some
+     * request types have. */
+    bool reads_tenant;
 } edge_json_as;
 
 /* Parses one line into a message allocated in arena. `desc` is the descriptor of Request or Event, both of which
@@ -50,15 +51,16 @@ bool edge_json_enum(const char *s, const ProtobufCEnumDescriptor *desc, int *out
 size_t edge_json_item_size(const ProtobufCFieldDescriptor *field); /* bytes per item of a repeated field */
 
 /* Like edge_json_parse, but for an HTTP request of the given type. `fields` is a JSON object with the request's fields,
- * and must not include `type` or `id`. Adds the unknown fields to `ignored`. */
+ * and must not include `type` or `id`. Adds the unknown fields to `ignored`. Unless `as` is NULL, also applies
+ * edge_json_scope_find_blank. */
 MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,
                                           Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
                                           edge_json_error *error);
 
 /* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get`
  * is true, the fields come from the query string. Otherwise they come from `body`, which is a JSON object or empty.
- * The parameter `as` and the errors work as in edge_json_parse. Adds unknown fields and unused query parameters to
- * `ignored`. */
+ * The parameter `as` and the errors work as in edge_json_parse_fields. Adds unknown fields and unused query parameters
+ * to `ignored`. */
 MESH_MUST mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
                                         Client__Request **request_p, edge_json_as *as, edge_json_ignored *ignored,
                                         edge_json_error *error);

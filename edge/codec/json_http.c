@@ -103,28 +103,29 @@ static mesh_err put_value(const ProtobufCFieldDescriptor *field, const char *tex
 }
 
 /* Returns true if `name` is a text field of edge_json_as. */
-static bool is_identity(const char *name, bool of_family)
+static bool is_identity(const char *name, bool reads_tenant)
 {
-    return strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0 || (of_family && strcmp(name, "tenant") == 0);
+    return strcmp(name, "as") == 0 || strcmp(name, "as_name") == 0 || (reads_tenant && strcmp(name, "tenant") == 0);
 }
 
-/* Returns a field of the request `desc`, a flag that any request may have, or NULL. */
+/* Returns a field of the request `desc`, one that any request may have, or NULL. */
 static const ProtobufCFieldDescriptor *find_field(const ProtobufCMessageDescriptor *desc, const char *name)
 {
-    static const ProtobufCFieldDescriptor flags[] = {
+    static const ProtobufCFieldDescriptor common[] = {
         { .name = "strict", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
         { .name = "moderated", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_BOOL },
+        { .name = "client_msg_id", .label = PROTOBUF_C_LABEL_NONE, .type = PROTOBUF_C_TYPE_STRING },
     };
-    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
-        if (strcmp(name, flags[i].name) == 0) {
-            return &flags[i];
+    for (size_t i = 0; i < sizeof common / sizeof *common; i++) {
+        if (strcmp(name, common[i].name) == 0) {
+            return &common[i];
         }
     }
     return protobuf_c_message_descriptor_get_field_by_name(desc, name);
 }
 
 /* Appends "name=value" to `out` as a JSON member. An item of an array goes to lists[the index of its field] instead. */
-static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice argument, bool of_family,
+static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice argument, bool reads_tenant,
                              mesh_arena *arena, mesh_buf *lists, mesh_buf *out, edge_json_ignored *ignored,
                              edge_json_error *error)
 {
@@ -137,7 +138,7 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
         return refuse(error, FAULT_MALFORMED, "the query has an invalid percent escape");
     }
     const ProtobufCFieldDescriptor *field = find_field(desc, name);
-    bool as = is_identity(name, of_family);
+    bool as = is_identity(name, reads_tenant);
     if (field == NULL && !as) {
         edge_json_ignored_add(ignored, "?", name);
         return MESH_OK;
@@ -181,7 +182,7 @@ static void ignore_query(mesh_slice query, mesh_arena *arena, edge_json_ignored 
     }
 }
 
-static mesh_err put_query(const char *type, mesh_slice query, bool of_family, mesh_arena *arena, mesh_buf *out,
+static mesh_err put_query(const char *type, mesh_slice query, bool reads_tenant, mesh_arena *arena, mesh_buf *out,
                           edge_json_ignored *ignored, edge_json_error *error)
 {
     const ProtobufCFieldDescriptor *body = edge_json_find_body(&client__request__descriptor, type);
@@ -195,7 +196,7 @@ static mesh_err put_query(const char *type, mesh_slice query, bool of_family, me
     while (err == MESH_OK && query.size > 0) {
         mesh_slice argument = next_argument(&query);
         if (argument.size > 0) {
-            err = put_argument(desc, argument, of_family, arena, lists, out, ignored, error);
+            err = put_argument(desc, argument, reads_tenant, arena, lists, out, ignored, error);
         }
     }
     for (unsigned i = 0; i < desc->n_fields; i++) {
@@ -221,8 +222,9 @@ mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_
         ignore_query(query, arena, ignored);
     }
     mesh_buf line = { 0 };
-    bool of_family = as != NULL && as->of_family;
-    mesh_err err = get ? put_query(name, query, of_family, arena, &line, ignored, error) : put_body(body, &line, error);
+    bool reads_tenant = as != NULL && as->reads_tenant;
+    mesh_err err =
+        get ? put_query(name, query, reads_tenant, arena, &line, ignored, error) : put_body(body, &line, error);
     if (err == MESH_OK) {
         err = edge_json_parse_fields(name, mesh_buf_slice(&line), arena, request_p, as, ignored, error);
         if (err != MESH_OK && error->fault == FAULT_UNKNOWN_TYPE) {

@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "client.pb-c.h"
 #include "mesh/text/utf8.h"
 
 void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const char *name)
@@ -22,12 +23,21 @@ void edge_json_ignored_add(edge_json_ignored *ignored, const char *prefix, const
 /* Returns true for the top-level fields that any HTTP request may have, whatever its type. */
 static bool is_common(const char *key)
 {
-    static const char *const names[] = { "type", "id", "as", "as_name", "moderated", "strict" };
+    static const char *const names[] = { "type", "id", "as", "as_name", "moderated", "strict", "client_msg_id" };
     size_t i = 0;
     while (i < sizeof names / sizeof *names && strcmp(names[i], key) != 0) {
         i++;
     }
     return i < sizeof names / sizeof *names;
+}
+
+/* A reference to a message, such as `forward`, may be the whole message or its `ack`. */
+static bool is_of_whole_message(const ProtobufCMessageDescriptor *desc, const char *key)
+{
+    return desc == &client__message_at__descriptor &&
+           (is_common(key) ||
+            protobuf_c_message_descriptor_get_field_by_name(&client__message__descriptor, key) != NULL ||
+            protobuf_c_message_descriptor_get_field_by_name(&client__sent__descriptor, key) != NULL);
 }
 
 /* Records each key of `object`, at any depth, that `desc` does not define. `path` is prepended to each recorded name.
@@ -40,7 +50,7 @@ static void find_in(edge_json_ignored *ignored, json_t *object, const ProtobufCM
     json_t *value;
     json_object_foreach(object, key, value)
     {
-        if (path[0] == '\0' && is_common(key)) {
+        if (path[0] == '\0' ? is_common(key) : is_of_whole_message(desc, key)) {
             continue;
         }
         const ProtobufCFieldDescriptor *field = protobuf_c_message_descriptor_get_field_by_name(desc, key);

@@ -8,6 +8,7 @@
 
 #include "edge/codec/frame_id.h"
 #include "edge/codec/json.h"
+#include "edge/codec/json_scope.h"
 #include "mesh/text/json.h"
 #include "mesh/wire/fault.h"
 
@@ -412,7 +413,7 @@ static bool read_identity(reader *r, const json_t *root, edge_json_as *as)
     }
     as->moderated = json_is_true(moderated);
     return read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name) &&
-           (!as->of_family || read_as(r, root, "tenant", &as->tenant));
+           (!as->reads_tenant || read_as(r, root, "tenant", &as->tenant));
 }
 
 static bool read_root(reader *r, json_t *root, const ProtobufCMessageDescriptor *desc, ProtobufCMessage **message_p,
@@ -452,6 +453,13 @@ static bool add_field(json_t *root, const char *key, json_t *value, edge_json_er
     return absent || refuse(error, FAULT_MALFORMED, "an HTTP request body must not contain `type` or `id`");
 }
 
+static bool check_scope(const char *type, const json_t *root, const edge_json_as *as, edge_json_error *error)
+{
+    const char *blank = as != NULL ? edge_json_scope_find_blank(type, root, as->reads_tenant) : NULL;
+    return blank == NULL ||
+           refuse(error, FAULT_INVALID, "%s: must be an ID, not null or empty; pass one, or omit the field", blank);
+}
+
 mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena, Client__Request **request_p,
                                 edge_json_as *as, edge_json_ignored *ignored, edge_json_error *error)
 {
@@ -461,8 +469,9 @@ mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena 
     json_t *root = load(fields, error);
     bool ok = root != NULL && add_field(root, "type", json_string(type), error) &&
               add_field(root, "id", json_integer(EDGE_JSON_CALL_ID), error) &&
-              read_root(&r, root, &client__request__descriptor, &message, &id, as);
-    if (ok && as != NULL && as->of_family) {
+              read_root(&r, root, &client__request__descriptor, &message, &id, as) &&
+              check_scope(type, root, as, error);
+    if (ok && as != NULL && as->reads_tenant) {
         json_object_del(root, "tenant"); /* so that it is not reported as an unknown field */
     }
     if (ok && !edge_json_ignored_find(ignored, root, edge_json_find_body(message->descriptor, type)->descriptor)) {

@@ -126,8 +126,9 @@ static bool accept_ignored(const mesh_turn *turn, edge_core *core, edge_session 
     return !ignored->strict;
 }
 
-/* Parses the request. Responds with an error and returns NULL if the request is malformed. Also rejects write requests
- * just after this process was stalled, because a delayed write could undo a newer one (edge/session/stall.h). */
+/* Parses the request. The caller sets as->reads_tenant. Responds with an error and returns NULL if the request is
+ * malformed. Also rejects write requests just after this process was stalled, because a delayed write could undo a
+ * newer one (edge/session/stall.h). */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
                                     const edge_api_request *call, edge_json_as *as)
 {
@@ -137,7 +138,11 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     edge_json_ignored ignored;
     ignored.count = 0;
     ignored.strict = true;
-    *as = (edge_json_as){ .of_family = s->web->of_family };
+    if (call->get && call->body.size > 0) { /* an `as` in that body would have no effect */
+        edge_session_error(turn, core, s, 0, FAULT_INVALID,
+                           "A GET request must have its fields in the URL, not in the body.");
+        return NULL;
+    }
     if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &ignored,
                              &error) != MESH_OK) {
         mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
@@ -151,12 +156,17 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     return !accept_ignored(turn, core, s, &ignored) || edge_stall_reject(turn, core, s, request) ? NULL : request;
 }
 
-/* Like parse, but for a request with a user token. The request's `as` field may name only the token's own user. */
+/* Like parse, but for a request with a user token. The fields `as` and `tenant` may name only the token's own. */
 static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s,
                                         const edge_api_request *call)
 {
-    edge_json_as as;
+    edge_json_as as = { .reads_tenant = true };
     const Client__Request *request = parse(turn, core, s, call, &as);
+    if (request != NULL && as.tenant != NULL &&
+        !(mesh_tenant_valid(as.tenant) && mesh_tenant_matches(as.tenant, s->user))) {
+        edge_session_error(turn, core, s, 0, FAULT_DENIED, "tenant: this token is for another tenant");
+        return NULL;
+    }
     if (request != NULL && as.user != NULL && strcmp(as.user, mesh_qid_bare(s->user)) != 0) {
         edge_session_error(turn, core, s, 0, FAULT_DENIED, "as: only an API key can act for other users");
         return NULL;
@@ -216,16 +226,11 @@ static bool needs_user_lookup(const edge_core *core, const edge_session *s, cons
     return s->moderated || edge_revocation_check_registers_users(core) || needs_display_name(s, request);
 }
 
-static bool is_of_family(const edge_api_key *key)
-{
-    return key != NULL && mesh_tenant_is_family(key->tenant);
-}
-
 static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
-    edge_json_as as;
+    edge_json_as as = { .reads_tenant = true };
     const edge_api_key *key = edge_api_key_request_key(turn, core, s);
-    s->web->of_family = is_of_family(key);
+    s->web->of_family = key != NULL && mesh_tenant_is_family(key->tenant);
     /* Reject a POST with a query string. POST ignores the query, so a backend that put `as` there would act as the
      * wrong user without noticing. */
     if (key != NULL && !call->get && call->query.size > 0) {
@@ -254,9 +259,8 @@ static bool take_public(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (!edge_request_types_is_public(call->name, call->get)) {
         return false;
     }
-    /* The key grants nothing here, but a backend sends `tenant` with every request, also in strict mode. */
-    s->web->of_family = is_of_family(edge_api_keys_find(&core->api_keys, call->token));
-    edge_json_as ignored;
+    /* A credential grants nothing here, but a backend sends `tenant` with every request. */
+    edge_json_as ignored = { .reads_tenant = call->token.size > 0 };
     const Client__Request *request = parse(turn, core, s, call, &ignored);
     if (request != NULL) {
         edge_dispatch_to_handler(&(edge_ctx){ turn, core, s, request->id }, request);

@@ -187,8 +187,7 @@ static const char HEAD[] =
 
 #define RETRY_AFTER "\"headers\":{\"Retry-After\":{\"schema\":{\"type\":\"integer\"}}}"
 #define USER_ID "\"type\":\"string\",\"pattern\":\"^[!-~]{1,255}$\""
-#define ABOUT_TENANT                                                                                                   \
-    "\"description\":\"The tenant to act in, with the key of a tenant family or without a credential.\""
+#define ABOUT_TENANT "\"description\":\"The tenant to act in. It must be one that the credential is for.\""
 /* JSON Schema of the fields `as`, `as_name`, `tenant` and `moderated`, with which an API key acts as another user. */
 static const char AS[] =
     "\"As\":{\"x-go-name\":\"AsFields\","

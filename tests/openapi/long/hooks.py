@@ -92,7 +92,7 @@ def filter_failure(
     # With a filter, a missing `query` counts as empty. It stays required, so that generated types keep their form.
     fields = case.body if isinstance(case.body, dict) else case.query
     omits_query = case.path == "/v1/search" and "query" not in fields
-    # A key for a single tenant ignores this field, as it did before the field had a meaning.
+    # A request that needs no credential ignores this field, unless its type defines it.
     ignores_tenant = re.search(r"\btenant\b", failure.message)
     # null means that a field is omitted. If the document said so, every generated type would become nullable.
     return not (ignores_as or ignores_tenant or omits_query or has_null(case.body) or has_php_value(case))

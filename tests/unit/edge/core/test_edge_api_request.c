@@ -155,14 +155,14 @@ EDGE_TEST(response_names_ignored_fields)
 {
     world *w = *state;
     admit(w);
-    call(w, 1, "ping", "{\"colour\":1,\"a\\\"\\n\":null,\"as_name\":\"Al\"}", w->token);
+    call(w, 1, "ping", "{\"colour\":1,\"a\\\"\\n\":null,\"as_name\":\"Al\",\"strict\":false}", w->token);
     expect_reply(w, 1, 200, ",\"ignored_fields\":[\"colour\",\"a\\\"\\n\",\"as_name\"]}\n");
-    call(w, 1, "send", "{\"forward\":{\"id\":1},\"attachments\":[{},{\"url\":{\"x\":1}}]}", w->token);
-    expect_reply(w, 1, 400, "\"ignored_fields\":[\"forward.id\",\"attachments[1].url\"]}");
+    call(w, 1, "send", "{\"forward\":{\"ix\":1},\"attachments\":[{},{\"url\":{\"x\":1}}]}", w->token);
+    expect_reply(w, 1, 400, "\"ignored_fields\":[\"forward.ix\",\"attachments[1].url\"]}");
     call_with_query(w, true, "lmit=1&&%ff%22&strict=false");
     expect_reply(w, 1, 200, "\"ignored_fields\":[\"?lmit\",\"?\xef\xbf\xbd\\\"\"]}");
     call_with_query(w, false, "limit=1&&%zz");
-    expect_reply(w, 1, 200, "\"ignored_fields\":[\"?limit\",\"?\"]}");
+    expect_reply(w, 1, 400, "\"ignored_fields\":[\"?limit\",\"?\"]}");
 }
 
 EDGE_TEST(list_of_ignored_fields_is_bounded)
@@ -186,16 +186,16 @@ EDGE_TEST(list_of_ignored_fields_is_bounded)
     mesh_buf_printf(&body, "\":0}%c", 0);
     mesh_buf_printf(&want, "\"],\"ignored_more\":100}%c", 0);
     call(w, 1, "ping", (char *)body.data, w->token);
-    expect_reply(w, 1, 200, (char *)want.data);
+    expect_reply(w, 1, 400, (char *)want.data);
     mesh_buf_fini(&body);
     mesh_buf_fini(&want);
 }
 
-EDGE_TEST(strict_request_with_an_unknown_field_changes_nothing)
+EDGE_TEST(request_with_an_unknown_field_changes_nothing)
 {
     world *w = *state;
     admit(w);
-    call(w, 1, "read", "{\"chat\":\"room\",\"seq\":1,\"sek\":2,\"strict\":true}", w->token);
+    call(w, 1, "read", "{\"chat\":\"room\",\"seq\":1,\"sek\":2}", w->token);
     expect_reply(w, 1, 400, "sek: this request has no such field");
     assert_mesh_idle(w);
     call_with_query(w, true, "x=1&strict=true");
@@ -290,7 +290,7 @@ EDGE_TEST(only_an_api_key_without_as_requests_admin_access)
     assert_true(sent->admin);
     call(w, 2, "history", "{\"chat\":\"c\",\"as\":\"eve\"}", key);
     assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key->admin);
-    call(w, 3, "history", "{\"chat\":\"c\",\"admin\":true}", w->token);
+    call(w, 3, "history", "{\"chat\":\"c\",\"admin\":true,\"strict\":false}", w->token);
     answer_named(w, name);
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->api_key);
 }

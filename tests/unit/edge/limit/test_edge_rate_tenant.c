@@ -193,9 +193,10 @@ static unsigned count_accepted(world *w, const char *type, unsigned status)
     static uint64_t last_caller = 100;
     edge_reply reply;
     for (unsigned n = 0;; n++) {
-        edge_api_request call = {
-            .caller = ++last_caller, .name = text(type), .token = text(key_text), .body = text("{\"user\":\"u0\"}")
-        };
+        edge_api_request call = { .caller = ++last_caller,
+                                  .name = text(type),
+                                  .token = text(key_text),
+                                  .body = text("{\"user\":\"u0\",\"strict\":false}") };
         assert_int_equal(edge_api_request_take(w->core, &call, w->now, w->out), MESH_OK);
         edge_collect(w);
         if (edge_api_request_next(w->core, w->now, w->out, &reply)) {
