@@ -86,18 +86,20 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     answer->sent->members = chat->member_count;
 }
 
-/* `first` is the chat's first entry, or NULL. The request that created the chat stays valid if the timer changes. */
-static bool lacks_timer(const store_chat *chat, const Mesh__ChatCreate *create, const Mesh__Entry *first)
+/* Returns true if the request asks for a timer or a lock that is not in force. `first` is the chat's first entry, or
+ * NULL. The request that created the chat stays valid if the rules change. */
+static bool lacks_rules(const store_chat *chat, const Mesh__ChatCreate *create, const Mesh__Entry *first)
 {
     bool is_retry = first != NULL && first->rules != NULL && first->rules->disappear_s == create->disappear_s &&
-                    strcmp(first->client_msg_id, create->client_msg_id) == 0 &&
+                    first->rules->locks == create->locks && strcmp(first->client_msg_id, create->client_msg_id) == 0 &&
                     strcmp(first->sender, create->user) == 0;
-    return create->disappear_s != 0 && create->disappear_s != chat->disappear_s && !is_retry;
+    bool lacks_timer = create->disappear_s != 0 && create->disappear_s != chat->disappear_s;
+    return (lacks_timer || (create->locks & ~chat->locks) != 0) && !is_retry;
 }
 
 /* Responds to a request to create a chat that already exists. The ack describes the chat's first entry, or its last
- * entry if the first has expired. The request fails if the chat was deleted, or lacks the requested encryption or
- * timer. */
+ * entry if the first has expired. The request fails if the chat was deleted, or lacks the requested encryption,
+ * timer or locks. */
 static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__ChatCreate *create, Mesh__Msg *answer)
 {
     Mesh__Entry *first = NULL;
@@ -118,7 +120,7 @@ static void respond_exists(store_fsm *fsm, const store_chat *chat, const Mesh__C
                        : store_entry_read(fsm, fsm->arena, chat->slot, create->chat, seq, STORE_ON_COLD_FAIL, &first);
     if (err != MESH_OK) {
         store_entry_respond_missing(fsm, err, create->chat, seq, answer);
-    } else if (lacks_timer(chat, create, first)) {
+    } else if (lacks_rules(chat, create, first)) {
         store_entry_respond_detail(fsm->arena, answer, FAULT_CONFLICT, FAULT_DETAIL_EXISTS);
     } else if (first != NULL) {
         store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
