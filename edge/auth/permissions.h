@@ -12,7 +12,7 @@ typedef enum edge_right {
     EDGE_RIGHT_NONE = 0,
     EDGE_RIGHT_READ = 1 << 0,   /* read chats, history and members */
     EDGE_RIGHT_SEND = 1 << 1,   /* send and change messages */
-    EDGE_RIGHT_MANAGE = 1 << 2, /* change chats, members, rules and the user's public profile */
+    EDGE_RIGHT_MANAGE = 1 << 2, /* change chats, members and the public profile; delete history and keys */
     /* change private state (receipts, drafts, settings); for API keys, `manage` includes this permission */
     EDGE_RIGHT_OWN = 1 << 3,
     EDGE_RIGHT_IMPORT = 1 << 5, /* API keys only: import messages with their original timestamps */

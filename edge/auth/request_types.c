@@ -31,6 +31,17 @@ static bool is_for_own_keys(const Client__Request *request)
     }
 }
 
+/* A read_only token needs the other `keys.*` requests to read encrypted chats, and may create a user's first identity.
+ * The store accepts `previous` = 0 only if the user has no key directory. See also Keys.read_only in mesh.proto. */
+static bool destroys_keys(const Client__Request *request)
+{
+    if (request->body_case == CLIENT__REQUEST__BODY_KEYS_SET) {
+        const Client__KeysSet *set = request->keys_set;
+        return set->clear_backup || (set->previous != 0 && (set->identity[0] != '\0' || set->sealed[0] != '\0'));
+    }
+    return request->body_case == CLIENT__REQUEST__BODY_KEYS_BACKUP && request->keys_backup->n_remove > 0;
+}
+
 static bool is_imported_change(const Client__Request *request)
 {
     return (request->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT && request->message_edit->ts_ms != 0) ||
@@ -43,6 +54,9 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     edge_right permission = edge_request_types_get(request->body_case)->permission;
     if (is_for_own_keys(request)) {
         return EDGE_RIGHT_OWN;
+    }
+    if (destroys_keys(request)) {
+        return EDGE_RIGHT_MANAGE;
     }
     if (request->body_case == CLIENT__REQUEST__BODY_USER_BAN && request->user_ban->delete_messages) {
         return (edge_right)(permission | EDGE_RIGHT_ADMIN | EDGE_RIGHT_SEND);

@@ -130,7 +130,7 @@ typedef enum edge_request_flag {
       "Remove members from a group.")                                                                                  \
     X(CHAT_LEAVE, chat_leave, edge_handle_chat_leave, MANAGE, WRITE, 0, "ack", "chat client_msg_id",                   \
       "Leave a chat.")                                                                                                 \
-    X(CHAT_CLEAR, chat_clear, edge_handle_chat_clear, OWN, WRITE, 0, "done", "chat seq",                               \
+    X(CHAT_CLEAR, chat_clear, edge_handle_chat_clear, MANAGE, WRITE, 0, "done", "chat seq",                            \
       "Delete the history of a chat up to `seq`, only for the user.")                                                  \
     X(CHAT_ROLE, chat_role, edge_handle_chat_role, MANAGE, WRITE, 0, "ack", "chat client_msg_id user role",            \
       "Change the role of a member. Assigning the owner role transfers ownership of the group.")                       \
@@ -316,7 +316,7 @@ typedef struct edge_request_type {
 /* Returns the row for a Client__Request__BodyCase, or NULL if there is none. Every decoded request has a row. */
 const edge_request_type *edge_request_types_get(uint32_t body);
 /* Returns the edge_right bits that this request needs. They come from the table of request types, except that some
- * fields of `send`, such as `forward`, change the permissions needed. */
+ * fields, such as `forward` in `send`, change the permissions needed. */
 edge_right edge_request_types_permissions(const Client__Request *request);
 /* Returns true if a guest may send this request. The store limits it further (Msg.guest). */
 bool edge_request_types_allows_guest(const Client__Request *request);

@@ -32,7 +32,7 @@ static bool authorize(const edge_ctx *ctx, const Client__Request *request)
     if (missing == EDGE_RIGHT_NONE) {
         return true;
     }
-    char why[96] = "This token is read_only and cannot change anything that other users see.";
+    char why[96] = "This token is read_only. It cannot delete data, or change anything that other users see.";
     bool only_key = ((unsigned)missing & EDGE_RIGHTS_USER) == 0;
     if (ctx->session->by_key && missing == EDGE_RIGHT_ADMIN && ctx->session->web->as_other) {
         (void)snprintf(why, sizeof why, "This request needs the `admin` permission, which does not apply with `as`.");

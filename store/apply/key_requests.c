@@ -71,6 +71,18 @@ static bool is_logout(const call *c, const Mesh__KeysSet *set)
            strcmp(device->login, c->keys->login) == 0 && set->n_put == 0;
 }
 
+/* Replacing the dehydrated device does not count, because each login with a recovery key does that. */
+static bool removes_other_device(const call *c, const Mesh__KeysSet *set)
+{
+    for (size_t i = 0; i < set->n_put; i++) {
+        const Store__KeyringDevice *old = store_keyring_device(&c->ring, set->put[i]->id);
+        if (old != NULL && !old->dehydrated && set->put[i]->dehydrated[0] != '\0') {
+            return true;
+        }
+    }
+    return set->n_remove > 0 && !is_logout(c, set);
+}
+
 static void change_directory(call *c, store_user *user, const Mesh__KeysSet *set)
 {
     Store__KeyringRow *row = &c->ring.row;
@@ -81,6 +93,8 @@ static void change_directory(call *c, store_user *user, const Mesh__KeysSet *set
     }
     if (set->previous != row->version) {
         reject(c, FAULT_CONFLICT, FAULT_DETAIL_VERSION);
+    } else if (c->keys->read_only && removes_other_device(c, set)) {
+        reject(c, FAULT_DENIED, "");
     } else if (store_key_directory_loses_keys(&c->ring, set)) {
         reject(c, FAULT_CONFLICT, FAULT_DETAIL_DRAINED);
     } else if (row->changes >= c->keys->changes_max && !is_logout(c, set)) {
@@ -230,6 +244,10 @@ static void serve_sync(call *c, const Mesh__KeysSync *sync)
         reject(c, FAULT_NOT_FOUND, FAULT_DETAIL_DEVICE);
         return;
     }
+    if (sync->counter > 0 && c->keys->read_only && (device->dehydrated || strcmp(device->login, c->keys->login) != 0)) {
+        reject(c, FAULT_DENIED, "");
+        return;
+    }
     if (sync->counter > 0 && sync->counter < device->counter) {
         reject(c, FAULT_CONFLICT, FAULT_DETAIL_COUNTER);
         return;
@@ -258,7 +276,10 @@ static void serve_backup(call *c, const Mesh__KeysBackup *backup)
         store_key_backup_remove(&c->ring, backup->remove[i]);
     }
     for (size_t i = 0; i < backup->n_keys; i++) {
-        if (!store_key_backup_put(&c->ring, backup->keys[i])) {
+        /* The server cannot tell a better key from garbage. Two devices often upload the same key, so it is no error.
+         */
+        bool is_kept = c->keys->read_only && store_key_backup_get(&c->ring, backup->keys[i]->session) != NULL;
+        if (!is_kept && !store_key_backup_put(&c->ring, backup->keys[i])) {
             reject(c, FAULT_INVALID, FAULT_DETAIL_BACKUP);
         }
     }

@@ -62,6 +62,7 @@ export async function tourFeatures(cluster, phase) {
   }
   await call(keeper, 'keys.backup', { keys: ['a', 'b'].map((session) => ({ session, data: 'data' })) });
   await call(keeper, 'keys.backup', { remove: ['a'] });
+  await call(keeper, 'keys.backup', { keys: [{ session: 'b', data: 'other' }] }, { rights: 'read_only' });
 
   for (const channel of [false, true]) {
     const { chat } = await call(owner, 'chat.create', {
