@@ -105,11 +105,12 @@ class TenantCopy:
                 "the erasure of the target tenant has not finished; finish it, or pass another name as --into"
             )
         if "suspension" not in self._progress.results:
-            is_kept = old.get("suspended") or new.get("suspended")
+            # Only a family's key can lift a suspension. With any other, the operator lifts it.
+            is_kept = old.get("suspended") or new.get("suspended") or (new and not self._live.tenant)
             self._progress.add("suspension", "kept" if is_kept else "temporary" if new else "")
         if self._progress.results["suspension"]:
             self._once("tenant.suspend", {})
-        if old.get("plan"):
+        if old.get("plan") not in (None, new.get("plan")):
             self._once("tenant.plan", {"plan": old["plan"]})
 
     def _lift_own_suspension(self) -> None:
@@ -117,7 +118,7 @@ class TenantCopy:
             self._live.call("tenant.suspend", {"off": True})
             self._progress.add("suspension", "")
         if _state_of(self._live).get("suspended"):
-            print("the tenant is still suspended; lift that with the request tenant.suspend", file=sys.stderr)
+            print("the tenant is still suspended; lift that with `parley tenant resume`", file=sys.stderr)
 
     # ---- Users ----
 

@@ -170,7 +170,7 @@ test("the log names a suspended tenant's user", async () => {
   await admin('tenant.suspend');
   await until('the suspension applies', isSuspended);
   await logged({ event: 'token_refused', reason: 'suspended', user: 'default/sue' });
-  await admin('tenant.suspend', { off: true });
+  execFileSync(parley, ['tenant', 'resume', 'default', '--data', cluster.data]);
   await until('the suspension ends', async () => !(await isSuspended()));
 });
 

@@ -84,7 +84,10 @@ describe('undo send', () => {
 
   test('a suspension that was lifted does not return', async () => {
     const file = write({ type: 'tenant.suspend', request: {} }, { type: 'tenant.suspend', request: { off: true } });
-    assert.deepEqual(results(await undo(['send', file], live)), ['skipped', 'sent']);
+    const sent = await undo(['send', file], live);
+    assert.deepEqual(results(sent), ['skipped', 'failed']);
+    assert.match(sent.stdout, /parley tenant/, "a tenant's own key cannot lift a suspension");
+    assert.equal((await live.call('tenant.get', {})).suspended, undefined);
   });
 
   test('a damaged file, another tenant or a key without admin access sends nothing', async () => {

@@ -111,7 +111,7 @@ async function assertRestored(tenant, { status, stdout, stderr }) {
 before(async () => {
   const server = await startServer({ settings });
   const conf = `${server.data}/cluster.conf`;
-  writeFileSync(conf, readFileSync(conf, 'utf8').replace(/tenants = .*/, 'tenants = "default org-*"'));
+  writeFileSync(conf, readFileSync(conf, 'utf8').replace(/tenants = .*/, 'tenants = "default listed org-*"'));
   appendFileSync(conf, '\nplan\n    pro\n        rate = 5000\n');
   await server.restart();
   live = await operate(server, 'live', 'org-*');
@@ -207,6 +207,15 @@ test("the plan and an operator's suspension return, but not the suspension of an
   await source('tenant.suspend');
   await undo(command('org-plan', 'org-unpaid'), live, trial);
   for (const tenant of ['org-held', 'org-unpaid']) assert.equal((await stateOf(tenant)).isClosed, true, tenant);
+});
+
+test('outside a family, the operator resumes the copy', async () => {
+  await trial.call('user.set', { tenant: 'org-listed', user: 'gil' });
+  const own = await operate(live.server, 'listed', 'listed');
+  const { status, stderr } = await undo(command('org-listed', 'listed'), own, trial);
+  assert.equal(status, 0, stderr);
+  assert.match(stderr, /still suspended; lift that with `parley tenant resume`/);
+  assert.equal((await own.call('card', { user: 'gil' })).user, 'gil');
 });
 
 test('a guest keeps the mark', async () => {
