@@ -12,7 +12,7 @@ if (!url || !key || !dir) {
   console.error('usage: PARLEY_URL=… PARLEY_KEY=… node export_tenant.mjs TENANT NEW_DIRECTORY');
   process.exit(2);
 }
-const backend = new Backend({ url, key, strict: true }).tenant(tenant);
+const backend = new Backend({ url, key }).tenant(tenant);
 const counts = { users: 0, chats: 0, members: 0, messages: 0, files: 0, missing: 0 };
 
 /** @param {'users' | 'chats' | 'members' | 'messages'} list @param {object} item */

@@ -2,7 +2,7 @@
 // PARLEY_URL is the server, and PARLEY_KEY an API key with the permissions read, send, manage, as and admin.
 import { Backend } from '@parley/client/server';
 
-const backend = new Backend({ url: process.env.PARLEY_URL, key: process.env.PARLEY_KEY, strict: true });
+const backend = new Backend({ url: process.env.PARLEY_URL, key: process.env.PARLEY_KEY });
 
 // ---- Rooms of workspaces that share a tenant ----
 

@@ -21,7 +21,7 @@ if (OPENAI_BASE_URL && !(/^https?:\/\//.test(OPENAI_BASE_URL) && OPENAI_MODEL)) 
 
 const model = OPENAI_BASE_URL ? openAiModel(OPENAI_BASE_URL, OPENAI_MODEL, OPENAI_API_KEY) : scriptedModel;
 const about = OPENAI_BASE_URL ? `Model: ${OPENAI_MODEL}` : 'Scripted model. Set OPENAI_BASE_URL for a real one.';
-const parley = new Backend({ url: chatUrl, key, strict: true });
+const parley = new Backend({ url: chatUrl, key });
 const bot = new Bot(parley, (messages, signal) => answer(model, url, messages, signal));
 
 /** @param {string} user @param {{body: string, clientMsgId?: string}} question */

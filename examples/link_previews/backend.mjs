@@ -13,7 +13,7 @@ const RUNNING_MAX = 50; // beyond this, messages get no preview
 
 const [url, dir, port, ...allowed] = process.argv.slice(2);
 const secret = (name) => readFileSync(`${dir}/${name}`, 'utf8').trim();
-const backend = new Backend({ url, key: secret('previews.key'), strict: true });
+const backend = new Backend({ url, key: secret('previews.key') });
 const hookSecret = secret('hook.key');
 let running = 0;
 

@@ -19,7 +19,7 @@ const WORD_MS = 80; // delay between two words of the assistant's reply
 const failure = (status, message) => Object.assign(new Error(message), { status });
 
 export async function startMarketplace({ port, chatUrl, key, tokenSecret, hookSecret, files }) {
-  const parley = new Backend({ url: chatUrl, key, strict: true });
+  const parley = new Backend({ url: chatUrl, key });
 
   async function buy(buyer, { product }) {
     const { title, priceCents, seller } = PRODUCTS[product] ?? {};

@@ -92,7 +92,7 @@ class Shop {
 
 /** @param {Shop['settings']} settings */
 export async function startShop(settings) {
-  const parley = new Backend({ url: settings.chatUrl, key: settings.key, strict: true });
+  const parley = new Backend({ url: settings.chatUrl, key: settings.key });
   for (const [user, name] of AGENTS) await parley.call('user.set', { user, name }); // retries until parley is up
   const shop = new Shop(settings, new Tickets(parley));
   const server = createServer(async (request, response) => {

@@ -18,5 +18,5 @@ export function newTenant(t) {
     await client.live();
     return client;
   }
-  return { backend: new Backend({ url, key, strict: true }).tenant(tenant), connect };
+  return { backend: new Backend({ url, key }).tenant(tenant), connect };
 }

@@ -8,7 +8,6 @@ import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
 import * as python from '../../scripts/generate/python-sdk.mjs';
 import { generate } from '../../scripts/generate/sdk-types.mjs';
-import { requestOf } from '../../web/client/server/arguments.js';
 import { Backend, ParleyError, signToken, verifyWebhook } from '../../web/client/server/index.js';
 import { until } from '../lib/cluster.mjs';
 import { assertLoginAfterRevocation } from '../lib/revocation.mjs';
@@ -88,7 +87,7 @@ test('a send whose response is lost is retried and stored once', async (t) => {
   const { backend, bodies } = await proxy(t, [lose, (response) => response.writeHead(502).end('<html>'), pass]);
   const { dup, clientMsgId } = await backend.call('send', { to: 'ann', body: 'once' });
   assert.equal(dup, true);
-  assert.deepEqual(bodies, Array(3).fill({ to: 'ann', body: 'once', client_msg_id: clientMsgId }));
+  assert.deepEqual(bodies, Array(3).fill({ to: 'ann', body: 'once', strict: true, client_msg_id: clientMsgId }));
 });
 
 test('a generated idempotency key is a ULID with the current time', async (t) => {
@@ -105,7 +104,7 @@ test('a retry waits for after_ms, and a longer delay than retryForMs rejects at 
   const start = performance.now();
   await assert.rejects(backend.call('chats'), { name: 'rate_limited', afterMs: 3600000 });
   assert.ok(performance.now() - start >= 299);
-  assert.deepEqual(bodies, [{}, {}]);
+  assert.deepEqual(bodies, [{ strict: true }, { strict: true }]);
 });
 
 test('a permanent error is not retried', async (t) => {
@@ -122,11 +121,6 @@ test('a call without a response times out, and a signal aborts it', async (t) =>
   const controller = new AbortController();
   const { backend } = await proxy(t, [() => controller.abort(new Error('stop'))]);
   await assert.rejects(backend.call('chats', {}, { signal: controller.signal }), /stop/);
-});
-
-test('a search with a filter is strict, so that an older server rejects it', () => {
-  assert.equal(requestOf('search', { query: 'a' }).strict, undefined);
-  assert.equal(requestOf('search', { query: '', has_file: true }).strict, true);
 });
 
 test('a time limit that would overflow a timer is rejected', () => {
@@ -237,7 +231,7 @@ test('a value that would not reach the server is rejected before the request', a
 
 test('0 turns a rule off, and archived: false filters', async () => {
   const { chat } = await backend.call('chat.create', { name: 'Rules', as: 'rita' });
-  const call = (type, fields) => backend.call(type, { as: 'rita', chat, ...fields });
+  const call = (type, fields) => backend.call(type, { as: 'rita', ...(type !== 'chats' && { chat }), ...fields });
   await call('chat.rules', { slowS: 60, disappearS: 60 });
   await call('chat.rules', { slowS: 0, disappear_s: 0 });
   const { rules } = await call('chat.get');
@@ -250,37 +244,57 @@ test('0 turns a rule off, and archived: false filters', async () => {
 
 test('an argument without effect causes a warning', async (t) => {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  new Backend({ url: `${real.url}?a=1`, key, timeout: 1 });
-  await backend.call('send', { to: 'ann', body: 'a\0' }, { as: 'bob' });
-  assert.deepEqual(await all(backend.list('blocks', { limt: 1 })), []);
+  const lenient = new Backend({ url: `${real.url}?a=1`, key, timeout: 1, strict: false });
+  await backend.call('send', { to: 'ann', body: 'a\0' });
+  await backend.call('chats', { limt: 1, strict: false }, { as: 'bob' });
+  assert.deepEqual(await all(lenient.list('blocks', { limt: 1 })), []);
   signToken('secret', 'ann', { name: 'x'.repeat(65) });
   assert.match(mock.calls.map((call) => call.arguments[0]).join(), /timeout.*query.*NUL.*option as.*limt.*name:/);
 });
 
-test('`as` without a value warns, and a strict Backend rejects it before sending', async (t) => {
-  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+test('an unknown field or option is rejected, and the request tells the server so', async (t) => {
+  const { backend, bodies } = await proxy(t, [pass]);
+  const invalid = { name: 'invalid' };
+  assert.throws(() => new Backend({ url: real.url, key, tenant: 'other' }), invalid);
+  await assert.rejects(backend.call('chats', {}, { as: 'eve' }), invalid);
+  await assert.rejects(backend.eraseTenant('default', { confirm: true, dryRun: true }), invalid);
+  await assert.rejects(backend.call('chats', { limt: 1 }), invalid);
+  assert.deepEqual(bodies, [{ limt: 1, strict: true }]);
+});
+
+test('a strict request has no field that release 1.5.0 would reject', async (t) => {
+  const { backend, bodies } = await proxy(t, [pass]);
+  const ack = await backend.call('send', { to: 'ann', body: 'Hi' });
+  await backend.call('send', { to: 'bob', forward: ack });
+  assert.deepEqual(bodies.at(-1).forward, { chat: ack.chat, seq: ack.seq, message_id: ack.messageId });
+  await backend.call('chats', { tenant: 'default', clientMsgId: 'a' });
+  assert.deepEqual(bodies.slice(-2), [{ tenant: 'default', strict: false }, { strict: true }]);
+  await assert.rejects(backend.call('chats', { tenant: 'other' }), { name: 'denied' });
+});
+
+test('a field that confines a request must have a value, even with strict: false', async (t) => {
+  const { backend: client, bodies } = await proxy(t, [pass], { strict: false });
   const { chat } = await backend.call('chat.create', { members: ['ann'] });
-  const strict = new Backend({ url: real.url, key, strict: true });
-  for (const as of [undefined, null])
+  for (const blank of [undefined, null, ''])
     for (const use of [
-      (client) => client.call('send', { chat, body: 'Hi', as }),
-      (client) => client.call('send', { chat, body: 'Hi', as, strict: true }),
-      (client) => all(client.list('history', { chat, as, limit: 1 })),
-      (client) => all(client.pages('history', { chat, as })),
-      (client) => client.stream({ chat, as }, ['Hi']),
-    ]) {
-      const before = await backend.call('history', { chat });
-      for (const _ of [1, 2])
-        await assert.rejects(use(strict), { name: 'invalid', message: /\.as: undefined or null/ });
-      assert.equal((await backend.call('history', { chat })).messages.length, before.messages.length);
-      mock.resetCalls();
-      await use(new Backend({ url: real.url, key }));
-      assert.equal(mock.callCount(), 1);
-      assert.match(mock.calls[0].arguments[0], /\.as: undefined or null/);
-    }
-  await assert.rejects(strict.call('chat.import', { chat, messages: [{ as: null }] }), /\.as: undefined or null/);
-  assert.equal((await strict.stream({ chat }, ['Hi'])).state, 'finished');
-  assert.equal((await strict.stream({ chat, as: 'ann' }, ['Hi'])).state, 'finished');
+      () => client.call('send', { chat, body: 'Hi', as: blank }),
+      () => client.call('chats', Object.create({ as: 'ann' })),
+      () => client.tenant('default').call('chats', { as: blank }),
+      () => all(client.list('history', { chat, as: blank })),
+      () => all(client.pages('user.export', { user: 'ann', tenant: blank })),
+      () => client.stream({ chat, as: blank }, ['Hi']),
+      () => client.call('chat.import', { chat, messages: [{ as: blank }] }),
+      () => client.call('user.revoke', { user: 'ann', device: blank }),
+      () => client.call('user.revoke', { user: 'ann', jti: blank }),
+      () => client.call('account.logout', { as: 'ann', device: blank }),
+      () => all(client.list('search', { query: 'code', chat: blank })),
+      () => all(client.list('threads', { chat: blank })),
+    ])
+      await assert.rejects(use, { name: 'invalid', message: /must not be undefined, null or empty/ });
+  assert.deepEqual(bodies, []);
+  await client.call('user.revoke', { user: 'ann', device: undefined, jti: 'one' });
+  assert.equal((await client.stream({ chat }, ['Hi'])).state, 'finished');
+  assert.equal((await client.stream({ chat, as: 'ann' }, ['Hi'])).state, 'finished');
 });
 
 test('the path of the base URL is kept', async (t) => {

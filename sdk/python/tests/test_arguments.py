@@ -1,7 +1,6 @@
 """Arguments as a Django application passes them."""
 
 import uuid
-import warnings
 from datetime import datetime, timezone
 from decimal import Decimal
 
@@ -10,43 +9,39 @@ import pytest
 from clients import Proxy
 from django.utils.functional import SimpleLazyObject, lazystr
 
-from parley_server import ParleyError, ParleyWarning, sign_token
+from parley_server import ParleyError, sign_token
 
-AS_NONE = {
-    "method": lambda client, chat: client.history(chat=chat, as_=None),
-    "strict request": lambda client, chat: client.history(chat=chat, as_=None, strict=True),
-    "request": lambda client, chat: client.request("history", **{"chat": chat, "as": None}),
-    "items": lambda client, chat: list(client.iter_history(chat=chat, as_=None)),
-    "pages": lambda client, chat: list(client.pages("history", chat=chat, as_=None)),
-    "stream": lambda client, chat: client.stream(["Hi"], chat=chat, as_=None),
-    "upload": lambda client, chat: client.upload_file(b"Hi", chat=chat, as_=None),
-    "import": lambda client, chat: client.chat_import(
-        chat=chat, messages=[{"as": None, "client_msg_id": "a", "ts_ms": 10**12, "body": "Hi"}]
-    ),
+WIDENED = {
+    "method": lambda client, chat, blank: client.history(chat=chat, as_=blank),
+    "request": lambda client, chat, blank: client.request("history", **{"chat": chat, "as": blank}),
+    "items": lambda client, chat, blank: list(client.iter_history(chat=chat, as_=blank)),
+    "pages": lambda client, chat, blank: list(client.pages("history", chat=chat, as_=blank)),
+    "stream": lambda client, chat, blank: client.stream(["Hi"], chat=chat, as_=blank),
+    "upload": lambda client, chat, blank: client.upload_file(b"Hi", chat=chat, as_=blank),
+    "download": lambda client, chat, blank: client.download_file(chat=chat, seq=1, ref="r", as_=blank),
+    "import": lambda client, chat, blank: client.chat_import(chat=chat, messages=[{"as": blank, "body": "Hi"}]),
+    "tenant": lambda client, chat, blank: list(client.pages("user.export", user="ann", tenant=blank)),
+    "device": lambda client, chat, blank: client.user_revoke(user="ann", device=blank),
+    "jti": lambda client, chat, blank: client.user_revoke(user="ann", jti=blank),
+    "logout": lambda client, chat, blank: client.account_logout(as_="ann", device=blank),
+    "search": lambda client, chat, blank: list(client.iter_search(query="code", chat=blank)),
+    "threads": lambda client, chat, blank: client.threads(chat=blank),
 }
 
 
-@pytest.mark.parametrize("use", AS_NONE.values(), ids=AS_NONE)
-def test_as_none_warns_once_and_a_strict_client_sends_nothing(connect, chat, use):
-    with pytest.warns(ParleyWarning, match="as_: None") as caught:
-        use(connect(), chat)
-    assert len([one for one in caught if one.category is ParleyWarning]) == 1
-    with pytest.raises(ParleyError, match=r"^invalid: .*as_: None"):
-        use(connect(proxy := Proxy({}), strict=True), chat)
+@pytest.mark.parametrize("use", WIDENED.values(), ids=WIDENED)
+def test_a_field_that_confines_a_request_must_have_a_value(connect, chat, use):
+    client = connect(proxy := Proxy({}), strict=False)
+    for blank in (None, ""):
+        with pytest.raises(ParleyError, match=r"^invalid: .*must not be None or empty"):
+            use(client, chat, blank)
     assert not proxy.requests
 
 
-def test_a_strict_client_acts_as_the_keys_user_without_as(connect, chat):
-    client = connect(strict=True)
-    client.stream(["Hi"], chat=chat, reply_to=None)
-    assert next(client.iter_history(chat=chat))["sender"] == "app"
-
-
-def test_the_warning_of_as_none_names_the_callers_line(backend):
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always", ParleyWarning)
-        backend.chats(as_=None)
-    assert [one.filename for one in caught] == [__file__]
+def test_a_client_acts_as_the_keys_user_without_as(backend, chat):
+    backend.stream(["Hi"], chat=chat, reply_to=None)
+    assert next(backend.iter_history(chat=chat))["sender"] == "app"
+    backend.user_revoke(user="ann", device=None, jti="one")
 
 
 @pytest.mark.parametrize("new_key", [uuid.uuid4, lambda: uuid.uuid4().int >> 64], ids=["uuid", "integer"])
@@ -74,7 +69,8 @@ def test_primary_keys_are_user_ids(connect, new_key):
 def test_other_numbers_stay_numbers(connect):
     client = connect(proxy := Proxy({}))
     client.request("settings", as_=0, push={"quiet": [{"from": 1, "to": 2}]}, metadata={"user": 1}, after=1)
-    assert proxy.bodies == [{"as": "0", "push": {"quiet": [{"from": 1, "to": 2}]}, "metadata": {"user": 1}, "after": 1}]
+    push = {"quiet": [{"from": 1, "to": 2}]}
+    assert proxy.bodies == [{"as": "0", "push": push, "metadata": {"user": 1}, "after": 1, "strict": True}]
 
 
 def test_sets_uuids_and_lazy_strings_are_converted(connect, chat):

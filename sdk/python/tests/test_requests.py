@@ -12,7 +12,6 @@ from clients import Proxy, forward, lose_response, status
 from live_server import until
 
 from parley_server import AsyncBackend, Backend, ParleyError, ParleyWarning
-from parley_server._arguments import request_of
 
 
 def limited(after_ms):
@@ -72,9 +71,22 @@ def test_a_server_that_does_not_respond_times_out(connect):
         connect(url=f"http://127.0.0.1:{silent.getsockname()[1]}", timeout=0.05, retry_for=0.2).ping()
 
 
-def test_a_search_with_a_filter_is_strict_so_that_an_older_server_rejects_it():
-    assert "strict" not in request_of("search", {"query": "a"})
-    assert request_of("search", {"query": "", "has_file": True})["strict"]
+def test_a_request_is_strict_unless_the_caller_opts_out(connect):
+    with pytest.raises(ParleyError, match=r"^invalid: limt: "):
+        connect(proxy := Proxy(forward)).request("chats", limt=1)
+    assert proxy.bodies == [{"limt": 1, "strict": True}]
+    with pytest.warns(ParleyWarning, match="unknown fields limt"):
+        connect(strict=False).request("chats", limt=1)
+
+
+def test_a_strict_request_has_no_field_that_release_1_5_0_would_reject(connect):
+    client = connect(proxy := Proxy(forward))
+    ack = client.send(to="ann", body="Hi")
+    client.send(to="bob", forward=ack)
+    client.request("chats", tenant="default", client_msg_id="a")
+    _, forwarded, ping, chats = proxy.bodies
+    assert set(forwarded["forward"]) == {"chat", "seq", "message_id"}
+    assert [ping, chats] == [{"tenant": "default", "strict": False}, {"strict": True}]
 
 
 def test_an_argument_that_cannot_be_sent_is_named(connect):
@@ -99,7 +111,7 @@ def test_an_invalid_option_is_named(options):
 
 def test_a_changed_or_ignored_argument_warns_at_the_callers_line(backend, chat):
     with pytest.warns(ParleyWarning, match="FFFD|unknown fields colour") as caught:
-        backend.request("send", chat=chat, body="a\0 \ud83d \\u0000", colour=1)
+        backend.request("send", chat=chat, body="a\0 \ud83d \\u0000", colour=1, strict=False)
     assert [warning.filename for warning in caught] == [__file__] * 2
     assert next(backend.iter_history(chat=chat))["body"] == "a\ufffd \ufffd \\u0000"
     with pytest.raises(ParleyError, match="FFFD"):

@@ -86,7 +86,7 @@ def test_an_older_server_gets_only_a_ping(connect):
     proxy = Proxy({"type": "pong", "ignored_fields": ["tenant"]})
     with pytest.raises(ParleyError, match="unsupported"):
         connect(proxy).erase_tenant("org-1", confirm=True)
-    assert proxy.bodies == [{"tenant": "org-1"}]
+    assert proxy.bodies == [{"tenant": "org-1", "strict": False}]
 
 
 def test_a_tenant_is_erased_despite_a_rate_limit(site, connect, family, request):

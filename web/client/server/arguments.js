@@ -3,7 +3,7 @@
 import process from 'node:process';
 import { invalid } from '../arguments.js';
 import { cleaned, isMetadata, toCamel } from '../codec.js';
-import { SEARCH_FILTERS } from '../search_filters.js';
+import { WITH_CLIENT_MSG_ID } from '../request_traits.js';
 
 /** @typedef {Record<string, any>} Fields */
 
@@ -15,6 +15,19 @@ const FLAGS = [
   ['chat.rules', 'slowS', 0, 'noSlow'],
   ['chat.rules', 'disappearS', 0, 'noDisappear'],
   ['chats', 'archived', false, 'noArchived'],
+];
+
+/**
+ * The fields whose absence widens a request, besides `as` and `tenant` (edge/codec/json_scope.h). One without a value
+ * is harmless if the request sets `instead`.
+ * @type {[type: string, field: string, instead?: string][]}
+ */
+const SCOPES = [
+  ['user.revoke', 'device', 'jti'],
+  ['user.revoke', 'jti', 'device'],
+  ['account.logout', 'device', 'all'],
+  ['search', 'chat'],
+  ['threads', 'chat'],
 ];
 
 /** Returns the built-in type of a value, such as Object, Array, Map or Date. @param {unknown} value */
@@ -30,9 +43,9 @@ export function warn(message, request) {
   process.emitWarning(message, 'ParleyWarning');
 }
 
-/** @param {string} owner @param {object} unknown The options that `owner` does not have. @param {Fields} [request] */
-export function warnOfOptions(owner, unknown, request) {
-  for (const name of Object.keys(unknown)) warn(`${owner}: the option ${name} is unknown and has no effect`, request);
+/** @param {string} owner @param {object} unknown The options that `owner` does not have. @param {boolean} strict */
+export function checkOptions(owner, unknown, strict) {
+  for (const [name] of definedEntries(unknown)) warn(`${owner}: the option ${name} is unknown`, { strict });
 }
 
 /**
@@ -81,6 +94,7 @@ function normalize(value, path, request) {
  */
 export function requestOf(type, fields) {
   if (typeOf(fields) !== 'Object') throw invalid(`${type}: the fields must be an object, got ${typeOf(fields)}`);
+  checkScope(type, fields);
   const loss = findLoss({ ...fields }, type);
   if (loss) throw invalid(loss);
   const request = normalize(fields, type, fields);
@@ -88,26 +102,31 @@ export function requestOf(type, fields) {
     if (owner === type && request[field] === value) request[flag] ??= true;
   if (type === 'chat.rules' && request.keepDays === 0)
     warn("chat.rules.keepDays: 0 changes nothing; 36500 selects the server's retention period", request);
-  // Release 0.1.0 would ignore these fields, and store the attachments without their text.
-  if (request.metadataOnly || (request.stream && request.attachments?.length)) request.strict ??= true;
-  // Release 1.0.0 would ignore these, and report a success.
-  const isTimed = type === 'chat.create' && request.disappearS;
-  if (request.silent || request.metadataPatch || request.ifMetadata || isTimed) request.strict ??= true;
-  // Release 1.2.0 would return unfiltered results.
-  if (type === 'search' && SEARCH_FILTERS.some((name) => request[name])) request.strict ??= true;
-  // Release 1.3.0 would send plain text, or leave the chat unlisted.
-  if ((type === 'send' && request.poll) || (type === 'chat.rules' && request.listed)) request.strict ??= true;
+  // In a strict request, release 1.5.0 rejects an unneeded clientMsgId, and a whole message in `forward`.
+  if (!WITH_CLIENT_MSG_ID.has(type)) delete request.clientMsgId;
+  if (request.forward?.tsMs) {
+    const { chat, seq, messageId } = request.forward;
+    request.forward = { chat, seq, messageId };
+  }
   return request;
 }
 
 /**
- * Returns whether the request, or a message that it imports, has the field `as` without a value.
+ * Throws `invalid` if a field that confines the request has no value. With `as: session.user?.id`, a visitor who is not
+ * logged in must not get the rights of the key.
  * @param {string} type
  * @param {Fields} fields
  */
-export function lacksActor(type, fields) {
-  const messages = type === 'chat.import' && Array.isArray(fields?.messages) ? fields.messages : [];
-  return [fields, ...messages].some((one) => typeOf(one) === 'Object' && 'as' in one && (one.as ?? null) === null);
+export function checkScope(type, fields) {
+  /** An inherited field is not sent either. @param {Fields} object @param {string} name */
+  const check = (object, name) => {
+    if (typeOf(object) === 'Object' && name in object && ({ ...object }[name] ?? '') === '')
+      throw invalid(`${type}.${name}: must not be undefined, null or empty; pass an ID, or omit the field`);
+  };
+  check(fields, 'as');
+  check(fields, 'tenant');
+  for (const [owner, name, instead = ''] of SCOPES) if (owner === type && !fields[instead]) check(fields, name);
+  if (type === 'chat.import' && Array.isArray(fields.messages)) for (const one of fields.messages) check(one, 'as');
 }
 
 /**

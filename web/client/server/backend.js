@@ -5,11 +5,11 @@ import { addressOf } from '../address.js';
 import { jitteredBackoff } from '../backoff.js';
 import { decode, encode } from '../codec.js';
 import { ParleyError } from '../errors.js';
-import { WITH_CLIENT_MSG_ID } from '../request_traits.js';
+import { PUBLIC_WITH_TENANT, WITH_CLIENT_MSG_ID } from '../request_traits.js';
 import { newMessageId } from '../id.js';
 import { writeStream } from '../streams/writer.js';
 import { withTimeout } from '../timeout.js';
-import { apiUrlOf, lacksActor, requestOf, warn, warnOfOptions } from './arguments.js';
+import { apiUrlOf, checkOptions, checkScope, requestOf, warn } from './arguments.js';
 import { eraseTenant } from './erasure.js';
 import { cursorOf, firstRequestOf, itemsOf } from './pagination.js';
 import { resolveReports } from './reports.js';
@@ -62,15 +62,14 @@ export class Backend {
   #retryForMs;
   #timeoutMs;
   #strict;
-  /** @type {Set<string>} The request types for which a missing actor has caused a warning. */
-  #warned = new Set();
   #tenant = ''; // set by tenant()
   /** @type {{pong?: Fields}} What the server has said about the key. All tenants share it. */
   #known = {};
 
   /** @param {import('./index.js').BackendOptions} options */
-  constructor({ url, key, strict = false, retryForMs = RETRY_FOR_MS, timeoutMs = TIMEOUT_MS, ...unknown }) {
-    warnOfOptions('Backend', unknown);
+  constructor({ url, key, strict, retryForMs = RETRY_FOR_MS, timeoutMs = TIMEOUT_MS, ...unknown }) {
+    this.#strict = strict !== false;
+    checkOptions('Backend', unknown, this.#strict);
     if (typeof key !== 'string' || !/^[!-~]+$/.test(key.trim()))
       throw new TypeError('key: must be an API key from `parley key make`');
     if (!(Number.isFinite(retryForMs) && retryForMs >= 0))
@@ -81,7 +80,6 @@ export class Backend {
     this.#key = key.trim();
     this.#retryForMs = retryForMs;
     this.#timeoutMs = timeoutMs;
-    this.#strict = Boolean(strict);
   }
 
   /** @param {string} name */
@@ -94,7 +92,7 @@ export class Backend {
     const tenant = this.#forTenant(name);
     const { confirm, onProgress, signal, ...unknown } = options ?? {};
     if (confirm !== true) throw new TypeError(`confirm: must be true, because erasing ${name} cannot be undone`);
-    warnOfOptions('eraseTenant', unknown);
+    checkOptions('eraseTenant', unknown, this.#strict);
     return eraseTenant(name, tenant, { onProgress, signal });
   }
 
@@ -112,18 +110,19 @@ export class Backend {
   async call(type, fields = {}, { signal, ...unknown } = {}) {
     if (typeof type !== 'string' || !/^[a-z][a-z0-9_.]*$/.test(type))
       throw new TypeError(`type: expected a request type such as chat.create, got ${type}`);
-    this.#checkActor(type, fields);
     const request = requestOf(type, fields);
-    warnOfOptions(type, unknown, request);
+    request.strict ??= this.#strict;
+    checkOptions(type, unknown, request.strict);
     for (const guarded of GUARDED_FIELDS) {
       if ((guarded.type ?? type) !== type || !(request[guarded.field] || request[guarded.feature])) continue;
       await this.#requireFeature(guarded, request, signal);
       request.strict = true; // during an upgrade or after a downgrade, the request can still reach an older edge
     }
-    if (!this.#tenant) return this.#send(type, request, signal);
-    // An ordinary key or an older server would ignore the tenant, and act on the key's own.
-    const { keyTenant } = this.#known.pong ?? (await this.#ping(this.#tenant, signal));
-    return this.#send(type, withTenant(type, request, this.#tenant, keyTenant), signal);
+    const tenant = this.#tenant || (PUBLIC_WITH_TENANT.has(type) ? undefined : request.tenant);
+    if (typeof tenant !== 'string') return this.#send(type, request, signal);
+    // With the key of a single tenant, release 1.5.0 treats `tenant` as an unknown field.
+    const { keyTenant } = this.#known.pong ?? (await this.#ping(tenant, signal));
+    return this.#send(type, withTenant(type, request, tenant, keyTenant), signal);
   }
 
   /**
@@ -140,7 +139,7 @@ export class Backend {
 
   /** Asks the server about the key. @param {string} [tenant] @param {AbortSignal} [signal] */
   async #ping(tenant, signal) {
-    const pong = await this.#send('ping', { tenant }, signal);
+    const pong = await this.#send('ping', { tenant, strict: false }, signal);
     if (pong.keyTenant) this.#known.pong = pong;
     return pong;
   }
@@ -166,7 +165,6 @@ export class Backend {
 
   /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {AsyncGenerator<any>} */
   async *pages(type, fields = {}, options = {}) {
-    this.#checkActor(type, fields);
     for (let request = firstRequestOf(type, requestOf(type, fields)); ; ) {
       const page = await this.call(type, request, options);
       const cursor = cursorOf(type, request, page);
@@ -178,7 +176,6 @@ export class Backend {
 
   /** @param {string} type @param {Fields} [fields] @param {CallOptions} [options] @returns {AsyncGenerator<any>} */
   async *list(type, fields = {}, options = {}) {
-    this.#checkActor(type, fields);
     const request = firstRequestOf(type, requestOf(type, fields));
     for await (const page of this.pages(type, request, options)) {
       // The caller sees only the items, so report what the rest of the page says.
@@ -197,7 +194,9 @@ export class Backend {
   async stream(message, pieces, { restart, ...options } = {}) {
     for (const field of ['body', 'stream'])
       if (message[field] !== undefined) throw new TypeError(`${field}: not allowed in a streamed message`);
-    const actor = { ...(message.as && { as: message.as }), ...(message.moderated && { moderated: true }) };
+    checkScope('stream', message);
+    const reader = { ...(message.as && { as: message.as }), ...(message.tenant && { tenant: message.tenant }) };
+    const actor = { ...reader, ...(message.moderated && { moderated: true }) };
     /** @type {(type: string, fields: Fields, options: CallOptions) => Promise<any>} */
     const call = (type, fields, options) =>
       this.call(type, { ...fields, ...actor }, options).catch((error) => {
@@ -211,7 +210,7 @@ export class Backend {
       send: (content, id) => this.call('send', { ...message, ...content, ...(id && { clientMsgId: id }) }, options),
       remove: (place) => call('message.delete', place, options),
       isEmpty: async ({ chat, seq }) => {
-        const fields = { chat, around: seq, limit: 1, ...(message.as && { as: message.as }) };
+        const fields = { chat, around: seq, limit: 1, ...reader };
         const { messages } = await this.call('history', fields, options).catch((error) => {
           if (error.name === 'denied' || error.name === 'not_found') return {}; // an unreadable reply may have content
           throw error;
@@ -231,22 +230,9 @@ export class Backend {
     const options = { key: this.#key, strict: this.#strict, retryForMs: this.#retryForMs, timeoutMs: this.#timeoutMs };
     const backend = new Backend({ url: this.#url, ...options });
     backend.#url = this.#url; // the constructor may have appended /v1 again
-    backend.#warned = this.#warned;
     backend.#known = this.#known;
     backend.#tenant = name;
     return backend;
-  }
-
-  /**
-   * Reports `as: undefined` and `as: null`. A visitor who is not logged in must not get the rights of the key.
-   * @param {string} type
-   * @param {Fields} fields
-   */
-  #checkActor(type, fields) {
-    if (!lacksActor(type, fields) || this.#warned.has(type)) return;
-    const message = `${type}.as: undefined or null would act as the API key's own user; pass a user ID, or omit the field`;
-    warn(message, { strict: this.#strict });
-    this.#warned.add(type);
   }
 
   /**

@@ -69,7 +69,7 @@ export interface BackendOptions {
   url: string;
   /** An API key from `parley key make`. */
   key: string;
-  /** Rejects `as: undefined` and `as: null` with `invalid`. By default they act as the key's own user, with a warning. */
+  /** If false, an unknown field or option is ignored. By default, it is rejected with `invalid`. */
   strict?: boolean;
   /** No retry starts later than this after the call. Default: 30,000. 0 disables retries. */
   retryForMs?: number;

@@ -12,7 +12,7 @@ from typing import Any
 
 import httpx
 
-from ._errors import warn
+from ._errors import ParleyError, warn
 from ._generated.tables import ITEMS, USER_FIELDS, WITH_CLIENT_MSG_ID
 
 Fields = dict[str, Any]
@@ -23,6 +23,14 @@ _BASE32 = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 _FLAGS = {
     "chat.rules": {"slow_s": "no_slow", "disappear_s": "no_disappear"},
     "chats": {"archived": "no_archived"},
+}
+# The fields whose absence widens a request, besides `as` and `tenant` (edge/codec/json_scope.h). One without a value is
+# harmless if the request sets the field that it maps to.
+_SCOPES = {
+    "user.revoke": {"device": "jti", "jti": "device"},
+    "account.logout": {"device": "all"},
+    "search": {"chat": ""},
+    "threads": {"chat": ""},
 }
 
 
@@ -60,14 +68,18 @@ def known(owner: str, shape: type, arguments: Mapping[str, Any]) -> Mapping[str,
     return arguments
 
 
-def check_actor(type: str, arguments: Mapping[str, Any], *, strict: bool) -> None:
-    """Reports `as_=None`. None is the ID of Django's anonymous user, who must not get the rights of the key."""
+def check_scope(type: str, arguments: Mapping[str, Any]) -> None:
+    """Raises `invalid` if a field that confines the request has no value.
+
+    None is the ID of Django's anonymous user, who must not get the rights of the key.
+    """
+    names = {"as", "tenant", *(name for name, instead in _SCOPES.get(type, {}).items() if not arguments.get(instead))}
     messages = arguments.get("messages") if type == "chat.import" else None
     for fields in (arguments, *(messages if isinstance(messages, Sequence) else ())):
-        if isinstance(fields, Mapping) and any(fields.get(name, "") is None for name in ("as_", "as")):
-            message = f"{type}.as_: None would act as the API key's own user; pass a user ID, or omit the argument"
-            warn(message, strict=strict)
-            return
+        for name, value in fields.items() if isinstance(fields, Mapping) else ():
+            if str(name).removesuffix("_") in names and (value is None or value == ""):
+                message = f"{type}.{name}: must not be None or empty; pass an ID, or omit the argument"
+                raise ParleyError("invalid", message)
 
 
 def text_of(value: Any) -> Any:
@@ -115,9 +127,14 @@ def request_of(type: str, arguments: Mapping[str, Any], skew_ms: int = 0) -> Fie
     """Returns the fields to send in every attempt. `skew_ms` is the server's time minus this host's, if it is known."""
     if not re.fullmatch(r"[a-z][a-z0-9_.]*", type):
         raise ValueError(f"type: expected a request type such as chat.create, got {type!r}")
+    check_scope(type, arguments)
     request = fields_of(arguments)
     if type in WITH_CLIENT_MSG_ID:
         request.setdefault("client_msg_id", _new_message_id(wall_ms() + skew_ms))
+    else:  # in a strict request, release 1.5.0 rejects it, and also a whole message in `forward`
+        request.pop("client_msg_id", None)
+    if isinstance(source := request.get("forward"), Mapping) and "ts_ms" in source:
+        request["forward"] = {name: source[name] for name in ("chat", "seq", "message_id") if name in source}
     if "after" in request and ITEMS.get(type) in ("bans", "contacts", "members", "users"):
         request["after"] = user_id_of(request["after"])
     for field, flag in _FLAGS.get(type, {}).items():
@@ -126,16 +143,6 @@ def request_of(type: str, arguments: Mapping[str, Any], skew_ms: int = 0) -> Fie
     if type == "chat.rules" and request.get("keep_days") == 0:
         message = "chat.rules.keep_days: 0 changes nothing; 36500 selects the server's retention period"
         warn(message, strict=request.get("strict", False))
-    # An older server would ignore these fields, and report a success.
-    if (
-        any(request.get(name) for name in ("metadata_only", "metadata_patch", "if_metadata", "silent"))
-        or (request.get("stream") and request.get("attachments"))
-        or (type == "chat.create" and request.get("disappear_s"))
-        or (type == "send" and request.get("poll"))
-        or (type == "chat.rules" and request.get("listed"))
-        or (type == "search" and any(map(request.get, ("sender", "since_ms", "until_ms", "has_file", "exclude"))))
-    ):
-        request.setdefault("strict", True)
     return request
 
 

@@ -29,7 +29,7 @@ class Backend(Requests):
     Args:
         url: The server, such as https://chat.example, or https://example.com/chat behind a proxy.
         key: An API key from `parley key make`.
-        strict: Rejects `as_=None` with the error `invalid`. Otherwise, it acts as the key's own user, and warns.
+        strict: If False, the server ignores unknown fields. By default, it rejects them with the error `invalid`.
         retry_for: How long to retry a request after temporary errors, in seconds. 0 disables retries.
         timeout: How long an attempt waits for a connection, or to send or receive data, in seconds.
         http_client: A client with your own proxy, TLS or pool settings. You must close it yourself. With several
@@ -43,7 +43,7 @@ class Backend(Requests):
         url: str,
         key: str,
         *,
-        strict: bool = False,
+        strict: bool = True,
         retry_for: float = RETRY_FOR_S,
         timeout: float = TIMEOUT_S,
         http_client: httpx.Client | Callable[[], httpx.Client] | None = None,
@@ -87,8 +87,9 @@ class Backend(Requests):
     def request(self, type: str, /, **fields: Any) -> dict[str, Any]:
         """Sends any request, and returns the response. Raises ParleyError if it fails.
 
-        Write `as_` for the field `as`. None omits any other field. If the type takes a `client_msg_id` and you omit it,
-        all attempts use the same generated one. A request of another type can be executed twice.
+        Write `as_` for the field `as`. None omits a field, but is `invalid` for one that confines the request, such as
+        `as_` or `tenant`. If the type takes a `client_msg_id` and you omit it, all attempts use the same generated one.
+        A request of another type can be executed twice.
         """
         return run(self._transport.request(type, fields))
 
@@ -152,7 +153,7 @@ class AsyncBackend(AsyncRequests):
         url: str,
         key: str,
         *,
-        strict: bool = False,
+        strict: bool = True,
         retry_for: float = RETRY_FOR_S,
         timeout: float = TIMEOUT_S,
         http_client: httpx.AsyncClient | Callable[[], httpx.AsyncClient] | None = None,

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from ._arguments import Fields, check_actor, fields_of
+from ._arguments import Fields, check_scope, fields_of
 from ._errors import ParleyError, warn
 from ._generated.tables import ITEMS
 from ._transport import Transport
@@ -12,7 +12,7 @@ class Pager:
     def __init__(self, transport: Transport, type: str, arguments: Fields) -> None:
         if type not in ITEMS:
             raise ValueError(f"{type}: is not paginated; the paginated requests are {', '.join(ITEMS)}")
-        check_actor(type, arguments, strict=transport.strict)
+        check_scope(type, arguments)
         fields = fields_of(arguments)
         # The server treats `after: 0` as absent, and would page backward.
         if type == "history" and fields.get("after") == 0 and not fields.get("before") and not fields.get("around"):

@@ -7,7 +7,7 @@ import time
 from collections.abc import Mapping
 from typing import Any, cast
 
-from ._arguments import Fields, check_actor, fields_of, known
+from ._arguments import Fields, check_scope, fields_of, known
 from ._errors import ParleyError
 from ._stream_buffer import Buffer
 from ._transport import Transport
@@ -19,7 +19,7 @@ _NEVER_NEXT = 2**32 - 1  # a piece with this index changes nothing, and needs no
 
 class Writer:
     def __init__(self, transport: Transport, message: Mapping[str, Any], restart: bool) -> None:
-        check_actor("stream", message, strict=transport.strict)
+        check_scope("stream", message)
         self._transport = transport
         self._message = fields_of(known("stream", StreamArguments, message))
         self._restart = restart
@@ -59,7 +59,7 @@ class Writer:
         return cast(Streamed, self._sent | {"state": state})
 
     async def _ask(self, type: str, **fields: Any) -> Fields:
-        actor = {name: self._message.get(name) for name in ("as", "moderated")}
+        actor = {name: self._message.get(name) for name in ("as", "tenant", "moderated")}
         place = fields_of({"chat": self._sent["chat"], "seq": self._sent["seq"], **actor})
         identity = {"message_id": self._sent.get("message_id")}
         try:
@@ -106,7 +106,8 @@ class Writer:
     async def _is_empty(self) -> bool:
         """Returns whether the message has no text, metadata or files."""
         seq = self._sent["seq"]
-        fields = fields_of({"chat": self._sent["chat"], "around": seq, "limit": 1, "as": self._message.get("as")})
+        reader = {name: self._message.get(name) for name in ("as", "tenant")}
+        fields = fields_of({"chat": self._sent["chat"], "around": seq, "limit": 1, **reader})
         try:
             page = await self._transport.request("history", fields)
         except ParleyError as error:

@@ -11,8 +11,9 @@ from typing import Any
 
 import httpx
 
-from ._arguments import Fields, api_url_of, check_actor, encode, request_of, secret_of
+from ._arguments import Fields, api_url_of, encode, request_of, secret_of
 from ._errors import ParleyError, warn
+from ._generated.request_traits import PUBLIC_WITH_TENANT
 from ._io import AsyncIO, BlockingIO, T
 from ._tenants import tenant_name_of, with_tenant
 
@@ -67,7 +68,7 @@ class Transport:
         self.io = io
         self.url = api_url_of(url)
         self.headers = {"Authorization": f"Bearer {key}", "Content-Type": "application/json"}
-        self.strict = strict
+        self._strict = strict is not False
         self._retry_for = retry_for
         self._timeout = timeout
         self._known: Fields = {}  # what the server has said about the key; all tenants share it
@@ -79,12 +80,13 @@ class Transport:
 
     async def address(self, type: str, request: Fields) -> Fields:
         """Adds the tenant to a request, if one was chosen."""
-        if not self.tenant:
+        tenant = self.tenant or (None if type in PUBLIC_WITH_TENANT else request.get("tenant"))
+        if not isinstance(tenant, str):
             return request
-        # An ordinary key or an older server would ignore the tenant, and act on the key's own.
+        # With the key of a single tenant, release 1.5.0 treats `tenant` as an unknown field.
         if not self._known.get("key_tenant"):
-            await self._ping(self.tenant)
-        return with_tenant(type, request, self.tenant, self._known.get("key_tenant", ""))
+            await self._ping(tenant)
+        return with_tenant(type, request, tenant, self._known.get("key_tenant", ""))
 
     async def _require(self, field: str, release: str, request: Fields) -> None:
         """Raises an error if the server would ignore the field, and makes the request strict."""
@@ -96,12 +98,12 @@ class Transport:
 
     async def _ping(self, tenant: str | None) -> None:
         """Asks the server about the key."""
-        ping = encode("ping", {"tenant": tenant} if tenant else {}, strict=False)
+        ping = encode("ping", {"tenant": tenant, "strict": False} if tenant else {}, strict=False)
         self._known.update(await self.retry(lambda: self._post("ping", ping)))
 
     async def request(self, type: str, arguments: Mapping[str, Any], *, may_ignore: str = "") -> Fields:
-        check_actor(type, arguments, strict=self.strict)
         request = await self.address(type, request_of(type, arguments))
+        request.setdefault("strict", self._strict)
         if request.get("moderated"):
             await self._require("moderated", "1.4.0", request)
         if type == "user.ban" and request.get("delete_messages"):
