@@ -44,7 +44,11 @@ describe('disappearing messages', { concurrency: true }, () => {
       await call(ann, 'chat.rules', { chat, no_disappear: true });
       await call(ann, 'send', { chat, body: 'stays', reply_to: seq });
       const read = () =>
-        Promise.all(['history', 'search', 'chat.get'].map((type) => call(bob, type, { chat, query: SECRET })));
+        Promise.all([
+          call(bob, 'history', { chat }),
+          call(bob, 'search', { chat, query: SECRET }),
+          call(bob, 'chat.get', { chat }),
+        ]);
       assert.ok((await read()).every(hasSecret));
 
       await sleep(ts_ms + TIMER_S * 1000 - Date.now());

@@ -102,7 +102,12 @@ test('only the own user of an admin key of the same tenant has admin access', as
   const { chat } = await ok('ann', 'chat.create', { members: ['bob'], history: 'from_join' });
   const claims = { admin: true, api_key: { user: 'default/app', admin: true } };
   keys.token = cluster.token('app', { app: true, ...claims });
-  for (const [who, fields] of [['plain'], ['foreign'], ['token', claims], ['admin', { as: 'eve' }]]) {
+  for (const [who, fields] of [
+    ['plain'],
+    ['foreign'],
+    ['token', { ...claims, strict: false }],
+    ['admin', { as: 'eve' }],
+  ]) {
     await refused('not_found', who, 'history', { chat, ...fields });
     for (const type of ['chat.get', 'chat.delete']) await refused('not_found', who, type, { chat, ...fields });
     await refused('not_found', who, 'send', { chat, body: 'x', ...fields });

@@ -362,7 +362,9 @@ test('requests and responses match /v1/openapi.json', async () => {
   const [reported] = (await call('reports', {}, 200, moderator)).reports;
   await call('report.resolve', { chat: reported.chat, seq: reported.seq }, 200, moderator);
   await call('tenant.get', {}, 200, moderator);
-  for (const type of ['tenant.plan', 'tenant.suspend']) await call(type, { off: true }, 200, moderator);
+  const familyKey = server.command('key', 'make', 'plans', '--tenant', 'org-*', '--rights', 'manage,admin');
+  for (const type of ['tenant.plan', 'tenant.suspend'])
+    await call(type, { tenant: 'org-plans', off: true }, 200, { Authorization: `Bearer ${familyKey}` });
   for (const type of ['user.export', 'user.erase', 'user.erased']) await call(type, { user: 'dov' }, 200, backend);
   const listed = await call('chat.create', { client_msg_id: 'o-listed', name: 'listed', members: ['ann'] });
   await call('chat.tag', { chat: listed.chat, tags: ['work'] });
@@ -431,7 +433,8 @@ test('requests and responses match /v1/openapi.json', async () => {
   assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(257) }, 'profile'), /256/);
   // The schema must accept what the server accepts: 64 characters of two code points each, and an empty optional ID.
   await call('contact.add', { user: 'ann', name: 'e\u0301'.repeat(64) });
-  const sent = await call('send', { chat: '', to: 'ann', client_msg_id: 'o-ignored', body: 'hi', colour: 'red' });
+  const unknown = { colour: 'red', strict: false };
+  const sent = await call('send', { chat: '', to: 'ann', client_msg_id: 'o-ignored', body: 'hi', ...unknown });
   assert.deepEqual(sent.ignored_fields, ['colour']);
 });
 

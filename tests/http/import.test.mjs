@@ -69,7 +69,11 @@ for (const channel of [false, true])
     await server.restart();
     for (const as of [gone, named]) {
       for (const type of ['history', 'chat.get', 'members', 'search', 'send'])
-        assert.equal((await call(type, { chat, as, query: 'text', body: 'new' })).name, 'not_found', type);
+        assert.equal(
+          (await call(type, { chat, as, query: 'text', body: 'new', strict: false })).name,
+          'not_found',
+          type,
+        );
       assert.deepEqual((await ok('chats', { as })).chats ?? [], []);
     }
     assert.deepEqual(
@@ -155,11 +159,11 @@ test('each kind of import needs its permission', async () => {
   const chat = await create();
   const direct = (await ok('send', { to: 'hal', ...row('ann', 1) })).chat;
   await ok('chat.import', { chat, messages: [row('ann', 1)] });
-  assert.equal((await call('chat.import', { chat, messages: [row('', 2)] }, keys.own)).name, 'not_found');
+  assert.equal((await call('chat.import', { chat, messages: [row(undefined, 2)] }, keys.own)).name, 'not_found');
   assert.equal((await call('chat.import', { chat: direct, messages: [row('cyd', 2)] })).name, 'not_found');
   const system = await call('chat.import', { chat, messages: [row('ann', 2, { system: true })] }, keys.as);
   assert.match(system.message, /^messages\[0\]: system: .*`admin`/);
-  const change = { chat, seq: 2, body: 'new', reaction: 'x', ts_ms: OLD };
+  const change = { chat, seq: 2, body: 'new', reaction: 'x', ts_ms: OLD, strict: false };
   for (const type of ['message.react', 'message.pin', 'message.edit']) {
     assert.match((await call(type, change, server.token('ann'))).message, /^ts_ms: requires an API key/);
     assert.match((await call(type, { ...change, as: 'ann' }, keys.send)).message, /`import`/);
@@ -174,7 +178,7 @@ test('each kind of import needs its permission', async () => {
 test("a non-member's message can have a file that the key has uploaded", async () => {
   const chat = await create();
   const file = { content_type: 'text/plain', size: 3, name: 'a.txt' };
-  const { ref, url } = await ok('upload', { chat, ...file });
+  const { ref, url } = await ok('upload', { chat, ...file, name: undefined });
   await fetch(new URL(url, server.url), { method: 'PUT', body: 'abc', headers: { 'Content-Type': 'text/plain' } });
   await ok('chat.import', { chat, messages: [row('ivy', 1, { attachments: [{ ...file, ref }] })] });
   const link = await ok('download', { chat, as: 'bob', seq: 2, ref });

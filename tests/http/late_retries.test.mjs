@@ -16,8 +16,8 @@ test('an expired ref or ban is rejected only in a new request', async (t) => {
     return response.messages?.[0] ?? response;
   }
   await call('chat.create', { client_msg_id: 'create', name: 'Late', members: ['bob'] });
-  const file = { content_type: 'image/png', size: 1, name: 'a.png' };
-  const picture = { ...file, ref: (await call('upload', file)).ref };
+  const file = { content_type: 'image/png', size: 1 };
+  const picture = { ...file, name: 'a.png', ref: (await call('upload', file)).ref };
   const until_ms = Date.now() + 3600000;
   /** @param {string} id */
   const callAll = async (id) => [

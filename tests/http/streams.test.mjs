@@ -124,7 +124,7 @@ test('a patch is part of its piece, hidden from later members, and adds no webho
   const index = (await stream.append('')).pieces + 1;
   const first = { ...stream.at, index, text: 'a', metadata_patch: { tool: 1 } };
   assert.equal(await error('ann', 'stream.append', first), 'denied');
-  assert.equal(await error('ann', 'stream.finish', first), 'denied');
+  assert.equal(await error('ann', 'stream.finish', { ...stream.at, metadata_patch: first.metadata_patch }), 'denied');
   for (const _ of ['first', 'retry']) assert.equal((await app('stream.append', first)).pieces, index);
   assert.equal((await app('stream.append', { ...first, metadata_patch: { tool: 2 } })).name, 'conflict');
   assert.deepEqual((await piece(index)).metadata, { tool: 1 });

@@ -69,17 +69,11 @@ test('the key of a family needs a tenant of that family', async () => {
   assert.throws(() => server.command('key', 'make', 'x', '--rights', 'read', '--tenant', 'o*'), /unknown tenant/);
 });
 
-test('other credentials treat `tenant` as an unknown field', async () => {
-  await callOk(keys.family, 'user.set', { tenant: 'org-3', user: 'only-in-3' });
-  for (const key of [keys.single, keys.plain]) {
-    const page = await callOk(key, 'user.list', { tenant: 'org-3' });
-    assert.deepEqual(page.ignored_fields, ['tenant']);
-    assert.doesNotMatch(JSON.stringify(page), /only-in-3/);
-  }
+test('other credentials are denied another tenant, also one of their family', async () => {
   for (const key of [keys.single, keys.plain, server.token('ann', { tenant: 'org-1' })]) {
-    assert.deepEqual((await callOk(key, 'chats', { tenant: 7 })).ignored_fields, ['tenant']);
-    assert.deepEqual((await callOk(key, 'chats?tenant=org-3')).ignored_fields, ['?tenant']);
-    assert.equal((await call(key, 'chats', { tenant: 'org-3', strict: true })).name, 'invalid');
+    assert.equal((await call(key, 'chats', { tenant: 7 })).name, 'malformed');
+    assert.equal((await call(key, 'chats?tenant=org-3')).name, 'denied');
+    assert.equal((await call(key, 'chats', { tenant: 'org-3', strict: false })).name, 'denied');
   }
 });
 

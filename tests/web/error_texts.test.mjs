@@ -52,7 +52,10 @@ test('too many reactions or pins', async () => {
 });
 
 test("invalid input, and a moderator's own reason, keep their texts", async () => {
-  assert.equal(errorMessage(await call('ann', 'profile', { name: 'x'.repeat(65) })), t.problems.invalid);
+  assert.equal(
+    errorMessage(await call('ann', 'profile', { chat: undefined, name: 'x'.repeat(65) })),
+    t.problems.invalid,
+  );
   const message = 'You have too many open reports.';
   assert.equal(errorMessage({ name: 'refused', code: 1, message }), message);
 });

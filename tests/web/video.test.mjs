@@ -142,10 +142,10 @@ test("a phone's HEVC video has its poster and the notice, in the chat and in the
   const phone = caller('viewer-ann', 'Ann');
   const { chat } = await phone('send', { to: 'viewer-bob', body: 'Hello' });
   async function upload({ name, mimeType, buffer }, more) {
-    const file = { name, content_type: mimeType, size: buffer.length };
+    const file = { content_type: mimeType, size: buffer.length };
     const { url, ref } = await phone('upload', { chat, ...file });
     await fetch(new URL(url, page.url()), { method: 'PUT', headers: { 'Content-Type': mimeType }, body: buffer });
-    return { ref, ...file, ...more };
+    return { ref, name, ...file, ...more };
   }
   const image = { name: 'a.jpg', mimeType: 'image/jpeg', buffer: readFileSync('sdk/conformance/vectors/rotated.jpg') };
   async function send(name) {

@@ -14,7 +14,7 @@
 //   foreign         the credential belongs to a user with the same ID in this other tenant
 //   keyTenant       the tenant or family of an API key, if that is not its user's tenant
 //   names           the value of the field `tenant` in each request
-//   refused         the error for every request with this valid API key
+//   refused         the error for every HTTP request with this valid credential
 //   slow            the credential is also tested with the requests that requests.mjs marks as `slow`
 //   audited         each successful write with the credential must change the result of fixture.snapshot()
 import { DENIED_TO_GUESTS, guestCredentials } from './guests.mjs';
@@ -44,7 +44,12 @@ export const credentials = [
   user('a token of a viewer without membership', {}, { relation: 'viewer' }),
   user('a token of a user who never connected', {}, { neverConnected: true }),
   user('a token of another tenant', { tenant: OTHER_TENANT }, { foreign: OTHER_TENANT }),
-  user('a token of another tenant of the family', { tenant: SIBLING }, { foreign: SIBLING, names: 'default' }),
+  user('a token of another tenant of the family', { tenant: SIBLING }, { foreign: SIBLING, names: SIBLING }),
+  user(
+    'a token that names another tenant',
+    { tenant: SIBLING },
+    { foreign: SIBLING, names: 'default', refused: 'denied' },
+  ),
   user('a token of a suspended tenant', { tenant: SUSPENDED }, { foreign: SUSPENDED, rejected: 'suspended' }),
   user('an expired token', { iat: seconds(-7200), exp: seconds(-3600) }, { rejected: 'token_expired' }),
   user('a token revoked by its jti', { iat: seconds(-60), jti: 'stolen' }, revoked({ jti: 'stolen' })),
@@ -66,7 +71,8 @@ export const credentials = [
   key('an API key for a removed member', PERMISSIONS, { relation: 'removed' }),
   key('an admin key acting as a non-member', ['read', 'send', 'manage', 'as', 'admin'], { relation: 'outsider' }),
   key('an API key of another tenant', PERMISSIONS, { foreign: OTHER_TENANT }),
-  key('an API key of another tenant of the family', PERMISSIONS, { foreign: SIBLING, names: 'default' }),
+  key('an API key of another tenant of the family', PERMISSIONS, { foreign: SIBLING, names: SIBLING }),
+  key('an API key that names another tenant', PERMISSIONS, { foreign: SIBLING, names: 'default', refused: 'denied' }),
   key('an API key of a suspended tenant', PERMISSIONS, { foreign: SUSPENDED }),
   key('a family key', PERMISSIONS, { keyTenant: FAMILY, names: 'default', audited: true }),
   key('a family key with manage and admin', ['manage', 'admin'], { keyTenant: FAMILY, names: 'default' }),
@@ -97,7 +103,7 @@ export function expectedErrors(row, credential, transport) {
   const rejected = authenticationError(credential, transport);
   const isLogout = row.type === 'account.logout' && !transport.session && !wrongMethod;
   if (rejected && !(rejected === 'suspended' && isLogout)) return [rejected];
-  if (credential.refused) return [credential.refused];
+  if (credential.refused && !transport.session) return [credential.refused];
 
   const errors = [];
   if (row.via === (transport.session ? 'http' : 'session')) errors.push('unknown_type');

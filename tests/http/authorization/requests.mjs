@@ -9,7 +9,7 @@
 //   key        an API key needs all of these permissions
 //   readOnly   a read-only token may send it
 //   keyOnly    only an API key may send it, never a user token
-//   familyKey  in a family, only the family's key may send it
+//   familyKey  only a family's key may send it
 //   noAs       an API key sends it without `as`
 //   public     it needs no credential over HTTP
 //   via        'session': only on a WebSocket or in a poll; 'http': only as an HTTP request
@@ -110,6 +110,12 @@ export const rows = [
 
   // Encryption keys. fixture.snapshot() does not include them.
   row('keys.set', 'keys.set', () => ({ previous: '1' }), OWN_KEYS, { error: 'conflict' }),
+  ...[{ identity: 'i' }, { sealed: 's' }, { clear_backup: true }].map((change) =>
+    row(`keys.set with ${Object.keys(change)}`, 'keys.set', () => ({ previous: '1', ...change }), OWN_KEYS, {
+      readOnly: false,
+      error: 'conflict',
+    }),
+  ),
   row('keys.query', 'keys.query', inChat(), READ, MEMBERS),
   row('keys.query of named users', 'keys.query', (f) => ({ chat: f.chat, users: [f.peer] }), READ, PAST_MEMBERS, {
     list: true,
@@ -121,6 +127,7 @@ export const rows = [
   row('keys.send to own devices', 'keys.send', none, OWN_KEYS),
   row('keys.sync', 'keys.sync', () => ({ device: 'unknown' }), OWN_KEYS, { error: 'not_found' }),
   row('keys.backup', 'done', () => ({ keys: [{ session: 's', data: 'd' }] }), OWN_KEYS),
+  row('keys.backup with remove', 'done', () => ({ remove: ['t'] }), { key: ['manage'] }),
   row('keys.restore', 'keys.restore', () => ({ sessions: ['s'] }), OWN_KEYS, { get: true }),
 
   // This has no effect for a member. It comes before the other writes, so that the chat's last entry is a secret.
@@ -192,7 +199,7 @@ export const rows = [
   row('chat.unread', 'done', inChat(), OWN_STATE, PAST_MEMBERS),
   row('chat.unread from a message', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
   row('chat.unread from a late message', 'done', at('late'), OWN_STATE, AFTER_REMOVAL),
-  row('chat.clear', 'done', inChat({ seq: 1 }), OWN_STATE, PAST_MEMBERS),
+  row('chat.clear', 'done', inChat({ seq: 1 }), MANAGE, PAST_MEMBERS),
   row('chat.tag', 'done', inChat({ tags: ['work'] }), OWN_STATE, PAST_MEMBERS),
   row('draft', 'done', inChat({ body: 'draft' }), OWN_STATE, PAST_MEMBERS),
   row('read.all', 'done', none, OWN_STATE),
